@@ -44,8 +44,11 @@ test('an id is taken once, whoever fails', async () => {
   )
 })
 
+/** 31, 45: the only mirror that had the message was drained. */
+const DAMAGED_REGRESSIONS = [31, 45]
+
 test('a disk that rots costs what no other has, and tells of it', async () => {
-  await holdSeeds(seedsFrom(60_000, 6), (seed) =>
+  await holdSeeds([...DAMAGED_REGRESSIONS, ...seedsFrom(60_000, 4)], (seed) =>
     new MirrorRun(seed, { isQuorum: seed % 3 === 0, isRotting: true }).run(),
   )
 })

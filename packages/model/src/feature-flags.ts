@@ -174,6 +174,14 @@ export const FEDERATION: FeatureFlag = {
   commands: [],
 }
 
+/** Older members would refuse that a drained node leads, while the others agree. */
+export const RESCUED_MESSAGES: FeatureFlag = {
+  name: 'rescued_messages',
+  description: 'A drained node leads a queue if it alone has messages that are damaged elsewhere',
+  stability: 'stable',
+  commands: [],
+}
+
 /** All that this software supports. A flag is never removed or renamed: clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   {
@@ -219,6 +227,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   DEDUPLICATION_EXCHANGE,
   MESSAGE_TRACES,
   CHANGED_QUEUES,
+  RESCUED_MESSAGES,
   {
     name: 'parameters',
     description: 'Runtime parameters and limits of vhosts and users',

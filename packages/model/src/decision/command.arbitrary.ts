@@ -196,7 +196,10 @@ const nodeCommands: fc.Arbitrary<Command>[] = [
     .tuple(nodes, incarnations, fc.boolean())
     .map(([node, incarnation, isDraining]) => setDraining(node, incarnation, isDraining)),
   fc.record({ kind: fc.constant('shrinkSyncSet' as const), uid: uids, epoch: epochs, node: nodes }),
-  fc.record({ kind: fc.constant('transferLeader' as const), uid: uids, to: nodes }),
+  fc.record(
+    { kind: fc.constant('transferLeader' as const), uid: uids, to: nodes, isRescue: fc.constant(true as const) },
+    { requiredKeys: ['kind', 'uid', 'to'] },
+  ),
   fc.record({ kind: fc.constantFrom('addReplica' as const, 'removeReplica' as const), uid: uids, node: nodes }),
   connections.map((connection): Command => ({ kind: 'connectionClosed', connection })),
   fc.nat(40).map((upTo): Command => ({ kind: 'settleDefinitions', upTo })),

@@ -129,8 +129,9 @@ const READERS: Readers = {
     return { kind: 'changeQueue', ...facts, arguments: bytesToTable(message.arguments), forgets }
   },
   transferLeader(command) {
-    const { uid, to } = embedded<'TransferLeader'>(command.transferLeader)
-    return { kind: 'transferLeader', uid: wireInteger(uid) as QueueUid, to: to as NodeId }
+    const { uid, to, isRescue } = embedded<'TransferLeader'>(command.transferLeader)
+    const rescue = isRescue ? { isRescue } : {}
+    return { kind: 'transferLeader', uid: wireInteger(uid) as QueueUid, to: to as NodeId, ...rescue }
   },
   addReplica: ({ addReplica }) => ({ kind: 'addReplica', ...readReplica(embedded<'Replica'>(addReplica)) }),
   removeReplica: ({ removeReplica }) => ({ kind: 'removeReplica', ...readReplica(embedded<'Replica'>(removeReplica)) }),

@@ -3146,6 +3146,9 @@ export namespace warren {
             /** TransferLeader to. */
             to: string;
 
+            /** TransferLeader isRescue. */
+            isRescue: boolean;
+
             /**
              * Creates a new TransferLeader instance using the specified properties.
              * @param [properties] Properties to set
@@ -3183,6 +3186,9 @@ export namespace warren {
 
                 /** TransferLeader to */
                 to?: (string|null);
+
+                /** TransferLeader isRescue */
+                isRescue?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -7986,6 +7986,7 @@ export const warren = $root.warren = (() => {
              * @typedef {Object} warren.metadata.TransferLeader.$Properties
              * @property {number|Long|null} [uid] TransferLeader uid
              * @property {string|null} [to] TransferLeader to
+             * @property {boolean|null} [isRescue] TransferLeader isRescue
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -8034,6 +8035,14 @@ export const warren = $root.warren = (() => {
             TransferLeader.prototype.to = "";
 
             /**
+             * TransferLeader isRescue.
+             * @member {boolean} isRescue
+             * @memberof warren.metadata.TransferLeader
+             * @instance
+             */
+            TransferLeader.prototype.isRescue = false;
+
+            /**
              * Creates a new TransferLeader instance using the specified properties.
              * @function create
              * @memberof warren.metadata.TransferLeader
@@ -8069,6 +8078,8 @@ export const warren = $root.warren = (() => {
                     writer.uint32(/* id 1, wireType 0 =*/8).uint64(message.uid);
                 if (message.to != null && $Object.hasOwnProperty.call(message, "to") && message.to !== "")
                     writer.uint32(/* id 2, wireType 2 =*/18).string(message.to);
+                if (message.isRescue != null && $Object.hasOwnProperty.call(message, "isRescue") && message.isRescue !== false)
+                    writer.uint32(/* id 3, wireType 0 =*/24).bool(message.isRescue);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -8129,6 +8140,15 @@ export const warren = $root.warren = (() => {
                                 message.to = value;
                             else
                                 delete message.to;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isRescue = value;
+                            else
+                                delete message.isRescue;
                             continue;
                         }
                     }

@@ -36,4 +36,6 @@ export interface TransferLeader {
   readonly kind: 'transferLeader'
   readonly uid: QueueUid
   readonly to: NodeId
+  /** It has messages that are damaged at the leader: it leads although it is drained. Needs `rescued_messages`. */
+  readonly isRescue?: true
 }

@@ -288,6 +288,8 @@ export class MirrorRun {
     this.#isHealed = true
     this.#faults.heal()
     this.#rot?.end()
+    // Older members wait for a drained mirror that alone has a damaged message.
+    if (this.#rot !== undefined && this.#flags === OLD_FLAGS) this.#workload.reviveAll()
     this.#workload.isCalm = true
     this.#syncAll()
     await this.#until('all nodes serve', RECOVERY_MS_MAX, () => this.#areServing())

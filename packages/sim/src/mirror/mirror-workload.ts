@@ -288,6 +288,12 @@ export class MirrorWorkload {
     this.#define(queue, { 'ha-mode': 'nodes', 'ha-params': [`rabbit@${node}`], 'ha-sync-mode': 'automatic' })
   }
 
+  reviveAll(): void {
+    for (const { id, incarnation, isDraining } of [...this.#consensus.truth.members()]) {
+      if (isDraining) this.#consensus.decide({ kind: 'setDraining', node: id, incarnation, isDraining: false })
+    }
+  }
+
   /** Nothing holds back any more what is to leave. */
   relax(): void {
     this.#rules.isOver = true

@@ -1,4 +1,4 @@
-import { type NodeId, type PolicyName, type QueueUid, SILENT_LOG } from '@warren/kernel'
+import { type Incarnation, type NodeId, type PolicyName, type QueueUid, SILENT_LOG } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { consume, QueueCluster, TestSink, VHOST } from '../../../test-support/queue-cluster.ts'
 import { DamageDesk, type DamageDeskOptions } from './damage-desk.ts'
@@ -135,12 +135,27 @@ test('a mirror that has the message leads from then on, and the queue loses noth
   expect([...listed(cluster, 'a', uid), ...listed(cluster, 'b', uid)]).toEqual([])
 })
 
+test.each([
+  [['a', 'b'], 'a'],
+  [['a', 'b', 'c'], 'c'],
+])('a mirror that is drained leads only if no other has the message, and only until another has (%s)', async (nodes, leader) => {
+  const [cluster, uid] = await filled(nodes)
+  const incarnation = cluster.node('a').metadata.metadata.member('b' as NodeId)?.incarnation as Incarnation
+  cluster.shared.commit({ kind: 'setDraining', node: 'b' as NodeId, incarnation, isDraining: true })
+  damage(cluster, 'a', 0)
+  await cluster.texts(cluster.handle('a', uid), 1)
+  await pass(cluster, 40)
+  expect(cluster.record('a', uid).leader).toBe(leader)
+  const texts = await cluster.texts(cluster.handle(leader, uid), COUNT, true)
+  expect(texts.map((text) => text.replace('*', ''))).toEqual(names)
+})
+
 test('each message waits for a mirror as long as any other, however long ago one was lost', () => {
   const lost: number[] = []
-  let [nowMs, holder] = [0, undefined as 'untold' | undefined]
+  let [nowMs, holder] = [0, [] as 'untold' | []]
   const queue = {
     ...{ uid: 7, epoch: 1, record: { vhost: VHOST, name: 'q' }, positionOf: (index: number) => index, note: () => {} },
-    mirrors: { holderOf: () => holder },
+    mirrors: { holdersOf: () => holder },
     pump: { machine: { held: { look: () => undefined } }, lose: (index: number) => lost.push(index) > 0 },
   }
   const messageLog = { damage: { onFound: (_: readonly unknown[], _occasion: string) => {} } }
@@ -154,7 +169,7 @@ test('each message waits for a mirror as long as any other, however long ago one
   }
   holder = 'untold'
   tell(5)
-  holder = undefined
+  holder = []
   tell(5)
   expect(lost).toEqual([5])
   nowMs = 60_000

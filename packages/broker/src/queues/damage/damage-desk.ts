@@ -1,19 +1,21 @@
 /**
  * What becomes of messages that this node's log finds damaged.
  *
- * D1 Where a mirror that is in step has such a message, it leads from now on, and sends it to this node like all that a mirror lacks.
+ * D1 Where a mirror that is in step has such a message, it leads from now on, and sends it to this node like all that a mirror lacks. One that is
+ *    drained does so only if no other has it.
  * D2 Where none has it the message ends: its queue goes on with the others, and a note tells of it until an operator lets it go.
  * D3 A message that somebody has been handed is left alone: he may need nothing more of it. It is looked at again when it comes back.
  * D4 A replica asks its leader for what is damaged here, and keeps its place until that has come.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, NodeId, QueueUid } from '@warren/kernel'
+import { RESCUED_MESSAGES } from '@warren/model'
 import type { DamagedMessage, DamageOccasion, MessageLog } from '@warren/storage'
 import type { LocalQueue } from '../local/local-queue.ts'
 import type { Replica } from '../mirror/replica.ts'
 import { lostNote } from './damage-notes.ts'
 
-/** For a mirror that has yet to connect, or to take the lead. */
+/** For a mirror that has yet to connect. One that has the message is waited for as long as it is in step. */
 const PATIENCE_MS = 30_000
 
 export interface DamageDeskOptions {
@@ -104,23 +106,25 @@ export class DamageDesk {
 
   /** Whether the message may be had from a mirror: then that one is to lead. */
   #mayCome(queue: LocalQueue, index: LogIndex): boolean {
-    const { uid, epoch, record, mirrors } = queue
-    const holder = queue.pump.machine.held.look(index)?.state === 'unacked' ? undefined : mirrors?.holderOf(index)
-    if (holder === undefined) return false
+    const { uid, epoch, mirrors } = queue
+    if (mirrors === undefined || queue.pump.machine.held.look(index)?.state === 'unacked') return false
+    const holders = mirrors.holdersOf(index)
+    if (holders === 'untold') return this.#waitedMs(uid, epoch, index) < PATIENCE_MS
+    const { metadata } = this.#options.metadata
+    const holder = holders.find((node) => metadata.member(node)?.isDraining !== true) ?? holders[0]
+    if (holder !== undefined && this.#asked.get(uid) !== epoch) this.#handOver(queue, holder)
+    return holder !== undefined
+  }
+
+  #handOver({ uid, epoch, record }: LocalQueue, to: NodeId): void {
     const { log, metadata } = this.#options
-    if (this.#waitedMs(uid, epoch, index) >= PATIENCE_MS) return false
-    if (holder === 'untold' || this.#asked.get(uid) === epoch) return true
     this.#asked.set(uid, epoch)
     const { vhost, name } = record
-    log.warn('messages are damaged on disk: a mirror that has them leads from now on', {
-      vhost,
-      queue: name,
-      to: holder,
-    })
-    metadata.propose({ kind: 'transferLeader', uid, to: holder }, (outcome) => {
+    log.warn('messages are damaged on disk: a mirror that has them leads from now on', { vhost, queue: name, to })
+    const rescue = metadata.metadata.featureFlags.has(RESCUED_MESSAGES.name) ? { isRescue: true as const } : {}
+    metadata.propose({ kind: 'transferLeader', uid, to, ...rescue }, (outcome) => {
       if (!outcome.ok) this.#asked.delete(uid) // It is tried again.
     })
-    return true
   }
 
   /** From the first question on. */

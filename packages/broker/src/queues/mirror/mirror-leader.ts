@@ -130,11 +130,12 @@ export class MirrorLeader {
     return this.#mirrors.get(node)?.hasBeenSent(index) === true
   }
 
-  /** Another member of the sync set that has a message that lives; `untold` while one may have it; undefined when none has. */
-  holderOf(index: LogIndex): NodeId | 'untold' | undefined {
+  /** The other members of the sync set that have a message that lives; `untold` while none has said so, and one may have it. */
+  holdersOf(index: LogIndex): readonly NodeId[] | 'untold' {
     const others = this.#queue.record.syncSet.filter((node) => node !== this.#host.nodeId)
     const words = others.map((node) => this.#mirrors.get(node)?.knowsOf(index) ?? 'untold')
-    return others[words.indexOf('has')] ?? (words.includes('untold') ? 'untold' : undefined)
+    const holders = others.filter((_, i) => words[i] === 'has')
+    return holders.length === 0 && words.includes('untold') ? 'untold' : holders
   }
 
   streamOf(node: NodeId): number | undefined {
