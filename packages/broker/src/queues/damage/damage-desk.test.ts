@@ -138,17 +138,20 @@ test('a mirror that has the message leads from then on, and the queue loses noth
 test.each([
   [['a', 'b'], 'a'],
   [['a', 'b', 'c'], 'c'],
-])('a mirror that is drained leads only if no other has the message, and only until another has (%s)', async (nodes, leader) => {
-  const [cluster, uid] = await filled(nodes)
-  const incarnation = cluster.node('a').metadata.metadata.member('b' as NodeId)?.incarnation as Incarnation
-  cluster.shared.commit({ kind: 'setDraining', node: 'b' as NodeId, incarnation, isDraining: true })
-  damage(cluster, 'a', 0)
-  await cluster.texts(cluster.handle('a', uid), 1)
-  await pass(cluster, 40)
-  expect(cluster.record('a', uid).leader).toBe(leader)
-  const texts = await cluster.texts(cluster.handle(leader, uid), COUNT, true)
-  expect(texts.map((text) => text.replace('*', ''))).toEqual(names)
-})
+])(
+  'a mirror that is drained leads only if no other has the message, and only until another has (%s)',
+  async (nodes, leader) => {
+    const [cluster, uid] = await filled(nodes)
+    const incarnation = cluster.node('a').metadata.metadata.member('b' as NodeId)?.incarnation as Incarnation
+    cluster.shared.commit({ kind: 'setDraining', node: 'b' as NodeId, incarnation, isDraining: true })
+    damage(cluster, 'a', 0)
+    await cluster.texts(cluster.handle('a', uid), 1)
+    await pass(cluster, 40)
+    expect(cluster.record('a', uid).leader).toBe(leader)
+    const texts = await cluster.texts(cluster.handle(leader, uid), COUNT, true)
+    expect(texts.map((text) => text?.replace('*', ''))).toEqual(names)
+  },
+)
 
 test('each message waits for a mirror as long as any other, however long ago one was lost', () => {
   const lost: number[] = []
