@@ -30,6 +30,14 @@ test('a position table behaves like a Map for any mix of sets and takes', () => 
       })
       expect(told).toEqual([...model].sort(([a], [b]) => a - b))
       expect([...table.sortedIndexes()]).toEqual(told.map(([index]) => index))
+      const inRuns: number[] = []
+      table.forEachRun((first, count) => inRuns.push(...Array.from({ length: count }, (_, i) => first + i)))
+      expect(inRuns).toEqual(told.map(([index]) => index))
+      const taken = Array.from(table.takeAll(), ({ indexes, positions, metas }) =>
+        Array.from(indexes, (index, i) => [index, metas[i], positions[i]]),
+      )
+      expect(taken.flat()).toEqual(told.map(([index, meta]) => [index, meta, index - 1]))
+      expect([table.size, told.some(([index]) => table.has(index))]).toEqual([0, false])
     }),
   )
 })
@@ -39,4 +47,14 @@ test('a table that held many loses none of those that stay', () => {
   for (let index = 1; index <= 50_000; index += 1) table.set(index, index, 1)
   for (let index = 1; index <= 49_997; index += 1) expect(table.take(index)).toBe(true)
   expect([...table.sortedIndexes()]).toEqual([49998, 49999, 50000])
+})
+
+test('runs and batches of a large table have each message once', () => {
+  const table = new PositionTable()
+  const indexes = Array.from({ length: 10_000 }, (_, i) => 2 ** 33 + i).filter((index) => index % 1000 !== 0)
+  for (const index of indexes) table.set(index, 1, 1)
+  const inRuns: number[] = []
+  table.forEachRun((first, count) => inRuns.push(...Array.from({ length: count }, (_, i) => first + i)))
+  expect(inRuns).toEqual(indexes)
+  expect(Array.from(table.takeAll(), (batch) => [...batch.indexes]).flat()).toEqual(indexes)
 })

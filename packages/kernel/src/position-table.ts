@@ -16,6 +16,16 @@ const PIECE_PAGES = 32
 const POSITIONS_BYTES = PAGE_SLOTS * Float64Array.BYTES_PER_ELEMENT
 const PAGE_BYTES = POSITIONS_BYTES + PAGE_SLOTS * Uint32Array.BYTES_PER_ELEMENT
 
+/** Of one batch: it stays in the processor's cache. */
+const BATCH_PAGES = 32
+
+/** Messages in ascending order. A call for each would cost more than all else: numbers beyond 32 bits are objects on their way. */
+export interface PositionBatch {
+  readonly indexes: Float64Array
+  readonly positions: Float64Array
+  readonly metas: Uint32Array
+}
+
 class Page {
   readonly positions: Float64Array
   readonly metas: Uint32Array
@@ -45,6 +55,9 @@ export class PositionTable {
   readonly #pages: (Page | undefined)[] = []
   readonly #freePlaces: number[] = []
   #size = 0
+  /** Found last, and its number; 0 for none. */
+  #latest: Page | undefined = undefined
+  #latestNumber = 0
   /** Of the message that `take` or `find` found last. */
   takenPosition = 0
   takenMeta = 0
@@ -99,6 +112,33 @@ export class PositionTable {
     }
   }
 
+  /** Empties the table, ascending; nothing else may be done with it meanwhile. A batch is valid until the next one. O(n). */
+  *takeAll(): Generator<PositionBatch, void> {
+    const slots = Math.min(this.#size, BATCH_PAGES * PAGE_SLOTS)
+    const room = { indexes: new Float64Array(slots), positions: new Float64Array(slots), metas: new Uint32Array(slots) }
+    const numbers = this.#places.sortedKeys()
+    for (let from = 0; from < numbers.length; from += BATCH_PAGES) {
+      let size = 0
+      for (const number of numbers.subarray(from, from + BATCH_PAGES)) size = this.#takePage(number, room, size)
+      const { indexes, positions, metas } = room
+      yield {
+        indexes: indexes.subarray(0, size),
+        positions: positions.subarray(0, size),
+        metas: metas.subarray(0, size),
+      }
+    }
+  }
+
+  /** The indexes as runs of neighbours, ascending; one may begin where the one before ends. O(pages) where they are full. */
+  forEachRun(take: (first: number, count: number) => void): void {
+    for (const number of this.#places.sortedKeys()) {
+      const first = (number - 1) * PAGE_SLOTS
+      const { positions, size } = this.#page(first) as Page // One of its own.
+      if (size === PAGE_SLOTS) take(first, size)
+      else for (let slot = 0; slot < PAGE_SLOTS; slot += 1) if (positions[slot] !== EMPTY) take(first + slot, 1)
+    }
+  }
+
   /** At most `max` of the indexes from `from` on, that one included: upwards, or downwards with `isBackwards`. O(max + pages log pages). */
   near(from: number, isBackwards: boolean, max: number): number[] {
     const found: number[] = []
@@ -129,6 +169,26 @@ export class PositionTable {
     return all
   }
 
+  /** Behind the first `filled` of the batch; how many it has then. */
+  #takePage(number: number, { indexes, positions, metas }: PositionBatch, filled: number): number {
+    const first = (number - 1) * PAGE_SLOTS
+    const page = this.#page(first) as Page // One of its own.
+    let at = filled
+    for (let slot = 0; slot < PAGE_SLOTS; slot += 1) {
+      const position = page.positions[slot] as number // A slot lies within bounds.
+      if (position === EMPTY) continue
+      indexes[at] = first + slot
+      positions[at] = position
+      metas[at] = page.metas[slot] as number
+      at += 1
+    }
+    page.positions.fill(EMPTY)
+    this.#size -= page.size
+    page.size = 0
+    this.#dropPage(first, page)
+    return at
+  }
+
   #look(page: Page, index: number): boolean {
     const slot = slotOf(index)
     const position = page.positions[slot] as number // A slot lies within bounds.
@@ -139,8 +199,13 @@ export class PositionTable {
   }
 
   #page(index: number): Page | undefined {
-    const place = this.#places.get(pageNumber(index))
-    return place === undefined ? undefined : this.#pages[place]
+    const number = pageNumber(index)
+    if (number === this.#latestNumber) return this.#latest
+    const place = this.#places.get(number)
+    if (place === undefined) return undefined
+    this.#latestNumber = number
+    this.#latest = this.#pages[place]
+    return this.#latest
   }
 
   #addPage(index: number): Page {
@@ -155,6 +220,8 @@ export class PositionTable {
     const number = pageNumber(index)
     const place = this.#places.get(number) as number // It is there.
     this.#places.delete(number)
+    this.#latestNumber = 0
+    this.#latest = undefined
     this.#pages[place] = undefined
     this.#freePlaces.push(place)
     if (sparePages.length < SPARE_PAGES_MAX) sparePages.push(page)

@@ -2,9 +2,9 @@
 import type { LogIndex, Position } from '@warren/kernel'
 import type { Endings } from './endings/endings.ts'
 import type { MessageContents } from './message-contents.ts'
-import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, metaBytes } from './message-meta.ts'
+import { MESSAGE_REDELIVERED } from './message-meta.ts'
 import type { MessageTable } from './message-table.ts'
-import { type MessageCursor, mergeMessages, TableCursor } from './order/message-cursor.ts'
+import { type LoggedSums, type MessageCursor, mergeMessages, mergeRuns, TableCursor } from './order/message-cursor.ts'
 import { NO_DEADLINE } from './order/message-ring.ts'
 import { nearest } from './order/nearest.ts'
 import type { ReadyOrder } from './order/ready-order.ts'
@@ -170,16 +170,16 @@ export class HeldMessages {
     mergeMessages(this.#cursors(), (index, position, meta) => take(index as LogIndex, position as Position, meta))
   }
 
-  /** How many messages the log holds for the queue, and their body bytes. O(n), some ms a million: not counted on the way. */
-  inLog(): { readonly messages: number; readonly bytes: number } {
-    let messages = 0
-    let bytes = 0
-    this.tellAll((_index, _position, meta) => {
-      if ((meta & MESSAGE_LOGGED) === 0) return
-      messages += 1
-      bytes += metaBytes(meta)
-    })
-    return { messages, bytes }
+  /** Their indexes as `mergeRuns` tells them. Of a backlog without gaps that costs next to nothing. */
+  tellRuns(take: (first: number, count: number) => void): void {
+    mergeRuns(this.#cursors(), take)
+  }
+
+  /** What the log holds for the queue: not counted on the way. O(n) at first; then what waits in the middle of a backlog is known. */
+  inLog(): Readonly<LoggedSums> {
+    const sums = { messages: 0, bytes: 0 }
+    for (const cursor of this.#cursors()) cursor.countLogged(sums)
+    return sums
   }
 
   #cursors(): readonly MessageCursor[] {

@@ -1,4 +1,4 @@
-import { PositionTable } from '@warren/kernel'
+import { type PositionBatch, PositionTable } from '@warren/kernel'
 import { metaBytes } from './message-meta.ts'
 
 /** Messages by index: those handed out and not settled, those that came back, and all of a replica. */
@@ -19,5 +19,10 @@ export class MessageTable extends PositionTable {
     const isThere = super.take(index)
     if (isThere) this.#bytes -= metaBytes(this.takenMeta)
     return isThere
+  }
+
+  override takeAll(): Generator<PositionBatch, void> {
+    this.#bytes = 0
+    return super.takeAll()
   }
 }

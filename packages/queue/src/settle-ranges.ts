@@ -40,6 +40,12 @@ export class SettleRanges {
     this.#size += 1
   }
 
+  /** `count` neighbours from `first` on, above all that are there. */
+  addRun(first: number, count: number): void {
+    this.add(first)
+    this.#counts[this.#size - 1] = (this.#counts[this.#size - 1] as number) + count - 1 // There is one now.
+  }
+
   clear(): void {
     this.#size = 0
   }

@@ -12,7 +12,7 @@ import type { MessageLog, RecoveredQueue, RecoveredQueues } from '@warren/storag
 
 export class UnclaimedMessages {
   readonly #messageLog: MessageLog
-  readonly #queues: Map<QueueUid, RecoveredQueue>
+  readonly #queues: RecoveredQueues
   readonly #metadata: Pick<MetadataAccess, 'metadata'>
   readonly #isConnected: (node: NodeId) => boolean
 
@@ -22,7 +22,7 @@ export class UnclaimedMessages {
     metadata: Pick<MetadataAccess, 'metadata'>,
     isConnected: (node: NodeId) => boolean,
   ) {
-    this.#queues = new Map(recovered)
+    this.#queues = recovered
     this.#messageLog = messageLog
     this.#metadata = metadata
     this.#isConnected = isConnected

@@ -34,23 +34,22 @@ const RANGES_MAX = 4096
 /** More runs than that are not worth a comparison: some messages come twice. */
 const COMPARED_RUNS_MAX = 10_000
 
-/** What the queues may claim of `recovered`. Nothing to do unless a history was lost. */
+/** Leaves in `recovered` what the queues may claim. Nothing to do unless a history was lost. */
 export async function keepAside(options: KeepAsideOptions): Promise<RecoveredQueues> {
-  const { disk } = options
-  let { recovered } = options
+  const { disk, recovered } = options
   let history = await readLostHistory(disk)
   if (history?.dropped !== undefined && history.isLeftAgain === true) {
-    recovered = await dropFromLog({ ...options, recovered }, history.dropped)
+    await dropFromLog(options, history.dropped)
     const { dropped, isLeftAgain, ...rest } = history
     history = { ...rest, part: rest.part + 1 }
     await writeHistory(disk, history)
   }
   if (history === undefined) return recovered
-  const dropped = history.dropped ?? (await keepQueues({ ...options, recovered }, history))
+  const dropped = history.dropped ?? (await keepQueues(options, history))
   if (history.dropped === undefined) await writeHistory(disk, { ...history, dropped })
-  const left = await dropFromLog({ ...options, recovered }, dropped)
+  await dropFromLog(options, dropped)
   await forgetHistory(disk)
-  return left
+  return recovered
 }
 
 async function keepQueues(
@@ -73,8 +72,8 @@ async function keepQueues(
       if (history.isComplete || !metadata.mayComeYet(uid)) continue
     }
     const plan = planSalvage({ ...history, isThere }, lost, found, self)
-    const first = queue.indexes.findIndex((index) => index >= plan.keepFrom)
-    if (first >= 0) await keepQueue(options, store, { history, uid, lost, found, queue, plan, first })
+    const first = placeOf(plan.keepFrom, queue.indexes)
+    if (first < queue.indexes.length) await keepQueue(options, store, { history, uid, lost, found, queue, plan, first })
     if (Number.isFinite(plan.dropFrom)) dropped.push({ uid, from: plan.dropFrom })
   }
   await store.addLed(history.lineage, led)
@@ -147,31 +146,25 @@ function prefixOf({ incarnation, lineage, part }: LostHistory): string {
   return `${String(incarnation).padStart(10, '0')}-${lineage}-${part}-`
 }
 
-async function dropFromLog(
-  options: KeepAsideOptions,
-  dropped: NonNullable<LostHistory['dropped']>,
-): Promise<RecoveredQueues> {
+async function dropFromLog(options: KeepAsideOptions, dropped: NonNullable<LostHistory['dropped']>): Promise<void> {
   const { messageLog, recovered, metadata } = options
-  const left = new Map(recovered)
   for (const { uid, from } of dropped) {
     const queue = recovered.get(uid)
     if (queue === undefined) continue
     const kept = drop(messageLog, uid, queue, from)
-    if (metadata.queueByUid(uid) !== undefined) left.set(uid, kept)
+    if (metadata.queueByUid(uid) !== undefined) recovered.set(uid, kept)
     else {
       messageLog.releaseQueue(uid)
-      left.delete(uid)
+      recovered.delete(uid)
     }
   }
   await durable(messageLog)
-  return left
 }
 
 /** Settles and releases what is numbered `from` or later. */
 function drop(messageLog: MessageLog, uid: QueueUid, queue: RecoveredQueue, from: number): RecoveredQueue {
   const { positions, indexes, bodies, lastIndex, lastEpoch, notes } = queue
-  const at = indexes.findIndex((index) => index >= from)
-  const first = at < 0 ? indexes.length : at
+  const first = placeOf(from, indexes)
   const settled = new SettleRanges()
   const write = (): void => {
     messageLog.appendSettle(uid, lastEpoch, lastIndex, settled.firsts, settled.counts, settled.size)
@@ -216,4 +209,16 @@ function durable(messageLog: MessageLog): Promise<void> {
     }
     messageLog.flush()
   })
+}
+
+/** Of the first of the ascending `indexes` that is not below `index`; their number when there is none. */
+function placeOf(index: number, indexes: Float64Array): number {
+  let [low, high] = [0, indexes.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((indexes[middle] as number) < index)
+      low = middle + 1 // Within bounds.
+    else high = middle
+  }
+  return low
 }

@@ -18,7 +18,7 @@ describe('runs of indexes', () => {
       fc.property(sets, (all) => {
         const runs = IndexRuns.of(all)
         expect(members(runs)).toEqual(all)
-        expect(IndexRuns.gather((take) => all.forEach(take))).toEqual(runs)
+        expect(IndexRuns.gather((take) => all.map((index) => take(index, 1)))).toEqual(runs)
         expect(runs.total).toBe(all.length)
         const starts = all.filter((index) => !all.includes(index - 1))
         expect([...runs.firsts]).toEqual(starts)

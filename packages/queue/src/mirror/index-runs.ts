@@ -24,10 +24,10 @@ export class IndexRuns {
     return new IndexRuns(Float64Array.from(firsts), Float64Array.from(counts))
   }
 
-  /** Of the indexes that `tell` gives to its argument, ascending and each once. O(n), without a copy of them. */
-  static gather(tell: (take: (index: number) => void) => void): IndexRuns {
+  /** Of the runs that `tell` gives to its argument, ascending; those that touch become one. */
+  static gather(tell: (take: (first: number, count: number) => void) => void): IndexRuns {
     const runs = new SettleRanges()
-    tell((index) => runs.add(index))
+    tell((first, count) => runs.addRun(first, count))
     return new IndexRuns(runs.firsts.slice(0, runs.size), runs.counts.slice(0, runs.size))
   }
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { messageMeta, metaBytes } from '../message-meta.ts'
+import { MESSAGE_LOGGED, messageMeta, metaBytes } from '../message-meta.ts'
 import { MessageTable } from '../message-table.ts'
 import { SettleRanges } from '../settle-ranges.ts'
 import { ArrivalOrder } from './arrival-order.ts'
-import { mergeMessages } from './message-cursor.ts'
+import { mergeMessages, mergeRuns } from './message-cursor.ts'
 import { MessageRing, NO_DEADLINE } from './message-ring.ts'
 
 test('a message table knows the bytes of what is in it', () => {
@@ -121,3 +121,43 @@ test('of many with times of their own those go that are due, and the others keep
   }
   expect([ready.size, ready.nextDeadlineMs]).toEqual([0, NO_DEADLINE])
 })
+
+test.each([NO_DEADLINE, 5_000])(
+  'runs and sums of a backlog are those of its messages, while it changes (%d)',
+  (deadlineMs) => {
+    const ready = new ArrivalOrder()
+    let lastIndex = 2 ** 33
+    const push = (count: number, step: number): void => {
+      for (let i = 0; i < count; i += 1) {
+        lastIndex += step
+        ready.push(lastIndex, i, messageMeta(i % 7, i % 3 === 0 ? 0 : MESSAGE_LOGGED), 0, deadlineMs)
+      }
+    }
+    const compare = (): void => {
+      const [indexes, inRuns] = [[] as number[], [] as number[]]
+      const [expected, sums] = [
+        { messages: 0, bytes: 0 },
+        { messages: 0, bytes: 0 },
+      ]
+      mergeMessages(ready.cursors(), (index, _position, meta) => {
+        indexes.push(index)
+        if ((meta & MESSAGE_LOGGED) === 0) return
+        expected.messages += 1
+        expected.bytes += metaBytes(meta)
+      })
+      mergeRuns(ready.cursors(), (first, count) => inRuns.push(...Array.from({ length: count }, (_, i) => first + i)))
+      for (const cursor of ready.cursors()) cursor.countLogged(sums)
+      expect([inRuns.join() === indexes.join(), sums]).toEqual([true, expected])
+    }
+    push(15_000, 1)
+    push(5_000, 2)
+    compare()
+    for (const offset of [5_001, 5_002, 5_003, 9_002]) ready.pull(2 ** 33 + offset)
+    for (const offset of [5_002, 5_003])
+      ready.giveBack(2 ** 33 + offset, 1, messageMeta(9, MESSAGE_LOGGED), 0, deadlineMs)
+    compare()
+    for (let i = 0; i < 4_500; i += 1) ready.take()
+    push(4_500, 1)
+    compare()
+  },
+)

@@ -12,8 +12,7 @@ import { MessageRing, NO_DEADLINE } from './message-ring.ts'
 import { nearest } from './nearest.ts'
 import { PackedRing } from './packed-ring.ts'
 import type { ReadyOrder } from './ready-order.ts'
-
-type Ring = MessageRing | PackedRing
+import { type Ring, RingsCursor } from './rings-cursor.ts'
 
 export class ArrivalOrder implements ReadyOrder {
   #first = new MessageRing()
@@ -179,6 +178,7 @@ export class ArrivalOrder implements ReadyOrder {
 
   #addRing(): void {
     const full = this.#last
+    full.counted = undefined
     const packed = full === this.#first ? undefined : PackedRing.of(full)
     if (packed === undefined) this.#last = new MessageRing(true)
     else {
@@ -277,35 +277,5 @@ export class ArrivalOrder implements ReadyOrder {
     this.takenPosition = from.takenPosition
     this.takenMeta = from.takenMeta
     this.takenDeadlineMs = deadlineMs
-  }
-}
-
-class RingsCursor implements MessageCursor {
-  index = Number.POSITIVE_INFINITY
-  position = 0
-  meta = 0
-  readonly #rings: readonly Ring[]
-  #ring = 0
-  #place: number
-
-  constructor(rings: readonly Ring[]) {
-    this.#rings = rings
-    this.#place = (rings[0] as Ring).firstPlace // There is always one.
-    this.advance()
-  }
-
-  advance(): void {
-    for (let ring = this.#rings[this.#ring]; ring !== undefined; ring = this.#rings[this.#ring]) {
-      this.#place = ring.read(this.#place)
-      if (this.#place >= 0) {
-        this.index = ring.takenIndex
-        this.position = ring.takenPosition
-        this.meta = ring.takenMeta
-        return
-      }
-      this.#ring += 1
-      this.#place = this.#rings[this.#ring]?.firstPlace ?? 0
-    }
-    this.index = Number.POSITIVE_INFINITY
   }
 }

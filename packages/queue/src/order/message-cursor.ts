@@ -1,4 +1,5 @@
 /** Walks through messages in ascending order of their indexes, while they stay as they are. For slow paths. */
+import { MESSAGE_LOGGED, metaBytes } from '../message-meta.ts'
 import type { MessageTable } from '../message-table.ts'
 
 export interface MessageCursor {
@@ -7,6 +8,22 @@ export interface MessageCursor {
   readonly position: number
   readonly meta: number
   advance(): void
+  /** As `advance`, and past the neighbours that follow as far as that costs nothing; how many messages it has passed. */
+  advanceRun(): number
+  /** Adds those that the log has. It has not advanced yet. */
+  countLogged(sums: LoggedSums): void
+}
+
+/** Messages that the log holds, and their body bytes. */
+export interface LoggedSums {
+  messages: number
+  bytes: number
+}
+
+export function addIfLogged(sums: LoggedSums, meta: number): void {
+  if ((meta & MESSAGE_LOGGED) === 0) return
+  sums.messages += 1
+  sums.bytes += metaBytes(meta)
 }
 
 /** Of a table; `flags` are added to each meta. */
@@ -33,6 +50,17 @@ export class TableCursor implements MessageCursor {
     this.position = this.#table.takenPosition
     this.meta = (this.#table.takenMeta | this.#flags) >>> 0
   }
+
+  advanceRun(): number {
+    const from = this.#at
+    while (this.#indexes[this.#at] === this.index + this.#at - from + 1) this.#at += 1
+    this.advance()
+    return this.#at - from
+  }
+
+  countLogged(sums: LoggedSums): void {
+    for (; this.index !== Number.POSITIVE_INFINITY; this.advance()) addIfLogged(sums, this.meta)
+  }
 }
 
 /** Those of all cursors, ascending. O(n), if they come in runs, and O(n * cursors) at worst. */
@@ -40,6 +68,20 @@ export function mergeMessages(
   cursors: readonly MessageCursor[],
   take: (index: number, position: number, meta: number) => void,
 ): void {
+  merge(cursors, (cursor, end) => {
+    for (; cursor.index < end; cursor.advance()) take(cursor.index, cursor.position, cursor.meta)
+  })
+}
+
+/** Their indexes as runs of neighbours, ascending; one may begin where the one before ends. */
+export function mergeRuns(cursors: readonly MessageCursor[], take: (first: number, count: number) => void): void {
+  merge(cursors, (cursor, end) => {
+    while (cursor.index < end) take(cursor.index, cursor.advanceRun())
+  })
+}
+
+/** `pass` takes the cursor that is first up to where another one stands. */
+function merge(cursors: readonly MessageCursor[], pass: (cursor: MessageCursor, end: number) => void): void {
   for (;;) {
     let first: MessageCursor | undefined
     let end = Number.POSITIVE_INFINITY
@@ -50,6 +92,6 @@ export function mergeMessages(
       } else if (cursor.index < end) end = cursor.index
     }
     if (first === undefined || first.index === Number.POSITIVE_INFINITY) return
-    for (; first.index < end; first.advance()) take(first.index, first.position, first.meta)
+    pass(first, end)
   }
 }

@@ -12,6 +12,13 @@ export const NO_DEADLINE = Number.POSITIVE_INFINITY
 /** In place of a position. */
 const HOLE = -1
 
+/** Of a ring to which nothing is added any more: it holds as long as that has this size. */
+export interface CountedRing {
+  readonly size: number
+  readonly messages: number
+  readonly bytes: number
+}
+
 export class MessageRing {
   // The length stays a power of two, so that a mask replaces the modulo.
   #indexes: Float64Array
@@ -29,6 +36,8 @@ export class MessageRing {
   takenPosition = 0
   takenMeta = 0
   takenDeadlineMs = NO_DEADLINE
+  /** Belongs to `RingsCursor`. */
+  counted: CountedRing | undefined = undefined
 
   /** `isLarge`: it will be filled, so it need not grow. */
   constructor(isLarge = false) {
@@ -55,6 +64,12 @@ export class MessageRing {
   /** Likewise. */
   get firstPosition(): number {
     return this.#positions[this.#head] as number // As above.
+  }
+
+  /** Each index is the one after that before. There must be one. */
+  get isOneRun(): boolean {
+    const lastIndex = this.#indexes[(this.#head + this.#span - 1) & (this.#indexes.length - 1)] as number // By the mask.
+    return this.#holes === 0 && lastIndex - this.firstIndex === this.#span - 1
   }
 
   /** Nothing here expires before. */

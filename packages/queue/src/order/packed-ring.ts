@@ -2,7 +2,7 @@
  * A ring in the middle of a backlog, which nobody is near: four octets a message in place of twenty. Mostly indexes follow one another,
  * and what is known of one message holds for all of them; where it does not, that takes four octets more.
  */
-import { type MessageRing, NO_DEADLINE } from './message-ring.ts'
+import { type CountedRing, type MessageRing, NO_DEADLINE } from './message-ring.ts'
 
 const SPAN_MAX = 2 ** 32
 
@@ -24,6 +24,7 @@ export class PackedRing {
   takenPosition = 0
   takenMeta = 0
   readonly takenDeadlineMs = NO_DEADLINE
+  counted: CountedRing | undefined = undefined
 
   /** Undefined where messages expire, or where they lie too far apart. There must be one. O(n), some 10 ns each. */
   static of(ring: MessageRing): PackedRing | undefined {
@@ -59,6 +60,11 @@ export class PackedRing {
     this.#positions = positions
     this.#indexes = indexes
     this.#metas = metas ?? meta
+  }
+
+  /** As of a `MessageRing`. */
+  get isOneRun(): boolean {
+    return this.#indexes === undefined
   }
 
   /** Behind what is there. */

@@ -173,7 +173,7 @@ export class LocalQueue implements QueueHandle {
 
   /** All that is ready or unacknowledged. */
   heldRuns(): IndexRuns {
-    return IndexRuns.gather((take) => this.#machine.held.tellAll(take))
+    return IndexRuns.gather((take) => this.#machine.held.tellRuns(take))
   }
 
   /** Those behind `after`, ascending; `meta` as in message-meta.ts. */

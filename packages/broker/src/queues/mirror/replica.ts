@@ -18,6 +18,7 @@ import {
   type LogIndex,
   type NodeId,
   type Position,
+  type PositionBatch,
   type QueueUid,
   writeArrival,
 } from '@warren/kernel'
@@ -26,7 +27,7 @@ import { DurableMarks, IndexRuns, MESSAGE_LOGGED, MessageTable, ProducerTable, S
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
 import { DELIVERED_NOTE, type Note, QueueNotes, takeProducer } from '../queue-notes.ts'
-import { metaOf, recoverMessages } from '../resend/recover-messages.ts'
+import { metaOf, recoveredBatches } from '../resend/recover-messages.ts'
 import type { MirrorOpen } from './mirror-codec.ts'
 
 export interface ReplicaHost {
@@ -52,7 +53,7 @@ export class Replica implements TurnMember {
   stream = 0
   readonly #isDurable: boolean
   readonly #host: ReplicaHost
-  #messages = new MessageTable()
+  readonly #messages = new MessageTable()
   readonly #marks = new DurableMarks()
   /** Of those in the log. */
   readonly #settled = new SettleRanges()
@@ -134,7 +135,7 @@ export class Replica implements TurnMember {
   recover(recovered: RecoveredQueue): void {
     this.notes.recover(recovered.notes)
     this.notes.set(DELIVERED_NOTE, '') // It led then.
-    recoverMessages(recovered, (index, position, meta) => this.hold(index, position, meta))
+    for (const batch of recoveredBatches(recovered)) this.#holdAll(batch)
     this.#lastIndex = Math.max(this.#lastIndex, recovered.lastIndex)
   }
 
@@ -290,11 +291,8 @@ export class Replica implements TurnMember {
   }
 
   /** Ascending; where each lies is told by `take`. Then this replica is empty, and done. */
-  handOver(take: (index: LogIndex, position: Position, meta: number) => void): LogIndex {
-    this.#messages.forEach((index, position, meta) => {
-      take(index as LogIndex, position as Position, meta)
-    })
-    this.#messages = new MessageTable()
+  handOver(take: (batch: PositionBatch) => void): LogIndex {
+    for (const batch of this.#messages.takeAll()) take(batch)
     const isWhole = this.#producersEpoch === this.#epoch && this.#leaderProducers === undefined
     this.notes.producers.inherited = isWhole ? { epoch: this.#epoch, lastIndex: this.#lastIndex } : undefined
     this.#close()
@@ -315,15 +313,22 @@ export class Replica implements TurnMember {
     writeArrival(buffer, at, headFlags(buffer, at), arrivalMs)
   }
 
+  #holdAll({ indexes, positions, metas }: PositionBatch): void {
+    // i < length.
+    for (let i = 0; i < indexes.length; i += 1)
+      this.hold(indexes[i] as number, positions[i] as Position, metas[i] as number)
+  }
+
   #runs(): IndexRuns {
-    return IndexRuns.gather((take) => this.#messages.forEach(take))
+    return IndexRuns.gather((take) => this.#messages.forEachRun(take))
   }
 
   #wholeRuns(): IndexRuns {
     const { damage } = this.#host.messageLog
+    if (!damage.hasAny) return this.#runs()
     return IndexRuns.gather((take) => {
       this.#messages.forEach((index, position) => {
-        if (!damage.has(position as Position)) take(index)
+        if (!damage.has(position as Position)) take(index, 1)
       })
     })
   }

@@ -1,16 +1,16 @@
-import { HEAD_HAS_TTL, headBodyBytes, headFlags, type LogIndex, type Position } from '@warren/kernel'
+import { HEAD_HAS_TTL, headBodyBytes, headFlags, type PositionBatch } from '@warren/kernel'
 import { MESSAGE_LOGGED, MESSAGE_TIMED, messageMeta } from '@warren/queue'
 import type { RecoveredQueue } from '@warren/storage'
 
-/** Hands what the log has recovered of a queue to `take`, in its order. O(messages). */
-export function recoverMessages(
-  { positions, indexes, bodies }: RecoveredQueue,
-  take: (index: LogIndex, position: Position, meta: number) => void,
-): void {
-  for (let i = 0; i < positions.length; i += 1) {
-    const body = bodies[i] as number // i < length, as below.
-    const meta = body < 0 ? messageMeta(-1 - body, MESSAGE_LOGGED | MESSAGE_TIMED) : messageMeta(body, MESSAGE_LOGGED)
-    take(indexes[i] as LogIndex, positions[i] as Position, meta)
+const BATCH_MESSAGES = 4096
+
+/** What the log has recovered of a queue, in its order. O(messages). */
+export function* recoveredBatches({ positions, indexes, bodies }: RecoveredQueue): Generator<PositionBatch, void> {
+  const room = new Uint32Array(Math.min(BATCH_MESSAGES, bodies.length))
+  for (let from = 0; from < bodies.length; from += BATCH_MESSAGES) {
+    const to = from + BATCH_MESSAGES
+    const metas = metasOf(bodies.subarray(from, to), room)
+    yield { indexes: indexes.subarray(from, to), positions: positions.subarray(from, to), metas }
   }
 }
 
@@ -18,4 +18,12 @@ export function recoverMessages(
 export function metaOf(buffer: Buffer, at: number, flags: number): number {
   const timed = (headFlags(buffer, at) & HEAD_HAS_TTL) === 0 ? 0 : MESSAGE_TIMED
   return messageMeta(headBodyBytes(buffer, at), flags | timed)
+}
+
+function metasOf(bodies: Int32Array, room: Uint32Array): Uint32Array {
+  for (let i = 0; i < bodies.length; i += 1) {
+    const body = bodies[i] as number // i < length.
+    room[i] = body < 0 ? messageMeta(-1 - body, MESSAGE_LOGGED | MESSAGE_TIMED) : messageMeta(body, MESSAGE_LOGGED)
+  }
+  return room.subarray(0, bodies.length)
 }

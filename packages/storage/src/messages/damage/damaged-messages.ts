@@ -37,6 +37,10 @@ export class DamagedMessages {
     this.#chunks = new Map(chunks)
   }
 
+  get hasAny(): boolean {
+    return this.#chunks.size > 0
+  }
+
   /** Hot where it is false for all. Of a message that has a reference. */
   has(position: Position): boolean {
     return this.#chunks.size > 0 && this.#memory.awayChunkOf(position)?.isDamaged === true

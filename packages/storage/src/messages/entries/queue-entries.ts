@@ -120,7 +120,7 @@ export class QueueEntries {
     const end = start + entryBytes
     chunk.used = end
     sealEntry(chunk.view, start, end, blocks.segment.owner.seed)
-    blocks.segment.summary?.addEntry(chunk.buffer, start, end, blocks.nextOffset)
+    blocks.segment.summary?.addEntry(chunk.view, start, end, blocks.nextOffset)
     this.#options.appended(entryBytes)
     return blocks.append(chunk, start, end)
   }

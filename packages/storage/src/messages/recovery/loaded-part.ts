@@ -4,7 +4,7 @@ import { headBodyBytes, headTtlMs, NO_TTL } from '@warren/kernel'
 export interface LoadedPart {
   readonly locations: Float64Array
   readonly positions: Float64Array
-  readonly bodies: Float64Array
+  readonly bodies: Int32Array
 }
 
 /** As `RecoveredQueue.bodies` has it; `head`: where it lies in `buffer`. */

@@ -15,12 +15,12 @@ import type { AwayChunk } from '../paging/away-chunk.ts'
 import type { QueueTable } from '../queue-table.ts'
 import { type Segment, segmentOf } from '../segments/segment.ts'
 import { type SegmentFile, SegmentFiles, sync, write } from '../segments/segment-files.ts'
-import { readSummary } from '../summaries/segment-summary.ts'
 import { Format1Messages } from './format-1-messages.ts'
 import type { RecoveredQueues } from './recovered-queues.ts'
 import { loadMessages } from './recovery-load.ts'
 import { assertNothingBehind, RecoveryScan, type ScannedSegment, type SegmentBytes } from './recovery-scan.ts'
 import { SegmentReader } from './segment-reader.ts'
+import { SummaryReader } from './summary-reader.ts'
 
 /** What the log takes of the disk at a time. */
 export const SEGMENT_BYTES = 64 * 1024 * 1024
@@ -78,6 +78,7 @@ class LogRecovery {
   readonly #options: MessageLogOptions
   readonly #scan = new RecoveryScan()
   readonly #reader: SegmentReader
+  readonly #summaries: SummaryReader
   /** Of the newest segment that has any. */
   #lastBlockAt = 0
 
@@ -86,6 +87,7 @@ class LogRecovery {
     this.#chunks = chunks
     this.#log = log
     this.#reader = new SegmentReader(log)
+    this.#summaries = new SummaryReader(files)
     this.#crc32 = options.crc32
     this.#nodeId = options.nodeId ?? ''
     this.#pause = options.pause ?? NO_PAUSE
@@ -109,7 +111,8 @@ class LogRecovery {
       memoryBytes: this.#options.memoryBytes ?? Number.POSITIVE_INFINITY,
       segments,
       read: async (segment) => (await this.#reader.read(segment)).bytes,
-      readSummary: async (segment) => (segment.summarizing ? this.#files.readSummary(segment) : undefined),
+      readSummary: async (segment, next) =>
+        segment.summarizing ? (await this.#summaries.read(segment, next?.summarizing && next))?.bytes : undefined,
       old: new Format1Messages(this.#options.takeContent, readFormat1AtMs),
       pause: this.#pause,
     })
@@ -171,11 +174,11 @@ class LogRecovery {
 
   async #scanSegments(segments: readonly Segment[]): Promise<void> {
     for (const [i, segment] of segments.entries()) {
-      const scanned = await this.#scanSegment(segment)
+      const next = segments[i + 1]
+      const scanned = await this.#scanSegment(segment, next)
       segment.end = scanned.end
       segment.durableBlocks = scanned.blocks
       if (scanned.blocks > 0) this.#lastBlockAt = scanned.lastBlockAt
-      const next = segments[i + 1]
       if (next !== undefined) await this.#scanLostEnd(segment, next)
     }
     this.#reader.scanned()
@@ -196,15 +199,12 @@ class LogRecovery {
     segment.durableBlocks += 1
   }
 
-  async #scanSegment(segment: Segment): Promise<ScannedSegment> {
-    const summary = await this.#files.readSummary(segment)
-    const blocks = summary === undefined ? undefined : readSummary(summary, segment.owner)
-    if (summary === undefined || blocks === undefined) {
-      return this.#scan.scan(await this.#reader.read(segment), this.#pause)
-    }
+  async #scanSegment(segment: Segment, next: Segment | undefined): Promise<ScannedSegment> {
+    const summary = await this.#summaries.read(segment, next)
+    if (summary === undefined) return this.#scan.scan(await this.#reader.read(segment), this.#pause)
     segment.summarizing = Promise.resolve(true)
     const { id, file } = segment
-    return this.#scan.scanSummary({ id, fileName: file?.name ?? '' }, summary, blocks, this.#pause)
+    return this.#scan.scanSummary({ id, fileName: file?.name ?? '' }, summary.bytes, summary.blocks, this.#pause)
   }
 
   /** The segments up to the last one with blocks. Those behind it were prepared and come to nothing. */

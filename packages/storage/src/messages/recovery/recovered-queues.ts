@@ -8,7 +8,7 @@ export interface RecoveredQueue {
   /** Strictly ascending. */
   readonly indexes: Float64Array
   /** Of each its body octets; -1 less those, if it has a time to live of its own. */
-  readonly bodies: Float64Array
+  readonly bodies: Int32Array
   /** No index up to this one may be given out again in the life of this uid. */
   readonly lastIndex: LogIndex
   /** The epoch of the operation that `lastIndex` comes from. */
@@ -17,4 +17,5 @@ export interface RecoveredQueue {
   readonly notes: Notes
 }
 
-export type RecoveredQueues = ReadonlyMap<QueueUid, RecoveredQueue>
+/** Whoever takes a queue over takes it out: it has twenty octets for each message, which would stay as long as anybody knows the map. */
+export type RecoveredQueues = Map<QueueUid, RecoveredQueue>

@@ -1,4 +1,5 @@
 /** The second pass of recovery for a segment that has a summary: its live messages are known, and stay on disk. */
+import { assert } from '@warren/kernel'
 import type { Pause } from '../../pause.ts'
 import { ENTRY_COUNT, ENTRY_FLAGS, viewOf } from '../entries/entry.ts'
 import type { ChunkStore } from '../memory/chunk-store.ts'
@@ -10,11 +11,11 @@ import { forEachRecord, headAt } from '../summaries/segment-summary.ts'
 import { bodyOf, type LoadedPart } from './loaded-part.ts'
 import { locationOffset } from './recovery-scan.ts'
 
-/** Messages that one chunk has room for, as places in the part and in the summary. */
+/** Messages that one chunk has room for: from one place in the part up to another. */
 interface Group {
-  readonly places: number[]
-  readonly records: number[]
-  bytes: number
+  readonly from: number
+  readonly to: number
+  readonly bytes: number
 }
 
 /** As `loadSegment`. */
@@ -27,56 +28,69 @@ export async function loadSummarized(
 ): Promise<number> {
   const view = viewOf(summary)
   const { locations } = part
-  let liveBytes = 0
-  let group: Group = { places: [], records: [], bytes: 0 }
-  const end = (): void => {
-    if (group.places.length > 0) addChunk(summary, view, segment, part, chunks, group)
-    group = { places: [], records: [], bytes: 0 }
-  }
-  let next = 0
-  forEachRecord(summary, (offset, at) => {
-    if (next === locations.length || locationOffset(locations[next] as number) !== offset) return
-    const bytes = view.getUint32(at)
-    const isSingle = bytes > chunks.sharedRecordBytesMax
-    if (isSingle || group.bytes + bytes > chunks.chunkBytes) end()
-    group.places.push(next)
-    group.records.push(at)
-    group.bytes += bytes
-    liveBytes += bytes
-    next += 1
-    if (isSingle) end()
-  })
-  end()
+  const records = recordsOf(summary, locations)
   await pause()
+  let liveBytes = 0
+  for (let from = 0; from < records.length; ) {
+    const group = groupFrom(from, view, records, chunks)
+    addChunk(summary, view, segment, { ...part, records }, chunks, group)
+    liveBytes += group.bytes
+    from = group.to
+  }
   segment.liveMessages = locations.length
   segment.liveBytes = liveBytes
   return liveBytes
+}
+
+/** Where the entries of those locations lie in the summary. */
+function recordsOf(summary: Buffer, locations: Float64Array): Uint32Array {
+  const records = new Uint32Array(locations.length)
+  let found = 0
+  forEachRecord(summary, (offset, at) => {
+    if (found === locations.length || locationOffset(locations[found] as number) !== offset) return
+    records[found] = at
+    found += 1
+  })
+  assert(found === locations.length, 'a summary has the messages that were found in it')
+  return records
+}
+
+function groupFrom(from: number, view: DataView, records: Uint32Array, chunks: ChunkStore): Group {
+  const { sharedRecordBytesMax, chunkBytes } = chunks
+  let bytes = view.getUint32(records[from] as number) // Within bounds, as below.
+  let to = from + 1
+  if (bytes > sharedRecordBytesMax) return { from, to, bytes }
+  for (; to < records.length; to += 1) {
+    const next = view.getUint32(records[to] as number)
+    if (next > sharedRecordBytesMax || bytes + next > chunkBytes) break
+    bytes += next
+  }
+  return { from, to, bytes }
 }
 
 function addChunk(
   summary: Buffer,
   view: DataView,
   segment: Segment,
-  { locations, positions, bodies }: LoadedPart,
+  { locations, positions, bodies, records }: LoadedPart & { readonly records: Uint32Array },
   chunks: ChunkStore,
-  { places, records, bytes }: Group,
+  { from, to, bytes }: Group,
 ): void {
   const number = chunks.newNumber()
+  const firstPosition = chunks.positionOf({ number }, 0)
   const place = new ChunkPlace()
-  const messages = new AwayMessages(places.length)
+  const messages = new AwayMessages(to - from)
   let used = 0
-  // No iterator: for millions the collector would have more to do than this loop.
-  for (let i = 0; i < places.length; i += 1) {
-    const which = places[i] as number // i < length, and there is a record for each.
-    const at = records[i] as number
+  for (let i = from; i < to; i += 1) {
+    const at = records[i] as number // A group lies within the part, as below.
     const head = headAt(view, at)
-    place.add(used, locationOffset(locations[which] as number)) // `which` is within bounds.
+    place.add(used, locationOffset(locations[i] as number))
     messages.add(used, view.getUint16(at + ENTRY_COUNT) > 1, view.getUint8(at + ENTRY_FLAGS), summary, head)
-    positions[which] = chunks.positionOf({ number }, used)
-    bodies[which] = bodyOf(summary, head)
+    positions[i] = firstPosition + used
+    bodies[i] = bodyOf(summary, head)
     used += view.getUint32(at)
   }
-  const isSingle = places.length === 1 && bytes > chunks.sharedRecordBytesMax
+  const isSingle = to - from === 1 && bytes > chunks.sharedRecordBytesMax
   const facts = { number, segment, passing: undefined, place, used, isSingle, liveBytes: bytes, isSummarized: true }
   chunks.addAway(new AwayChunk(facts, messages.end()))
 }

@@ -10,7 +10,7 @@ import { type Disk, type DiskFile, DiskFullError, type Log, UnreadableError } fr
 import type { BlockOwner } from '../../block.ts'
 import type { Crc32 } from '../../crc32.ts'
 import { encodeFileHeader, FILE_HEADER_BYTES, ownerOf } from '../../file-header.ts'
-import { readSummary, SegmentSummary } from '../summaries/segment-summary.ts'
+import { type ReadSummary, readSummary, SegmentSummary } from '../summaries/segment-summary.ts'
 import { type Segment, segmentOf } from './segment.ts'
 
 const FILE_NAME = /^messages-(\d{1,15})\.segment$/
@@ -99,16 +99,22 @@ export class SegmentFiles {
     return this.#disk.replaceFile(summaryName(file), ...parts)
   }
 
-  /** Undefined when there is none of this segment. */
-  async readSummary({ file, owner }: Segment): Promise<Buffer | undefined> {
+  /** Undefined when there is none of this segment. `roomFor`: so many octets, to read it into. */
+  async readSummary({ file, owner }: Segment, roomFor: (bytes: number) => Buffer): Promise<ReadSummary | undefined> {
     if (!this.#hasSummaries || file === undefined || !this.#summaries.has(summaryName(file))) return undefined
-    const found = await this.#disk.readFile(summaryName(file)).catch((error: unknown) => {
+    let handle: DiskFile | undefined
+    try {
+      handle = await this.#disk.open(summaryName(file), 'existing')
+      const room = roomFor(await handle.size())
+      const bytes = room.subarray(0, await handle.read(room, 0))
+      const blocks = readSummary(bytes, owner)
+      return blocks === undefined ? undefined : { bytes, blocks }
+    } catch (error) {
       if (error instanceof UnreadableError) return undefined
       throw error
-    })
-    if (found === undefined) return undefined
-    const bytes = Buffer.from(found.buffer, found.byteOffset, found.length)
-    return readSummary(bytes, owner) === undefined ? undefined : bytes
+    } finally {
+      await handle?.close()
+    }
   }
 
   /** Durably. */

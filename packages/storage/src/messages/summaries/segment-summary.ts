@@ -8,7 +8,7 @@
  *
  * What messages that are gone told of their queues' indexes follows as settles without ranges, with the offset 0xffffffff.
  */
-import { contentStartOf } from '@warren/kernel'
+import { contentStartOf, MinHeap } from '@warren/kernel'
 import type { BlockOwner } from '../../block.ts'
 import {
   ENTRY_COUNT,
@@ -45,26 +45,33 @@ export interface SummarizedBlocks {
   readonly firstSequence: number
 }
 
+/** One that is whole, and of its segment. */
+export interface ReadSummary {
+  readonly bytes: Buffer
+  readonly blocks: SummarizedBlocks
+}
+
 /** One that is being gathered. */
 export class SegmentSummary {
   #buffer = Buffer.allocUnsafeSlow(4096)
+  #view = viewOf(this.#buffer)
   #used = 0
-  /** By record: offset of the entry in the segment, and where it lies in the buffer. */
-  readonly #offsets: number[] = []
-  readonly #starts: number[] = []
+  /** Where each stretch of records begins whose offsets ascend. */
+  readonly #runs: number[] = []
+  #lastOffset = Number.POSITIVE_INFINITY
   /** Nothing more is taken. */
   isClosed = false
 
   /** The entry from `at` to `end`, which is no message, lies at `offset` of the segment. */
-  addEntry(buffer: Buffer, at: number, end: number, offset: number): void {
-    if (!this.isClosed) this.#add(buffer, at, end, offset)
+  addEntry(view: DataView, at: number, end: number, offset: number): void {
+    if (!this.isClosed) this.#add(view, at, end, offset)
   }
 
   /** Its live messages. All of the chunk is on disk. Whether they were taken. O(live messages), some 0.1 µs each. */
   addChunk(chunk: Chunk): boolean {
     if (this.isClosed || chunk.passing !== undefined) return false
-    const { buffer, place } = chunk
-    forEachLive(chunk, (at, head) => this.#add(buffer, at, contentStartOf(buffer, head), place.offsetOf(at)))
+    const { buffer, view, place } = chunk
+    forEachLive(chunk, (at, head) => this.#add(view, at, contentStartOf(buffer, head), place.offsetOf(at)))
     return true
   }
 
@@ -74,7 +81,7 @@ export class SegmentSummary {
     const view = viewOf(entry)
     writePrefix(view, 0, QUEUE_ENTRY_BYTES, KIND_SETTLE, 0, 0)
     writeQueue(view, 0, uid, epoch, index)
-    this.#add(entry, 0, entry.length, BEHIND_ALL)
+    this.#add(view, 0, entry.length, BEHIND_ALL)
   }
 
   /** Closes it. Undefined when it is not worth its room. */
@@ -88,36 +95,47 @@ export class SegmentSummary {
     for (const [i, value] of [end, blocks, lastBlockAt].entries()) view.setUint32(CHECKED + i * 4, value)
     setNumber(view, CHECKED + 12, lastSequence)
     setNumber(view, CHECKED + 20, firstSequence)
-    const parts = [header, ...this.#inOrder()]
+    const parts = [header, this.#inOrder()]
     let crc = owner.crc32(header.subarray(CHECKED), owner.seed)
     for (const part of parts.slice(1)) crc = owner.crc32(part, crc)
     view.setUint32(8, crc)
     return parts
   }
 
-  /** Chunks were looked at in any order, and some entries twice, which does no harm. */
-  #inOrder(): readonly Buffer[] {
-    const offsets = this.#offsets
-    const isAscending = offsets.every((offset, i) => i === 0 || offset >= (offsets[i - 1] as number)) // i > 0.
-    if (isAscending) return [this.#buffer.subarray(0, this.#used)]
-    const order = Float64Array.from(offsets, (offset, i) => offset * offsets.length + i).sort()
+  /** Chunks were looked at in any order, and some entries twice, which does no harm. The runs are merged, a stretch at a time. */
+  #inOrder(): Buffer {
+    const [buffer, view, runs] = [this.#buffer, this.#view, this.#runs]
+    if (runs.length <= 1) return buffer.subarray(0, this.#used)
     const sorted = Buffer.allocUnsafeSlow(this.#used)
-    let at = 0
-    for (const place of order) {
-      const i = place % offsets.length
-      const end = this.#starts[i + 1] ?? this.#used
-      at += this.#buffer.copy(sorted, at, this.#starts[i], end)
+    const heads = [...runs]
+    const placeOf = (record: number, run: number): number => view.getUint32(record) * runs.length + run
+    const order = new MinHeap()
+    for (const [run, record] of runs.entries()) order.push(placeOf(record, run))
+    for (let filled = 0; order.size > 0; ) {
+      const run = order.pop() % runs.length
+      const from = heads[run] as number // There is one for each run.
+      const [end, next] = [runs[run + 1] ?? this.#used, order.peek() ?? Number.POSITIVE_INFINITY]
+      let to = from
+      while (to < end && placeOf(to, run) < next) to = endOfRecord(buffer, view, to)
+      filled += buffer.copy(sorted, filled, from, to)
+      heads[run] = to
+      if (to < end) order.push(placeOf(to, run))
     }
-    return [sorted]
+    return sorted
   }
 
-  #add(buffer: Buffer, at: number, end: number, offset: number): void {
-    const bytes = OFFSET_BYTES + end - at
+  #add(source: DataView, from: number, end: number, offset: number): void {
+    const bytes = OFFSET_BYTES + end - from
     if (this.#used + bytes > this.#buffer.length) this.#grow(this.#used + bytes)
-    this.#offsets.push(offset)
-    this.#starts.push(this.#used)
-    this.#buffer.writeUInt32BE(offset, this.#used)
-    buffer.copy(this.#buffer, this.#used + OFFSET_BYTES, at, end)
+    if (offset < this.#lastOffset) this.#runs.push(this.#used)
+    this.#lastOffset = offset
+    const view = this.#view
+    view.setUint32(this.#used, offset)
+    // Most have some fifty octets: a call of `copy` costs more than these loops.
+    let at = from
+    let to = this.#used + OFFSET_BYTES
+    for (; at + 4 <= end; at += 4, to += 4) view.setInt32(to, source.getInt32(at, true), true)
+    for (; at < end; at += 1, to += 1) view.setUint8(to, source.getUint8(at))
     this.#used += bytes
   }
 
@@ -125,6 +143,7 @@ export class SegmentSummary {
     const grown = Buffer.allocUnsafeSlow(Math.max(bytes, this.#buffer.length * 2))
     this.#buffer.copy(grown, 0, 0, this.#used)
     this.#buffer = grown
+    this.#view = viewOf(grown)
   }
 }
 
@@ -143,7 +162,7 @@ export function readSummary(bytes: Buffer, owner: BlockOwner): SummarizedBlocks 
   }
 }
 
-/** Of a summary that was read: `offset` of the entry in its segment, `at` where it lies in `bytes`. Returns false to stop. */
+/** Of a summary that was read: `offset` of the entry in its segment, `at` where it lies in `bytes`. Returns where it has stopped. */
 export function forEachRecord(
   bytes: Buffer,
   take: (offset: number, at: number) => void,
@@ -153,14 +172,16 @@ export function forEachRecord(
   const view = viewOf(bytes)
   let record = from
   while (record < to) {
-    const at = record + OFFSET_BYTES
-    take(view.getUint32(record), at)
-    record =
-      view.getUint8(at + ENTRY_KIND) === KIND_MESSAGE
-        ? contentStartOf(bytes, headAt(view, at))
-        : at + view.getUint32(at)
+    take(view.getUint32(record), record + OFFSET_BYTES)
+    record = endOfRecord(bytes, view, record)
   }
   return record
+}
+
+function endOfRecord(bytes: Buffer, view: DataView, record: number): number {
+  const at = record + OFFSET_BYTES
+  const isMessage = view.getUint8(at + ENTRY_KIND) === KIND_MESSAGE
+  return isMessage ? contentStartOf(bytes, headAt(view, at)) : at + view.getUint32(at)
 }
 
 /** Where the head of the message begins whose entry lies at `at`. */

@@ -1,5 +1,5 @@
 /** What a queue has when it is opened on its leader: each message with the time that it has left, its priority, and how often it has come back. */
-import { type LogIndex, NO_TTL, type Position } from '@warren/kernel'
+import { type LogIndex, NO_TTL, type Position, type PositionBatch } from '@warren/kernel'
 import { MESSAGE_REDELIVERED, MESSAGE_TIMED, type QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { TurnTime } from '../../../message/turn-time.ts'
@@ -25,40 +25,42 @@ export interface AdoptionOptions {
   readonly hasPriorities: boolean
   readonly messageLog: MessageLog
   readonly time: TurnTime
-  /** Whether a message counts as seen that lies above what the queue's reach covers; undefined when all do. */
-  readonly isSeen: ((index: LogIndex) => boolean) | undefined
+  /** Those that count as seen, although they lie above what the queue's reach covers; undefined when all do. */
+  readonly seen: ReadonlySet<number> | undefined
 }
 
 /**
  * Hands one message after the other to the machine, ascending; `meta` as in message-meta.ts. Heads are looked at only where they matter. A
  * time to live goes on by the clocks of those who had the message: what a clock is behind that comes later.
  */
-export function adoptWith(options: AdoptionOptions): (index: LogIndex, position: Position, meta: number) => void {
-  const { machine, eras, hasPriorities, messageLog, time, isSeen } = options
+export function adoptWith(options: AdoptionOptions): (batch: PositionBatch) => void {
+  const { machine, eras, hasPriorities, messageLog, time, seen } = options
   const { nowMs, wallMs } = time
   const marked = (index: LogIndex, meta: number, priority: number): number => {
-    const isMarked = isSeen === undefined || machine.reach.covers(index, priority) || isSeen(index)
+    const isMarked = seen === undefined || machine.reach.covers(index, priority) || (seen.size > 0 && seen.has(index))
     return isMarked ? (meta | MESSAGE_REDELIVERED) >>> 0 : meta
   }
-  return (index, position, meta) => {
-    const queueTtlMs = eras.ttlOf(index)
-    const isTimed = queueTtlMs !== Number.POSITIVE_INFINITY || (meta & MESSAGE_TIMED) !== 0
-    if (!isTimed && !hasPriorities) {
-      machine.adopt(index, position, marked(index, meta, 0))
-      return
-    }
+  const adoptByHead = (index: LogIndex, position: Position, meta: number): void => {
     messageLog.readHead(position)
     const { ttlMs: ownTtlMs, arrivalMs, priority } = messageLog.head
-    const ttlMs = ownTtlMs === NO_TTL ? queueTtlMs : Math.min(ownTtlMs, queueTtlMs)
+    const ttlMs = ownTtlMs === NO_TTL ? eras.ttlOf(index) : Math.min(ownTtlMs, eras.ttlOf(index))
     const ageMs = Math.max(0, wallMs - arrivalMs)
     machine.adopt(index, position, marked(index, meta, priority), priority, nowMs - ageMs + ttlMs)
+  }
+  const needsHeads = hasPriorities || eras.hasAny
+  return ({ indexes, positions, metas }) => {
+    for (let i = 0; i < indexes.length; i += 1) {
+      const index = indexes[i] as LogIndex // i < length, as below.
+      const meta = metas[i] as number
+      if (needsHeads || (meta & MESSAGE_TIMED) !== 0) adoptByHead(index, positions[i] as Position, meta)
+      else machine.adopt(index, positions[i] as Position, marked(index, meta, 0))
+    }
   }
 }
 
 /** Those that have come back, or that another leader had handed out before this queue got them. */
-export function seenOf(notes: QueueNotes): (index: LogIndex) => boolean {
-  const keys = new Set(notes.startingWith(RETURNS_NOTE).map(([key]) => key))
-  return (index) => keys.size > 0 && keys.has(returnsNote(index))
+export function seenOf(notes: QueueNotes): ReadonlySet<number> {
+  return new Set(notes.startingWith(RETURNS_NOTE).map(([key]) => Number(key.slice(RETURNS_NOTE.length))))
 }
 
 /**

@@ -6,7 +6,7 @@ import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { TurnTime } from '../../../message/turn-time.ts'
 import type { Replica } from '../../mirror/replica.ts'
 import { DELIVERED_NOTE, type QueueNotes } from '../../queue-notes.ts'
-import { recoverMessages } from '../../resend/recover-messages.ts'
+import { recoveredBatches } from '../../resend/recover-messages.ts'
 import type { LocalRequest } from '../queue-pump.ts'
 import { adoptWith, recallReturns, seenOf } from './adopt-messages.ts'
 import { ofThisOrder } from './order-word.ts'
@@ -46,9 +46,9 @@ export class Inheritance {
     const told = recovered === undefined ? replica?.deliveredWord : ownWord(notes.get(DELIVERED_NOTE), record)
     const word = ofThisOrder(told, record)
     if (word !== undefined) machine.reach.read(word)
-    const isSeen = word === undefined ? undefined : seenOf(notes)
-    const take = adoptWith({ machine, eras: this.#eras, hasPriorities, messageLog, time, isSeen })
-    if (recovered !== undefined) recoverMessages(recovered, take)
+    const seen = word === undefined ? undefined : seenOf(notes)
+    const take = adoptWith({ machine, eras: this.#eras, hasPriorities, messageLog, time, seen })
+    if (recovered !== undefined) for (const batch of recoveredBatches(recovered)) take(batch)
     const last = recovered?.lastIndex ?? replica?.handOver(take)
     if (last !== undefined) machine.skipTo(last)
     recallReturns(machine, notes, time)

@@ -28,10 +28,17 @@ export class TtlEras {
     this.#eras = known.length === 0 ? [{ first: 0, ttlMs: declaredMs }] : known
   }
 
-  /** Infinity for none. */
+  /** Whether it has given any. */
+  get hasAny(): boolean {
+    return this.#eras.some(({ ttlMs }) => ttlMs !== Number.POSITIVE_INFINITY)
+  }
+
+  /** Infinity for none. Asked for each message that a queue is opened with. */
   ttlOf(index: LogIndex): number {
-    const era = this.#eras.findLast(({ first }) => first <= index) ?? this.#eras[0]
-    return era?.ttlMs ?? Number.POSITIVE_INFINITY
+    const eras = this.#eras
+    let at = eras.length - 1
+    while (at > 0 && (eras[at] as Era).first > index) at -= 1 // Within bounds, as below: there is always one.
+    return (eras[at] as Era).ttlMs
   }
 
   /** From `first` on messages have this time to live. The text of the note, if that is news. */

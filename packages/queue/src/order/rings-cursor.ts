@@ -1,0 +1,65 @@
+/** Through the rings of an `ArrivalOrder`. Of a backlog it passes whole rings at once, where it can. */
+import { addIfLogged, type LoggedSums, type MessageCursor } from './message-cursor.ts'
+import type { MessageRing } from './message-ring.ts'
+import type { PackedRing } from './packed-ring.ts'
+
+export type Ring = MessageRing | PackedRing
+
+export class RingsCursor implements MessageCursor {
+  index = Number.POSITIVE_INFINITY
+  position = 0
+  meta = 0
+  readonly #rings: readonly Ring[]
+  #ring = 0
+  #place: number
+
+  constructor(rings: readonly Ring[]) {
+    this.#rings = rings
+    this.#place = (rings[0] as Ring).firstPlace // There is always one.
+    this.advance()
+  }
+
+  advance(): void {
+    for (let ring = this.#rings[this.#ring]; ring !== undefined; ring = this.#nextRing()) {
+      this.#place = ring.read(this.#place)
+      if (this.#place >= 0) {
+        this.index = ring.takenIndex
+        this.position = ring.takenPosition
+        this.meta = ring.takenMeta
+        return
+      }
+    }
+    this.index = Number.POSITIVE_INFINITY
+  }
+
+  advanceRun(): number {
+    const ring = this.#rings[this.#ring] as Ring // It stands at a message.
+    const count = ring.isOneRun ? ring.firstIndex + ring.size - this.index : 1
+    if (ring.isOneRun) this.#nextRing()
+    this.advance()
+    return count
+  }
+
+  countLogged(sums: LoggedSums): void {
+    for (const [at, ring] of this.#rings.entries()) {
+      const isBetween = at > 0 && at < this.#rings.length - 1
+      const { messages, bytes } = isBetween && ring.counted?.size === ring.size ? ring.counted : countIn(ring)
+      ring.counted = isBetween ? { size: ring.size, messages, bytes } : undefined
+      sums.messages += messages
+      sums.bytes += bytes
+    }
+  }
+
+  #nextRing(): Ring | undefined {
+    this.#ring += 1
+    const ring = this.#rings[this.#ring]
+    this.#place = ring?.firstPlace ?? 0
+    return ring
+  }
+}
+
+function countIn(ring: Ring): LoggedSums {
+  const sums = { messages: 0, bytes: 0 }
+  for (let place = ring.read(ring.firstPlace); place >= 0; place = ring.read(place)) addIfLogged(sums, ring.takenMeta)
+  return sums
+}

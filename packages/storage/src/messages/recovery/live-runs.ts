@@ -1,0 +1,168 @@
+/**
+ * The live messages of all queues, and in which segments they lie: as runs of neighbours in a queue that lie in one segment. So the second pass
+ * of recovery takes a segment at a time, and needs no list of all messages beside those of the queues.
+ */
+import type { NumberMap, QueueUid } from '@warren/kernel'
+import type { Pause } from '../../pause.ts'
+import type { LoadedPart } from './loaded-part.ts'
+import type { RecoveredQueue, RecoveredQueues } from './recovered-queues.ts'
+import { locationSegment, type RecoveryScan } from './recovery-scan.ts'
+
+/** Between two pauses: some milliseconds. */
+const STEP_MESSAGES = 100_000
+/** What a queue without messages costs, in messages. */
+const QUEUE_MESSAGES = 10
+
+/** Of one segment; run `i` has the messages of `queues[i]` from `froms[i]` up to `tos[i]`. */
+interface Runs {
+  readonly queues: RecoveredQueue[]
+  readonly froms: number[]
+  readonly tos: number[]
+  messages: number
+}
+
+export class LiveRuns {
+  /** With locations in place of positions, until `place` has been called for the segment. */
+  readonly recovered: RecoveredQueues = new Map()
+  readonly #bySegment = new Map<number, Runs>()
+  /** What parts are cut from: pages that were never touched cost more than all that is done with them. */
+  #room: LoadedPart = roomFor(0)
+  #messagesAtPause = 0
+
+  /** Takes the live messages out of `scan`. */
+  static async of(scan: RecoveryScan, pause: Pause): Promise<LiveRuns> {
+    const runs = new LiveRuns()
+    for (const uid of scan.queues.uids()) await runs.#addQueue(uid as QueueUid, scan, pause)
+    return runs
+  }
+
+  /** The ordinals of the segments that have any, ascending. */
+  segments(): readonly number[] {
+    return [...this.#bySegment.keys()].sort((left, right) => left - right)
+  }
+
+  /** Each location once, whatever queues it is in. Valid until the next call. */
+  partOf(segment: number): LoadedPart {
+    const { queues, froms, tos, messages } = this.#runsOf(segment)
+    if (this.#room.locations.length < messages) this.#room = roomFor(messages * 2)
+    const all = this.#room.locations.subarray(0, messages)
+    let filled = 0
+    for (const [run, { positions }] of queues.entries()) {
+      const locations = positions.subarray(froms[run], tos[run])
+      all.set(locations, filled)
+      filled += locations.length
+    }
+    const count = isAscending(all) ? messages : distinct(all.sort())
+    const { positions, bodies } = this.#room
+    return {
+      locations: all.subarray(0, count),
+      positions: positions.subarray(0, count),
+      bodies: bodies.subarray(0, count).fill(0),
+    }
+  }
+
+  /** Puts what has become known of the segment's messages in place of their locations, and counts references beyond the first. */
+  place(segment: number, { locations, positions, bodies }: LoadedPart, extraReferences: NumberMap): void {
+    const { queues, froms, tos, messages } = this.#runsOf(segment)
+    const isReferenced = messages > locations.length ? new Uint8Array(locations.length) : undefined
+    for (const [run, queue] of queues.entries()) {
+      const to = tos[run] as number // There is one for each queue, as below.
+      let at = -1
+      for (let i = froms[run] as number; i < to; i += 1) {
+        const location = queue.positions[i] as number // A run lies within its queue.
+        // The next message of a queue is mostly the next one in the log.
+        at = locations[at + 1] === location ? at + 1 : indexOf(locations, location)
+        const position = positions[at] as number // Every location is in `locations`.
+        queue.positions[i] = position
+        queue.bodies[i] = bodies[at] as number
+        if (isReferenced === undefined) continue
+        if (isReferenced[at] === 1) extraReferences.set(position, (extraReferences.get(position) ?? 0) + 1)
+        isReferenced[at] = 1
+      }
+    }
+    this.#bySegment.delete(segment)
+  }
+
+  async #addQueue(uid: QueueUid, { live, queues, notes }: RecoveryScan, pause: Pause): Promise<void> {
+    const table = live.get(uid)
+    live.delete(uid)
+    const size = table?.size ?? 0
+    const queue: RecoveredQueue = {
+      ...{ positions: new Float64Array(size), indexes: new Float64Array(size), bodies: new Int32Array(size) },
+      ...{ lastIndex: queues.lastIndex(uid), lastEpoch: queues.lastEpoch(uid), notes: notes.of(uid) },
+    }
+    this.recovered.set(uid, queue)
+    let filled = 0
+    for (const { indexes, positions } of table?.takeAll() ?? []) {
+      queue.indexes.set(indexes, filled)
+      queue.positions.set(positions, filled)
+      this.#addRuns(queue, filled, filled + indexes.length)
+      filled += indexes.length
+      await this.#worked(indexes.length, pause)
+    }
+    await this.#worked(QUEUE_MESSAGES, pause)
+  }
+
+  async #worked(messages: number, pause: Pause): Promise<void> {
+    this.#messagesAtPause += messages
+    if (this.#messagesAtPause < STEP_MESSAGES) return
+    this.#messagesAtPause = 0
+    await pause()
+  }
+
+  #addRuns(queue: RecoveredQueue, first: number, end: number): void {
+    const { positions: locations } = queue
+    for (let from = first, to = first; from < end; from = to) {
+      const segment = locationSegment(locations[from] as number) // Within bounds, as below.
+      while (to < end && locationSegment(locations[to] as number) === segment) to += 1
+      const runs = this.#runsOf(segment)
+      runs.queues.push(queue)
+      runs.froms.push(from)
+      runs.tos.push(to)
+      runs.messages += to - from
+    }
+  }
+
+  #runsOf(segment: number): Runs {
+    const runs = this.#bySegment.get(segment) ?? { queues: [], froms: [], tos: [], messages: 0 }
+    this.#bySegment.set(segment, runs)
+    return runs
+  }
+}
+
+function roomFor(messages: number): LoadedPart {
+  return {
+    locations: new Float64Array(messages),
+    positions: new Float64Array(messages),
+    bodies: new Int32Array(messages),
+  }
+}
+
+/** Each above the one before. */
+function isAscending(numbers: Float64Array): boolean {
+  for (let i = 1; i < numbers.length; i += 1) if ((numbers[i] as number) <= (numbers[i - 1] as number)) return false
+  return true
+}
+
+/** Moves each value once to the front, and says how many there are. */
+function distinct(sorted: Float64Array): number {
+  let kept = 0
+  for (let i = 0; i < sorted.length; i += 1) {
+    if (kept > 0 && sorted[i] === sorted[kept - 1]) continue
+    sorted[kept] = sorted[i] as number // kept <= i < length.
+    kept += 1
+  }
+  return kept
+}
+
+/** Binary search for a value that is there. */
+function indexOf(sorted: Float64Array, value: number): number {
+  let low = 0
+  let high = sorted.length - 1
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((sorted[middle] as number) < value) low = middle + 1
+    else high = middle
+  }
+  return low
+}
