@@ -12,8 +12,8 @@ import type { PassingFiles } from './passing-files.ts'
 
 /** In one step: some 50 µs each. A block that is written has no more. */
 const LEAVING_MAX = 16
-/** The same once a second. */
-const RESTING_MAX = 64
+/** The same once a second, where there is no hurry: so of small messages, each of which is looked at, no more than of large ones. */
+const RESTING = { chunks: 64, messages: 65_536 }
 const LOOKS_MAX = 1024
 /** Whoever waits for a chunk looks at it in the turn in which it has come, if at all. */
 export const AWAITED_CALLS = 2
@@ -41,15 +41,17 @@ export class MemoryBudget {
   /** To be called each second or so. What nobody looks at leaves little by little, so that a node at rest is small. */
   rest(): void {
     for (const chunk of this.#chunks.all()) if (chunk.awaited > 0) chunk.awaited -= 1
-    this.step(this.#bytes * REST_SHARE, RESTING_MAX)
+    this.step(this.#bytes * REST_SHARE, RESTING.chunks, RESTING.messages)
   }
 
   /** Cheap while there is enough. */
-  step(bytes = this.#bytes, leavingMax = LEAVING_MAX): void {
+  step(bytes = this.#bytes, leavingMax = LEAVING_MAX, messagesMax = Number.POSITIVE_INFINITY): void {
     const chunks = this.#chunks
     const passing: Chunk[] = []
     let left = leavingMax
+    let messages = 0
     for (let looks = Math.min(LOOKS_MAX, 2 * chunks.size); looks > 0 && left > 0; looks -= 1) {
+      if (messages >= messagesMax) break
       if (chunks.usedBytes - passing.length * chunks.chunkBytes <= bytes) break
       const chunk = this.#next()
       if (chunk === undefined || !mayLeave(chunk)) continue
@@ -57,6 +59,7 @@ export class MemoryBudget {
         chunk.isTouched = false
         continue
       }
+      messages += isOnDisk(chunk) ? chunk.liveMessages : 0
       if (isOnDisk(chunk)) chunks.leave(chunk)
       else if (!this.#passing.isBusy && passing.length < PASSING_MAX && !passing.includes(chunk)) passing.push(chunk)
       else continue
