@@ -105,7 +105,7 @@ export class RemoteQueue implements QueueHandle {
   }
 
   takeBack(indexes: Float64Array): void {
-    for (const index of indexes) this.settle(index as LogIndex, 'requeue') // As it was given.
+    for (let i = 0; i < indexes.length; i += 1) this.settle(indexes[i] as LogIndex, 'requeue') // As it was given.
   }
 
   deliverNow(): void {

@@ -12,6 +12,7 @@ import type { ChannelTap } from '../../firehose/channel-tap.ts'
 import { bodyOffset, isOneCopy, writeBody } from './body-writer.ts'
 import type { Consumer } from './consumer.ts'
 import { Unacked } from './unacked.ts'
+import { unackedByQueue } from './unacked-by-queue.ts'
 
 /** Where deliveries come from: a consumer's queue, or one asked by basic.get. */
 export interface DeliverySource {
@@ -241,19 +242,12 @@ export class Deliveries {
   giveBackAll(): void {
     this.#handOutBefore()
     const unacked = this.#unacked
-    const returned = new Map<QueueHandle, number[]>()
-    for (let place = 0; place < unacked.span; place += 1) {
-      const source = this.#sources[unacked.sourceAt(place)] // None has the place of a hole.
-      if (source === undefined || source.isMoved) continue
-      const indexes = returned.get(source.queue)
-      if (indexes === undefined) returned.set(source.queue, [unacked.indexAt(place)])
-      else indexes.push(unacked.indexAt(place))
-    }
+    const returned = unackedByQueue(unacked, this.#sources)
     this.#givenBack += unacked.count
     this.#consumed = 0
     unacked.clear()
     for (const source of this.#sources) if (source !== undefined) source.unacked = 0
-    for (const [queue, indexes] of returned) queue.takeBack(Float64Array.from(indexes))
+    for (const [queue, indexes] of returned) queue.takeBack(indexes)
   }
 
   /**

@@ -1,10 +1,11 @@
 /** What a peer holds unacknowledged of one queue here: index -> consumer id (0 for basic.get). */
-import { type LogIndex, NumberMap } from '@warren/kernel'
+import { type LogIndex, PositionTable } from '@warren/kernel'
 import type { LocalQueue } from '../local/local-queue.ts'
 
 export class HeldMessages {
   readonly queue: LocalQueue
-  readonly #indexes = new NumberMap()
+  /** With the consumer in place of a position. */
+  #indexes = new PositionTable()
 
   constructor(queue: LocalQueue) {
     this.queue = queue
@@ -15,21 +16,19 @@ export class HeldMessages {
   }
 
   add(index: LogIndex, consumerId: number): void {
-    this.#indexes.set(index, consumerId)
+    this.#indexes.take(index) // In place of whoever had it.
+    this.#indexes.set(index, consumerId, 0)
   }
 
   /** The consumer that held it; -1 when the peer does not hold it (any more). */
   take(index: LogIndex): number {
-    const consumerId = this.#indexes.get(index)
-    if (consumerId === undefined) return -1
-    this.#indexes.delete(index)
-    return consumerId
+    return this.#indexes.take(index) ? this.#indexes.takenPosition : -1
   }
 
-  /** The peer has gone: all of it may be delivered again. O(n log n). */
+  /** The peer has gone: all of it may be delivered again. O(n). */
   requeueAll(): void {
-    const indexes = this.#indexes.sortedKeys()
-    this.#indexes.clear()
+    const indexes = this.#indexes.sortedIndexes()
+    this.#indexes = new PositionTable()
     this.queue.takeBack(indexes)
   }
 }

@@ -22,7 +22,7 @@
  * When this node's log falls behind, the peer is told to stop its publishers, and to go on when the gate opens.
  */
 import { ByteReader, readU16, readU32, readU64 } from '@warren/codec'
-import { type LogIndex, MessageInHand, type QueueUid, type Result } from '@warren/kernel'
+import { MessageInHand, type QueueUid, type Result } from '@warren/kernel'
 import { SettleRanges } from '@warren/queue'
 import type { ConfirmParts } from '../confirm-parts.ts'
 import type { GateWaiter } from '../flow-gate.ts'
@@ -32,6 +32,7 @@ import type { LocalQueue } from '../local/local-queue.ts'
 import { PublishParts } from '../publish-parts.ts'
 import type { CancelReason, GotMessage, QueueError } from '../queue-handle.ts'
 import { HeldMessages } from './held-messages.ts'
+import { takeSettles } from './incoming-settles.ts'
 import {
   DELETE_IF_EMPTY,
   DELETE_IF_UNUSED,
@@ -47,10 +48,7 @@ import {
   KIND_PURGE,
   KIND_SETTLE,
   KIND_STATISTICS,
-  outcomeOf,
   PUBLISH_HEADER_BYTES,
-  RANGE_BYTES,
-  RANGES_HEADER_BYTES,
   readConsume,
   UID_BYTES,
   writeConsumerFacts,
@@ -60,9 +58,6 @@ import { writeCancelled, writeSettled } from './outgoing-settles.ts'
 import { PeerConsumer } from './peer-consumer.ts'
 import type { PeerLane } from './peer-lane.ts'
 import { LinkAnswers } from './requests/link-answers.ts'
-
-/** Indexes in one range; more is nonsense, since nobody holds so many. */
-const RANGE_LENGTH_MAX = 16_777_216
 
 /** The queues that this node owns. */
 export interface OwnedQueues {
@@ -223,35 +218,10 @@ export class LinkHandler implements ConfirmParts, GateWaiter {
 
   #settle(buffer: Buffer, start: number, end: number): void {
     const held = this.#held.get(readU64(buffer, start) as QueueUid)
-    const known = outcomeOf(buffer[start + UID_BYTES] as number)
-    if (held === undefined || known === undefined) return
-    if (known === 'requeue') held.queue.deliverNow()
-    let at = start + UID_BYTES + 1
-    const rangeCount = readU32(buffer, at)
-    at += RANGES_HEADER_BYTES
-    const outcome = at + rangeCount * RANGE_BYTES < end ? 'release' : known
-    let creditedId = 0
-    let credit = 0
-    for (let range = 0; range < rangeCount; range += 1) {
-      const first = readU64(buffer, at)
-      const length = Math.min(readU32(buffer, at + 8), RANGE_LENGTH_MAX)
-      at += RANGE_BYTES
-      for (let index = first; index < first + length; index += 1) {
-        const consumerId = held.take(index as LogIndex) // I2
-        if (consumerId < 0) continue
-        held.queue.settle(index as LogIndex, outcome)
-        if (consumerId !== creditedId) {
-          this.#creditSettled(creditedId, credit)
-          creditedId = consumerId
-          credit = 0
-        }
-        credit += 1
-      }
-    }
-    this.#creditSettled(creditedId, credit)
+    if (held !== undefined) takeSettles(held, buffer, start + UID_BYTES, end, this.#creditSettled)
   }
 
-  #creditSettled(consumerId: number, messages: number): void {
+  readonly #creditSettled = (consumerId: number, messages: number): void => {
     if (consumerId === 0 || messages === 0) return
     const consumer = this.#consumers.get(consumerId)
     if (consumer !== undefined && !consumer.isCreditedWhenTaken) consumer.credit(messages, 0)

@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { consume, QueueCluster, TestSink } from '../../../../test-support/queue-cluster.ts'
+import type { LocalQueue } from '../local-queue.ts'
 import { RETURNED_MAX } from './mass-return.ts'
 
 test('what comes back by the thousand comes a part in each turn, and whole and in order for everybody', async () => {
@@ -42,4 +43,25 @@ test('a queue that is deleted meanwhile answers whoever waits', async () => {
   cluster.node('a').directory.localQueue(uid)?.close('queueDeleted')
   expect(answers).toEqual([{ ok: false, error: { kind: 'notFound' } }])
   expect(cluster.node('a').messageLog.liveMessages).toBe(0)
+})
+
+test('so does what a consumer of another node had', async () => {
+  const cluster = await QueueCluster.open('a', 'b')
+  const uid = await cluster.declare('q', 'a')
+  const queue = cluster.handle('b', uid)
+  const [gone, next] = [new TestSink(), new TestSink()]
+  consume(queue, gone)
+  const count = 2 * RETURNED_MAX + 1
+  for (let i = 0; i < count; i += 1) cluster.publish('a', [cluster.handle('a', uid)], `m${i}`, { persistent: false })
+  await cluster.quiet()
+  gone.handle?.cancel(() => {})
+  consume(cluster.handle('a', uid), next)
+  await cluster.quiet()
+
+  const local = cluster.node('a').directory.localQueue(uid) as LocalQueue
+  const step = vi.spyOn(local.pump.returning, 'step')
+  queue.takeBack(Float64Array.from(gone.indexes))
+  await cluster.quiet()
+  expect(step).toHaveBeenCalledTimes(3)
+  expect(next.seen).toEqual(gone.seen.map((text) => `${text}*`))
 })

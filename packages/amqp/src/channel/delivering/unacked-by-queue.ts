@@ -1,0 +1,30 @@
+/** What a channel that ends gives back to each queue. There may be a million: no list grows, and no map is asked for each. */
+import type { QueueHandle } from '@warren/broker'
+import type { Unacked } from './unacked.ts'
+
+interface Source {
+  readonly queue: QueueHandle
+  readonly unacked: number
+  readonly isMoved: boolean
+}
+
+/** Indexes, in the order of their tags; `sources` by their slots. Those of a queue that leads elsewhere now are left out. */
+export function unackedByQueue(
+  unacked: Unacked,
+  sources: readonly (Source | undefined)[],
+): ReadonlyMap<QueueHandle, Float64Array> {
+  const holding = sources.map((source) => (source?.isMoved === false && source.unacked > 0 ? source : undefined))
+  const counts = new Map<QueueHandle, number>()
+  for (const source of holding) {
+    if (source !== undefined) counts.set(source.queue, (counts.get(source.queue) ?? 0) + source.unacked)
+  }
+  const lists = new Map([...counts].map(([queue, count]) => [queue, { indexes: new Float64Array(count), size: 0 }]))
+  const bySlot = holding.map((source) => (source === undefined ? undefined : lists.get(source.queue)))
+  for (let place = 0; place < unacked.span; place += 1) {
+    const list = bySlot[unacked.sourceAt(place)] // None has the place of a hole.
+    if (list === undefined) continue
+    list.indexes[list.size] = unacked.indexAt(place)
+    list.size += 1
+  }
+  return new Map([...lists].map(([queue, { indexes }]) => [queue, indexes]))
+}
