@@ -74,7 +74,9 @@ async function measure({ name, uri, folder, processId, killAndStart }: Measured)
     'killed, until the first message is had',
     `${((await took(() => restart(uri, killAndStart))) / 1000).toFixed(1)} s`,
   )
-  print('memory after the start', mib(residentMib(processId() ?? 0)))
+  const startedMib = residentMib(processId() ?? 0)
+  await sleep(REST_MS)
+  print('memory after the start, and at rest', `${mib(startedMib)}, ${mib(residentMib(processId() ?? 0))}`)
   const drainedMs = await took(
     () => runPerf([...load, '--publishers', '0', '--consumers', '1', '--multiple-ack', '50']).done,
   )

@@ -1,0 +1,144 @@
+// `npm run pressure`: what clients and peers that misbehave cost a node with a backlog.
+//   npm run pressure -- [--messages 10000000] [--size 256] [--only consumers|replicas]
+// Two nodes. For each phase: how long their event loops were held up, the most memory that each had, and what 2,000 messages a second
+// through another queue have noticed.
+import { once } from 'node:events'
+import { createConnection, type Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { logIn } from '../../test/conformance/semantics/login.ts'
+import { type LocalNode, queueFacts, startCluster, until } from '../../test/support/process-cluster.ts'
+import { RawClient } from '../../test/support/raw-client.ts'
+import { readFlags, stop, wholeNumber } from '../command-line.ts'
+import { residentMib } from '../measure/process-usage.ts'
+import { StallWatch } from '../scale/stall-watch.ts'
+import { runPerf } from './perf-run.ts'
+
+const HELD = 1_000_000
+const MIRRORED = 2_000_000
+const STOPPED_MS = 8_000
+const PHASE_MS_MAX = 300_000
+const BESIDE = ['--queue', 'beside', '--durable', '--persistent', '--confirm', '200', '--rate', '2000']
+
+const USAGE = `Usage: npm run pressure -- [--messages N] [--size BYTES] [--only consumers|replicas]
+Default 10,000,000 messages, at least ${2 * HELD}, of 256 bytes`
+
+const flags = readFlags(USAGE, {
+  messages: { type: 'string', default: '10000000' },
+  size: { type: 'string', default: '256' },
+  only: { type: 'string' },
+})
+const messages = wholeNumber(flags.messages, { min: 2 * HELD, max: 100_000_000, usage: USAGE })
+wholeNumber(flags.size, { min: 16, max: 65_536, usage: USAGE })
+if (![undefined, 'consumers', 'replicas'].includes(flags.only)) stop(USAGE)
+
+const cluster = await startCluster(2, { joined: true })
+const [home, other] = [cluster.node(1), cluster.node(2)]
+const watch = new StallWatch(cluster.nodes)
+try {
+  await phase('nothing else', home, () => sleep(STOPPED_MS))
+  if (flags.only !== 'replicas') await consumers()
+  if (flags.only !== 'consumers') await replicas()
+} finally {
+  await watch.stop()
+  await cluster.close()
+}
+
+async function consumers(): Promise<void> {
+  const queue = 'deep'
+  await fill(queue, messages)
+  for (const [where, node] of [
+    ['at its node', home],
+    ['at another', other],
+  ] as const) {
+    const socket = await consumeWithoutLimit(node, queue)
+    await phase(`a consumer ${where} reads nothing`, home, () => sleep(STOPPED_MS))
+    await phase('it takes a million', home, async () => {
+      socket.resume()
+      await until('it has them', async () => (await count(queue, 'messages_unacknowledged')) >= HELD, PHASE_MS_MAX)
+      socket.pause()
+    })
+    await phase(`it dies with ${await count(queue, 'messages_unacknowledged')}`, home, async () => {
+      socket.destroy()
+      await until('all are back', async () => (await count(queue, 'messages_ready')) === messages, PHASE_MS_MAX)
+    })
+  }
+  const most = ['--publishers', '0', '--prefetch', '0', '--multiple-ack', '50', '--messages', String(messages - HELD)]
+  await phase('a consumer without a limit takes most', home, () => runPerf([...on(home, queue), ...most]).done)
+  const left = await count(queue, 'messages')
+  await phase(`${left} are purged`, home, () => home.control('purge_queue', [queue], PHASE_MS_MAX))
+}
+
+async function replicas(): Promise<void> {
+  const queue = 'mirrored'
+  await home.control('set_policy', ['two', `^${queue}$`, '{"ha-mode":"all","ha-sync-mode":"automatic"}'])
+  await fill(queue, MIRRORED)
+  await phase(`the mirror is killed, and returns with ${MIRRORED}`, home, () => killAndStart(other, queue))
+  await phase('the leader is killed, and returns', other, () => killAndStart(home, queue))
+  await phase('a publisher without confirms, and a mirror that is frozen', undefined, async () => {
+    home.signal('SIGSTOP')
+    const publisher = runPerf([...on(other, queue), '--consumers', '0', '--size', flags.size, '--persistent'])
+    await sleep(STOPPED_MS)
+    home.signal('SIGCONT')
+    publisher.stop()
+    await publisher.done
+  })
+}
+
+/** `beside`: the node that has the other queue meanwhile. */
+async function phase(name: string, beside: LocalNode | undefined, action: () => Promise<unknown>): Promise<void> {
+  const highestMib = cluster.nodes.map(() => 0)
+  const sampler = setInterval(() => {
+    for (const [i, { processId, isRunning }] of cluster.nodes.entries()) {
+      if (isRunning && processId !== undefined) highestMib[i] = Math.max(highestMib[i] ?? 0, residentMib(processId))
+    }
+  }, 100)
+  const load = beside === undefined ? undefined : runPerf(['--uri', beside.uri, ...BESIDE])
+  try {
+    await watch.phase(name, action)
+  } finally {
+    clearInterval(sampler)
+    load?.stop()
+  }
+  const latency = (await load?.done)?.confirmLatencyMs
+  const noticed = latency ? `; another queue's confirms p50 ${latency.p50}, p99 ${latency.p99} ms` : ''
+  console.error(`    memory at most ${highestMib.map(Math.round).join(' / ')} MiB${noticed}`)
+}
+
+async function fill(queue: string, count: number): Promise<void> {
+  const load = ['--consumers', '0', '--size', flags.size, '--persistent', '--confirm', '2000']
+  const filling = [...on(home, queue), ...load, '--messages', String(count)]
+  await phase(`${count} messages come`, home, () => runPerf(filling).done)
+}
+
+function on({ uri }: LocalNode, queue: string): readonly string[] {
+  return ['--uri', uri, '--queue', queue, '--durable', '--no-delete']
+}
+
+/** Its socket is paused; what it reads is thrown away. */
+async function consumeWithoutLimit({ options }: LocalNode, queue: string): Promise<Socket> {
+  const socket = createConnection({ port: options.amqpPort, host: '127.0.0.1' })
+  await once(socket, 'connect')
+  const client = new RawClient(socket)
+  await logIn(client)
+  socket.removeAllListeners('data').pause()
+  const plain = { noLocal: false, noAck: false, exclusive: false, noWait: false, arguments: [] }
+  client.send(1, { kind: 'channel.open' }, { kind: 'basic.consume', queue, consumerTag: 'greedy', ...plain })
+  return socket
+}
+
+async function killAndStart(node: LocalNode, queue: string): Promise<void> {
+  const survivor = node === home ? other : home
+  const inStep = async (): Promise<number | undefined> => {
+    const mirrors = (await queueFacts(survivor, queue, 'synchronised_mirrors'))?.synchronised_mirrors
+    return Array.isArray(mirrors) ? mirrors.length : undefined
+  }
+  await node.kill()
+  await until('the other goes on alone', async () => (await inStep()) === 0, PHASE_MS_MAX)
+  node.start()
+  await node.ready(PHASE_MS_MAX)
+  await until('it is in step again', async () => (await inStep()) === 1, PHASE_MS_MAX)
+}
+
+async function count(queue: string, column: string): Promise<number> {
+  return Number((await queueFacts(home, queue, column))?.[column])
+}
