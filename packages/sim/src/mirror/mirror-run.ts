@@ -3,10 +3,9 @@
  * consensus. First faults, every property checked as it goes; then all is healed, everything must get through, and the queues are
  * drained and compared with what clients were told.
  */
-import type { Incarnation, NodeId, NodeName, QueueUid } from '@warren/kernel'
+import type { NodeId, QueueUid } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES, type MetadataEvent } from '@warren/model'
 import { changedQueues } from '../checkers/changed-queues.ts'
-import { SimNetwork } from '../network/sim-network.ts'
 import { World } from '../world.ts'
 import { Drain } from './checks/drain.ts'
 import { Endings } from './checks/endings.ts'
@@ -17,11 +16,11 @@ import { Losses } from './checks/losses.ts'
 import { MirrorChecker } from './checks/mirror-checker.ts'
 import { Rests } from './checks/rests.ts'
 import type { ClientSurroundings } from './clients.ts'
-import { LaneFabric } from './lane-fabric.ts'
+import { type MemberHooks, MirrorCluster } from './mirror-cluster.ts'
 import { MirrorFaults } from './mirror-faults.ts'
-import { MirrorNode } from './mirror-node.ts'
+import type { MirrorNode } from './mirror-node.ts'
 import { MirrorWorkload } from './mirror-workload.ts'
-import { ModelledConsensus } from './modelled-consensus.ts'
+import type { ModelledConsensus } from './modelled-consensus.ts'
 import { RandomRules } from './random-rules.ts'
 import { RottingDisks } from './rotting-disks.ts'
 
@@ -34,13 +33,9 @@ const QUIET_MS = 7_000
 const LETTER_MS = 1_100
 /** How often queues are emptied in vain: a letter may have to wait for the one before. */
 const DRAINS_MAX = 12
-const DETECT_LOOK_MS = 70
 const SYNC_MS = 400
-const WRONG_DETECTION = 0.002
 /** Events between two looks at all that is owed. */
 const CHECK_EVENTS = 250
-/** Events between two turns of the real event loop, in which promises settle; while a node starts there is one after each. */
-const SETTLE_EVENTS = 12
 
 export interface MirrorRunReport {
   readonly [name: string]: number
@@ -60,10 +55,9 @@ export interface MirrorRunOptions {
 
 export class MirrorRun {
   readonly #world: World
-  readonly #network: SimNetwork
-  readonly #fabric: LaneFabric
+  readonly #cluster: MirrorCluster
   readonly #consensus: ModelledConsensus
-  readonly #nodes = new Map<NodeId, MirrorNode>()
+  readonly #nodes: Map<NodeId, MirrorNode>
   readonly #ledger: Ledger
   readonly #checker: MirrorChecker
   readonly #endings: Endings
@@ -74,21 +68,19 @@ export class MirrorRun {
   readonly #queues: readonly string[]
   readonly #workload: MirrorWorkload
   readonly #faults: MirrorFaults
-  readonly #silentSince = new Map<NodeId, number>()
   readonly #detectMs: number
   readonly #flags: readonly string[]
   #epochs = 0
-  #joined = 0
-  #isHealed = false
   readonly #isRepeating: boolean
 
   constructor(seed: number, options: MirrorRunOptions = {}) {
     const { traceEvents, isQuorum = false, isRepeating = false, isRotting, isChanging = false } = options
     const world = new World(seed, traceEvents)
     this.#world = world
-    this.#network = new SimNetwork(world)
-    this.#fabric = new LaneFabric(world, this.#network)
-    this.#consensus = new ModelledConsensus(world)
+    this.#cluster = new MirrorCluster(world)
+    const { network, fabric } = this.#cluster
+    this.#consensus = this.#cluster.consensus
+    this.#nodes = this.#cluster.nodes
     this.#ledger = new Ledger(world, (node) => this.#memoryOf(node))
     const { truth } = this.#consensus
     this.#checker = new MirrorChecker(world, this.#ledger, this.#nodes, () => truth)
@@ -106,8 +98,8 @@ export class MirrorRun {
     rules.isRepeating = isRepeating
     this.#ledger.isRepeating = isRepeating
     this.#workload = new MirrorWorkload(this.#consensus, around, rules, nodes)
-    this.#faults = new MirrorFaults(world, this.#network, this.#fabric, nodes)
-    this.#fabric.onBroken = (node) => this.#ledger.laneBroke(node)
+    this.#faults = new MirrorFaults(world, network, fabric, nodes)
+    fabric.onBroken = (node) => this.#ledger.laneBroke(node)
     const jumpedMs = () => this.#faults.jumpedMs
     this.#losses = new Losses(world, this.#nodes)
     this.#rot = isRotting === true ? new RottingDisks(world, this.#ledger, nodes) : undefined
@@ -124,8 +116,10 @@ export class MirrorRun {
 
   async run(): Promise<MirrorRunReport> {
     const world = this.#world
-    this.#found()
-    await this.#until('the nodes serve', RECOVERY_MS_MAX, () => this.#areServing())
+    this.#consensus.onCommitted = (command, events) => this.#committed(command, events)
+    this.#cluster.check = () => this.#check()
+    this.#cluster.found(this.#hooks())
+    await this.#cluster.until('the nodes serve', RECOVERY_MS_MAX, () => this.#cluster.areServing())
     for (const queue of this.#queues) {
       const options = { durable: world.chance(0.85) || this.#isRepeating, isAlone: world.chance(0.3) }
       if (world.chance(0.9)) this.#workload.setPolicy(queue)
@@ -135,19 +129,19 @@ export class MirrorRun {
     this.#workload.begin()
     this.#faults.begin()
     this.#rot?.begin()
-    this.#detect()
+    this.#cluster.detect(this.#detectMs)
     if (world.chance(0.3)) world.schedule(world.between(500, FAULT_MS), () => this.#joinInFaults())
     if (world.chance(0.2)) world.schedule(world.between(500, FAULT_MS), () => this.#breakOne())
-    await this.#run(world.nowMs + FAULT_MS, () => false)
+    await this.#cluster.pass(FAULT_MS)
     const healedMs = world.nowMs
     await this.#heal()
     const recoveryMs = world.nowMs - healedMs
-    await this.#run(world.nowMs + QUIET_MS, () => false)
+    await this.#cluster.pass(QUIET_MS)
     if (world.chance(0.5)) await this.#tour()
     this.#checker.checkAll()
     this.#drain.checkRest()
     await this.#empty()
-    await this.#until('queues that nobody uses have expired', RECOVERY_MS_MAX, () => this.#haveExpired())
+    await this.#cluster.until('queues that nobody uses have expired', RECOVERY_MS_MAX, () => this.#haveExpired())
     const { confirmed, letters, failed, delivered, excused } = this.#ledger
     const { crashes, stops, cuts } = this.#faults
     const { published } = this.#workload
@@ -165,35 +159,26 @@ export class MirrorRun {
     return { seed: world.seed, events: world.ran, epochs: this.#epochs, ...counts, recoveryMs }
   }
 
-  #found(): void {
-    this.#consensus.onCommitted = (command, events) => this.#committed(command, events)
-    this.#decide({ kind: 'bootstrap', clusterName: 'sim', guestPasswordHash: '', featureFlags: this.#flags })
-    const count = this.#world.pick([2, 3, 3, 3, 4, 5]) ?? 3
-    for (let i = 0; i < count; i += 1) this.#join()
+  #check(): void {
+    this.#checker.scan()
+    this.#losses.checkTold()
+    if (this.#world.ran % CHECK_EVENTS === 0) this.#checker.checkAll()
   }
 
   #joinInFaults(): void {
-    if (!this.#isHealed) this.#join()
+    if (!this.#cluster.isHealed) this.#cluster.join(this.#hooks())
   }
 
-  #join(): void {
-    const id = String.fromCharCode(97 + this.#joined) as NodeId
-    this.#joined += 1
-    const member = { id, name: `rabbit@${id}` as NodeName, role: 'disc', host: id, clusterPort: 1 } as const
-    this.#decide({ kind: 'addMember', ...member, featureFlags: this.#flags })
-    const parts = { world: this.#world, consensus: this.#consensus, fabric: this.#fabric }
-    const node = new MirrorNode(id, parts, {
+  #hooks(): MemberHooks {
+    return {
       featureFlags: this.#flags,
-      isAttached: (which) => this.#isAttached(which),
       onEnded: (which) => {
         this.#workload.ended(which)
         this.#ledger.forgot(which.id)
       },
       onServing: (which) => this.#workload.serve(which),
       onGone: (...gone) => this.#endings.gone(...gone),
-    })
-    this.#nodes.set(id, node)
-    node.start()
+    }
   }
 
   /** A node loses its disk for good; it is taken out, and another joins in its place. */
@@ -204,13 +189,9 @@ export class MirrorRun {
     node.break()
     this.#world.schedule(this.#world.between(0, 1_000), () => {
       this.#nodes.delete(node.id)
-      this.#decide({ kind: 'removeMember', id: node.id })
-      this.#join()
+      this.#consensus.decide({ kind: 'removeMember', id: node.id })
+      this.#cluster.join(this.#hooks())
     })
-  }
-
-  #decide(command: Command): void {
-    this.#consensus.decide(command)
   }
 
   #committed(command: Command, events: readonly MetadataEvent[]): void {
@@ -230,7 +211,7 @@ export class MirrorRun {
       // Somebody wanted it; or it had what the queue that has expired kept.
       if (command.kind !== 'deleteQueue' || command.uid !== uid) continue
       this.#endings.queueExpired(uid)
-      if (!this.#isHealed)
+      if (!this.#cluster.isHealed)
         this.#world.schedule(this.#world.between(0, 300), () => this.#workload.declareAgain(name, durable))
     }
     if (events.some(({ kind }) => kind === 'nodeUp' || kind === 'nodeDown')) this.#ledger.recovered()
@@ -245,60 +226,21 @@ export class MirrorRun {
     return record.incarnation === node.incarnation ? node.incarnation : undefined
   }
 
-  #isAttached(node: MirrorNode): boolean {
-    if (!node.isHealthy) return false
-    let heard = 0
-    for (const other of this.#nodes.values()) {
-      if (other === node) heard += 1
-      else if (other.isHealthy && !this.#isCut(node, other)) heard += 1
-    }
-    return heard > this.#nodes.size / 2
-  }
-
-  #isCut(a: MirrorNode, b: MirrorNode): boolean {
-    return this.#network.isCut(a.id, b.id) || this.#network.isCut(b.id, a.id)
-  }
-
-  /** Who has not been heard for a while is declared down; sometimes somebody who is only slow. */
-  #detect(): void {
-    const attached = [...this.#nodes.values()].filter((node) => this.#isAttached(node))
-    for (const node of this.#nodes.values()) {
-      const record = this.#consensus.truth.member(node.id)
-      if (attached.includes(node)) this.#silentSince.delete(node.id)
-      else if (!this.#silentSince.has(node.id)) this.#silentSince.set(node.id, this.#world.nowMs)
-      const silentMs = this.#world.nowMs - (this.#silentSince.get(node.id) ?? this.#world.nowMs)
-      const isWrong = !this.#isHealed && this.#world.chance(WRONG_DETECTION)
-      if (record?.running !== true || attached.length === 0 || !(silentMs > this.#detectMs || isWrong)) continue
-      this.#decide({ kind: 'nodeDown', node: node.id, incarnation: record.incarnation as Incarnation })
-    }
-    this.#world.schedule(DETECT_LOOK_MS, () => this.#detect())
-  }
-
-  #isSomeoneStarting(): boolean {
-    for (const node of this.#nodes.values()) if (node.process.isAlive && node.application === undefined) return true
-    return false
-  }
-
-  #areServing(): boolean {
-    for (const node of this.#nodes.values()) if (!node.isServing) return false
-    return true
-  }
-
   async #heal(): Promise<void> {
-    this.#isHealed = true
+    this.#cluster.isHealed = true
     this.#faults.heal()
     this.#rot?.end()
     // Older members wait for a drained mirror that alone has a damaged message.
     if (this.#rot !== undefined && this.#flags === OLD_FLAGS) this.#workload.reviveAll()
     this.#workload.isCalm = true
     this.#syncAll()
-    await this.#until('all nodes serve', RECOVERY_MS_MAX, () => this.#areServing())
-    await this.#until('all queues run, all mirrors in step', RECOVERY_MS_MAX, () => this.#areInStep())
-    await this.#until('every publish is answered', RECOVERY_MS_MAX, () =>
+    await this.#cluster.until('all nodes serve', RECOVERY_MS_MAX, () => this.#cluster.areServing())
+    await this.#cluster.until('all queues run, all mirrors in step', RECOVERY_MS_MAX, () => this.#cluster.areInStep())
+    await this.#cluster.until('every publish is answered', RECOVERY_MS_MAX, () =>
       this.#isIdle(() => this.#workload.awaitedCount),
     )
     const waiting = this.#workload.probe()
-    await this.#until('each node publishes to each queue', RECOVERY_MS_MAX, () => waiting() === 0)
+    await this.#cluster.until('each node publishes to each queue', RECOVERY_MS_MAX, () => waiting() === 0)
     this.#workload.end()
   }
 
@@ -306,18 +248,18 @@ export class MirrorRun {
   async #tour(): Promise<void> {
     const homes = [...this.#consensus.truth.queues()]
     for (const { name } of homes) this.#workload.moveTo(name, this.#world.pick([...this.#nodes.keys()]) as NodeId)
-    await this.#run(this.#world.nowMs + 2 * QUIET_MS, () => false)
+    await this.#cluster.pass(2 * QUIET_MS)
     this.#drain.take(0.5)
-    await this.#run(this.#world.nowMs + QUIET_MS, () => false)
+    await this.#cluster.pass(QUIET_MS)
     for (const { name, leader } of homes) this.#workload.moveTo(name, leader)
-    await this.#run(this.#world.nowMs + 2 * QUIET_MS, () => false)
+    await this.#cluster.pass(2 * QUIET_MS)
     for (const node of this.#nodes.values()) {
       node.crash()
       node.start()
     }
-    await this.#until('all nodes serve again', RECOVERY_MS_MAX, () => this.#areServing())
-    await this.#until('all mirrors are in step again', RECOVERY_MS_MAX, () => this.#areInStep())
-    await this.#run(this.#world.nowMs + QUIET_MS, () => false)
+    await this.#cluster.until('all nodes serve again', RECOVERY_MS_MAX, () => this.#cluster.areServing())
+    await this.#cluster.until('all mirrors are in step again', RECOVERY_MS_MAX, () => this.#cluster.areInStep())
+    await this.#cluster.pass(QUIET_MS)
   }
 
   /** Until nothing is left: letters that found no room come when there is some. */
@@ -329,7 +271,7 @@ export class MirrorRun {
       inVain = left < least ? 0 : inVain + 1
       least = Math.min(least, left)
       if (inVain > DRAINS_MAX) this.#drain.failForLeft()
-      await this.#run(this.#world.nowMs + LETTER_MS, () => false)
+      await this.#cluster.pass(LETTER_MS)
     }
     this.#drain.checkOwed()
   }
@@ -347,45 +289,8 @@ export class MirrorRun {
     this.#world.schedule(SYNC_MS, () => this.#syncAll())
   }
 
-  #areInStep(): boolean {
-    for (const { state, mirrors, parted, syncSet } of this.#consensus.truth.queues()) {
-      if (state === 'down' || syncSet.length !== mirrors.length + 1 || parted.length > 0) return false
-    }
-    return true
-  }
-
   #haveExpired(): boolean {
     for (const { settings } of this.#consensus.truth.queues()) if (settings.expiresMs !== undefined) return false
     return true
-  }
-
-  async #until(what: string, ms: number, isDone: () => boolean): Promise<void> {
-    if (!(await this.#run(this.#world.nowMs + ms, isDone))) this.#world.fail(`after ${ms} ms not yet: ${what}`)
-    this.#world.note('now', what)
-  }
-
-  /** What is read back goes on by promises, however little else happens. */
-  #isSomeoneReading(): boolean {
-    for (const { application } of this.#nodes.values()) if (application?.messageLog.paging.isReading) return true
-    return false
-  }
-
-  async #run(untilMs: number, isDone: () => boolean): Promise<boolean> {
-    let events = 0
-    let isEnded = false
-    const perEvent = (): boolean => {
-      events += 1
-      this.#checker.scan()
-      this.#losses.checkTold()
-      if (this.#world.ran % CHECK_EVENTS === 0) this.#checker.checkAll()
-      isEnded = isDone()
-      return isEnded || events % SETTLE_EVENTS === 0 || this.#isSomeoneStarting() || this.#isSomeoneReading()
-    }
-    while (this.#world.run(untilMs, perEvent)) {
-      await new Promise((resolve) => setImmediate(resolve))
-      this.#world.throwIfAborted()
-      if (isEnded) return true
-    }
-    return false
   }
 }

@@ -1,0 +1,134 @@
+/** Nodes with real queue layers over lanes that break and a modelled consensus: who is a member, who is taken for dead, and time going by. */
+import type { Incarnation, NodeId, NodeName } from '@warren/kernel'
+import { SimNetwork } from '../network/sim-network.ts'
+import type { World } from '../world.ts'
+import { LaneFabric } from './lane-fabric.ts'
+import { MirrorNode, type MirrorNodeHooks } from './mirror-node.ts'
+import { ModelledConsensus } from './modelled-consensus.ts'
+
+const DETECT_LOOK_MS = 70
+const WRONG_DETECTION = 0.002
+/** Events between two turns of the real event loop, in which promises settle; while a node starts there is one after each. */
+const SETTLE_EVENTS = 12
+
+export type MemberHooks = Omit<MirrorNodeHooks, 'isAttached'>
+
+export class MirrorCluster {
+  readonly network: SimNetwork
+  readonly fabric: LaneFabric
+  readonly consensus: ModelledConsensus
+  readonly nodes = new Map<NodeId, MirrorNode>()
+  /** Nobody is taken for dead by mistake any more. */
+  isHealed = false
+  /** After each event. */
+  check: () => void = () => {}
+  readonly #world: World
+  readonly #silentSince = new Map<NodeId, number>()
+  #joined = 0
+
+  constructor(world: World) {
+    this.#world = world
+    this.network = new SimNetwork(world)
+    this.fabric = new LaneFabric(world, this.network)
+    this.consensus = new ModelledConsensus(world)
+  }
+
+  /** Of two to five nodes. */
+  found(hooks: MemberHooks): void {
+    const { featureFlags } = hooks
+    this.consensus.decide({ kind: 'bootstrap', clusterName: 'sim', guestPasswordHash: '', featureFlags })
+    const count = this.#world.pick([2, 3, 3, 3, 4, 5]) ?? 3
+    for (let i = 0; i < count; i += 1) this.join(hooks)
+  }
+
+  join(hooks: MemberHooks): void {
+    const id = String.fromCharCode(97 + this.#joined) as NodeId
+    this.#joined += 1
+    const member = { id, name: `rabbit@${id}` as NodeName, role: 'disc', host: id, clusterPort: 1 } as const
+    this.consensus.decide({ kind: 'addMember', ...member, featureFlags: hooks.featureFlags })
+    const parts = { world: this.#world, consensus: this.consensus, fabric: this.fabric }
+    const node = new MirrorNode(id, parts, { ...hooks, isAttached: (which) => this.#isAttached(which) })
+    this.nodes.set(id, node)
+    node.start()
+  }
+
+  /** From now on who has not been heard for so long is declared down; sometimes somebody who is only slow. */
+  detect(detectMs: number): void {
+    const attached = [...this.nodes.values()].filter((node) => this.#isAttached(node))
+    for (const node of this.nodes.values()) {
+      const record = this.consensus.truth.member(node.id)
+      if (attached.includes(node)) this.#silentSince.delete(node.id)
+      else if (!this.#silentSince.has(node.id)) this.#silentSince.set(node.id, this.#world.nowMs)
+      const silentMs = this.#world.nowMs - (this.#silentSince.get(node.id) ?? this.#world.nowMs)
+      const isWrong = !this.isHealed && this.#world.chance(WRONG_DETECTION)
+      if (record?.running !== true || attached.length === 0 || !(silentMs > detectMs || isWrong)) continue
+      this.consensus.decide({ kind: 'nodeDown', node: node.id, incarnation: record.incarnation as Incarnation })
+    }
+    this.#world.schedule(DETECT_LOOK_MS, () => this.detect(detectMs))
+  }
+
+  areServing(): boolean {
+    for (const node of this.nodes.values()) if (!node.isServing) return false
+    return true
+  }
+
+  /** All queues run, and have all their mirrors. */
+  areInStep(): boolean {
+    for (const { state, mirrors, parted, syncSet } of this.consensus.truth.queues()) {
+      if (state === 'down' || syncSet.length !== mirrors.length + 1 || parted.length > 0) return false
+    }
+    return true
+  }
+
+  /** Fails the seed when it takes longer. */
+  async until(what: string, ms: number, isDone: () => boolean): Promise<void> {
+    if (!(await this.#run(this.#world.nowMs + ms, isDone))) this.#world.fail(`after ${ms} ms not yet: ${what}`)
+    this.#world.note('now', what)
+  }
+
+  async pass(ms: number): Promise<void> {
+    await this.#run(this.#world.nowMs + ms, () => false)
+  }
+
+  async #run(untilMs: number, isDone: () => boolean): Promise<boolean> {
+    let events = 0
+    let isEnded = false
+    const perEvent = (): boolean => {
+      events += 1
+      this.check()
+      isEnded = isDone()
+      return isEnded || events % SETTLE_EVENTS === 0 || this.#isSomeoneStarting() || this.#isSomeoneReading()
+    }
+    while (this.#world.run(untilMs, perEvent)) {
+      await new Promise((resolve) => setImmediate(resolve))
+      this.#world.throwIfAborted()
+      if (isEnded) return true
+    }
+    return false
+  }
+
+  #isAttached(node: MirrorNode): boolean {
+    if (!node.isHealthy) return false
+    let heard = 0
+    for (const other of this.nodes.values()) {
+      if (other === node) heard += 1
+      else if (other.isHealthy && !this.#isCut(node, other)) heard += 1
+    }
+    return heard > this.nodes.size / 2
+  }
+
+  #isCut(a: MirrorNode, b: MirrorNode): boolean {
+    return this.network.isCut(a.id, b.id) || this.network.isCut(b.id, a.id)
+  }
+
+  #isSomeoneStarting(): boolean {
+    for (const node of this.nodes.values()) if (node.process.isAlive && node.application === undefined) return true
+    return false
+  }
+
+  /** What is read back goes on by promises, however little else happens. */
+  #isSomeoneReading(): boolean {
+    for (const { application } of this.nodes.values()) if (application?.messageLog.paging.isReading) return true
+    return false
+  }
+}
