@@ -1,3 +1,4 @@
+export { CarriedRun } from './carried/carried-run.ts'
 export { MembersRun } from './members/members-run.ts'
 export { MetadataRun, type MetadataRunReport } from './metadata/metadata-run.ts'
 export { MirrorRun, type MirrorRunReport } from './mirror/mirror-run.ts'

@@ -3,6 +3,7 @@
  * failed, or none was run.
  */
 import { parseArgs } from 'node:util'
+import { CarriedRun } from './carried/carried-run.ts'
 import { MembersRun } from './members/members-run.ts'
 import { MetadataRun } from './metadata/metadata-run.ts'
 import { MirrorRun } from './mirror/mirror-run.ts'
@@ -14,7 +15,8 @@ import { SimulationError } from './world.ts'
 const USAGE = `Usage: npm run sim -- [--kind KIND] [--seeds N] [--from SEED] [--mode MODE] [--trace N] [--failures N]
 KIND: raft (bare nodes), metadata (the real service), stored (the same on the real RaftLog), mirror (mirrored queues), quorum (quorum queues),
 once (both, of which each takes an id once), damaged (both, on disks that
-rot), changed (both, which change in place), salvage (both sides of a partition go on, and one wins), members (that come and go under every operator's command), or all of them, the
+rot), changed (both, which change in place), carried (delayed messages, and those that operators move),
+salvage (both sides of a partition go on, and one wins), members (that come and go under every operator's command), or all of them, the
 default. --seeds: default 100, from 1 on.
 --mode: only the seeds of metadata and stored with that partition handling. --trace: the last N events of a failure,
 default ${TRACE_EVENTS}. --failures: goes on until N seeds failed, default 3.`
@@ -43,6 +45,7 @@ const RUNS: Readonly<Record<string, (seed: number, traceEvents: number) => Run>>
     mode: 'changed',
     run: () => new MirrorRun(seed, { traceEvents, isChanging: true }).run(),
   }),
+  carried: (seed, traceEvents) => ({ mode: 'carried', run: () => new CarriedRun(seed, traceEvents).run() }),
   members: (seed, traceEvents) => ({ mode: 'members', run: () => new MembersRun(seed, traceEvents).run() }),
   salvage: (seed, traceEvents) => ({ mode: 'salvage', run: () => new SalvageRun(seed, traceEvents).run() }),
 }

@@ -1,0 +1,180 @@
+/** Who works at one node of a `CarriedRun`, for as long as its application lives: a publisher, a consumer and an operator. */
+import {
+  type ConfirmParts,
+  type ConsumerSink,
+  type MessageMover,
+  type MoveOutcome,
+  type MoveTarget,
+  publishDelayed,
+  type SeenMessage,
+  takeContent,
+} from '@warren/broker'
+import { ByteWriter, copyBody, EMPTY_TABLE, encodeContent, plainToTable } from '@warren/codec'
+import { type ExchangeName, type LogIndex, MessageInHand, NO_TTL, type QueueName, type VhostName } from '@warren/kernel'
+import { delayOf, delayQueueName, type QueueRecord } from '@warren/model'
+import { bodyOf, idOf } from '../mirror/checks/message-copy.ts'
+import type { Application, MirrorNode } from '../mirror/mirror-node.ts'
+import type { World } from '../world.ts'
+import type { CarriedLedger } from './carried-ledger.ts'
+
+export const VHOST = '/' as VhostName
+export const LATER = 'later' as ExchangeName
+/** All ends there. */
+export const DUE = 'due' as QueueName
+/** Nobody consumes it: what is there waits for an operator, as dead letters do. */
+export const PARKED = 'parked' as QueueName
+/** It refuses everything. */
+export const FULL = 'full' as QueueName
+export const DELAY_MS_MAX = 3_000
+const DEFAULT_EXCHANGE = '' as ExchangeName
+const RESUBSCRIBE_MS = 60
+const MOVED_AT_ONCE = 8
+
+export interface CarriedSurroundings {
+  readonly world: World
+  readonly ledger: CarriedLedger
+  /** Nothing is published any more, and operators move what is left. */
+  isEnding: boolean
+}
+
+export class CarriedClients implements ConfirmParts {
+  readonly #node: MirrorNode
+  readonly #application: Application
+  readonly #around: CarriedSurroundings
+  /** By sequence: answers that have yet to come. One that has failed is not here. */
+  readonly #awaited = new Map<number, number>()
+  #sequence = 0
+
+  constructor(node: MirrorNode, application: Application, around: CarriedSurroundings) {
+    this.#node = node
+    this.#application = application
+    this.#around = around
+  }
+
+  begin(): void {
+    this.#again(40, () => this.#publish())
+    this.#again(200, () => this.#operate())
+    this.#subscribe()
+  }
+
+  expect(sequence: number, parts: number): void {
+    this.#awaited.set(sequence, Math.max(parts, 1))
+    if (parts === 0) this.partDone(sequence)
+  }
+
+  partDone(sequence: number): void {
+    const left = this.#awaited.get(sequence)
+    if (left === undefined) return
+    this.#awaited.set(sequence, left - 1)
+    if (left > 1) return
+    this.#around.world.note('confirm', this.#idOf(sequence))
+    this.#around.ledger.confirmed(this.#idOf(sequence))
+  }
+
+  partFailed(sequence: number): void {
+    this.#awaited.delete(sequence)
+  }
+
+  #publish(): void {
+    const { world, ledger, isEnding } = this.#around
+    const delayMs = world.chance(0.6) ? 1 + world.random.below(DELAY_MS_MAX) : undefined
+    const record = this.#queue(delayMs === undefined ? PARKED : delayQueueName(LATER))
+    if (isEnding || record === undefined) return
+    this.#sequence += 1
+    const id = this.#idOf(this.#sequence)
+    world.note('publish', id, delayMs)
+    ledger.published(id, delayMs)
+    const headers = plainToTable(delayMs === undefined ? {} : { 'x-delay': world.chance(0.5) ? delayMs : `${delayMs}` })
+    const body = Buffer.from(bodyOf(id, 30 + world.random.below(600)), 'latin1')
+    const writer = new ByteWriter()
+    encodeContent({ exchange: LATER, routingKey: DUE, properties: { deliveryMode: 2, headers }, body }, writer)
+    const message = new MessageInHand()
+    takeContent(message, writer.buffer, 0, writer.length)
+    const { directory } = this.#application
+    const keptMs = delayMs === undefined ? NO_TTL : delayOf(headers, this.#node.process.wallMs())
+    publishDelayed(directory.dispatcher, [directory.get(record)], message, keptMs, this, this.#sequence)
+  }
+
+  #subscribe(): void {
+    const record = this.#queue(DUE)
+    const again = (): void => this.#after(RESUBSCRIBE_MS, () => this.#subscribe())
+    if (record === undefined) {
+      again()
+      return
+    }
+    const queue = this.#application.directory.get(record)
+    const name = this.#idOf(0)
+    const sink: ConsumerSink = {
+      hasCredit: () => true,
+      cancelled: again,
+      deliver: (index, isRedelivered, source, start, end) => {
+        const id = idOf(copyBody(source, start, end))
+        this.#around.world.note('deliver', name, id, isRedelivered)
+        this.#around.ledger.arrived(id, isRedelivered)
+        this.#after(10, () => queue.settle(index, 'ack'))
+      },
+    }
+    const client = { consumerTag: name, connectionId: name, channelName: name, user: 'guest' }
+    queue.consume(
+      { ...client, sink, noAck: false, exclusive: false, priority: 0, arguments: [], prefetch: 0 },
+      (result) => {
+        if (!result.ok) again()
+      },
+    )
+  }
+
+  /** Some messages of a queue that leads here are looked at, sent on, sent where they are refused, or deleted. */
+  #operate(): void {
+    const { world, isEnding } = this.#around
+    const record = this.#queue(isEnding || world.chance(0.7) ? PARKED : delayQueueName(LATER))
+    const pump = record === undefined ? undefined : this.#application.directory.localQueue(record.uid)?.pump
+    if (pump === undefined) return
+    const waiting = pump.look().near(0, false, 200)
+    const first = isEnding ? 0 : world.random.below(waiting.length + 1)
+    const to = isEnding ? DUE : world.pick([DUE, DUE, DUE, FULL, 'nowhere', undefined] as const)
+    for (const index of isEnding ? waiting : waiting.slice(first, first + MOVED_AT_ONCE)) {
+      if (pump.mover.hasRoom()) pump.mover.move(this.#request(index, to))
+    }
+  }
+
+  /** `to` undefined: it is only looked at. */
+  #request(index: LogIndex, to: QueueName | 'nowhere' | undefined): Parameters<MessageMover['move']>[0] {
+    const { world, ledger } = this.#around
+    let id = ''
+    const way = { exchange: DEFAULT_EXCHANGE, extraKeys: [], headers: EMPTY_TABLE }
+    const targetOf = ({ source, contentStart, contentEnd }: SeenMessage): MoveTarget | 'nowhere' | undefined => {
+      id = idOf(copyBody(source, contentStart, contentEnd))
+      if (to === DUE) ledger.moving(id)
+      return to === undefined || to === 'nowhere' ? (to as 'nowhere' | undefined) : { ...way, routingKey: to }
+    }
+    const done = (outcome: MoveOutcome): void => {
+      world.note('move', id, to, outcome)
+      if (outcome === 'moved' && to === FULL) world.fail(`${id} is let go, although ${FULL} takes nothing`)
+      if (outcome === 'absent' && to === DUE && id !== '') ledger.stays(id)
+      if (outcome === 'moved' && to === 'nowhere') ledger.deleted(id)
+      else if (outcome === 'moved' || outcome === 'refused') ledger.counts[outcome] += 1
+    }
+    return { index, isCopy: false, targetOf, done }
+  }
+
+  #queue(name: QueueName): QueueRecord | undefined {
+    return this.#application.metadata.metadata.queue(VHOST, name)
+  }
+
+  #idOf(sequence: number): string {
+    return `${this.#node.id}${this.#node.incarnation}:${sequence}`
+  }
+
+  #again(gapMsMax: number, act: () => void): void {
+    this.#after(gapMsMax, () => {
+      act()
+      this.#again(gapMsMax, act)
+    })
+  }
+
+  #after(msMax: number, act: () => void): void {
+    this.#node.process.after(this.#around.world.between(1, msMax), () => {
+      if (this.#node.application === this.#application) act()
+    })
+  }
+}

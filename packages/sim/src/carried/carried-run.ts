@@ -1,0 +1,113 @@
+/**
+ * One seed of messages that the broker carries by itself, under the faults of `mirror`: an exchange delays some, and operators send them
+ * before their time, delete them, and move others out of a queue where they are parked. One run in five has no fault. `CarriedLedger` has
+ * the invariants.
+ */
+import { EMPTY_TABLE, plainToTable } from '@warren/codec'
+import type { NodeId, PolicyName, QueueName, RoutingKey } from '@warren/kernel'
+import { delayQueueName, FEATURE_FLAG_NAMES } from '@warren/model'
+import { MirrorCluster } from '../mirror/mirror-cluster.ts'
+import { MirrorFaults } from '../mirror/mirror-faults.ts'
+import { World } from '../world.ts'
+import {
+  CarriedClients,
+  type CarriedSurroundings,
+  DELAY_MS_MAX,
+  DUE,
+  FULL,
+  LATER,
+  PARKED,
+  VHOST,
+} from './carried-clients.ts'
+import { CarriedLedger } from './carried-ledger.ts'
+
+const FAULT_MS = 6_000
+const RECOVERY_MS_MAX = 60_000
+
+export class CarriedRun {
+  readonly #world: World
+  readonly #cluster: MirrorCluster
+  readonly #faults: MirrorFaults
+  readonly #isFaultless: boolean
+  readonly #around: CarriedSurroundings
+
+  constructor(seed: number, traceEvents?: number) {
+    const world = new World(seed, traceEvents)
+    this.#world = world
+    this.#cluster = new MirrorCluster(world)
+    const { network, fabric, nodes } = this.#cluster
+    this.#faults = new MirrorFaults(world, network, fabric, () => [...nodes.values()])
+    this.#isFaultless = world.chance(0.2)
+    const ledger = new CarriedLedger(world, { isFaultless: this.#isFaultless, jumpedMs: () => this.#faults.jumpedMs })
+    this.#around = { world, ledger, isEnding: false }
+  }
+
+  async run(): Promise<Readonly<Record<string, number>>> {
+    const [world, cluster, { ledger }] = [this.#world, this.#cluster, this.#around]
+    cluster.found({
+      ...{ featureFlags: FEATURE_FLAG_NAMES, onEnded: () => {} },
+      onServing: (node) => node.application && new CarriedClients(node, node.application, this.#around).begin(),
+    })
+    await cluster.until('the nodes serve', RECOVERY_MS_MAX, () => cluster.areServing())
+    this.#define()
+    if (!this.#isFaultless) {
+      this.#faults.begin()
+      cluster.detect(world.between(200, 1_500))
+    }
+    await cluster.pass(FAULT_MS)
+    const healedMs = world.nowMs
+    cluster.isHealed = true
+    this.#faults.heal()
+    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing() && cluster.areInStep())
+    const recoveryMs = world.nowMs - healedMs
+    this.#around.isEnding = true
+    await this.#empty()
+    const { crashes, stops, cuts } = this.#faults
+    return { seed: world.seed, events: world.ran, ...ledger.counts, crashes, stops, cuts, recoveryMs }
+  }
+
+  #define(): void {
+    const { consensus } = this.#cluster
+    const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
+    const policy = { vhost: VHOST, name: 'all' as PolicyName, pattern: '.*', applyTo: 'queues', priority: 0 } as const
+    consensus.decide({ kind: 'setPolicy', ...policy, definition })
+    for (const name of [DUE, PARKED]) this.#declare(name, this.#world.chance(0.5) ? { 'x-queue-type': 'quorum' } : {})
+    this.#declare(FULL, { 'x-max-length': 0, 'x-overflow': 'reject-publish' })
+    consensus.decide({
+      ...{ kind: 'declareExchange', vhost: VHOST, name: LATER, type: 'x-delayed-message', durable: true },
+      ...{ autoDelete: false, internal: false, arguments: plainToTable({ 'x-delayed-type': 'direct' }) },
+    })
+    consensus.decide({
+      ...{ kind: 'bind', vhost: VHOST, source: LATER, routingKey: `${DUE}` as RoutingKey, arguments: EMPTY_TABLE },
+      destination: { kind: 'queue', name: DUE },
+    })
+    consensus.onCommitted = () => {
+      this.#around.ledger.leaders = 1 + (consensus.truth.queue(VHOST, delayQueueName(LATER))?.epoch ?? 0)
+    }
+  }
+
+  #declare(name: QueueName, table: Readonly<Record<string, string | number>>): void {
+    const leader = this.#world.pick([...this.#cluster.nodes.keys()]) as NodeId // There are two at least.
+    this.#cluster.consensus.decide({
+      ...{ kind: 'declareQueue', vhost: VHOST, name, durable: true, autoDelete: false, exclusive: false },
+      ...{ serverNamed: false, arguments: plainToTable(table), leader, mirrors: [] },
+    })
+  }
+
+  /** Until all has come that is owed, and nothing is left anywhere. */
+  async #empty(): Promise<void> {
+    const { ledger } = this.#around
+    for (let waitedMs = 0; waitedMs < RECOVERY_MS_MAX; waitedMs += DELAY_MS_MAX) {
+      await this.#cluster.pass(DELAY_MS_MAX)
+      if (ledger.owed().length === 0 && this.#left() === 0) return
+    }
+    this.#world.fail(`${this.#left()} messages are left, and these have never come: ${ledger.owed().slice(0, 20)}`)
+  }
+
+  #left(): number {
+    const directories = [...this.#cluster.nodes.values()].flatMap(({ application }) => application?.directory ?? [])
+    return directories
+      .flatMap((each) => [...each.localQueues()])
+      .reduce((sum, queue) => sum + queue.heldRuns().total, 0)
+  }
+}
