@@ -1,6 +1,7 @@
 // `npm run delayed`: many messages with random delays through an exchange of type x-delayed-message, on one node.
 //   npm run delayed -- [--messages 1000000] [--rate 5000]
 // First they are published as fast as they go, confirmed; then `rate` of them a second are due. Says how fast they went in, and how late they came.
+// Each names its time by `x-deliver-at`: an `x-delay` begins when the broker reads it, which is up to 0.3 s after this publisher has written it.
 import { once } from 'node:events'
 import { createConnection } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -13,7 +14,7 @@ import { readFlags, wholeNumber } from '../../command-line.ts'
 const USAGE = 'Usage: npm run delayed -- [--messages N] [--rate N]'
 const BODY_BYTES = 1024
 const PUBLISHES_AT_ONCE = 500
-/** In place of a delay. */
+/** In place of a time. */
 const MARK = 0x7a7b7c7d
 /** Time to publish all of them before the first is due. */
 const START_MS = 30_000
@@ -68,24 +69,23 @@ async function publishAll(port: number, fromMs: number): Promise<void> {
   await logIn(client)
   client.send(1, { kind: 'channel.open' }, { kind: 'confirm.select', noWait: false })
   for (const _ of ['channel.open-ok', 'confirm.select-ok']) await client.next(1, 10_000)
-  const headers = [{ name: 'x-delay', value: { type: 'signedint', value: MARK } as const }]
+  const headers = [{ name: 'x-deliver-at', value: { type: 'long', value: MARK } as const }]
   const one = publishFrames(1, {
     ...{ exchange: 'later', routingKey: '', body: Buffer.alloc(BODY_BYTES) },
     properties: { headers, deliveryMode: 2 },
   })
-  const delayAt = one.indexOf(Buffer.of(0x7a, 0x7b, 0x7c, 0x7d))
+  const timeAt = one.indexOf(Buffer.of(0, 0, 0, 0, 0x7a, 0x7b, 0x7c, 0x7d))
   const bodyAt = one.length - 1 - BODY_BYTES
   const spanMs = (messages / rate) * 1000
   let confirmed = 0
   for (let sent = 0; sent < messages; ) {
     const count = Math.min(PUBLISHES_AT_ONCE, messages - sent)
     const block = Buffer.allocUnsafe(count * one.length)
-    const nowMs = Date.now()
     for (let i = 0; i < count; i += 1) {
       const dueMs = Math.floor(fromMs + Math.random() * spanMs)
       const at = i * one.length
       one.copy(block, at)
-      block.writeInt32BE(Math.max(0, dueMs - nowMs), at + delayAt)
+      block.writeBigUInt64BE(BigInt(dueMs), at + timeAt)
       block.writeBigUInt64BE(BigInt(dueMs), at + bodyAt)
     }
     sent += count
