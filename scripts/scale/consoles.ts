@@ -6,7 +6,7 @@ import { median } from '../cluster/checks.ts'
 import { chromiumPath, signIn, visit } from '../console/chromium.ts'
 import { processorMs } from '../measure/process-usage.ts'
 import { buildConsole } from '../package/build-console.js'
-import { longest } from './stall-watch.ts'
+import { type Bystander, openBystander } from './bystander.ts'
 import { ask, LOGIN, startWatched, type WatchedNode, type WatchedSizes } from './watched.ts'
 
 const CONSOLES = 20
@@ -14,6 +14,8 @@ const WATCHED_MS = 30_000
 /** A console's requests while nobody clicks come again after this time. */
 const ROUND_MS = 5_000
 const TIMES = 10
+/** As long as the slower answers take. */
+const IDLE_MS = 100
 /** Until a page has asked for all that it needs. */
 const PAGE_MS = 1_500
 /** Others that look at much. */
@@ -36,7 +38,7 @@ export interface CallReport {
   /** At the broker, without a browser. */
   readonly answerMs: number
   readonly packedBytes: number
-  /** For how long an answer kept the event loop, at most, in processor time. */
+  /** The longest that another client waited during one answer; the median of these. */
   readonly heldMs: number
 }
 
@@ -69,13 +71,15 @@ export async function consoles(sizes: WatchedSizes): Promise<ConsoleReport> {
   await buildConsole()
   const node = await startWatched({ ...sizes, isVaried: true })
   try {
+    const bystander = await openBystander(node.uri)
     const base = `http://127.0.0.1:${node.httpPort}/`
     const { clicks, round, urls } = await browse(base)
     const lists: ListReport[] = []
-    for (const { url, ...click } of clicks) lists.push({ ...click, ...(await measured(node, url)) })
-    const idleHeldMs = await heldWhile(node, 'nobody asks', () => sleep(PAGE_MS * 4))
+    for (const { url, ...click } of clicks) lists.push({ ...click, ...(await measured(bystander, url)) })
+    const idleHeldMs = await heldBy(bystander, () => sleep(IDLE_MS))
     const calls: CallReport[] = []
-    for (const url of urls) calls.push(await measured(node, url))
+    for (const url of urls) calls.push(await measured(bystander, url))
+    await bystander.close()
     return { lists, calls, idleHeldMs, shares: await watchedShares(node, round) }
   } finally {
     await node.close()
@@ -161,24 +165,22 @@ async function roundOf(page: Page, base: string): Promise<readonly Request[]> {
   return [...asked.values()]
 }
 
-async function measured(node: WatchedNode, url: string): Promise<CallReport> {
+async function measured(bystander: Bystander, url: string): Promise<CallReport> {
   const path = decodeURIComponent(new URL(url).pathname)
   const took: number[] = []
   let packedBytes = 0
-  const heldMs = await heldWhile(node, path, async () => {
-    for (let i = 0; i < TIMES; i += 1) {
-      const startMs = performance.now()
-      packedBytes = await ask(url)
-      took.push(performance.now() - startMs)
-    }
-  })
-  return { path, answerMs: median(took), packedBytes, heldMs }
+  for (let i = 0; i < TIMES; i += 1) {
+    const startMs = performance.now()
+    packedBytes = await ask(url)
+    took.push(performance.now() - startMs)
+  }
+  return { path, answerMs: median(took), packedBytes, heldMs: await heldBy(bystander, () => ask(url)) }
 }
 
-/** In processor time. */
-async function heldWhile({ watch }: WatchedNode, what: string, action: () => Promise<unknown>): Promise<number> {
-  await watch.phase(what, action)
-  return longest(watch.reports.at(-1)?.stalls ?? []).cpuMs
+async function heldBy(bystander: Bystander, action: () => Promise<unknown>): Promise<number> {
+  const waitsMs: number[] = []
+  for (let i = 0; i < TIMES; i += 1) waitsMs.push(await bystander.longestWaitMs(action))
+  return Math.round(median(waitsMs) * 10) / 10
 }
 
 async function watchedShares({ processId }: WatchedNode, round: readonly Request[]): Promise<ConsoleReport['shares']> {

@@ -70,12 +70,12 @@ function printConsoles({ lists, calls, idleHeldMs, shares }: ConsoleReport): voi
       `  by ${one.column}: answered in ${one.answerMs.toFixed(0)} ms ${verdict(one.answerMs <= answerMs, `${answerMs} ms`)},` +
         ` ${(one.packedBytes / 1000).toFixed(1)} kB ${verdict(one.packedBytes <= packedBytes, `${packedBytes / 1000} kB`)},` +
         ` ${one.clickMs.toFixed(0)} ms after the click on the screen ${verdict(one.clickMs <= clickMs, `${clickMs} ms`)},` +
-        ` node held up for at most ${one.heldMs} ms ${verdict(one.heldMs <= heldMs, `${heldMs} ms`)}`,
+        ` another client waits ${one.heldMs} ms ${verdict(one.heldMs <= heldMs, `${heldMs} ms`)}`,
     )
-  console.log(`  while nobody asks the node is held up for at most ${idleHeldMs} ms`)
+  console.log(`  while nobody asks it waits ${idleHeldMs} ms`)
   for (const one of calls)
     console.log(
-      `  ${one.path}: ${one.answerMs.toFixed(0)} ms, ${(one.packedBytes / 1000).toFixed(1)} kB, node held up for at most ${one.heldMs} ms ${verdict(one.heldMs <= heldMs, `${heldMs} ms`)}`,
+      `  ${one.path}: ${one.answerMs.toFixed(0)} ms, ${(one.packedBytes / 1000).toFixed(1)} kB, another client waits ${one.heldMs} ms ${verdict(one.heldMs <= heldMs, `${heldMs} ms`)}`,
     )
   const [without, watched] = [shares.without, shares.watched].map((share) => (share * 100).toFixed(1))
   console.log(

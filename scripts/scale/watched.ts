@@ -40,6 +40,7 @@ export interface Answered {
 }
 
 export interface WatchedNode {
+  readonly uri: string
   readonly httpPort: number
   readonly metricsPort: number
   readonly processId: number | undefined
@@ -70,7 +71,7 @@ export async function startWatched({ queues, connections, isVaried = false }: Wa
         clients.push(...(await Promise.all(more)))
       }
     })
-    return { httpPort, metricsPort, processId, watch, close }
+    return { uri, httpPort, metricsPort, processId, watch, close }
   } catch (error) {
     await close()
     throw error
