@@ -5,7 +5,6 @@
 import {
   ByteWriter,
   encodeMethodFrame,
-  type FieldTable,
   FRAME_BYTES_DEFAULT,
   HEARTBEAT_FRAME,
   type Method,
@@ -156,19 +155,6 @@ export class ClientConnection {
     const close = { kind: 'channel.close', replyCode: 200, replyText: '', classId: 0, methodId: 0 } as const
     await this.call(close, 'channel.close-ok', ASKING)
     return answer
-  }
-
-  /** How many messages are ready in a queue that is made, durable, where there is none. */
-  async ensureQueue(queue: string, declareArguments: FieldTable): Promise<number> {
-    const declare = { kind: 'queue.declare', queue, exclusive: false, autoDelete: false, noWait: false } as const
-    const look = { ...declare, passive: true, durable: false, arguments: [] } as const
-    const found = await this.ask(look, 'queue.declare-ok').catch((error: unknown) => {
-      if (error instanceof Refused && error.isNotFound) return undefined
-      throw error
-    })
-    const made = { ...declare, passive: false, durable: true, arguments: declareArguments }
-    const answer = found ?? (await this.ask(made, 'queue.declare-ok'))
-    return answer.kind === 'queue.declare-ok' ? answer.messageCount : 0
   }
 
   /** Nothing more is read, so the broker soon sends nothing more. */

@@ -6,12 +6,11 @@
 import { type FieldTable, longstr, plainToTable, tableToPlain } from '@warren/codec'
 import type { Timer } from '@warren/kernel'
 import type { BindingRecord, ExchangeRecord } from '@warren/model'
-import { Carrier } from '../carrying/carrier.ts'
-import { Publisher } from '../carrying/publisher.ts'
+import { consume, isExchange } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
 import { Refused } from '../client/refused.ts'
 import type { Run, RunNews } from '../shovels/recurring-run.ts'
-import { consume, LinkConnections, textOf } from './link-connections.ts'
+import { type LinkEnds, LinkRun } from './link-run.ts'
 import type { FederationParts, LinkSubject } from './link-subject.ts'
 import { boundFrom, type Cluster, receivedFromExchange } from './received-from.ts'
 
@@ -29,42 +28,37 @@ export class ExchangeRun implements Run {
   readonly #subject: LinkSubject
   readonly #parts: FederationParts
   readonly #read: ReadExchange
-  readonly #news: RunNews<string>
-  readonly #connections: LinkConnections
+  readonly #link: LinkRun
   /** By what tells them apart. */
   readonly #bound = new Map<string, { readonly routingKey: string; readonly arguments: FieldTable }>()
-  #carrier: Carrier | undefined
   #inner = ''
   #source: ClientConnection | undefined
   #nextCheck: Timer | undefined
   #binding: Promise<void> = Promise.resolve()
-  #isOver = false
 
   constructor(subject: LinkSubject, parts: FederationParts, read: ReadExchange, news: RunNews<string>) {
     this.#subject = subject
     this.#parts = parts
     this.#read = read
-    this.#news = news
-    this.#connections = new LinkConnections(subject, parts)
-    this.#begin().catch((error: unknown) => this.#end(textOf(error)))
+    this.#link = new LinkRun(subject, parts, news)
+    this.#link.watch(this.#begin())
   }
 
   stop(): void {
-    this.#isOver = true
     this.#nextCheck?.cancel()
-    this.#carrier?.stop()
-    this.#connections.close()
+    this.#link.stop()
   }
 
   /** After bindings have changed here. */
   follow(): void {
     const source = this.#source
-    if (source !== undefined) this.#bindAgain(source).catch((error: unknown) => this.#end(textOf(error)))
+    if (source !== undefined) this.#link.watch(this.#bindAgain(source))
   }
 
   async #begin(): Promise<void> {
     const { name, upstream } = this.#subject
-    const { source, destination } = await this.#connections.both()
+    const ends = await this.#link.connect()
+    const { source } = ends
     const found = this.#read()
     if (found === undefined) throw new Error('the exchange is gone')
     const outer = upstream.exchange ?? name
@@ -75,25 +69,19 @@ export class ExchangeRun implements Run {
     this.#source = source
     await this.#bindAgain(source)
     await source.ask({ kind: 'exchange.delete', exchange: old, ifUnused: false, noWait: false }, 'exchange.delete-ok')
-    if (upstream.ackMode === 'on-confirm')
-      await destination.call({ kind: 'confirm.select', noWait: false }, 'confirm.select-ok')
-    if (this.#isOver) return
-    this.#carry(source, destination, outer)
-    await consume(source, queue, upstream.ackMode === 'no-ack', upstream.prefetch, '', [])
-    if (this.#isOver) return
-    this.#news.running(source.address.shown)
-    this.#check(source)
+    if (this.#link.isOver) return
+    this.#carry(ends, outer)
+    const { ackMode, prefetch } = upstream
+    await consume(source, { queue, ackMode, prefetch, consumerTag: '', arguments: [] })
+    this.#link.tellRunning(source)
+    await this.#check(source)
   }
 
   async #ensureExchange(source: ClientConnection, exchange: string, record: ExchangeRecord): Promise<void> {
+    if (await isExchange(source, exchange)) return
     const { type, durable, autoDelete, internal } = record
     const declare = { kind: 'exchange.declare', exchange, type, durable, autoDelete, internal, noWait: false } as const
-    try {
-      await source.ask({ ...declare, passive: true, arguments: [] }, 'exchange.declare-ok')
-    } catch (error) {
-      if (!(error instanceof Refused) || !error.isNotFound) throw error
-      await source.ask({ ...declare, passive: false, arguments: record.arguments }, 'exchange.declare-ok')
-    }
+    await source.ask({ ...declare, passive: false, arguments: record.arguments }, 'exchange.declare-ok')
   }
 
   /** As RabbitMQ calls it, so that either can take over the other's. */
@@ -135,7 +123,7 @@ export class ExchangeRun implements Run {
       'x-downstream-vhost': this.#subject.vhost,
     })
     // An unknown type ends the connection, so it is one for this alone.
-    const trial = await this.#connections.upstream()
+    const trial = await this.#link.connectUpstream()
     try {
       const made = { ...declare, type: 'x-federation-upstream', arguments: [...limits, ...PURPOSE] }
       await trial.call(made, 'exchange.declare-ok')
@@ -157,7 +145,7 @@ export class ExchangeRun implements Run {
   /** One change after the other. */
   #bindAgain(source: ClientConnection): Promise<void> {
     this.#binding = this.#binding.then(async () => {
-      if (this.#isOver) return
+      if (this.#link.isOver) return
       const wanted = this.#wantedBindings(source)
       const place = { source: this.#subject.upstream.exchange ?? this.#subject.name, destination: this.#inner }
       for (const [key, binding] of wanted) {
@@ -192,48 +180,22 @@ export class ExchangeRun implements Run {
     return wanted
   }
 
-  #carry(source: ClientConnection, destination: ClientConnection, exchange: string): void {
+  #carry(ends: LinkEnds, exchange: string): void {
     const { name, upstream } = this.#subject
-    const { ackMode, prefetch, trustsUserId, maxHops } = upstream
-    const station = { ...this.#clusters(source), uri: source.address.shown, exchange, maxHops }
-    this.#carrier = new Carrier({
-      ...{ source, destination, ackMode, prefetch, limit: undefined, tally: undefined },
-      ...{ timers: this.#parts.timers, clock: this.#parts.clock },
-      publisher: new Publisher({
-        ...{ exchange: name, routingKey: undefined, isMandatory: false },
-        rewrite: (properties) => {
-          const trusted = trustsUserId ? properties : { ...properties, userId: undefined }
-          return receivedFromExchange(trusted, station, source.isRedelivered)
-        },
-      }),
-      ended: (reason) => this.#end(reason ?? ''),
+    const { source } = ends
+    const station = { ...this.#clusters(source), uri: source.address.shown, exchange, maxHops: upstream.maxHops }
+    this.#link.carry(ends, {
+      ...{ exchange: name, routingKey: undefined, isMandatory: false },
+      rewrite: (properties) => receivedFromExchange(properties, station, source.isRedelivered),
     })
   }
 
-  #check(source: ClientConnection): void {
-    this.#nextCheck = this.#parts.timers.after(CHECK_MS, () => {
-      const checked = isExchange(source, this.#inner)
-      checked.then(
-        (isThere) => (isThere ? this.#check(source) : this.#end('what it had made upstream was deleted')),
-        (error: unknown) => this.#end(textOf(error)),
-      )
-    })
-  }
-
-  #end(reason: string): void {
-    if (this.#isOver) return
-    this.stop()
-    this.#news.interrupted(reason)
-  }
-}
-
-async function isExchange(source: ClientConnection, exchange: string): Promise<boolean> {
-  const flags = { type: 'fanout', passive: true, durable: true, autoDelete: true, internal: true, noWait: false }
-  try {
-    await source.ask({ kind: 'exchange.declare', exchange, ...flags, arguments: [] }, 'exchange.declare-ok')
-    return true
-  } catch (error) {
-    if (error instanceof Refused && error.isNotFound) return false
-    throw error
+  async #check(source: ClientConnection): Promise<void> {
+    while (!this.#link.isOver) {
+      await new Promise<void>((wake) => {
+        this.#nextCheck = this.#parts.timers.after(CHECK_MS, wake)
+      })
+      if (!(await isExchange(source, this.#inner))) throw new Error('what it had made upstream was deleted')
+    }
   }
 }

@@ -1,11 +1,10 @@
 /** One run of a link of a federated queue: it takes messages from the queue upstream while consumers here have nothing to do. */
 import { plainToTable } from '@warren/codec'
 import type { QueueRecord } from '@warren/model'
-import { Carrier } from '../carrying/carrier.ts'
-import { Publisher } from '../carrying/publisher.ts'
+import { consume, ensureQueue } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
 import type { Run, RunNews } from '../shovels/recurring-run.ts'
-import { consume, LinkConnections, textOf } from './link-connections.ts'
+import { LinkRun } from './link-run.ts'
 import type { FederationParts, LinkSubject } from './link-subject.ts'
 import { receivedFromQueue } from './received-from.ts'
 
@@ -18,11 +17,7 @@ export class QueueRun implements Run {
   readonly #subject: LinkSubject
   readonly #parts: FederationParts
   readonly #read: () => QueueRecord | undefined
-  readonly #news: RunNews<string>
-  readonly #connections: LinkConnections
-  #carrier: Carrier | undefined
-  #isConsuming = false
-  #isOver = false
+  readonly #link: LinkRun
 
   constructor(
     subject: LinkSubject,
@@ -33,68 +28,45 @@ export class QueueRun implements Run {
     this.#subject = subject
     this.#parts = parts
     this.#read = read
-    this.#news = news
-    this.#connections = new LinkConnections(subject, parts)
-    this.#begin().catch((error: unknown) => this.#end(textOf(error)))
+    this.#link = new LinkRun(subject, parts, news)
+    this.#link.watch(this.#begin())
   }
 
   stop(): void {
-    this.#isOver = true
-    this.#carrier?.stop()
-    this.#connections.close()
+    this.#link.stop()
   }
 
   async #begin(): Promise<void> {
     const { name, upstream } = this.#subject
-    const { source, destination } = await this.#connections.both()
+    const ends = await this.#link.connect()
+    const { source } = ends
     const record = this.#read()
     if (record === undefined) throw new Error('the queue is gone')
     const queue = upstream.queue ?? name
-    await source.ensureQueue(queue, record.arguments)
-    if (upstream.ackMode === 'on-confirm')
-      await destination.call({ kind: 'confirm.select', noWait: false }, 'confirm.select-ok')
-    if (this.#isOver) return
-    this.#carry(source, destination, queue)
-    this.#news.running(source.address.shown)
-    await this.#attend(source, queue)
-  }
-
-  #carry(source: ClientConnection, destination: ClientConnection, queue: string): void {
-    const { name, upstream } = this.#subject
-    const { ackMode, prefetch, trustsUserId } = upstream
+    await ensureQueue(source, queue, record.arguments)
+    if (this.#link.isOver) return
     const station = { uri: source.address.shown, queue }
-    this.#carrier = new Carrier({
-      ...{ source, destination, ackMode, prefetch, limit: undefined, tally: undefined },
-      ...{ timers: this.#parts.timers, clock: this.#parts.clock },
-      publisher: new Publisher({
-        ...{ exchange: '', routingKey: name, isMandatory: true },
-        rewrite: (properties, exchange, routingKey) => {
-          const trusted = trustsUserId ? properties : { ...properties, userId: undefined }
-          return receivedFromQueue(trusted, station, { exchange, routingKey }, source.isRedelivered)
-        },
-      }),
-      ended: (reason) => this.#end(reason ?? ''),
+    this.#link.carry(ends, {
+      ...{ exchange: '', routingKey: name, isMandatory: true },
+      rewrite: (properties, exchange, routingKey) =>
+        receivedFromQueue(properties, station, { exchange, routingKey }, source.isRedelivered),
     })
+    this.#link.tellRunning(source)
+    await this.#attend(source, queue)
   }
 
   async #attend(source: ClientConnection, queue: string): Promise<void> {
     const { vhost, name, upstream } = this.#subject
     const { consumerTag, prefetch, ackMode } = upstream
-    while (!this.#isOver) {
+    let isConsuming = false
+    while (!this.#link.isOver) {
       const isHungry = await this.#parts.isHungry(vhost, name)
-      if (this.#isOver) return
-      if (isHungry && !this.#isConsuming)
-        await consume(source, queue, ackMode === 'no-ack', prefetch, consumerTag, LAST)
-      else if (!isHungry && this.#isConsuming)
+      if (this.#link.isOver) return
+      if (isHungry && !isConsuming) await consume(source, { queue, ackMode, prefetch, consumerTag, arguments: LAST })
+      else if (!isHungry && isConsuming)
         await source.call({ kind: 'basic.cancel', consumerTag, noWait: false }, 'basic.cancel-ok')
-      this.#isConsuming = isHungry
+      isConsuming = isHungry
       await new Promise<void>((wake) => this.#parts.timers.after(LOOK_MS, wake))
     }
-  }
-
-  #end(reason: string): void {
-    if (this.#isOver) return
-    this.stop()
-    this.#news.interrupted(reason)
   }
 }

@@ -3,8 +3,10 @@ import { plainToTable } from '@warren/codec'
 import { Carrier } from '../carrying/carrier.ts'
 import { Publisher } from '../carrying/publisher.ts'
 import type { Tally } from '../carrying/tally.ts'
+import { askForConfirms, consume, ensureQueue } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
-import { connectAny } from '../client/connect-any.ts'
+import { textOf } from '../client/refused.ts'
+import { RunConnections } from '../client/run-connections.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 import type { LinkParts } from './link-parts.ts'
 import { propertiesRewriter } from './way-headers.ts'
@@ -33,7 +35,7 @@ export class ShovelRun {
   readonly #parts: LinkParts
   readonly #owner: RunOwner
   readonly #tally: Tally
-  readonly #connections: ClientConnection[] = []
+  readonly #connections: RunConnections
   #carrier: Carrier | undefined
   #limit: number | undefined
   #isOver = false
@@ -45,7 +47,8 @@ export class ShovelRun {
     this.#owner = owner
     this.#limit = past.left
     this.#tally = past.tally
-    this.#begin().catch((error: unknown) => this.#end(error instanceof Error ? error.message : String(error)))
+    this.#connections = new RunConnections(`Shovel ${identity.name}`, parts)
+    this.#begin().catch((error: unknown) => this.#end(textOf(error)))
   }
 
   get isBlocked(): boolean {
@@ -55,23 +58,19 @@ export class ShovelRun {
   /** What is under way is settled first, if that does not take long. */
   stop(): void {
     this.#isOver = true
-    if (this.#carrier === undefined) this.#disconnect()
-    else this.#carrier.drain(() => this.#disconnect())
-  }
-
-  #disconnect(): void {
-    for (const connection of this.#connections) connection.close()
+    if (this.#carrier === undefined) this.#connections.close()
+    else this.#carrier.drain(() => this.#connections.close())
   }
 
   async #begin(): Promise<void> {
     const { source: from, destination: to, ackMode } = this.#settings
     const [source, destination] = await Promise.all([
-      this.#connect('source', from.addresses),
-      this.#connect('destination', to.addresses),
+      named('source', this.#connections.connect(from.addresses)),
+      named('destination', this.#connections.connect(to.addresses)),
     ])
     if (to.queue !== undefined)
-      await named('destination', destination.ensureQueue(to.queue, plainToTable(to.queueArguments)))
-    if (ackMode === 'on-confirm') await destination.call({ kind: 'confirm.select', noWait: false }, 'confirm.select-ok')
+      await named('destination', ensureQueue(destination, to.queue, plainToTable(to.queueArguments)))
+    await askForConfirms(destination, ackMode)
     const { queue, ready } = await named('source', this.#openOrigin(source))
     this.#setLimit(ready)
     if (this.#isOver) return
@@ -80,30 +79,15 @@ export class ShovelRun {
       return
     }
     this.#carry(source, destination)
-    const qos = { kind: 'basic.qos', prefetchSize: 0, prefetchCount: from.prefetch, global: false } as const
-    if (ackMode !== 'no-ack') await source.call(qos, 'basic.qos-ok')
-    await source.call(
-      {
-        ...{ kind: 'basic.consume', queue, consumerTag: '', noLocal: false, noAck: ackMode === 'no-ack' },
-        ...{ exclusive: false, noWait: false, arguments: plainToTable(from.consumerArguments) },
-      },
-      'basic.consume-ok',
-    )
+    const consumer = { queue, ackMode, prefetch: from.prefetch, consumerTag: '' }
+    await consume(source, { ...consumer, arguments: plainToTable(from.consumerArguments) })
     if (!this.#isOver) this.#owner.running(source.address.shown, destination.address.shown)
-  }
-
-  #connect(side: 'source' | 'destination', addresses: readonly string[]): Promise<ClientConnection> {
-    const begun = (connection: ClientConnection): void => {
-      this.#connections.push(connection)
-      if (this.#isOver) connection.close()
-    }
-    return named(side, connectAny({ addresses, name: `Shovel ${this.#identity.name}`, begun }, this.#parts))
   }
 
   async #openOrigin(source: ClientConnection): Promise<{ readonly queue: string; readonly ready: number }> {
     const { origin } = this.#settings.source
     if (origin.kind === 'queue')
-      return { queue: origin.queue, ready: await source.ensureQueue(origin.queue, plainToTable(origin.arguments)) }
+      return { queue: origin.queue, ready: await ensureQueue(source, origin.queue, plainToTable(origin.arguments)) }
     const flags = { passive: false, durable: false, exclusive: true, autoDelete: false, noWait: false }
     const declare = { kind: 'queue.declare', queue: '', ...flags, arguments: [] } as const
     const declared = await source.call(declare, 'queue.declare-ok')
@@ -145,7 +129,7 @@ export class ShovelRun {
     const left = this.#limit === undefined ? undefined : this.#limit - (this.#carrier?.arrived ?? 0)
     this.#isOver = true
     this.#carrier?.stop()
-    this.#disconnect()
+    this.#connections.close()
     this.#owner.ended({ reason, left })
   }
 }
@@ -155,6 +139,6 @@ async function named<Value>(side: 'source' | 'destination', step: Promise<Value>
   try {
     return await step
   } catch (error) {
-    throw new Error(`the ${side}: ${error instanceof Error ? error.message : String(error)}`, { cause: error })
+    throw new Error(`the ${side}: ${textOf(error)}`, { cause: error })
   }
 }

@@ -1,0 +1,62 @@
+/** What shovels and federation links ask of a broker before they carry. Each rejects with what stands in the way. */
+import type { FieldTable } from '@warren/codec'
+import type { AckMode } from '../parameters/shovel-parameter.ts'
+import type { ClientConnection } from './client-connection.ts'
+import { Refused } from './refused.ts'
+
+export interface Consumer {
+  readonly queue: string
+  readonly ackMode: AckMode
+  readonly prefetch: number
+  /** Empty: the broker makes one up. */
+  readonly consumerTag: string
+  readonly arguments: FieldTable
+}
+
+const QUEUE = { kind: 'queue.declare', exclusive: false, autoDelete: false, noWait: false } as const
+
+export async function consume(source: ClientConnection, { ackMode, prefetch, ...consumer }: Consumer): Promise<void> {
+  const noAck = ackMode === 'no-ack'
+  const qos = { kind: 'basic.qos', prefetchSize: 0, prefetchCount: prefetch, global: false } as const
+  if (!noAck) await source.call(qos, 'basic.qos-ok')
+  const flags = { noLocal: false, noAck, exclusive: false, noWait: false }
+  await source.call({ kind: 'basic.consume', ...consumer, ...flags }, 'basic.consume-ok')
+}
+
+/** Where the mode waits for them. */
+export async function askForConfirms(destination: ClientConnection, ackMode: AckMode): Promise<void> {
+  if (ackMode === 'on-confirm') await destination.call({ kind: 'confirm.select', noWait: false }, 'confirm.select-ok')
+}
+
+/** How many messages are ready in a queue that has to be there. */
+export async function findQueue(connection: ClientConnection, queue: string): Promise<number> {
+  const look = { ...QUEUE, queue, passive: true, durable: false, arguments: [] } as const
+  const answer = await connection.ask(look, 'queue.declare-ok')
+  return answer.kind === 'queue.declare-ok' ? answer.messageCount : 0
+}
+
+/** How many messages are ready in a queue that is made, durable, where there is none. */
+export async function ensureQueue(connection: ClientConnection, queue: string, made: FieldTable): Promise<number> {
+  try {
+    return await findQueue(connection, queue)
+  } catch (error) {
+    if (!isNotFound(error)) throw error
+    await connection.ask({ ...QUEUE, queue, passive: false, durable: true, arguments: made }, 'queue.declare-ok')
+    return 0
+  }
+}
+
+export async function isExchange(connection: ClientConnection, exchange: string): Promise<boolean> {
+  const flags = { type: 'fanout', passive: true, durable: true, autoDelete: false, internal: false, noWait: false }
+  try {
+    await connection.ask({ kind: 'exchange.declare', exchange, ...flags, arguments: [] }, 'exchange.declare-ok')
+    return true
+  } catch (error) {
+    if (isNotFound(error)) return false
+    throw error
+  }
+}
+
+function isNotFound(error: unknown): boolean {
+  return error instanceof Refused && error.isNotFound
+}

@@ -1,0 +1,87 @@
+/** What a run of a federation link is, of an exchange or of a queue: its connections, what carries between them, and its end. */
+import type { BasicProperties } from '@warren/codec'
+import { Carrier } from '../carrying/carrier.ts'
+import { Publisher, type PublishRules } from '../carrying/publisher.ts'
+import { askForConfirms } from '../client/channel-calls.ts'
+import type { ClientConnection } from '../client/client-connection.ts'
+import { textOf } from '../client/refused.ts'
+import { RunConnections } from '../client/run-connections.ts'
+import type { RunNews } from '../shovels/recurring-run.ts'
+import type { FederationParts, LinkSubject } from './link-subject.ts'
+
+export interface LinkEnds {
+  readonly source: ClientConnection
+  readonly destination: ClientConnection
+}
+
+export class LinkRun {
+  readonly #subject: LinkSubject
+  readonly #parts: FederationParts
+  readonly #news: RunNews<string>
+  readonly #connections: RunConnections
+  #carrier: Carrier | undefined
+  #isOver = false
+
+  constructor(subject: LinkSubject, parts: FederationParts, news: RunNews<string>) {
+    this.#subject = subject
+    this.#parts = parts
+    this.#news = news
+    const name = `Federation link (upstream: ${subject.upstream.name}, policy: ${subject.policy})`
+    this.#connections = new RunConnections(name, parts)
+  }
+
+  get isOver(): boolean {
+    return this.#isOver
+  }
+
+  /** Rejects with what stands in the way, at either end. */
+  async connect(): Promise<LinkEnds> {
+    const source = await this.connectUpstream()
+    // With the rights of nobody in particular.
+    const destination = await this.#connections.connect([`amqp:///${encodeURIComponent(this.#subject.vhost)}`])
+    await askForConfirms(destination, this.#subject.upstream.ackMode)
+    return { source, destination }
+  }
+
+  /** A further one, for what may end a connection. */
+  connectUpstream(): Promise<ClientConnection> {
+    return this.#connections.connect(this.#subject.upstream.addresses, this.#subject.vhost)
+  }
+
+  /** Whatever the source delivers from now on. `rewrite` gets no user that is not to be trusted. */
+  carry(ends: LinkEnds, rules: PublishRules & { readonly rewrite: NonNullable<PublishRules['rewrite']> }): void {
+    const { ackMode, prefetch, trustsUserId } = this.#subject.upstream
+    const trusted = (properties: BasicProperties): BasicProperties =>
+      trustsUserId ? properties : { ...properties, userId: undefined }
+    this.#carrier = new Carrier({
+      ...{ ...ends, ackMode, prefetch, limit: undefined, tally: undefined },
+      ...{ timers: this.#parts.timers, clock: this.#parts.clock },
+      publisher: new Publisher({
+        ...rules,
+        rewrite: (properties, exchange, routingKey) => rules.rewrite(trusted(properties), exchange, routingKey),
+      }),
+      ended: (reason) => this.#end(reason ?? ''),
+    })
+  }
+
+  tellRunning(source: ClientConnection): void {
+    if (!this.#isOver) this.#news.running(source.address.shown)
+  }
+
+  /** The run ends if `work` fails. */
+  watch(work: Promise<void>): void {
+    work.catch((error: unknown) => this.#end(textOf(error)))
+  }
+
+  stop(): void {
+    this.#isOver = true
+    this.#carrier?.stop()
+    this.#connections.close()
+  }
+
+  #end(reason: string): void {
+    if (this.#isOver) return
+    this.stop()
+    this.#news.interrupted(reason)
+  }
+}
