@@ -5,6 +5,8 @@
  *    confirm is the delivery tag that it settles. Nothing has to be remembered for a message.
  * C2 A delivery is acknowledged only when its publish was confirmed (`on-confirm`). Whatever dies in between, it comes again.
  * C3 What this process holds is bounded: as long as the one broker does not take what was sent, nothing is read from the other.
+ * C4 A message that is refused is given back once at most: its queue may drop what comes back too often, as quorum queues of RabbitMQ 4 do
+ *    after 20 times. When it comes again a copy is kept, and that is published until it is taken. These are the exception to C1.
  */
 import { NACK_REQUEUE, SETTLEMENT_FRAME_BYTES, SETTLEMENT_MULTIPLE, writeAck, writeNack } from '@warren/codec'
 import type { Clock, Timer, Timers } from '@warren/kernel'
@@ -12,6 +14,7 @@ import { CARRYING, type ClientConnection, type ConnectionOwner } from '../client
 import type { AckMode } from '../parameters/shovel-parameter.ts'
 import { OpenTags } from './open-tags.ts'
 import type { Publisher } from './publisher.ts'
+import { Repeats } from './repeats.ts'
 import { Tally } from './tally.ts'
 
 export interface CarrierOptions {
@@ -31,7 +34,7 @@ export interface CarrierOptions {
   ended(reason: string | undefined): void
 }
 
-/** Octets on their way to the broker that gets them. */
+/** Octets on their way to the broker that gets them; and of copies. */
 const UNSENT_BYTES_MAX = 1_048_576
 /** A broker that refuses messages is given time: they come again at once. */
 const REFUSED_MS = 100
@@ -46,6 +49,8 @@ export class Carrier {
   #rest: Timer | undefined
   #lastTag = 0
   readonly #open = new OpenTags()
+  readonly #repeats = new Repeats()
+  #wasRefused = false
   readonly #tally: Tally
   /** It takes no more; called when the rest is settled. */
   #drained: (() => void) | undefined
@@ -60,7 +65,7 @@ export class Carrier {
 
   /** How many have arrived. */
   get arrived(): number {
-    return this.#lastTag - this.#open.size
+    return this.#lastTag - this.#unsettled
   }
 
   /** The broker takes no messages for now. */
@@ -75,7 +80,7 @@ export class Carrier {
     this.#rest?.cancel()
     this.#drainTimer?.cancel()
     this.#tally.uncertain += this.#open.size
-    this.#tally.open -= this.#open.size
+    this.#tally.open -= this.#unsettled
     this.#drained?.()
   }
 
@@ -90,6 +95,11 @@ export class Carrier {
     this.#drainTimer = this.#options.timers.after(DRAIN_MS, () => this.stop())
   }
 
+  /** Deliveries. */
+  get #unsettled(): number {
+    return this.#open.size + this.#repeats.waiting
+  }
+
   #sourceOwner(): ConnectionOwner {
     return {
       delivered: (tag, buffer, addressStart, addressEnd, header, end) => {
@@ -97,11 +107,13 @@ export class Carrier {
         if (this.#isOver || this.#drained !== undefined || tag > (this.#options.limit ?? tag)) return
         const { destination, publisher, source } = this.#options
         const tally = this.#tally
+        const start = destination.out.length
         publisher.publish(destination.out, destination.frameBytesMax, buffer, addressStart, addressEnd, header, end)
         this.#lastTag = tag
         this.#open.open()
         tally.open += 1
         if (source.isRedelivered) tally.again += 1
+        if (this.#needsCopy()) this.#repeats.keep(tag, Buffer.from(destination.out.view().subarray(start)))
         if (tally.samples.isDue()) tally.samples.take(buffer, header, end, this.#options.clock.wallMs())
         if (destination.out.length > UNSENT_BYTES_MAX) destination.flush()
       },
@@ -132,6 +144,7 @@ export class Carrier {
       turnEnded: () => {
         if (this.#isOver) return
         this.#options.source.flush()
+        this.#keepPace()
         this.#checkLimit()
         if (this.#drained !== undefined && this.#open.size === 0) this.stop()
       },
@@ -144,18 +157,43 @@ export class Carrier {
     }
   }
 
-  #settle(tag: number, multiple: boolean, positive: boolean): void {
-    const { source, limit } = this.#options
-    // What is refused comes again: with a limit it is carried by another run, for this one counts what it is given.
-    if (!positive && limit !== undefined) {
-      this.#end('the destination refuses messages')
+  /** Of the delivery that is being told (C4). With a limit nothing can be given back, for what is given is counted. */
+  #needsCopy(): boolean {
+    const { source, limit, ackMode } = this.#options
+    return limit === undefined ? this.#wasRefused && source.isRedelivered : ackMode === 'on-confirm'
+  }
+
+  #settle(number: number, multiple: boolean, positive: boolean): void {
+    const repeats = this.#repeats
+    if (repeats.isIdle) this.#answer(number, number - repeats.count, multiple, positive)
+    else {
+      const first = multiple ? this.#open.low + 1 : number
+      for (let one = first; one <= number; one += 1) this.#settleOne(one, positive)
+      repeats.forget(this.#open.low)
+    }
+    if (!positive) this.#giveTime()
+  }
+
+  #settleOne(number: number, positive: boolean): void {
+    const repeats = this.#repeats
+    if (!positive && repeats.has(number)) {
+      this.#open.settle(number, false)
+      repeats.refuse(number)
       return
     }
+    this.#answer(number, repeats.tagOf(number), false, positive)
+    repeats.confirm(number)
+  }
+
+  /** Tells the source what has become of the publish `number`, which was made of the delivery `tag`. */
+  #answer(number: number, tag: number, multiple: boolean, positive: boolean): void {
+    const { source } = this.#options
+    const settled = this.#open.settle(number, multiple)
+    if (settled === 0) return
     const at = source.out.reserve(SETTLEMENT_FRAME_BYTES)
     if (positive) writeAck(source.out.buffer, at, CARRYING, tag, multiple)
     else writeNack(source.out.buffer, at, CARRYING, tag, NACK_REQUEUE | (multiple ? SETTLEMENT_MULTIPLE : 0))
-    if (!positive) this.#giveTime()
-    this.#close(tag, multiple, positive)
+    this.#count(settled, positive)
   }
 
   /** All that were handed to the connection, where no confirm is waited for. */
@@ -166,12 +204,11 @@ export class Carrier {
       writeAck(source.out.buffer, source.out.reserve(SETTLEMENT_FRAME_BYTES), CARRYING, this.#lastTag, true)
       source.flush()
     }
-    this.#close(this.#lastTag, true, true)
+    this.#count(this.#open.settle(this.#lastTag, true), true)
     this.#checkLimit()
   }
 
-  #close(tag: number, multiple: boolean, hasArrived: boolean): void {
-    const settled = this.#open.settle(tag, multiple)
+  #count(settled: number, hasArrived: boolean): void {
     this.#tally.open -= settled
     if (hasArrived) this.#tally.confirmed += settled
   }
@@ -181,27 +218,38 @@ export class Carrier {
     if (this.#isOver) return
     const { prefetch } = this.#options
     const handedOut = prefetch === 0 ? this.#lastTag : Math.min(prefetch, this.#lastTag)
-    this.#tally.uncertain += Math.max(0, handedOut - this.#open.size)
+    this.#tally.uncertain += Math.max(0, handedOut - this.#unsettled)
   }
 
   #checkLimit(): void {
-    if (this.#lastTag === this.#options.limit && this.#open.size === 0) this.#end(undefined)
+    if (this.#lastTag === this.#options.limit && this.#unsettled === 0) this.#end(undefined)
   }
 
   #giveTime(): void {
+    this.#wasRefused = true
     this.#rest ??= this.#options.timers.after(REFUSED_MS, () => {
       this.#rest = undefined
+      if (this.#drained === undefined) this.#repeat()
       this.#keepPace()
     })
     this.#keepPace()
+  }
+
+  #repeat(): void {
+    const { destination } = this.#options
+    for (const frames of this.#repeats.repeat(this.#lastTag)) {
+      destination.out.range(frames, 0, frames.length)
+      this.#open.open()
+    }
+    destination.flush()
   }
 
   /** C3. */
   #keepPace(): void {
     if (this.#isOver) return
     const { source, destination } = this.#options
-    const mayGoOn = !this.#isBlocked && this.#rest === undefined && destination.unsentBytes <= UNSENT_BYTES_MAX
-    if (mayGoOn) source.resume()
+    const hasRoom = Math.max(destination.unsentBytes, this.#repeats.bytes) <= UNSENT_BYTES_MAX
+    if (hasRoom && !this.#isBlocked && this.#rest === undefined) source.resume()
     else source.pause()
   }
 

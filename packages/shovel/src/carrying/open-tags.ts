@@ -7,7 +7,6 @@ const MARKS_MIN = 1024
 export class OpenTags {
   /** So many have been published. */
   #last = 0
-  /** None up to this one is open. */
   #low = 0
   #size = 0
   /** Those settled beyond `#low`, at their place in a ring whose length is a power of two. */
@@ -16,6 +15,11 @@ export class OpenTags {
 
   get size(): number {
     return this.#size
+  }
+
+  /** None up to this one is open. */
+  get low(): number {
+    return this.#low
   }
 
   /** The next one. */

@@ -3,9 +3,9 @@ import { plainToTable } from '@warren/codec'
 import { Carrier } from '../carrying/carrier.ts'
 import { Publisher } from '../carrying/publisher.ts'
 import type { Tally } from '../carrying/tally.ts'
-import { askForConfirms, consume, ensureQueue } from '../client/channel-calls.ts'
+import { askForConfirms, consume, ensureQueue, isExchange } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
-import { textOf } from '../client/refused.ts'
+import { Refused, textOf } from '../client/refused.ts'
 import { RunConnections } from '../client/run-connections.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 import type { LinkParts } from './link-parts.ts'
@@ -68,8 +68,7 @@ export class ShovelRun {
       named('source', this.#connections.connect(from.addresses)),
       named('destination', this.#connections.connect(to.addresses)),
     ])
-    if (to.queue !== undefined)
-      await named('destination', ensureQueue(destination, to.queue, plainToTable(to.queueArguments)))
+    await named('destination', this.#openTarget(destination))
     await askForConfirms(destination, ackMode)
     const { queue, ready } = await named('source', this.#openOrigin(source))
     this.#setLimit(ready)
@@ -82,6 +81,18 @@ export class ShovelRun {
     const consumer = { queue, ackMode, prefetch: from.prefetch, consumerTag: '' }
     await consume(source, { ...consumer, arguments: plainToTable(from.consumerArguments) })
     if (!this.#isOver) this.#owner.running(source.address.shown, destination.address.shown)
+  }
+
+  /** C4: each attempt to publish to an exchange that is not there would give back all that is under way. */
+  async #openTarget(destination: ClientConnection): Promise<void> {
+    const { destination: to, reconnectMs } = this.#settings
+    if (to.queue !== undefined) await ensureQueue(destination, to.queue, plainToTable(to.queueArguments))
+    if (!to.exchange || reconnectMs === 0) return
+    const isThere = await isExchange(destination, to.exchange).catch((error: unknown) => {
+      if (error instanceof Refused) return true // Who may not ask for it may still publish to it.
+      throw error
+    })
+    if (!isThere) throw new Error(`NOT_FOUND - no exchange '${to.exchange}' in vhost '${destination.address.vhost}'`)
   }
 
   async #openOrigin(source: ClientConnection): Promise<{ readonly queue: string; readonly ready: number }> {
