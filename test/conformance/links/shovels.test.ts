@@ -131,6 +131,18 @@ test('nothing is taken from its queue as long as the exchange that it is for is 
   })
 })
 
+test('queues that are predeclared are waited for, and not made', async () => {
+  const ends = { 'src-uri': 'amqp://', 'src-queue': 'theirs', 'dest-uri': brokers.there.url, 'dest-queue': 'theirs' }
+  await define('patient', { ...ends, 'src-predeclared': true, 'dest-predeclared': true, 'reconnect-delay': 0.1 })
+  for (const [end, broker] of [['destination', brokers.there] as const, ['source', brokers.here] as const]) {
+    const reason = `the ${end}: NOT_FOUND - no queue 'theirs' in vhost '/'`
+    await until(`it misses the ${end}`, async () => (await status('patient'))?.['reason'] === reason)
+    await withChannel(broker, (channel) => channel.assertQueue('theirs', { maxLength: 5 }))
+  }
+  await runs('patient')
+  expect(await status('patient')).toMatchObject({ src_queue: 'theirs', dest_queue: 'theirs' })
+})
+
 test('a shovel that was to carry what there is carries that and is gone', async () => {
   const { here, there } = brokers
   await withChannel(here, async (channel) => {

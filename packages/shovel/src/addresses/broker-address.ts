@@ -99,3 +99,9 @@ function decoded(text: string): string {
   }
   return Buffer.concat(octets).toString()
 }
+
+/** Whether it is one without a host: of this cluster. */
+export function isInnerAddress(text: string): boolean {
+  const address = parseBrokerAddress(text)
+  return address.ok && address.value.host === undefined
+}

@@ -48,6 +48,11 @@ test('AMQP 1.0 is refused in a sentence', () => {
   expect(faults({ ...GOOD, 'src-protocol': 'amqp10' })).toEqual([expect.stringContaining('AMQP 1.0 is not supported')])
 })
 
+test('the protocol local of RabbitMQ 4 is taken for addresses of this cluster alone', () => {
+  expect(faults({ ...GOOD, 'src-protocol': 'local' })).toEqual([])
+  expect(faults({ ...GOOD, 'dest-protocol': 'local' })).toEqual([expect.stringContaining('without a host')])
+})
+
 test('older names of keys are obeyed, and the newer one comes first', () => {
   const legacy = { ...GOOD, 'prefetch-count': 5, 'delete-after': 3, 'add-forward-headers': true }
   expect(readShovel(legacy)).toMatchObject({ source: { prefetch: 5, endsAfter: 3 }, destination: { tellsWay: true } })

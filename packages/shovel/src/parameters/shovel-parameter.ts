@@ -1,6 +1,7 @@
 /** The parameter that makes a shovel (RabbitMQ: Configuring Dynamic Shovels): checked with its texts, and read. */
 import type { BasicProperties } from '@warren/codec'
 import { erlangTermOfJson, type Json } from '@warren/model'
+import { isInnerAddress } from '../addresses/broker-address.ts'
 import {
   areArguments,
   type Check,
@@ -22,7 +23,7 @@ export type AckMode = (typeof ACK_MODES)[number]
 
 /** From a queue, or from an exchange through a queue of its own. */
 export type ShovelOrigin =
-  | { readonly kind: 'queue'; readonly queue: string; readonly arguments: JsonObject }
+  | { readonly kind: 'queue'; readonly queue: string; readonly arguments: JsonObject; readonly isPredeclared: boolean }
   | { readonly kind: 'exchange'; readonly exchange: string; readonly routingKey: string }
 
 export interface ShovelSettings {
@@ -38,6 +39,8 @@ export interface ShovelSettings {
     readonly addresses: readonly string[]
     readonly queue: string | undefined
     readonly queueArguments: JsonObject
+    /** The queue is not made, but waited for. */
+    readonly isPredeclared: boolean
     /** Undefined: those that each message came with. */
     readonly exchange: string | undefined
     readonly routingKey: string | undefined
@@ -57,6 +60,8 @@ const ENDINGS = 'a number greater than or equal to 0, "never" or "queue-length"'
 
 const isProtocol: Check = (name, value) => {
   if (value === 'amqp10') return [NO_AMQP_10]
+  // RabbitMQ 4.2's way into its own cluster; here an address without a host always takes that way.
+  if (value === 'local') return []
   return isOneOf('amqp10', 'amqp091')(name, value)
 }
 
@@ -105,6 +110,7 @@ export function shovelFaults(
     'src-queue': isText,
     'src-queue-args': areArguments,
     'src-consumer-args': areArguments,
+    'src-predeclared': isFlag,
     'prefetch-count': isNumber,
     'src-prefetch-count': isNumber,
     'delete-after': isEnding,
@@ -114,6 +120,7 @@ export function shovelFaults(
     'dest-exchange-key': isText,
     'dest-queue': isQueueName,
     'dest-queue-args': areArguments,
+    'dest-predeclared': isFlag,
     'add-forward-headers': isFlag,
     'add-timestamp-header': isFlag,
     'dest-add-forward-headers': isFlag,
@@ -131,6 +138,11 @@ function contradictions(value: JsonObject): readonly string[] {
   if (has('src-exchange') && has('src-queue')) faults.push("Cannot specify 'src-exchange' and 'src-queue'")
   if (value['ack-mode'] === 'no-ack' && typeof (value['src-delete-after'] ?? value['delete-after']) === 'number')
     faults.push("Cannot specify 'no-ack' and numerical 'delete-after'")
+  for (const end of ['src', 'dest']) {
+    const hasHost = addressesOf(value[`${end}-uri`]).some((address) => !isInnerAddress(address))
+    if (value[`${end}-protocol`] === 'local' && hasHost)
+      faults.push(`${end}-protocol local needs an address without a host, such as amqp:///VHOST`)
+  }
   if (has('dest-exchange') && has('dest-queue')) faults.push("Cannot specify 'dest-exchange' and 'dest-queue'")
   return faults
 }
@@ -147,6 +159,7 @@ export function readShovel(value: JsonObject): ShovelSettings {
   const number = (field: Json | undefined, usual: number): number => (typeof field === 'number' ? field : usual)
   const endsAfter = first('src-delete-after', 'delete-after')
   const queue = text('src-queue')
+  const isPredeclared = value['src-predeclared'] === true
   const destinationQueue = text('dest-queue')
   return {
     source: {
@@ -154,7 +167,7 @@ export function readShovel(value: JsonObject): ShovelSettings {
       origin:
         queue === undefined
           ? { kind: 'exchange', exchange: text('src-exchange') ?? '', routingKey: text('src-exchange-key') ?? '' }
-          : { kind: 'queue', queue, arguments: objectOf(value['src-queue-args']) },
+          : { kind: 'queue', queue, arguments: objectOf(value['src-queue-args']), isPredeclared },
       consumerArguments: objectOf(value['src-consumer-args']),
       prefetch: Math.min(
         65_535,
@@ -166,6 +179,7 @@ export function readShovel(value: JsonObject): ShovelSettings {
       addresses: addressesOf(value['dest-uri']),
       queue: destinationQueue,
       queueArguments: objectOf(value['dest-queue-args']),
+      isPredeclared: value['dest-predeclared'] === true,
       exchange: destinationQueue === undefined ? text('dest-exchange') : '',
       routingKey: destinationQueue ?? text('dest-exchange-key'),
       properties: propertiesOf(objectOf(first('dest-publish-properties', 'publish-properties'))),

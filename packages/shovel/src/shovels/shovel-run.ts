@@ -3,10 +3,11 @@ import { plainToTable } from '@warren/codec'
 import { Carrier } from '../carrying/carrier.ts'
 import { Publisher } from '../carrying/publisher.ts'
 import type { Tally } from '../carrying/tally.ts'
-import { askForConfirms, consume, ensureQueue, isExchange } from '../client/channel-calls.ts'
+import { askForConfirms, consume, ensureQueue, findQueue, isExchange } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
 import { Refused, textOf } from '../client/refused.ts'
 import { RunConnections } from '../client/run-connections.ts'
+import type { JsonObject } from '../parameters/field-rules.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 import type { LinkParts } from './link-parts.ts'
 import { propertiesRewriter } from './way-headers.ts'
@@ -86,7 +87,7 @@ export class ShovelRun {
   /** C4: each attempt to publish to an exchange that is not there would give back all that is under way. */
   async #openTarget(destination: ClientConnection): Promise<void> {
     const { destination: to, reconnectMs } = this.#settings
-    if (to.queue !== undefined) await ensureQueue(destination, to.queue, plainToTable(to.queueArguments))
+    if (to.queue !== undefined) await openQueue(destination, { ...to, queue: to.queue, arguments: to.queueArguments })
     if (!to.exchange || reconnectMs === 0) return
     const isThere = await isExchange(destination, to.exchange).catch((error: unknown) => {
       if (error instanceof Refused) return true // Who may not ask for it may still publish to it.
@@ -97,8 +98,7 @@ export class ShovelRun {
 
   async #openOrigin(source: ClientConnection): Promise<{ readonly queue: string; readonly ready: number }> {
     const { origin } = this.#settings.source
-    if (origin.kind === 'queue')
-      return { queue: origin.queue, ready: await ensureQueue(source, origin.queue, plainToTable(origin.arguments)) }
+    if (origin.kind === 'queue') return { queue: origin.queue, ready: await openQueue(source, origin) }
     const flags = { passive: false, durable: false, exclusive: true, autoDelete: false, noWait: false }
     const declare = { kind: 'queue.declare', queue: '', ...flags, arguments: [] } as const
     const declared = await source.call(declare, 'queue.declare-ok')
@@ -143,6 +143,15 @@ export class ShovelRun {
     this.#connections.close()
     this.#owner.ended({ reason, left })
   }
+}
+
+/** Resolves to how many messages are ready. */
+function openQueue(
+  connection: ClientConnection,
+  wish: { readonly queue: string; readonly arguments: JsonObject; readonly isPredeclared: boolean },
+): Promise<number> {
+  if (wish.isPredeclared) return findQueue(connection, wish.queue)
+  return ensureQueue(connection, wish.queue, plainToTable(wish.arguments))
 }
 
 /** Says at which end it went wrong. */

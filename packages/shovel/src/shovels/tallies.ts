@@ -1,5 +1,5 @@
 /** What the shovels of this node have carried, into this cluster and out of it, as long as they are defined: also while they pause or run elsewhere. */
-import { parseBrokerAddress } from '../addresses/broker-address.ts'
+import { isInnerAddress } from '../addresses/broker-address.ts'
 import type { BodySample } from '../carrying/body-samples.ts'
 import { Tally } from '../carrying/tally.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
@@ -39,10 +39,7 @@ export class Tallies {
   }
 
   of({ vhost, name }: ShovelIdentity, { destination }: ShovelSettings): Tally {
-    const isInward = destination.addresses.every((one) => {
-      const address = parseBrokerAddress(one)
-      return address.ok && address.value.host === undefined
-    })
+    const isInward = destination.addresses.every(isInnerAddress)
     const key = `${vhost}\0${name}\0${isInward}`
     const kept = this.#kept.get(key) ?? { vhost, name, isInward, tally: new Tally() }
     this.#kept.set(key, kept)
