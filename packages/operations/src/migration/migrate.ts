@@ -1,4 +1,5 @@
 /** The steps of a migration: begins it or turns it back, and ends it. Each may be asked for again. */
+
 import { fail, ok, type Result } from '@warren/kernel'
 import { domainErrorText } from '@warren/model'
 import { type JsonObject, sectionOf } from '../definitions/definition-document.ts'
@@ -9,7 +10,6 @@ import { clearWays } from './carrying/clear-ways.ts'
 import { tryLogin } from './carrying/login-trial.ts'
 import { redirect } from './carrying/redirect.ts'
 import { wayDefinitions } from './carrying/way-exchanges.ts'
-import { keyOf } from './definitions/adapted-definitions.ts'
 import { stateOfFile } from './definitions/definitions-file.ts'
 import { giveBack } from './definitions/give-back.ts'
 import { newDefinitions, ownDefinitions } from './definitions/new-definitions.ts'
@@ -17,7 +17,8 @@ import { returnedDefinitions } from './definitions/returned-definitions.ts'
 import { type MigrationPlan, type PlannedMigration, planDefinitions, planMigration } from './migration-plan.ts'
 import { type MigrationRecord, migrationOf, type Side, storeMigration } from './migration-record.ts'
 import { migrationStatus } from './migration-status.ts'
-import { type ApiAddress, parseApiAddress } from './rabbitmq/api-address.ts'
+import { keyOf } from './name-key.ts'
+import type { ApiAddress } from './rabbitmq/api-address.ts'
 import { OldBroker } from './rabbitmq/old-broker.ts'
 import { verifyMigration } from './verifying/verify-migration.ts'
 
@@ -58,14 +59,14 @@ export async function prepareMigration(
   const known = migrationOf(place.app.metadata)
   const api = addresses.api ?? known?.api
   if (api === undefined) return fail('no migration is under way: name the RabbitMQ as http://USER:PASSWORD@HOST:15672')
-  const address = parseApiAddress(api)
-  if (!address.ok) return address
-  const old = new OldBroker(address.value)
+  const found = OldBroker.at(api)
+  if (!found.ok) return found
+  const old = found.value
   const planned = await planMigration(place, old)
   if (!planned.ok) return planned
   const { plan, overview, carried } = planned.value
   const isAsBefore = addresses.amqp.length === 0 && known?.api === api
-  const amqp = isAsBefore ? known.amqp : amqpAddresses(address.value, addresses.amqp, overview.amqpPort)
+  const amqp = isAsBefore ? known.amqp : amqpAddresses(old.address, addresses.amqp, overview.amqpPort)
   const obstacles = [...plan.obstacles]
   const [first] = carried
   if (amqp.length === 0) obstacles.push('it has no AMQP port without TLS: name one with --amqp amqps://HOST:5671')

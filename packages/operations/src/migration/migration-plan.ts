@@ -1,12 +1,14 @@
 /** What moving the users of a RabbitMQ here would do, and what stands in the way. Nothing is changed, on either side. */
+
 import { fail, ok, type Result, type VhostName } from '@warren/kernel'
 import { compilePattern, type Metadata, SHOVELS } from '@warren/model'
 import { compareDefinitions } from '../definitions/compare-definitions.ts'
 import { isJsonObject, type JsonObject, sectionOf } from '../definitions/definition-document.ts'
 import type { Place } from '../peers/gather.ts'
 import { UNROUTED, wayExchange } from './carrying/way-exchanges.ts'
-import { adaptDefinitions, type Difference, keyOf } from './definitions/adapted-definitions.ts'
+import { adaptDefinitions, type Difference } from './definitions/adapted-definitions.ts'
 import { type MigrationRecord, migrationOf } from './migration-record.ts'
+import { keyOf } from './name-key.ts'
 import { parseApiAddress } from './rabbitmq/api-address.ts'
 import type { OldBroker, OldOverview, OldQueue, OldState } from './rabbitmq/old-broker.ts'
 

@@ -1,4 +1,5 @@
 /** How far a migration has come: queue by queue, and what is left on the side that is given up. */
+
 import { fail, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { Row } from '../lists/columns.ts'
@@ -9,7 +10,7 @@ import { carriedQueues, shovelName } from './carrying/carried-queue.ts'
 import { countConsumers } from './carrying/consumer-counts.ts'
 import { UNROUTED } from './carrying/way-exchanges.ts'
 import { type MigrationRecord, migrationOf, type Side } from './migration-record.ts'
-import { parseApiAddress } from './rabbitmq/api-address.ts'
+import { keyOf } from './name-key.ts'
 import { OldBroker, type OldQueue } from './rabbitmq/old-broker.ts'
 
 export type MigratedQueue = {
@@ -47,8 +48,8 @@ export function migrationAt({
 }: Place): Result<{ readonly record: MigrationRecord; readonly old: OldBroker }, string> {
   const record = migrationOf(app.metadata)
   if (record === undefined) return fail('no migration is under way')
-  const address = parseApiAddress(record.api)
-  return address.ok ? ok({ record, old: new OldBroker(address.value) }) : address
+  const old = OldBroker.at(record.api)
+  return old.ok ? ok({ record, old: old.value }) : old
 }
 
 export async function migrationStatus(place: Place): Promise<Result<MigrationStatus, string>> {
@@ -69,20 +70,20 @@ export async function migrationStatus(place: Place): Promise<Result<MigrationSta
     const known = queue && numbers.get(queue.uid)
     return known === undefined ? 0 : known.messagesReady + known.messagesUnacknowledged
   }
-  const carried = new Map(carriedQueues(metadata).map(({ vhost, name, to }) => [`${vhost}\0${name}`, to]))
-  const problems = new Map((await listShovels(place)).map(({ vhost, name, reason }) => [`${vhost}\0${name}`, reason]))
+  const carried = new Map(carriedQueues(metadata).map(({ vhost, name, to }) => [keyOf(vhost, name), to]))
+  const problems = new Map((await listShovels(place)).map(({ vhost, name, reason }) => [keyOf(vhost, name), reason]))
   const row = (vhost: string, name: string, queue: OldQueue | undefined): MigratedQueue => {
     const { here, there } = consumers.value(vhost, name)
     return {
-      ...{ vhost, name, to: carried.get(`${vhost}\0${name}`) ?? null },
+      ...{ vhost, name, to: carried.get(keyOf(vhost, name)) ?? null },
       messages_here: messagesOf(metadata.queue(vhost as VhostName, name as QueueName)), // Looked up.
       ...{ messages_there: queue?.messages ?? 0, consumers_here: here, consumers_there: there },
       published_there: queue?.published ?? 0,
-      problem: problems.get(`${vhost}\0${shovelName(name)}`) ?? null,
+      problem: problems.get(keyOf(vhost, shovelName(name))) ?? null,
     }
   }
-  const known = new Set(theirs.value.map(({ vhost, name }) => `${vhost}\0${name}`))
-  const onlyHere = records.filter(({ vhost, name }) => !known.has(`${vhost}\0${name}`))
+  const known = new Set(theirs.value.map(({ vhost, name }) => keyOf(vhost, name)))
+  const onlyHere = records.filter(({ vhost, name }) => !known.has(keyOf(vhost, name)))
   const queues = [
     ...theirs.value.filter(({ type }) => type !== 'stream').map((queue) => row(queue.vhost, queue.name, queue)),
     ...(record.goal === 'here' ? [] : onlyHere.map(({ vhost, name }) => row(vhost, name, undefined))),

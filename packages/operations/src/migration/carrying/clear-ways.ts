@@ -5,7 +5,6 @@ import { sectionOf } from '../../definitions/definition-document.ts'
 import type { Place } from '../../peers/gather.ts'
 import { ownDefinitions } from '../definitions/new-definitions.ts'
 import type { MigrationRecord } from '../migration-record.ts'
-import { parseApiAddress } from '../rabbitmq/api-address.ts'
 import { OldBroker } from '../rabbitmq/old-broker.ts'
 import { carriedQueues, shovelName } from './carried-queue.ts'
 import { isWay, type NamedQueue, UNROUTED } from './way-exchanges.ts'
@@ -38,9 +37,9 @@ async function clearHere({ app }: Place): Promise<readonly string[]> {
 }
 
 async function clearThere({ api }: MigrationRecord): Promise<readonly string[]> {
-  const address = parseApiAddress(api)
-  if (!address.ok) return [address.error]
-  const old = new OldBroker(address.value)
+  const found = OldBroker.at(api)
+  if (!found.ok) return [found.error]
+  const old = found.value
   const definitions = await old.definitions()
   if (!definitions.ok) return [`what the migration made there stays there: ${definitions.error}`]
   const named = (section: string): readonly NamedQueue[] =>

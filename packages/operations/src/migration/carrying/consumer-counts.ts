@@ -1,6 +1,8 @@
 /** How many consumers of clients a queue has on each side of a migration. */
+
 import { ok, type Result } from '@warren/kernel'
 import { gatherRows, type Place } from '../../peers/gather.ts'
+import { keyOf } from '../name-key.ts'
 import type { OldBroker } from '../rabbitmq/old-broker.ts'
 import { isOwnConsumer, isOwnRow } from './carried-queue.ts'
 
@@ -18,7 +20,7 @@ export async function countConsumers(
   const here = await consumersHere(place)
   const counts = new Map<string, { here: number; there: number }>()
   const add = (vhost: string, queue: string, side: keyof ConsumerCounts): void => {
-    const key = `${vhost}\0${queue}`
+    const key = keyOf(vhost, queue)
     const known = counts.get(key) ?? { here: 0, there: 0 }
     known[side] += 1
     counts.set(key, known)
@@ -26,7 +28,7 @@ export async function countConsumers(
   for (const { vhost, queue, arguments: given } of there.value)
     if (!isOwnConsumer(given['x-priority'])) add(vhost, queue, 'there')
   for (const { vhost, queue } of here) add(vhost, queue, 'here')
-  return ok((vhost, queue) => counts.get(`${vhost}\0${queue}`) ?? { here: 0, there: 0 })
+  return ok((vhost, queue) => counts.get(keyOf(vhost, queue)) ?? { here: 0, there: 0 })
 }
 
 /** The queue of each. */

@@ -4,10 +4,12 @@
  * Consumers on this side are seen at little cost, those on the other by questions that make a large RabbitMQ sweat. So this side is looked at
  * all the time, and the other when something has changed here, some more times while clients are on the move, and else now and then.
  */
+
 import type { Log } from '@warren/kernel'
 import type { NodeControl } from '../../node/node-control.ts'
 import type { Place } from '../../peers/gather.ts'
 import { migrationOf } from '../migration-record.ts'
+import { keyOf } from '../name-key.ts'
 import { carriedQueues } from './carried-queue.ts'
 import { consumersHere } from './consumer-counts.ts'
 import { redirect } from './redirect.ts'
@@ -79,7 +81,7 @@ export class MigrationAttendant {
 
   async #hasChanged(place: Place): Promise<boolean> {
     const before = this.#consumers
-    const names = (await consumersHere(place)).map(({ vhost, queue }) => `${vhost}\0${queue}`)
+    const names = (await consumersHere(place)).map(({ vhost, queue }) => keyOf(vhost, queue))
     this.#consumers = names.sort().join('\0\0')
     return before !== this.#consumers
   }

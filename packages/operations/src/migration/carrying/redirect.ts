@@ -1,9 +1,11 @@
 /** Sends the messages of each queue to where its consumers are. */
+
 import { fail, ok, type QueueName, type Result } from '@warren/kernel'
 import { SHOVEL } from '@warren/shovel'
 import { componentCommand } from '../../parameters/components.ts'
 import type { Place } from '../../peers/gather.ts'
 import type { MigrationRecord } from '../migration-record.ts'
+import { keyOf } from '../name-key.ts'
 import { parseApiAddress } from '../rabbitmq/api-address.ts'
 import { OldBroker } from '../rabbitmq/old-broker.ts'
 import { type CarriedQueue, carriedQueues, directionOf, shovelName, shovelOf } from './carried-queue.ts'
@@ -22,12 +24,12 @@ export async function redirect(
   const consumers = await countConsumers(place, new OldBroker(address.value))
   if (!consumers.ok) return consumers
   const { app } = place
-  const present = new Map(carriedQueues(app.metadata).map(({ vhost, name, to }) => [`${vhost}\0${name}`, to]))
+  const present = new Map(carriedQueues(app.metadata).map(({ vhost, name, to }) => [keyOf(vhost, name), to]))
   const turns = queues.flatMap(({ vhost, name, to: now }) => {
     const queue = app.metadata.queue(vhost, name as QueueName) // Looked up.
     if (queue === undefined) return []
     const to = directionOf(consumers.value(vhost, name), now, record.goal)
-    return present.get(`${vhost}\0${name}`) === to ? [] : [{ queue, to }]
+    return present.get(keyOf(vhost, name)) === to ? [] : [{ queue, to }]
   })
   for (let at = 0; at < turns.length; at += CHANGES_AT_ONCE) {
     const outcomes = await Promise.all(

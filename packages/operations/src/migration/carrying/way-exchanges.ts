@@ -2,7 +2,9 @@
  * What carried messages go through, on both sides: an exchange for each queue, so that a message keeps its routing key, which a shovel to a
  * queue would replace. What finds its queue deleted is kept by a queue of its own: nothing is lost.
  */
+
 import { isJsonObject, type JsonObject, sectionOf } from '../../definitions/definition-document.ts'
+import { keyOf } from '../name-key.ts'
 
 export interface NamedQueue {
   readonly vhost: string
@@ -47,12 +49,12 @@ export function wayDefinitions(carried: readonly NamedQueue[]): JsonObject {
 /** Definitions as they are without a migration. */
 export function withoutWays(document: JsonObject): JsonObject {
   const exchanges = sectionOf(document, 'exchanges')
-  const own = new Set(exchanges.filter(isWay).map(({ vhost, name }) => `${vhost}\0${name}`))
+  const own = new Set(exchanges.filter(isWay).map(({ vhost, name }) => keyOf(vhost, name)))
   return {
     ...document,
     queues: sectionOf(document, 'queues').filter(({ name }) => name !== UNROUTED),
     exchanges: exchanges.filter((exchange) => !isWay(exchange)),
-    bindings: sectionOf(document, 'bindings').filter(({ vhost, source }) => !own.has(`${vhost}\0${source}`)),
+    bindings: sectionOf(document, 'bindings').filter(({ vhost, source }) => !own.has(keyOf(vhost, source))),
   }
 }
 

@@ -1,9 +1,11 @@
 /** The definitions of a RabbitMQ as they can be here: what has another form gets it, what has no place is left out, and both are told. */
+
 import type { NodeId, VhostName } from '@warren/kernel'
 import { type DomainError, domainErrorText, type Json, type Metadata, VHOST_LIMITS } from '@warren/model'
 import { isJsonObject, type JsonObject, OPERATOR_POLICY, sectionOf } from '../../definitions/definition-document.ts'
 import { commandsFor } from '../../definitions/import-definitions.ts'
 import { withoutWays } from '../carrying/way-exchanges.ts'
+import { keyOf } from '../name-key.ts'
 import { typeOf } from './definitions-file.ts'
 
 export type Difference = {
@@ -82,10 +84,6 @@ function withTypes(document: JsonObject): JsonObject {
     return type === 'classic' ? queue : { ...queue, arguments: { ...given, 'x-queue-type': type } }
   })
   return { ...document, queues }
-}
-
-export function keyOf(...names: readonly (Json | undefined)[]): string {
-  return names.join('\0')
 }
 
 function leftOutText({ arguments: given, type }: JsonObject, error: DomainError): string {

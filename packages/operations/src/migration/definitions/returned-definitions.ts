@@ -1,7 +1,9 @@
 /** The definitions of this cluster as a RabbitMQ of some release takes them: what it refuses is left out or changed, and told. */
+
 import type { Json } from '@warren/model'
 import { isJsonObject, type JsonObject, sectionOf } from '../../definitions/definition-document.ts'
-import { type AdaptedDefinitions, type Difference, keyOf } from './adapted-definitions.ts'
+import { keyOf } from '../name-key.ts'
+import type { AdaptedDefinitions, Difference } from './adapted-definitions.ts'
 
 /** Since this one it refuses queues that are neither durable nor exclusive, and older forms of classic queues (its release notes). */
 const STRICT_RELEASE = [4, 3] as const

@@ -1,9 +1,11 @@
 /** The RabbitMQ at the other end of a migration, 3.x or 4.x, as its HTTP API tells and takes it. Errors are sentences for operators. */
+
 import { fail, ok, type Result } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { isJsonObject, type JsonObject } from '../../definitions/definition-document.ts'
 import type { NamedQueue } from '../carrying/way-exchanges.ts'
-import type { ApiAddress } from './api-address.ts'
+import { keyOf } from '../name-key.ts'
+import { type ApiAddress, parseApiAddress } from './api-address.ts'
 
 export interface OldQueue {
   readonly vhost: string
@@ -62,6 +64,12 @@ export class OldBroker {
 
   constructor(address: ApiAddress) {
     this.address = address
+  }
+
+  /** `api`: as operators type it. */
+  static at(api: string): Result<OldBroker, string> {
+    const address = parseApiAddress(api)
+    return address.ok ? ok(new OldBroker(address.value)) : address
   }
 
   async overview(): Promise<Result<OldOverview, string>> {
@@ -134,13 +142,13 @@ export class OldBroker {
     )
   }
 
-  /** By vhost and exchange, with a zero between them: how many messages were published to it. Some seconds old; empty where nobody counts. */
+  /** By `keyOf` vhost and exchange: how many messages were published to it. Some seconds old; empty where nobody counts. */
   async publishedThrough(): Promise<Result<ReadonlyMap<string, number>, string>> {
     const answer = await this.#get('/exchanges?columns=vhost,name,message_stats.publish_in')
     if (!answer.ok) return answer
     const counted = objects(answer.value).filter((exchange) => isJsonObject(exchange['message_stats']))
     return ok(
-      new Map(counted.map((one) => [`${one['vhost']}\0${one['name']}`, numberIn(one, 'message_stats', 'publish_in')])),
+      new Map(counted.map((one) => [keyOf(one['vhost'], one['name']), numberIn(one, 'message_stats', 'publish_in')])),
     )
   }
 

@@ -1,8 +1,10 @@
 /** How many messages have come through the exchange of each queue, as the side that got them counts. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { gatherRows, type Place } from '../../peers/gather.ts'
 import { wayExchange } from '../carrying/way-exchanges.ts'
 import type { Side } from '../migration-record.ts'
+import { keyOf } from '../name-key.ts'
 import type { OldBroker } from '../rabbitmq/old-broker.ts'
 import type { CarriedSum } from './carried-sums.ts'
 
@@ -31,7 +33,7 @@ export async function arrivalsOf(
     const there = isThereAsked ? await countsThere(old, sinceMs) : NOTHING
     const sides = { here, there }
     const countOf = ({ vhost, queue, to }: Parameters<Arrivals['of']>[0]): number =>
-      sides[to].counts.get(`${vhost}\0${wayExchange(queue)}`) ?? 0
+      sides[to].counts.get(keyOf(vhost, wayExchange(queue))) ?? 0
     const behind = wanted.filter((sum) => countOf(sum) < sum.confirmed)
     if (behind.length > 0 && Date.now() < endMs) continue
     // Counts that are incomplete are too low, never too high: as long as they suffice, all is well.
@@ -59,7 +61,7 @@ async function countsHere(place: Place): Promise<Counts> {
   const { rows, warnings } = await gatherRows(place, query)
   const counts = new Map<string, number>()
   for (const row of rows) {
-    const key = `${row['vhost']}\0${row['name']}`
+    const key = keyOf(row['vhost'], row['name'])
     counts.set(key, (counts.get(key) ?? 0) + Number(row['published']))
   }
   return warnings[0] === undefined ? { counts } : { counts, problem: warnings[0] }

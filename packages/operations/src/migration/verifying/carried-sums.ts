@@ -1,8 +1,10 @@
 /** What the shovels of a migration have carried, over all nodes that ran them. */
+
 import type { BodySample, CarriedReport } from '@warren/shovel'
 import { PEER_TIMEOUT_MS, type Place } from '../../peers/gather.ts'
 import { queueOfShovel } from '../carrying/carried-queue.ts'
 import type { Side } from '../migration-record.ts'
+import { keyOf } from '../name-key.ts'
 
 export interface CarriedSum {
   readonly vhost: string
@@ -44,7 +46,7 @@ export async function carriedSums({ node, app }: Place, startedMs: number): Prom
     const queue = queueOfShovel(link.name)
     if (queue === undefined) continue
     const to = link.isInward ? 'here' : 'there'
-    const key = `${link.vhost}\0${queue}\0${to}`
+    const key = keyOf(link.vhost, queue, to)
     const sum = sums.get(key)
     // Of a node that was lost nobody knows what was on its way: whatever was handed out twice may have arrived twice.
     const doubtful = isWhole ? Math.min(link.again, link.uncertain) : link.again

@@ -1,8 +1,10 @@
 /** Looks for the messages that the links remember by their content, in the queues here. RabbitMQ shows no message without changing it. */
+
 import type { QueueName, QueueUid, VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { PEER_TIMEOUT_MS, type Place } from '../../peers/gather.ts'
 import { queueNumbers } from '../../queues/queue-numbers.ts'
+import { keyOf } from '../name-key.ts'
 import type { CarriedSum } from './carried-sums.ts'
 import { answerBodies, type BodiesQuery, type FoundBodies } from './find-bodies.ts'
 
@@ -16,7 +18,7 @@ export interface SoughtSamples {
 const NOTHING: SoughtSamples = { sought: 0, found: 0, missing: 0 }
 const AT_ONCE = 8
 
-/** By vhost and queue, with a zero between them. */
+/** By `keyOf` vhost and queue. */
 export async function soughtSamples(
   place: Place,
   sums: readonly CarriedSum[],
@@ -31,7 +33,7 @@ export async function soughtSamples(
     const batch = asked.slice(at, at + AT_ONCE)
     const answers = await Promise.all(batch.map(({ record, samples }) => seek(place, record, samples)))
     batch.forEach(({ record }, index) => {
-      found.set(`${record.vhost}\0${record.name}`, answers[index] ?? NOTHING)
+      found.set(keyOf(record.vhost, record.name), answers[index] ?? NOTHING)
     })
   }
   return found

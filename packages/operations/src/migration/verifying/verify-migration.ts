@@ -5,10 +5,12 @@
  * V1 What a side has confirmed to the links has come there by its own count, which is read later, until it has caught up.
  * V2 In a queue that nobody has taken from, each message is there that the links remember by its content.
  */
+
 import { ok, type Result } from '@warren/kernel'
 import type { Place } from '../../peers/gather.ts'
 import type { Side } from '../migration-record.ts'
 import { type MigratedQueue, type MigrationStatus, migrationAt, migrationStatus } from '../migration-status.ts'
+import { keyOf } from '../name-key.ts'
 import { type Arrivals, arrivalsOf } from './arrivals.ts'
 import { type CarriedSum, carriedSums } from './carried-sums.ts'
 import { type SoughtSamples, soughtSamples } from './sought-samples.ts'
@@ -55,12 +57,12 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
   const status = await migrationStatus(place)
   if (!status.ok) return status
   const { from, goal, left, queues: rows } = status.value
-  const sums = new Map(carried.sums.map((sum) => [`${sum.vhost}\0${sum.queue}\0${sum.to}`, sum]))
+  const sums = new Map(carried.sums.map((sum) => [keyOf(sum.vhost, sum.queue, sum.to), sum]))
   const missing: string[] = []
   const queues = rows.map((row): VerifiedQueue => {
     const { vhost, name, messages_here, messages_there } = row
-    const [here, there] = (['here', 'there'] as const).map((to) => sums.get(`${vhost}\0${name}\0${to}`))
-    const content = samples.get(`${vhost}\0${name}`) ?? NO_SAMPLES
+    const [here, there] = (['here', 'there'] as const).map((to) => sums.get(keyOf(vhost, name, to)))
+    const content = samples.get(keyOf(vhost, name)) ?? NO_SAMPLES
     const lacks = [here, there].flatMap((sum) => lackOf(sum, arrivals))
     for (const { to, count, confirmed } of lacks)
       missing.push(
