@@ -85,6 +85,19 @@ test('messages are carried, proven to have come, and carried back', async () => 
   expect((await ask('GET', '/migration')).status).toBe(404)
 })
 
+test('a queue whose last consumer has left the old side comes here, although nobody consumes it here', async () => {
+  const wayOf = async (): Promise<unknown> =>
+    ((await ask('GET', '/migration')).value['queues'] as readonly Facts[]).find(({ name }) => name === 'left')?.['to']
+  await withChannel(old, async (channel) => {
+    await channel.assertQueue('left')
+    await channel.consume('left', () => undefined)
+    await ask('PUT', '/migration', { address })
+    expect(await wayOf()).toBe('there')
+  })
+  await until('its messages come here', async () => (await wayOf()) === 'here')
+  expect((await ask('DELETE', '/migration?force=true')).status).toBe(200)
+})
+
 test('definitions of a file are taken over without their broker', async () => {
   const queue = { name: 'of-a-file', vhost: '/', durable: true, auto_delete: false, arguments: {} }
   const stream = { ...queue, name: 'log', type: 'stream' }

@@ -7,8 +7,9 @@ import { importDefinitions } from '../definitions/import-definitions.ts'
 import type { Place } from '../peers/gather.ts'
 import { carriedQueues, lastingQueues } from './carrying/carried-queue.ts'
 import { clearWays } from './carrying/clear-ways.ts'
+import { countConsumers } from './carrying/consumer-counts.ts'
 import { tryLogin } from './carrying/login-trial.ts'
-import { redirect } from './carrying/redirect.ts'
+import { setShovels } from './carrying/migration-shovels.ts'
 import { wayDefinitions } from './carrying/way-exchanges.ts'
 import { stateOfFile } from './definitions/definitions-file.ts'
 import { giveBack } from './definitions/give-back.ts'
@@ -105,13 +106,10 @@ export async function startMigration(
   if (!here.ok) return here
   const there = goal === 'here' ? await old.define(ways) : await giveBack(place, old, overview.version)
   if (!there.ok) return there
-  // Without consumers its messages go where they are to be in the end.
-  const redirected = await redirect(
-    place,
-    record,
-    both.map((queue) => ({ ...queue, to: goal })),
-  )
-  if (!redirected.ok) return redirected
+  const consumers = await countConsumers(place, old)
+  if (!consumers.ok) return consumers
+  const set = await setShovels(app, { record, consumers: consumers.value }, both)
+  if (!set.ok) return set
   const plan = goal === 'here' ? way : { ...way, differences }
   return ok({ plan, goal, queues: carriedQueues(app.metadata).length })
 }

@@ -112,8 +112,8 @@ function leftOf({ queues, clients, goal, warnings }: Omit<MigrationStatus, 'left
     left.push(`${text}: ${names.join(', ')}${more}`)
   }
   const full = queues.filter((queue) => queue[side] > 0 && queue.name !== UNROUTED)
-  const messages = full.reduce((sum, queue) => sum + queue[side], 0)
   const carried = full.filter(({ to }) => to !== null)
+  const messages = carried.reduce((sum, queue) => sum + queue[side], 0)
   say(
     carried,
     `${messages} messages are still ${where}, in ${carried.length} ${carried.length === 1 ? 'queue' : 'queues'}`,

@@ -68,13 +68,11 @@ export function lastingQueues(metadata: Metadata): readonly Pick<CarriedQueue, '
     .map(({ vhost, name }) => ({ vhost, name }))
 }
 
-/** Undecided by consumers, it stays as it is; as many on each side: to where it goes in the end. */
-export function directionOf(
-  consumers: { readonly here: number; readonly there: number },
-  now: Side | undefined,
-  goal: Side,
-): Side {
-  if (consumers.here === 0 && consumers.there === 0) return now ?? goal
+/**
+ * With as many on each side, or none: to where it goes in the end. So a consumer that leaves the side which is given up need not be seen on
+ * the other, which RabbitMQ shows up to five seconds late; and nothing stays behind where the last one has gone.
+ */
+export function directionOf(consumers: { readonly here: number; readonly there: number }, goal: Side): Side {
   if (consumers.here === consumers.there) return goal
   return consumers.here > consumers.there ? 'here' : 'there'
 }

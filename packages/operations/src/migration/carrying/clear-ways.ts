@@ -1,23 +1,18 @@
 /** Takes away what a migration has put on both sides: its shovels first, then the exchanges that they used. */
 import { type ExchangeName, fail, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
-import { SHOVEL } from '@warren/shovel'
 import { sectionOf } from '../../definitions/definition-document.ts'
 import type { Place } from '../../peers/gather.ts'
 import { ownDefinitions } from '../definitions/new-definitions.ts'
 import type { MigrationRecord } from '../migration-record.ts'
 import { OldBroker } from '../rabbitmq/old-broker.ts'
-import { carriedQueues, shovelName } from './carried-queue.ts'
+import { clearShovels } from './migration-shovels.ts'
 import { isWay, type NamedQueue, UNROUTED } from './way-exchanges.ts'
 
 const AT_ONCE = 16
 
 /** Resolves to what stays, which harms nobody. */
 export async function clearWays(place: Place, record: MigrationRecord): Promise<Result<readonly string[], string>> {
-  const { app } = place
-  for (const { vhost, name } of carriedQueues(app.metadata)) {
-    const cleared = await app.propose({ kind: 'clearParameter', component: SHOVEL, vhost, name: shovelName(name) })
-    if (!cleared.ok) return fail('the cluster takes no changes now; finish it again')
-  }
+  if (!(await clearShovels(place.app))) return fail('the cluster takes no changes now; finish it again')
   return ok([...(await clearHere(place)), ...(await clearThere(record))])
 }
 

@@ -1,22 +1,23 @@
 /**
  * As long as there is a migration, one node of the cluster sees to it that messages go to where their consumers are.
  *
- * Consumers on this side are seen at little cost, those on the other by questions that make a large RabbitMQ sweat. So this side is looked at
- * all the time, and the other when something has changed here, some more times while clients are on the move, and else now and then.
+ * Consumers on this side are seen at little cost, those on the other by questions that make a large RabbitMQ sweat, and that a busy one answers
+ * late. So this side is glanced at all the time, and what has changed is acted on at once, with what is known of the other. That is looked at
+ * meanwhile: often while clients are on the move, and else now and then.
  */
-
+import { isDeepStrictEqual } from 'node:util'
 import type { Log } from '@warren/kernel'
 import type { NodeControl } from '../../node/node-control.ts'
 import type { Place } from '../../peers/gather.ts'
-import { migrationOf } from '../migration-record.ts'
-import { keyOf } from '../name-key.ts'
-import { carriedQueues } from './carried-queue.ts'
-import { consumersHere } from './consumer-counts.ts'
-import { redirect } from './redirect.ts'
+import { type MigrationRecord, migrationOf } from '../migration-record.ts'
+import { OldBroker } from '../rabbitmq/old-broker.ts'
+import { bothSides, consumersHere, consumersThere, type SideConsumers } from './consumer-counts.ts'
+import { clearShovels, turnShovels } from './migration-shovels.ts'
 
 const GLANCE_MS = 250
 /** A look or glance rests for so many times as long as it took. */
 const REST_SHARE = 10
+const GLANCE_MS_MAX = 1_000
 const LOOK_MS = 2_000
 const LOOK_MS_MAX = 5_000
 /** A client that has left one side comes to the other within this time. */
@@ -24,16 +25,25 @@ const MOVING_MS = 15_000
 const MOVING_LOOK_MS = 500
 const MOVING_REST_SHARE = 2
 
+/** What is known while this node attends to one migration. */
+interface Sight {
+  readonly record: MigrationRecord
+  here: SideConsumers | undefined
+  /** Undefined until the other side has answered, and when it does not. */
+  there: SideConsumers | undefined
+  isNews: boolean
+  isLooking: boolean
+  changedMs: number
+  nextLookMs: number
+}
+
 export class MigrationAttendant {
   readonly #node: NodeControl
   readonly #log: Log
   #timer: NodeJS.Timeout | undefined
   #problem: string | undefined
   #isOver = false
-  /** What the last glance saw; undefined: there was none. */
-  #consumers: string | undefined
-  #changedMs = Number.NEGATIVE_INFINITY
-  #nextLookMs = 0
+  #sight: Sight | undefined
 
   /** Does nothing while the application is stopped, or kept from its clients. */
   constructor(node: NodeControl, log: Log) {
@@ -64,42 +74,59 @@ export class MigrationAttendant {
   /** Returns how long to rest. */
   async #attend(): Promise<number> {
     const node = this.#node
-    const app = node.app()
-    if (app === undefined || node.appState !== 'running' || migrationOf(app.metadata) === undefined) return LOOK_MS
+    const app = node.appState === 'running' ? node.app() : undefined
+    const before = this.#sight
+    this.#sight = undefined
     // Every node finds the same one; two at a time for a moment set the same.
-    if ([...app.metadata.members()].find(({ running }) => running)?.id !== node.id) return LOOK_MS
-    const place = { node, app }
-    const startedMs = performance.now()
-    if (await this.#hasChanged(place)) {
-      this.#changedMs = startedMs
-      this.#nextLookMs = startedMs
+    if (app === undefined || [...app.metadata.members()].find(({ running }) => running)?.id !== node.id) return LOOK_MS
+    const record = migrationOf(app.metadata)
+    if (record === undefined) {
+      // One that was turned while the migration was finished.
+      if (before !== undefined) await clearShovels(app)
+      return LOOK_MS
     }
-    const glanceMs = performance.now() - startedMs
-    if (startedMs >= this.#nextLookMs) await this.#look(place)
-    return Math.max(GLANCE_MS, glanceMs * REST_SHARE)
+    const blank = { here: undefined, there: undefined, isNews: false, isLooking: false, changedMs: 0, nextLookMs: 0 }
+    this.#sight = before !== undefined && isDeepStrictEqual(before.record, record) ? before : { record, ...blank }
+    return this.#glance({ node, app }, this.#sight)
   }
 
-  async #hasChanged(place: Place): Promise<boolean> {
-    const before = this.#consumers
-    const names = (await consumersHere(place)).map(({ vhost, queue }) => keyOf(vhost, queue))
-    this.#consumers = names.sort().join('\0\0')
-    return before !== this.#consumers
-  }
-
-  async #look(place: Place): Promise<void> {
-    const record = migrationOf(place.app.metadata)
-    if (record === undefined) return
+  async #glance(place: Place, sight: Sight): Promise<number> {
     const startedMs = performance.now()
-    const turned = await redirect(place, record, carriedQueues(place.app.metadata))
-    if (turned.ok && turned.value > 0) this.#log.info('messages go another way now', { queues: turned.value })
-    this.#tell(turned.ok ? undefined : turned.error)
+    const here = await consumersHere(place)
+    const glanceMs = performance.now() - startedMs
+    if (!isDeepStrictEqual(here, sight.here)) {
+      sight.here = here
+      sight.isNews = true
+      sight.changedMs = startedMs
+      sight.nextLookMs = startedMs
+    }
+    if (!sight.isLooking && startedMs >= sight.nextLookMs) void this.#look(sight)
+    if (sight.isNews && sight.there !== undefined) {
+      sight.isNews = false
+      const turned = await turnShovels(place.app, bothSides({ here, there: sight.there }))
+      if (turned.ok && turned.value > 0) this.#log.info('messages go another way now', { queues: turned.value })
+      this.#tell(turned.ok ? undefined : turned.error)
+    }
+    return Math.max(GLANCE_MS, Math.min(GLANCE_MS_MAX, glanceMs * REST_SHARE), glanceMs)
+  }
+
+  /** Never rejects: what goes wrong there is a result. */
+  async #look(sight: Sight): Promise<void> {
+    sight.isLooking = true
+    const startedMs = performance.now()
+    const old = OldBroker.at(sight.record.api)
+    const there = old.ok ? await consumersThere(old.value) : old
+    if (!there.ok) this.#tell(there.error)
     const endedMs = performance.now()
     const tookMs = endedMs - startedMs
-    const isMoving = endedMs - this.#changedMs < MOVING_MS
+    const isMoving = endedMs - sight.changedMs < MOVING_MS
     const restMs = isMoving
       ? Math.max(MOVING_LOOK_MS, tookMs * MOVING_REST_SHARE)
       : Math.max(LOOK_MS, tookMs * REST_SHARE)
-    this.#nextLookMs = endedMs + Math.min(restMs, LOOK_MS_MAX)
+    sight.there = there.ok ? there.value : undefined
+    sight.isNews = true
+    sight.isLooking = false
+    sight.nextLookMs = endedMs + Math.min(restMs, LOOK_MS_MAX)
   }
 
   /** Once, however often it is looked. */

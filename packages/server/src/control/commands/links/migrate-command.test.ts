@@ -172,6 +172,13 @@ test('what has no like here is left out and named; the rest is made, and carried
   expect(shovels(node)).toEqual(before)
 })
 
+test('a second start with another address gives it to the shovels that are there', async () => {
+  const node = cluster()
+  await run(node, 'migrate', ['start', await rabbitmq({ queues: [{ ...QUEUE, name: 'q', arguments: {} }] })])
+  await run(node, 'migrate', ['start'], { options: { amqp: 'amqp://127.0.0.1:5673' } })
+  expect(shovels(node)).toMatchObject({ 'migrate-q': { 'src-uri': ['amqp://mover:p%40ss@127.0.0.1:5673/%2F'] } })
+})
+
 test('a migration ends only once the other side is empty, unless it is forced', async () => {
   const node = cluster()
   const address = await rabbitmq(
