@@ -30,7 +30,7 @@ export {
 } from './parameters/parameter.ts'
 export * from './patterns/pattern.ts'
 export { type JsonValue as Json, jsonTerm as erlangTermOfJson } from './policies/json-value.ts'
-export { policyDefinitionText } from './policies/policy-definition.ts'
+export { isForQueueType, policyDefinitionText } from './policies/policy-definition.ts'
 export type { PolicyPreview, PreviewedQueue } from './policies/policy-preview.ts'
 export type { PolicyProblem } from './policies/policy-problem.ts'
 export type { PolicySubject } from './policies/policy-table.ts'

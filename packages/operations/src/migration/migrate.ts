@@ -5,20 +5,17 @@ import { domainErrorText } from '@warren/model'
 import { type JsonObject, sectionOf } from '../definitions/definition-document.ts'
 import { importDefinitions } from '../definitions/import-definitions.ts'
 import type { Place } from '../peers/gather.ts'
-import { carriedQueues, lastingQueues } from './carrying/carried-queue.ts'
+import { carriedQueues } from './carrying/carried-queue.ts'
 import { clearWays } from './carrying/clear-ways.ts'
-import { countConsumers } from './carrying/consumer-counts.ts'
 import { tryLogin } from './carrying/login-trial.ts'
 import { setShovels } from './carrying/migration-shovels.ts'
 import { wayDefinitions } from './carrying/way-exchanges.ts'
 import { stateOfFile } from './definitions/definitions-file.ts'
 import { giveBack } from './definitions/give-back.ts'
 import { newDefinitions, ownDefinitions } from './definitions/new-definitions.ts'
-import { returnedDefinitions } from './definitions/returned-definitions.ts'
 import { type MigrationPlan, type PlannedMigration, planDefinitions, planMigration } from './migration-plan.ts'
 import { type MigrationRecord, migrationOf, type Side, storeMigration } from './migration-record.ts'
 import { migrationStatus } from './migration-status.ts'
-import { keyOf } from './name-key.ts'
 import type { ApiAddress } from './rabbitmq/api-address.ts'
 import { OldBroker } from './rabbitmq/old-broker.ts'
 import { verifyMigration } from './verifying/verify-migration.ts'
@@ -63,13 +60,12 @@ export async function prepareMigration(
   const found = OldBroker.at(api)
   if (!found.ok) return found
   const old = found.value
-  const planned = await planMigration(place, old)
+  const planned = await planMigration(place, old, goal)
   if (!planned.ok) return planned
-  const { plan, overview, carried } = planned.value
+  const { plan, overview, known: first } = planned.value
   const isAsBefore = addresses.amqp.length === 0 && known?.api === api
   const amqp = isAsBefore ? known.amqp : amqpAddresses(old.address, addresses.amqp, overview.amqpPort)
   const obstacles = [...plan.obstacles]
-  const [first] = carried
   if (amqp.length === 0) obstacles.push('it has no AMQP port without TLS: name one with --amqp amqps://HOST:5671')
   else if (obstacles.length === 0 && first !== undefined) {
     const problem = await tryLogin(place, amqp, first)
@@ -87,8 +83,8 @@ export async function startMigration(
 ): Promise<Result<StartedMigration, string>> {
   const prepared = await prepareMigration(place, addresses, goal)
   if (!prepared.ok) return prepared
-  const { plan: way, document, record, old, carried, isKnown, overview } = prepared.value
-  if (way.obstacles.length > 0) return ok({ plan: way, goal, queues: 0 })
+  const { plan, document, record, old, carried, isKnown, overview } = prepared.value
+  if (plan.obstacles.length > 0) return ok({ plan, goal, queues: 0 })
   const { app } = place
   // First: whatever happens from here on, the migration is known, and can be asked for again.
   if (!(await storeMigration(app, record)).ok) return fail(`${NO_CHANGES}; nothing was changed`)
@@ -96,21 +92,13 @@ export async function startMigration(
   const isFirst = !isKnown && goal === 'here'
   const imported = await define(place, isFirst ? document : newDefinitions(document, ownDefinitions(app.metadata)))
   if (!imported.ok) return imported
-  const onlyHere = newDefinitions(ownDefinitions(app.metadata), document)
-  const { differences } = returnedDefinitions(onlyHere, overview.version)
-  const stays = new Set(differences.filter(({ isLeftOut }) => isLeftOut).map(({ vhost, name }) => keyOf(vhost, name)))
-  const both =
-    goal === 'here' ? carried : lastingQueues(app.metadata).filter(({ vhost, name }) => !stays.has(keyOf(vhost, name)))
-  const ways = wayDefinitions(both)
+  const ways = wayDefinitions(carried)
   const here = await define(place, ways)
   if (!here.ok) return here
-  const there = goal === 'here' ? await old.define(ways) : await giveBack(place, old, overview.version)
+  const there = goal === 'here' ? await old.define(ways) : await giveBack(place, old, overview)
   if (!there.ok) return there
-  const consumers = await countConsumers(place, old)
-  if (!consumers.ok) return consumers
-  const set = await setShovels(app, { record, consumers: consumers.value }, both)
+  const set = await setShovels(place, { record, old }, carried)
   if (!set.ok) return set
-  const plan = goal === 'here' ? way : { ...way, differences }
   return ok({ plan, goal, queues: carriedQueues(app.metadata).length })
 }
 

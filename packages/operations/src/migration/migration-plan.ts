@@ -1,16 +1,22 @@
 /** What moving the users of a RabbitMQ here would do, and what stands in the way. Nothing is changed, on either side. */
 
 import { fail, ok, type Result, type VhostName } from '@warren/kernel'
-import { compilePattern, type Metadata, SHOVELS } from '@warren/model'
+import { type Metadata, SHOVELS } from '@warren/model'
 import { compareDefinitions } from '../definitions/compare-definitions.ts'
 import { isJsonObject, type JsonObject, sectionOf } from '../definitions/definition-document.ts'
 import type { Place } from '../peers/gather.ts'
-import { UNROUTED, wayExchange } from './carrying/way-exchanges.ts'
+import { accessObstacles } from './access-obstacles.ts'
+import { lastingQueues } from './carrying/carried-queue.ts'
+import { UNROUTED } from './carrying/way-exchanges.ts'
 import { adaptDefinitions, type Difference } from './definitions/adapted-definitions.ts'
-import { type MigrationRecord, migrationOf } from './migration-record.ts'
+import { typeOf } from './definitions/definitions-file.ts'
+import { newDefinitions, ownDefinitions } from './definitions/new-definitions.ts'
+import { returnedDefinitions } from './definitions/returned-definitions.ts'
+import { type MigrationRecord, migrationOf, type Side } from './migration-record.ts'
 import { keyOf } from './name-key.ts'
 import { parseApiAddress } from './rabbitmq/api-address.ts'
 import type { OldBroker, OldOverview, OldQueue, OldState } from './rabbitmq/old-broker.ts'
+import { isRelease4 } from './rabbitmq/release.ts'
 
 export type PlannedKind = {
   readonly what: string
@@ -36,14 +42,25 @@ export interface PlannedMigration {
   readonly overview: OldOverview
   /** Queues whose messages are carried. */
   readonly carried: readonly { readonly vhost: VhostName; readonly name: string }[]
+  /** One of them that it has. */
+  readonly known: PlannedMigration['carried'][number] | undefined
+}
+
+interface Way extends Pick<PlannedMigration, 'carried'>, Pick<MigrationPlan, 'differences'> {
+  /** That the other side is going to be given. */
+  readonly permissions: readonly JsonObject[]
 }
 
 /** A shovel is a connection to the other side. */
 const CARRIED_MAX = 10_000
 const GONE_WITH_CONSUMERS = 'the same; it lives with its consumers, so its messages are not carried'
 
-/** Fails when the other side cannot be asked. */
-export async function planMigration(place: Place, old: OldBroker): Promise<Result<PlannedMigration, string>> {
+/** Fails when the other side cannot be asked. The differences are those that the side `goal` will have. */
+export async function planMigration(
+  place: Place,
+  old: OldBroker,
+  goal: Side,
+): Promise<Result<PlannedMigration, string>> {
   const overview = await old.overview()
   if (!overview.ok) return overview
   const { user, isAdministrator, version, clusterName } = overview.value
@@ -59,22 +76,26 @@ export async function planMigration(place: Place, old: OldBroker): Promise<Resul
   if (!consumers.ok) return consumers
   const state = { from: old.address.shown, version, clusterName, definitions: definitions.value, queues: queues.value }
   const taken = await planDefinitions(place, state)
-  const carried = sectionOf(taken.document, 'queues')
+  const theirs = sectionOf(taken.document, 'queues')
     .filter((queue) => queue['auto_delete'] !== true)
     .map(({ vhost, name }) => ({ vhost: String(vhost) as VhostName, name: String(name) })) // Looked up, or made by the import.
   const { metadata } = place.app
+  const back = goal === 'there' ? planReturn(metadata, definitions.value, overview.value) : undefined
+  const carried = [
+    ...new Map([...theirs, ...(back?.carried ?? [])].map((one) => [keyOf(one.vhost, one.name), one])).values(),
+  ]
+  const permissions = [...sectionOf(definitions.value, 'permissions'), ...(back?.permissions ?? [])]
   const obstacles = [
     ...flagObstacles(metadata),
     ...otherMigration(migrationOf(metadata), old),
     ...taken.plan.obstacles,
-    ...accessObstacles(definitions.value, user, carried),
-    ...roomObstacles(
-      place,
-      queues.value.filter(({ name }) => name !== UNROUTED),
-    ),
+    ...accessObstacles(permissions, user, carried),
+    // A disk that is full here is a reason to turn back.
+    ...(goal === 'here' ? roomObstacles(place, queues.value) : []),
     ...(carried.length > CARRIED_MAX ? [`${carried.length} queues are too many; ${CARRIED_MAX} can be carried`] : []),
   ]
-  return ok({ ...taken, plan: { ...taken.plan, obstacles }, overview: overview.value, carried })
+  const plan = { ...taken.plan, obstacles, differences: (back ?? taken.plan).differences }
+  return ok({ document: taken.document, plan, overview: overview.value, carried, known: theirs[0] })
 }
 
 /** What would become of the definitions alone. */
@@ -83,7 +104,7 @@ export async function planDefinitions(
   { from, version, clusterName, definitions, queues }: OldState,
 ): Promise<Pick<PlannedMigration, 'plan' | 'document'>> {
   const { metadata } = place.app
-  const { document, differences } = adaptDefinitions(metadata, place.node.id, definitions)
+  const { document, differences } = adaptDefinitions(metadata, place.node.id, { definitions, version })
   const compared = await compareDefinitions(metadata, document, { leader: place.node.id })
   const obstacles = [
     ...compared.keep
@@ -101,10 +122,31 @@ export async function planDefinitions(
   const live = queues.filter(({ name }) => name !== UNROUTED)
   const plan = {
     ...{ from, version, cluster: clusterName, obstacles },
-    differences: [...differences, ...changed],
+    differences: [...differences, ...deliveryLimits(document, version), ...changed],
     kinds: [...queueKinds(document, definitions, live), ...otherKinds(document)],
   }
   return { plan, document }
+}
+
+/** One for each vhost with quorum queues. */
+function deliveryLimits(document: JsonObject, version: string): readonly Difference[] {
+  const quorum = isRelease4(version) ? sectionOf(document, 'queues').filter((queue) => typeOf(queue) === 'quorum') : []
+  const means = 'the default of 20 deliveries is none here: a policy with delivery-limit sets one'
+  return [...new Set(quorum.map(({ vhost }) => String(vhost)))].map((vhost) => {
+    return { kind: 'limit', vhost, name: 'of quorum queues', isLeftOut: false, means }
+  })
+}
+
+/** What this side has beyond `theirs`: how it will be there, and which queues can be carried home. */
+function planReturn(metadata: Metadata, theirs: JsonObject, overview: OldOverview): Way {
+  const { document, differences } = returnedDefinitions(newDefinitions(ownDefinitions(metadata), theirs), overview)
+  const staying = differences.filter(({ kind, isLeftOut }) => kind === 'queue' && isLeftOut)
+  const stays = new Set(staying.map(({ vhost, name }) => keyOf(vhost, name)))
+  return {
+    differences,
+    carried: lastingQueues(metadata).filter(({ vhost, name }) => !stays.has(keyOf(vhost, name))),
+    permissions: sectionOf(document, 'permissions'),
+  }
 }
 
 function flagObstacles(metadata: Metadata): readonly string[] {
@@ -118,43 +160,15 @@ function otherMigration(record: MigrationRecord | undefined, old: OldBroker): re
 }
 
 /** Whoever logs in there. */
-export function isSameBroker({ api }: MigrationRecord, { address }: OldBroker): boolean {
+function isSameBroker({ api }: MigrationRecord, { address }: OldBroker): boolean {
   const known = parseApiAddress(api)
   return known.ok && known.value.shown === address.shown
 }
 
-/** What the shovels need there: to read each queue, and to write to the exchange that leads to it. */
-function accessObstacles(
-  definitions: JsonObject,
-  user: string,
-  carried: readonly { readonly vhost: string; readonly name: string }[],
-): readonly string[] {
-  const byVhost = new Map<string, string[]>()
-  for (const { vhost, name } of carried) {
-    const names = byVhost.get(vhost)
-    if (names === undefined) byVhost.set(vhost, [name])
-    else names.push(name)
-  }
-  return [...byVhost].flatMap(([vhost, names]) => {
-    const rights = sectionOf(definitions, 'permissions').find((one) => one['user'] === user && one['vhost'] === vhost)
-    const matches = (pattern: unknown, text: string): boolean => {
-      const compiled = compilePattern(String(pattern ?? '^$'))
-      return compiled.ok && compiled.value.matches(text)
-    }
-    const unread = names.find((name) => !matches(rights?.['read'], name))
-    const unwritten = names
-      .map((name) => wayExchange(name) ?? 'amq.default')
-      .find((name) => !matches(rights?.['write'], name))
-    if (unread === undefined && unwritten === undefined) return []
-    const what = unread === undefined ? `write to exchange "${unwritten}"` : `read queue "${unread}"`
-    return [
-      `user "${user}" may not ${what} in vhost "${vhost}" there: rabbitmqctl set_permissions -p ${vhost} ${user} '.*' '.*' '.*'`,
-    ]
-  })
-}
-
 function roomObstacles({ node }: Place, queues: readonly OldQueue[]): readonly string[] {
-  const needed = queues.reduce((sum, { messageBytes }) => sum + messageBytes, 0)
+  const needed = queues
+    .filter(({ name, type }) => name !== UNROUTED && type !== 'stream')
+    .reduce((sum, { messageBytes }) => sum + messageBytes, 0)
   const { diskFreeBytes: free, diskFreeLimitBytes: limit } = node.snapshot()
   // 0: not measured, or nothing is kept on a disk.
   if (free === 0 || needed <= free - limit) return []

@@ -33,7 +33,7 @@ function obstaclesOf(value: Facts): readonly Json[] {
 }
 
 /** `defined`: of a file, which has no messages and no address. */
-function planText(plan: Facts, { defined }: Facts): string {
+function planText(plan: Facts, { defined, goal }: Facts): string {
   const obstacles = factList(plan, 'obstacles')
   const isFile = defined !== undefined
   const columns = isFile ? ['what', 'count', 'becomes'] : ['what', 'count', 'messages', 'becomes']
@@ -44,7 +44,7 @@ function planText(plan: Facts, { defined }: Facts): string {
     plan['cluster'] === '' ? '' : `, cluster ${plan['cluster']}`,
     isFile ? '\n' : `, at ${plan['from']}\n`,
     table(columns, factList(plan, 'kinds').filter(isFacts)),
-    differencesText(plan, 'here'),
+    differencesText(plan, goal === 'there' ? 'there' : 'here'),
     obstacles.length === 0 ? `Nothing stands in the way: ${start}.\n` : 'In the way, and nothing was changed:\n',
     ...obstacles.map((text) => `  ${text}\n`),
   ].join('')

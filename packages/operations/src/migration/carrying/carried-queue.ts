@@ -21,10 +21,6 @@ const PREFIX = 'migrate-'
 /** Tells the consumer of a shovel from those of clients, on both sides. */
 const PRIORITY = -15_672
 const RECONNECT_SECONDS = 2
-/** On their way to the RabbitMQ at once, by all shovels: clients that log in there wait behind them. */
-const UNDER_WAY_MAX = 20_000
-const PREFETCH_MIN = 100
-const PREFETCH_MAX = 1_000
 
 export function shovelName(queue: string): string {
   return `${PREFIX}${queue}`
@@ -77,11 +73,11 @@ export function directionOf(consumers: { readonly here: number; readonly there: 
   return consumers.here > consumers.there ? 'here' : 'there'
 }
 
-/** `queues`: how many are carried in all. */
+/** `prefetch`: undefined for that of any shovel. */
 export function shovelOf(
   queue: QueueRecord,
   to: Side,
-  { amqp, queues }: Pick<MigrationRecord, 'amqp'> & { readonly queues: number },
+  { amqp, prefetch }: Pick<MigrationRecord, 'amqp'> & { readonly prefetch: number | undefined },
 ): JsonObject {
   const here = innerAddress(queue.vhost)
   const exchange = wayExchange(queue.name)
@@ -89,9 +85,8 @@ export function shovelOf(
   const made = Object.fromEntries(
     Object.entries(tableToPlain(queue.arguments)).filter(([name]) => name.startsWith('x-')),
   ) as JsonObject // Integers beyond 2^53 are numbers there.
-  const share = Math.min(PREFETCH_MAX, Math.max(PREFETCH_MIN, Math.floor(UNDER_WAY_MAX / queues)))
   return {
-    ...(to === 'there' ? { 'src-prefetch-count': share } : {}),
+    ...(prefetch === undefined ? {} : { 'src-prefetch-count': prefetch }),
     ...{ 'src-uri': to === 'here' ? there : here, 'src-queue': queue.name, 'src-queue-args': made },
     'dest-uri': to === 'here' ? here : there,
     ...(exchange === undefined ? { 'dest-queue': queue.name, 'dest-queue-args': made } : { 'dest-exchange': exchange }),

@@ -14,6 +14,8 @@ export interface NamedQueue {
 export const UNROUTED = 'migrate-unrouted'
 const PREFIX = 'migrate-to-'
 const NAME_BYTES_MAX = 255
+/** Whatever the default of the vhost is: a quorum queue cannot be deleted on the condition that it is empty. */
+const CLASSIC = { 'x-queue-type': 'classic' } as const
 const FANOUT = { type: 'fanout', durable: true, auto_delete: false, internal: false } as const
 
 /** Undefined for a queue whose name leaves no room for it: its messages get its name as their key. */
@@ -32,7 +34,7 @@ export function wayDefinitions(carried: readonly NamedQueue[]): JsonObject {
     return { vhost, source, destination, destination_type: 'queue', routing_key: '', arguments: {} }
   }
   return {
-    queues: vhosts.map((vhost) => ({ vhost, name: UNROUTED, durable: true, auto_delete: false, arguments: {} })),
+    queues: vhosts.map((vhost) => ({ vhost, name: UNROUTED, durable: true, auto_delete: false, arguments: CLASSIC })),
     exchanges: [
       ...vhosts.map((vhost) => ({ vhost, name: UNROUTED, ...FANOUT, arguments: {} })),
       ...ways.map(({ vhost, exchange: name }) => {

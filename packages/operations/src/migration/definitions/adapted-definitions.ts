@@ -1,12 +1,24 @@
 /** The definitions of a RabbitMQ as they can be here: what has another form gets it, what has no place is left out, and both are told. */
 
-import type { NodeId, VhostName } from '@warren/kernel'
-import { type DomainError, domainErrorText, type Json, type Metadata, VHOST_LIMITS } from '@warren/model'
+import { isDeepStrictEqual } from 'node:util'
+import { tableToPlain } from '@warren/codec'
+import type { ExchangeName, NodeId, QueueName, VhostName } from '@warren/kernel'
+import {
+  compilePattern,
+  type DomainError,
+  domainErrorText,
+  type Json,
+  type Metadata,
+  VHOST_LIMITS,
+} from '@warren/model'
 import { isJsonObject, type JsonObject, OPERATOR_POLICY, sectionOf } from '../../definitions/definition-document.ts'
 import { commandsFor } from '../../definitions/import-definitions.ts'
 import { withoutWays } from '../carrying/way-exchanges.ts'
 import { keyOf } from '../name-key.ts'
-import { typeOf } from './definitions-file.ts'
+import type { OldState } from '../rabbitmq/old-broker.ts'
+import { isRefusedArgument } from '../rabbitmq/release.ts'
+import { type AdaptedPolicy, adaptOperatorPolicy, adaptPolicy } from './adapted-policy.ts'
+import { argumentsOf, typeOf } from './definitions-file.ts'
 
 export type Difference = {
   /** Of a definition. */
@@ -30,114 +42,129 @@ const PASSING: ReadonlySet<DomainError['kind']> = new Set(['queueLimitReached', 
 const TRIAL = 'warren.migration.trial'
 const PLUGIN_PARAMETER = 'it goes on there; make it here once its queues have moved'
 
-export function adaptDefinitions(metadata: Metadata, leader: NodeId, definitions: JsonObject): AdaptedDefinitions {
-  const original = withTypes(withoutWays(definitions))
-  const differences: Difference[] = []
-  const [trialVhost] = [...metadata.vhosts()]
-  const note = (kind: string, item: JsonObject, means: string, isLeftOut = true): void => {
-    const name = kind === 'binding' ? `${item['source']} to ${item['destination']}` : String(item['name'])
-    differences.push({ kind, vhost: String(item['vhost']), name, isLeftOut, means })
-  }
-  const refusal = (section: string, item: JsonObject): DomainError | undefined => {
-    const options = { leader, vhost: trialVhost?.name as VhostName, onPassedOver: () => undefined } // Of a cluster without vhosts all are refused.
-    for (const command of commandsFor(metadata, section, { ...item, name: TRIAL }, options) ?? []) {
-      const answer = metadata.evaluate(command)
-      if (answer?.ok === false && !PASSING.has(answer.error.kind)) return answer.error
-    }
-    return undefined
-  }
-  const gone = new Set<string>()
-  const fitting = (section: 'queues' | 'exchanges', kind: 'queue' | 'exchange'): readonly JsonObject[] =>
-    sectionOf(original, section).filter((item) => {
-      const error = refusal(section, item)
-      if (error === undefined) return true
-      gone.add(keyOf(kind, item['vhost'], item['name']))
-      note(kind, item, leftOutText(item, error))
-      return false
-    })
-  const queues = fitting('queues', 'queue')
-  const exchanges = fitting('exchanges', 'exchange')
+export function adaptDefinitions(
+  metadata: Metadata,
+  leader: NodeId,
+  { definitions, version }: Pick<OldState, 'definitions' | 'version'>,
+): AdaptedDefinitions {
+  const original = withoutWays(definitions)
+  const adaption: Adaption = { metadata, leader, version, differences: [], gone: new Set() }
+  const typed = sectionOf(original, 'queues').map((queue) => withOwnArguments(adaption, queue))
+  const queues = fitting(adaption, 'queue', typed)
+  const exchanges = fitting(adaption, 'exchange', sectionOf(original, 'exchanges').filter(isDeclared))
   const bindings = sectionOf(original, 'bindings').filter((item) => {
     const { vhost, source, destination, destination_type: type } = item
-    const isFitting = !gone.has(keyOf('exchange', vhost, source)) && !gone.has(keyOf(String(type), vhost, destination))
-    if (!isFitting) note('binding', item, 'an end of it is left out')
+    const ends = [keyOf('exchange', vhost, source), keyOf(type, vhost, destination)]
+    const isFitting = !ends.some((end) => adaption.gone.has(end)) && !isUnknownBuiltIn(metadata, String(source))
+    if (!isFitting)
+      note(adaption, 'binding', { vhost: vhost ?? '', name: bindingName(item) }, 'an end of it is left out')
     return isFitting
   })
-  const policies = sectionOf(original, 'policies').flatMap((item) => adaptPolicy(item, refusal, note))
-  const parameters = sectionOf(original, 'parameters').filter((item) => {
-    const isKept = item['component'] === VHOST_LIMITS || item['component'] === OPERATOR_POLICY
-    if (!isKept) note('parameter', { ...item, name: `${item['component']} ${item['name']}` }, PLUGIN_PARAMETER)
-    return isKept
+  const policies = sectionOf(original, 'policies').flatMap((item) => {
+    const adapted = adaptPolicy(item, { version, refusal: (policy) => refusal(adaption, 'policies', policy) })
+    return noted(adaption, 'policy', item, adapted)
   })
+  const parameters = sectionOf(original, 'parameters').flatMap((item) => adaptParameter(adaption, item, queues))
   const globals = sectionOf(original, 'global_parameters').filter(({ name }) => !OWN_GLOBALS.has(name))
   return {
     document: { ...original, queues, exchanges, bindings, policies, parameters, global_parameters: globals },
-    differences,
+    differences: adaption.differences,
   }
 }
 
-/** The type of a queue as its argument, by which it is known here. */
-function withTypes(document: JsonObject): JsonObject {
-  const queues = sectionOf(document, 'queues').map((queue) => {
-    const type = typeOf(queue)
-    const given = isJsonObject(queue['arguments']) ? queue['arguments'] : {}
-    return type === 'classic' ? queue : { ...queue, arguments: { ...given, 'x-queue-type': type } }
-  })
-  return { ...document, queues }
+export function bindingName({ source, destination }: JsonObject): string {
+  return `${source} to ${destination}`
 }
 
-function leftOutText({ arguments: given, type }: JsonObject, error: DomainError): string {
-  if (isJsonObject(given) && given['x-queue-type'] === 'stream')
-    return 'there are no streams here: whoever uses it stays, or takes a queue'
-  if (error.kind === 'unknownExchangeType') return `the exchange type ${type} is unknown here`
-  return domainErrorText(error).text
+interface Adaption {
+  readonly metadata: Metadata
+  readonly leader: NodeId
+  readonly version: string
+  readonly differences: Difference[]
+  /** By kind, vhost and name. */
+  readonly gone: Set<string>
 }
 
-/** Without keys that mean nothing here, and for all queues where it was for a type of them. */
-function adaptPolicy(
-  item: JsonObject,
-  refusal: (section: string, item: JsonObject) => DomainError | undefined,
-  note: (kind: string, item: JsonObject, means: string, isLeftOut?: boolean) => void,
+function note({ differences }: Adaption, kind: string, { vhost, name }: JsonObject, means: string): void {
+  differences.push({ kind, vhost: String(vhost), name: String(name), isLeftOut: true, means })
+}
+
+function noted(
+  { differences }: Adaption,
+  kind: string,
+  { vhost, name }: JsonObject,
+  { policy, changes }: AdaptedPolicy,
 ): readonly JsonObject[] {
-  const changes: string[] = []
-  let policy = item
-  const change = (fields: JsonObject, text: string): void => {
-    policy = { ...policy, ...fields }
-    changes.push(text)
+  const [isLeftOut, means] = [policy === undefined, changes.join('; ')]
+  if (changes.length > 0) differences.push({ kind, vhost: String(vhost), name: String(name), isLeftOut, means })
+  return policy === undefined ? [] : [policy]
+}
+
+/** What this cluster would say to it in a vhost that it has: its own may be yet to come. */
+function refusal({ metadata, leader }: Adaption, section: string, item: JsonObject): DomainError | undefined {
+  const [trialVhost] = metadata.vhosts()
+  const options = { leader, vhost: trialVhost?.name as VhostName, onPassedOver: () => undefined } // Of a cluster without vhosts all are refused.
+  for (const command of commandsFor(metadata, section, { ...item, name: TRIAL }, options) ?? []) {
+    const answer = metadata.evaluate(command)
+    if (answer?.ok === false && !PASSING.has(answer.error.kind)) return answer.error
   }
-  const target = item['apply-to']
-  if (target === 'streams') {
-    note('policy', item, 'it is for streams, which are not here')
+  return undefined
+}
+
+function fitting(adaption: Adaption, kind: 'queue' | 'exchange', items: readonly JsonObject[]): readonly JsonObject[] {
+  return items.filter((item) => {
+    const error = refusal(adaption, `${kind}s`, item)
+    if (error === undefined) return true
+    adaption.gone.add(keyOf(kind, item['vhost'], item['name']))
+    note(adaption, kind, item, leftOutText(item, error))
+    return false
+  })
+}
+
+/** With its type as the argument by which it is known here; and spelled as the queue here is, if that is the same one. */
+function withOwnArguments({ metadata, version }: Adaption, queue: JsonObject): JsonObject {
+  const type = typeOf(queue)
+  const given = type === 'classic' ? argumentsOf(queue) : { ...argumentsOf(queue), 'x-queue-type': type }
+  const present = metadata.queue(queue['vhost'] as VhostName, queue['name'] as QueueName) // Looked up.
+  const own = present === undefined ? given : (tableToPlain(present.arguments) as JsonObject) // Without bigints.
+  // RabbitMQ 4 names the type of every queue, and has not been given what it refuses.
+  const essence = (all: JsonObject): JsonObject =>
+    Object.fromEntries(
+      Object.entries({ 'x-queue-type': 'classic', ...all }).filter((entry) => !isRefusedArgument(version, entry)),
+    )
+  return { ...queue, arguments: isDeepStrictEqual(essence(own), essence(given)) ? own : given }
+}
+
+/** The export of RabbitMQ 4 has those too that a broker makes itself. */
+function isDeclared({ name }: JsonObject): boolean {
+  return name !== '' && !String(name).startsWith('amq.')
+}
+
+/** Such as that of RabbitMQ's log. */
+function isUnknownBuiltIn(metadata: Metadata, name: string): boolean {
+  if (isDeclared({ name })) return false
+  return ![...metadata.vhosts()].some((vhost) => metadata.exchange(vhost.name, name as ExchangeName)) // Looked up.
+}
+
+function adaptParameter(adaption: Adaption, item: JsonObject, queues: readonly JsonObject[]): readonly JsonObject[] {
+  const { component, name, value: rule } = item
+  if (component === VHOST_LIMITS) return [item]
+  if (component !== OPERATOR_POLICY || !isJsonObject(rule)) {
+    note(adaption, 'parameter', { ...item, name: `${component} ${name}` }, PLUGIN_PARAMETER)
     return []
   }
-  if (target === 'classic_queues' || target === 'quorum_queues')
-    change({ 'apply-to': 'queues' }, `it was for ${target} and is for all queues`)
-  const original = isJsonObject(item['definition']) ? item['definition'] : {}
-  if (original['ha-mode'] === 'nodes' && Array.isArray(original['ha-params'])) {
-    const count = original['ha-params'].length
-    const definition = { ...original, 'ha-mode': 'exactly', 'ha-params': count }
-    change({ definition }, `ha-mode nodes names others than there are here: it is exactly ${count}`)
+  const otherQueue = (type: string): string | undefined => {
+    const pattern = compilePattern(String(rule['pattern'] || '^'))
+    const others = queues.filter((queue) => queue['vhost'] === item['vhost'] && typeOf(queue) !== type)
+    return others.map((queue) => String(queue['name'])).find((one) => pattern.ok && pattern.value.matches(one))
   }
-  for (;;) {
-    const error = refusal('policies', policy)
-    if (error === undefined) break
-    const definition = isJsonObject(policy['definition']) ? policy['definition'] : {}
-    const refused = refusedKeys(error).filter((key) => definition[key] !== undefined)
-    const rest = Object.entries(definition).filter(([key]) => !refused.includes(key))
-    if (refused.length === 0 || rest.length === 0) {
-      note('policy', item, refused.length === 0 ? domainErrorText(error).text : `${refused.join(', ')}: without effect`)
-      return []
-    }
-    change({ definition: Object.fromEntries(rest) }, `${refused.join(', ')}: without effect here, left out`)
-  }
-  if (changes.length > 0) note('policy', item, changes.join('; '), false)
-  return [policy]
+  const adapted = adaptOperatorPolicy(rule, (value) => refusal(adaption, 'parameters', { ...item, value }), otherQueue)
+  return noted(adaption, 'operator policy', item, adapted).map((value) => ({ ...item, value }))
 }
 
-function refusedKeys(error: DomainError): readonly string[] {
-  if (error.kind !== 'invalidPolicy') return []
-  return error.problems.flatMap((problem) => {
-    if (problem.kind === 'unknownKeys') return problem.entries.map(([key]) => key)
-    return problem.kind === 'invalidValue' || problem.kind === 'modeMissing' ? [problem.key] : []
-  })
+function leftOutText(item: JsonObject, error: DomainError): string {
+  if (argumentsOf(item)['x-queue-type'] === 'stream')
+    return 'there are no streams here: whoever uses it stays, or takes a queue'
+  if (error.kind === 'unknownExchangeType') return `the exchange type ${item['type']} is unknown here`
+  return domainErrorText(error).text
 }

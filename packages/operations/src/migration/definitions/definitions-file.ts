@@ -52,8 +52,12 @@ function queuesOf(definitions: JsonObject): readonly OldQueue[] {
 }
 
 /** RabbitMQ 4 names it beside the arguments. */
-export function typeOf({ type, arguments: given }: JsonObject): string {
-  return text(isJsonObject(given) ? given['x-queue-type'] : undefined, text(type, 'classic'))
+export function typeOf(queue: JsonObject): string {
+  return text(argumentsOf(queue)['x-queue-type'], text(queue['type'], 'classic'))
+}
+
+export function argumentsOf({ arguments: given }: JsonObject): JsonObject {
+  return isJsonObject(given) ? given : {}
 }
 
 function text(value: Json | undefined, otherwise: string): string {

@@ -40,6 +40,8 @@ export interface OldOverview {
   readonly isAdministrator: boolean
   /** Of AMQP without TLS; undefined where there is none. */
   readonly amqpPort: number | undefined
+  /** With those of its plugins; undefined where it does not say. */
+  readonly exchangeTypes: readonly string[] | undefined
 }
 
 const ANSWER_MS = 30_000
@@ -79,13 +81,14 @@ export class OldBroker {
     if (!overview.ok) return overview
     if (!isJsonObject(who.value) || !isJsonObject(overview.value) || overview.value['rabbitmq_version'] === undefined)
       return fail(`${this.address.shown}: it answers, but not as RabbitMQ does`)
-    const { rabbitmq_version: version, cluster_name: clusterName, listeners } = overview.value
+    const { rabbitmq_version: version, cluster_name: clusterName, listeners, exchange_types: types } = overview.value
     const tags = Array.isArray(who.value['tags']) ? who.value['tags'].map(String) : String(who.value['tags']).split(',')
     const amqp = objects(listeners).find(({ protocol }) => protocol === 'amqp')
     return ok({
       ...{ version: String(version), clusterName: String(clusterName ?? ''), user: String(who.value['name']) },
       isAdministrator: tags.some((tag) => tag.trim() === 'administrator'),
       amqpPort: amqp === undefined ? undefined : Number(amqp['port']),
+      exchangeTypes: Array.isArray(types) ? objects(types).map(({ name }) => String(name)) : undefined,
     })
   }
 

@@ -14,7 +14,10 @@ const QUEUE = { vhost: '/', durable: true, auto_delete: false }
 const OVERVIEW = { rabbitmq_version: '3.10.8', cluster_name: 'old', listeners: [{ protocol: 'amqp', port: 5672 }] }
 
 const servers: Server[] = []
+/** Of what they were told. */
+const bodies: string[] = []
 afterEach(() => {
+  bodies.length = 0
   for (const server of servers.splice(0)) server.close()
 })
 
@@ -33,6 +36,7 @@ async function rabbitmq(definitions: object, more: Answers = {}, told: string[] 
     const [path = ''] = (request.url ?? '').split('?')
     const isKnown = request.headers.authorization === `Basic ${Buffer.from('mover:p@ss').toString('base64')}`
     if (request.method !== 'GET') told.push(`${request.method} ${path}`)
+    request.on('data', (body: Buffer) => bodies.push(body.toString()))
     if (isKnown && answers[path] === 400) {
       response.statusCode = 400
       response.end('{"error":"bad_request","reason":"Stats in management UI are disabled on this node"}')
@@ -177,6 +181,63 @@ test('a second start with another address gives it to the shovels that are there
   await run(node, 'migrate', ['start', await rabbitmq({ queues: [{ ...QUEUE, name: 'q', arguments: {} }] })])
   await run(node, 'migrate', ['start'], { options: { amqp: 'amqp://127.0.0.1:5673' } })
   expect(shovels(node)).toMatchObject({ 'migrate-q': { 'src-uri': ['amqp://mover:p%40ss@127.0.0.1:5673/%2F'] } })
+})
+
+test('queues that nobody consumes share what may be under way, by what they hold', async () => {
+  const node = cluster()
+  const held = { long: 900_000, middle: 99_000, short: 2_000, few: 5, busy: 500_000 }
+  const address = await rabbitmq(
+    { queues: Object.keys(held).map((name) => ({ ...QUEUE, name, arguments: {} })) },
+    {
+      '/api/queues': Object.entries(held).map(([name, messages]) => ({ vhost: '/', name, messages })),
+      '/api/consumers': [{ queue: { vhost: '/', name: 'busy' }, arguments: {} }],
+    },
+  )
+  await run(node, 'migrate', ['start', address])
+  const prefetchOf = (name: string): unknown => Object(shovels(node)[`migrate-${name}`])['src-prefetch-count']
+  expect(Object.keys(held).map(prefetchOf)).toEqual([1000, 395, 20, undefined, undefined])
+})
+
+test('RabbitMQ 4 is given back what it takes, with the types of queues; the rest is named', async () => {
+  const node = cluster()
+  const [vhost, flags] = ['/' as never, { durable: true, autoDelete: false, internal: false }]
+  for (const name of ['both', 'new']) declareQueue(node, name)
+  node.running.do({
+    kind: 'declareExchange',
+    vhost,
+    name: 'hash' as never,
+    type: 'x-consistent-hash',
+    ...flags,
+    arguments: [],
+  })
+  const mirroring = { pattern: '', definition: '{"ha-mode":"all"}', applyTo: 'queues', priority: 0 }
+  node.running.do({ kind: 'setPolicy', vhost, name: 'ha' as never, ...mirroring })
+  const address = await rabbitmq(
+    { queues: [{ ...QUEUE, name: 'both', arguments: { 'x-queue-type': 'classic' } }] },
+    { '/api/overview': { ...OVERVIEW, rabbitmq_version: '4.2.5', exchange_types: [{ name: 'fanout' }] } },
+  )
+  const differences = [
+    { name: 'hash', isLeftOut: true },
+    { name: 'ha', means: expect.stringContaining('no mirrored queues') },
+  ]
+  const { reply } = await run(node, 'migrate', ['back', address])
+  expect(reply).toMatchObject({ value: { queues: 2, plan: { obstacles: [], differences } } })
+  const classic = { arguments: { 'x-queue-type': 'classic' } }
+  expect(JSON.parse(bodies.join(''))).toMatchObject({
+    queues: ['new', 'migrate-unrouted'].map((name) => ({ name, ...classic })),
+    exchanges: Array.from({ length: 3 }, () => ({ type: 'fanout' })),
+  })
+})
+
+test('a right that is missing for a queue that was made here stands in the way back', async () => {
+  const node = cluster()
+  declareQueue(node, 'new')
+  const address = await rabbitmq({ permissions: [{ ...RIGHTS, read: '^old$' }] })
+  const before = node.running.metadata.hash()
+  expect((await run(node, 'migrate', ['back', address])).reply).toMatchObject({
+    value: { plan: { obstacles: [expect.stringContaining('may not read queue "new"')] } },
+  })
+  expect(node.running.metadata.hash()).toBe(before)
 })
 
 test('a migration ends only once the other side is empty, unless it is forced', async () => {

@@ -70,6 +70,7 @@ test('of RabbitMQ 4 queues keep their type, streams are left out, and what has n
         differences: [
           { kind: 'queue', name: 'log', isLeftOut: true },
           { kind: 'policy', name: 'limit', means: expect.stringContaining('delivery-limit') },
+          { kind: 'limit', vhost: '/', means: expect.stringContaining('20 deliveries') },
         ],
       },
     },
@@ -77,6 +78,57 @@ test('of RabbitMQ 4 queues keep their type, streams are left out, and what has n
   const queue = (name: string) => metadata.queue('/' as VhostName, name as QueueName)
   expect(queue('three')?.arguments).toMatchObject([{ name: 'x-queue-type', value: { value: 'quorum' } }])
   expect([queue('q')?.name, queue('log')]).toEqual(['q', undefined])
+})
+
+test('policies of RabbitMQ 4 are for the queues that they were for', async () => {
+  const policy = (name: string, target: string, definition: object) => {
+    return { ...POLICY, name, pattern: name.slice(0, 1), 'apply-to': target, definition }
+  }
+  const queues = ['a', 'b', 'c'].flatMap((name) =>
+    ['classic', 'quorum'].map((type) => ({ ...QUEUE, name: `${name}${type.length}`, type })),
+  )
+  const policies = [
+    policy('a-classic', 'classic_queues', { 'max-length': 5, 'queue-leader-locator': 'balanced' }),
+    policy('a-quorum', 'quorum_queues', { 'message-ttl': 5, 'target-group-size': 3 }),
+    policy('b', 'queues', { 'max-length': 5, 'delivery-limit': 3 }),
+    policy('c', 'queues', { 'max-length': 5, 'queue-leader-locator': 'balanced' }),
+  ]
+  const { metadata } = await step('start', { rabbitmq_version: '4.2.5', queues, policies })
+  const found = [...metadata.queues()].map(({ name, settings, policy }) => `${name[0]} ${settings.type}: ${policy}`)
+  expect(found).toEqual([
+    ...['a classic: a-classic', 'a quorum: a-quorum', 'b classic: undefined', 'b quorum: b'],
+    ...['c classic: c', 'c quorum: c'],
+  ])
+})
+
+test('an operator policy loses keys that are unknown, and is left out where it would limit another type of queue', async () => {
+  const limiting = (name: string, pattern: string) => {
+    const definition = { 'max-length': 5, 'target-group-size': 3 }
+    const value = { pattern, 'apply-to': 'quorum_queues', priority: 0, definition }
+    return { component: 'operator_policy', vhost: 'new', name, value }
+  }
+  const { reply, metadata } = await step('start', {
+    vhosts: [{ name: 'new' }],
+    queues: ['classic', 'quorum'].map((type) => ({ ...QUEUE, vhost: 'new', name: type, type })),
+    parameters: [limiting('narrow', '^quorum'), limiting('wide', '')],
+  })
+  const differences = [
+    { name: 'narrow', isLeftOut: false },
+    { name: 'wide', isLeftOut: true, means: expect.stringContaining('"classic"') },
+  ]
+  expect(reply).toMatchObject({ value: { plan: { obstacles: [], differences } } })
+  expect([...metadata.queues()].map(({ settings }) => settings.messagesMax)).toEqual([undefined, 5])
+})
+
+test('exchanges that a broker makes itself stand in no way', async () => {
+  const binding = { vhost: '/', destination: 'q', destination_type: 'queue', routing_key: '#', arguments: {} }
+  const { reply } = await step('start', {
+    queues: [{ ...QUEUE, name: 'q' }],
+    exchanges: [{ ...QUEUE, name: 'amq.rabbitmq.log', type: 'topic', internal: true }],
+    bindings: ['amq.rabbitmq.log', 'amq.topic'].map((source) => ({ ...binding, source })),
+  })
+  const differences = [{ name: 'amq.rabbitmq.log to q', isLeftOut: true }]
+  expect(reply).toMatchObject({ value: { defined: 1, plan: { obstacles: [], differences } } })
 })
 
 test('the export of a single vhost goes to the vhost that it is of, or that is named', async () => {

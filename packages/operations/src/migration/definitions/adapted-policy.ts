@@ -1,0 +1,105 @@
+/** A policy of a RabbitMQ as it can be here: for the same queues, without keys that mean nothing here. */
+import { type DomainError, domainErrorText, isForQueueType, type PolicyDefinition } from '@warren/model'
+import { isJsonObject, type JsonObject } from '../../definitions/definition-document.ts'
+import { isForClassicQueuesOf4, isRelease4 } from '../rabbitmq/release.ts'
+
+/** `policy` is undefined when it is left out; `changes` say why, or what is other. */
+export interface AdaptedPolicy {
+  readonly policy: JsonObject | undefined
+  readonly changes: readonly string[]
+}
+
+export interface PolicySetting {
+  /** Of the RabbitMQ. */
+  readonly version: string
+  /** What this cluster would say to it. */
+  refusal(policy: JsonObject): DomainError | undefined
+}
+
+type QueueType = 'classic' | 'quorum'
+
+const FOR_STREAMS: AdaptedPolicy = { policy: undefined, changes: ['it is for streams, which are not here'] }
+/** `apply-to` names no type here, but a policy with such a key is for that type alone. Each has the value that holds without it. */
+const KEEPS_TO: Readonly<Record<QueueType, readonly [key: string, value: string]>> = {
+  classic: ['queue-mode', 'default'],
+  quorum: ['dead-letter-strategy', 'at-most-once'],
+}
+
+export function adaptPolicy(item: JsonObject, { version, refusal }: PolicySetting): AdaptedPolicy {
+  if (item['apply-to'] === 'streams') return FOR_STREAMS
+  const changes: string[] = []
+  let definition = definitionOf(item)
+  const isNew = isRelease4(version) && item['apply-to'] !== 'exchanges'
+  const only = typeNamedBy(item) ?? (isNew && !isForClassicQueuesOf4(definition) ? 'quorum' : undefined)
+  if (definition['ha-mode'] === 'nodes' && Array.isArray(definition['ha-params'])) {
+    const count = definition['ha-params'].length
+    definition = { ...definition, 'ha-mode': 'exactly', 'ha-params': count }
+    changes.push(`ha-mode nodes names others than there are here: it is exactly ${count}`)
+  }
+  const { 'queue-leader-locator': locator, ...others } = definition
+  if (locator !== undefined && (only === 'classic' || (isNew && only === undefined))) {
+    definition = others
+    changes.push('queue-leader-locator: left out, for with it no classic queue would get the rest')
+  }
+  if (Object.keys(definition).length === 0) return { policy: undefined, changes }
+  const taken = withoutRefused({ ...forAllTypes(item), definition }, refusal)
+  if (taken.policy === undefined) return taken
+  changes.push(...taken.changes)
+  definition = definitionOf(taken.policy)
+  // It was taken as one.
+  if (only === undefined || !isForQueueType(only === 'classic' ? 'quorum' : 'classic', definition as PolicyDefinition))
+    return { policy: taken.policy, changes }
+  const [key, value] = KEEPS_TO[only]
+  changes.push(`it gets ${key} ${value}, which keeps it to ${only} queues`)
+  return { policy: { ...taken.policy, definition: { ...definition, [key]: value } }, changes }
+}
+
+/** `otherQueue`: the name of one that its pattern matches, and that is not of this type. */
+export function adaptOperatorPolicy(
+  rule: JsonObject,
+  refusal: PolicySetting['refusal'],
+  otherQueue: (type: QueueType) => string | undefined,
+): AdaptedPolicy {
+  if (rule['apply-to'] === 'streams') return FOR_STREAMS
+  const only = typeNamedBy(rule)
+  const taken = withoutRefused(forAllTypes(rule), refusal)
+  if (only === undefined || taken.policy === undefined) return taken
+  const other = otherQueue(only)
+  if (other === undefined) return { ...taken, changes: [`it was for ${only} queues and is for all`, ...taken.changes] }
+  return { policy: undefined, changes: [`it is for ${only} queues, and would limit "${other}" here, too`] }
+}
+
+function withoutRefused(given: JsonObject, refusal: PolicySetting['refusal']): AdaptedPolicy {
+  const changes: string[] = []
+  for (let policy = given; ; ) {
+    const error = refusal(policy)
+    if (error === undefined) return { policy, changes }
+    const definition = definitionOf(policy)
+    const refused = refusedKeys(error).filter((key) => definition[key] !== undefined)
+    if (refused.length === 0) return { policy: undefined, changes: [domainErrorText(error).text] }
+    const rest = Object.entries(definition).filter(([key]) => !refused.includes(key))
+    if (rest.length === 0) return { policy: undefined, changes: [...changes, `${refused.join(', ')}: without effect`] }
+    changes.push(`${refused.join(', ')}: without effect here, left out`)
+    policy = { ...policy, definition: Object.fromEntries(rest) }
+  }
+}
+
+function refusedKeys(error: DomainError): readonly string[] {
+  if (error.kind !== 'invalidPolicy') return []
+  return error.problems.flatMap((problem) => {
+    if (problem.kind === 'unknownKeys') return problem.entries.map(([key]) => key)
+    return problem.kind === 'invalidValue' || problem.kind === 'modeMissing' ? [problem.key] : []
+  })
+}
+
+function typeNamedBy({ 'apply-to': target }: JsonObject): QueueType | undefined {
+  return target === 'classic_queues' ? 'classic' : target === 'quorum_queues' ? 'quorum' : undefined
+}
+
+function forAllTypes(policy: JsonObject): JsonObject {
+  return typeNamedBy(policy) === undefined ? policy : { ...policy, 'apply-to': 'queues' }
+}
+
+export function definitionOf({ definition }: JsonObject): JsonObject {
+  return isJsonObject(definition) ? definition : {}
+}

@@ -1,0 +1,28 @@
+/** Where releases of RabbitMQ differ, for a migration. A version that is none counts as an old one. */
+import type { Json } from '@warren/model'
+import type { JsonObject } from '../../definitions/definition-document.ts'
+
+/** A policy with one of these is for no classic queue (RabbitMQ 4.2.5, `rabbit_classic_queue:capabilities`). */
+const NOT_FOR_CLASSIC_4 = [
+  ...['max-age', 'stream-max-segment-size-bytes', 'initial-cluster-size', 'delivery-limit', 'dead-letter-strategy'],
+  ...['max-in-memory-length', 'max-in-memory-bytes', 'target-group-size'],
+]
+
+/** It has no mirrored queues, and limits the deliveries of quorum queues by itself. */
+export function isRelease4(version: string): boolean {
+  return Number.parseInt(version, 10) >= 4
+}
+
+/** Since 4.3 it refuses queues that are neither durable nor exclusive, and older forms of classic queues (its release notes). */
+export function isStrictRelease(version: string): boolean {
+  const [major = 0, minor = 0] = version.split('.').map((part) => Number.parseInt(part, 10))
+  return major > 4 || (major === 4 && minor >= 3)
+}
+
+export function isRefusedArgument(version: string, [name, value]: readonly [string, Json]): boolean {
+  return isStrictRelease(version) && (name === 'x-queue-mode' || (name === 'x-queue-version' && value === 1))
+}
+
+export function isForClassicQueuesOf4(definition: JsonObject): boolean {
+  return NOT_FOR_CLASSIC_4.every((key) => definition[key] === undefined)
+}
