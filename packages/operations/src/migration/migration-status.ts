@@ -8,7 +8,7 @@ import { queueNumbers } from '../queues/queue-numbers.ts'
 import { listShovels } from '../shovels/cluster-shovels.ts'
 import { carriedQueues, shovelName } from './carrying/carried-queue.ts'
 import { countConsumers } from './carrying/consumer-counts.ts'
-import { UNROUTED } from './carrying/way-exchanges.ts'
+import { type NamedQueue, UNROUTED } from './carrying/way-exchanges.ts'
 import { type MigrationRecord, migrationOf, type Side } from './migration-record.ts'
 import { keyOf } from './name-key.ts'
 import { OldBroker, type OldQueue } from './rabbitmq/old-broker.ts'
@@ -64,6 +64,13 @@ export async function migrationStatus(place: Place): Promise<Result<MigrationSta
   const clients = await clientsOn(record.goal === 'here' ? 'there' : 'here', place, old)
   if (!clients.ok) return clients
   const warnings: string[] = []
+  const uncounted = theirs.value.filter(
+    ({ isCounted, name, type }) => !isCounted && name !== UNROUTED && type !== 'stream',
+  )
+  if (record.goal === 'here' && uncounted.length > 0)
+    warnings.push(
+      `the RabbitMQ does not say what these hold (is their node down, or without rabbitmq_management_agent?): ${namesOf(uncounted)}`,
+    )
   const records = [...metadata.queues()]
   const numbers = await queueNumbers(place, records, { contents: false, warnings })
   const messagesOf = (queue: QueueRecord | undefined): number => {
@@ -106,10 +113,7 @@ function leftOf({ queues, clients, goal, warnings }: Omit<MigrationStatus, 'left
   const [where, side] = goal === 'here' ? (['there', 'messages_there'] as const) : (['here', 'messages_here'] as const)
   const left: string[] = [...warnings]
   const say = (found: readonly MigratedQueue[], text: string): void => {
-    if (found.length === 0) return
-    const names = found.slice(0, NAMES_SHOWN).map(({ vhost, name }) => (vhost === '/' ? name : `${name} (${vhost})`))
-    const more = found.length > NAMES_SHOWN ? ` and ${found.length - NAMES_SHOWN} more` : ''
-    left.push(`${text}: ${names.join(', ')}${more}`)
+    if (found.length > 0) left.push(`${text}: ${namesOf(found)}`)
   }
   const full = queues.filter((queue) => queue[side] > 0 && queue.name !== UNROUTED)
   const carried = full.filter(({ to }) => to !== null)
@@ -123,13 +127,21 @@ function leftOf({ queues, clients, goal, warnings }: Omit<MigrationStatus, 'left
     `messages are still ${where} in queues that are not carried (start it again if they are new)`,
   )
   const names = Object.entries(clients).map(([client, count]) => `${client}${count === 1 ? '' : ` (${count})`}`)
-  const others = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : ''
-  if (names.length > 0) left.push(`clients are still ${where}: ${names.slice(0, NAMES_SHOWN).join(', ')}${others}`)
+  if (names.length > 0) left.push(`clients are still ${where}: ${someOf(names)}`)
   const lost = queues.filter(
     ({ name, messages_here: here, messages_there: there }) => name === UNROUTED && here + there > 0,
   )
   say(lost, 'messages whose queue was deleted while they were carried are kept in')
   return left
+}
+
+function namesOf(queues: readonly NamedQueue[]): string {
+  return someOf(queues.map(({ vhost, name }) => (vhost === '/' ? name : `${name} (${vhost})`)))
+}
+
+function someOf(names: readonly string[]): string {
+  const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : ''
+  return `${names.slice(0, NAMES_SHOWN).join(', ')}${more}`
 }
 
 async function clientsOn(

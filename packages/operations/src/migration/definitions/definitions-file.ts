@@ -47,7 +47,7 @@ function queuesOf(definitions: JsonObject): readonly OldQueue[] {
     const policy = policies.find((one) => one.vhost === vhost && one.pattern.matches(name))
     const type = typeOf(queue)
     const isMirrored = type === 'classic' && policy?.isMirroring === true
-    return { vhost, name, type, isMirrored, messages: 0, messageBytes: 0, published: 0 }
+    return { vhost, name, type, isMirrored, isCounted: false, messages: 0, messageBytes: 0, published: 0 }
   })
 }
 

@@ -11,6 +11,8 @@ export interface OldQueue {
   readonly vhost: string
   readonly name: string
   readonly type: string
+  /** False where it does not say what the queue holds: its node is down, or has no statistics. The numbers are 0 then. */
+  readonly isCounted: boolean
   readonly messages: number
   readonly messageBytes: number
   /** Messages a second that are published to it. */
@@ -121,6 +123,7 @@ export class OldBroker {
         return {
           ...{ vhost: String(queue['vhost']), name: String(queue['name']), type: String(queue['type'] ?? 'classic') },
           ...{ messages: numberIn(queue, 'messages'), messageBytes: numberIn(queue, 'message_bytes') },
+          isCounted: typeof queue['messages'] === 'number',
           published: numberIn(queue, 'message_stats', 'publish_details', 'rate'),
           isMirrored: isJsonObject(policy) && policy['ha-mode'] !== undefined,
         }

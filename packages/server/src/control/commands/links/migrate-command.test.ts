@@ -240,6 +240,14 @@ test('a right that is missing for a queue that was made here stands in the way b
   expect(node.running.metadata.hash()).toBe(before)
 })
 
+test('a queue of which the RabbitMQ tells no count is not taken for empty', async () => {
+  const node = cluster()
+  const down = { '/api/queues': [{ vhost: '/', name: 'q', type: 'classic', state: 'down' }] }
+  await run(node, 'migrate', ['start', await rabbitmq({ queues: [{ ...QUEUE, name: 'q', arguments: {} }] }, down)])
+  const { reply } = await run(node, 'migrate', ['finish'])
+  expect(reply).toMatchObject({ kind: 'error', text: expect.stringMatching(/does not say what these hold.*: q\n/) })
+})
+
 test('a migration ends only once the other side is empty, unless it is forced', async () => {
   const node = cluster()
   const address = await rabbitmq(
