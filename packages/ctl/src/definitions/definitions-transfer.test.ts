@@ -60,3 +60,20 @@ test('a file that is missing, or holds no JSON, is refused with 65', async () =>
   })
   expect(await imported('zz')).toMatchObject({ exitCode: 65, err: expect.stringContaining('Failed to deserialise') })
 })
+
+test('a byte order mark is passed over', async () => {
+  expect((await imported('\uFEFF{"vhosts":[{"name":"v"}]}')).requests).toEqual([{ vhosts: [{ name: 'v' }] }])
+})
+
+test.each([
+  ['{\n"queues": [],\n}', 'line 3'],
+  ['\n', 'the file is empty'],
+  [Buffer.from('\uFEFF{}', 'utf16le').toString(), 'save it as UTF-8'],
+])('a migration says why %j is no JSON', async (text, cause) => {
+  const outcome = await captureRun({
+    argv: ['--erlang-cookie', 'X', 'migrate', 'plan', 'd.json'],
+    definitionFiles: { hasFolder: () => true, read: () => text, write: () => undefined },
+    executeControl: async () => ok(undefined),
+  })
+  expect(outcome).toMatchObject({ exitCode: 65, err: expect.stringContaining(cause) })
+})

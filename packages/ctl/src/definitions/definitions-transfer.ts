@@ -45,7 +45,7 @@ function isFile([step = '', source = '']: readonly string[]): boolean {
 
 /** The definitions of a RabbitMQ that does not run, or is out of reach. */
 async function migrateFrom(file: string, options: Parameters<Execute>[0], run: CtlRun): ReturnType<Execute> {
-  const document = definitionsIn(file, run, HOW)
+  const document = definitionsIn(file, run, true)
   if (!document.ok) return document
   const definitions = JSON.stringify(document.value)
   if (definitions.length > COMPARED_LENGTH_MAX) return refused(EXIT_BAD_DATA, TOO_LARGE)
@@ -65,12 +65,16 @@ async function compareWith(file: string, options: Parameters<Execute>[0], run: C
   return run.executeControl({ ...options, request: { ...options.request, arguments: [text] } })
 }
 
-function definitionsIn(file: string, run: CtlRun, hint = ''): Result<Json, ControlFailure> {
+/** Commands of RabbitMQ keep to its words; a migration says more. */
+function definitionsIn(file: string, run: CtlRun, isMigration = false): Result<Json, ControlFailure> {
   const text = run.definitionFiles.read(file)
+  const hint = isMigration ? HOW : ''
   if (text === undefined)
     return refused(EXIT_BAD_DATA, `Error (argument validation): Bad argument: File ${file} does not exist${hint}`)
   const document = parsed(text)
-  return isFacts(document) ? ok(document) : refused(EXIT_BAD_DATA, 'Error:\nFailed to deserialise input (format: JSON)')
+  if (document.ok) return document
+  const cause = isMigration ? `: ${document.error}` : ''
+  return refused(EXIT_BAD_DATA, `Error:\nFailed to deserialise input (format: JSON)${cause}`)
 }
 
 async function exportTo(file: string, options: Parameters<Execute>[0], run: CtlRun): ReturnType<Execute> {
@@ -132,10 +136,14 @@ const ORDER = [
   ...['queues', 'exchanges', 'bindings'],
 ]
 
-function parsed(text: string): Json | undefined {
+/** An object, or why it is none. Editors on Windows put a byte order mark before it. */
+function parsed(text: string): Result<Json, string> {
+  if (text.trim() === '') return fail('the file is empty')
+  if (text.includes('\0')) return fail('it seems to be UTF-16: save it as UTF-8')
   try {
-    return JSON.parse(text) as Json
-  } catch {
-    return undefined // Said to the user as what it is: no JSON.
+    const document = JSON.parse(text.replace(/^\uFEFF/, '')) as Json
+    return isFacts(document) ? ok(document) : fail('it is no object')
+  } catch (error) {
+    return fail(error instanceof Error ? error.message : String(error))
   }
 }

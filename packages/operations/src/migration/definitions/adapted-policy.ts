@@ -78,8 +78,8 @@ function withoutRefused(given: JsonObject, refusal: PolicySetting['refusal']): A
     const refused = refusedKeys(error).filter((key) => definition[key] !== undefined)
     if (refused.length === 0) return { policy: undefined, changes: [domainErrorText(error).text] }
     const rest = Object.entries(definition).filter(([key]) => !refused.includes(key))
-    if (rest.length === 0) return { policy: undefined, changes: [...changes, `${refused.join(', ')}: without effect`] }
-    changes.push(`${refused.join(', ')}: without effect here, left out`)
+    changes.push(wrongValueText(error) ?? `${refused.join(', ')}: without effect here, left out`)
+    if (rest.length === 0) return { policy: undefined, changes }
     policy = { ...policy, definition: Object.fromEntries(rest) }
   }
 }
@@ -90,6 +90,13 @@ function refusedKeys(error: DomainError): readonly string[] {
     if (problem.kind === 'unknownKeys') return problem.entries.map(([key]) => key)
     return problem.kind === 'invalidValue' || problem.kind === 'modeMissing' ? [problem.key] : []
   })
+}
+
+/** The key would have an effect. */
+function wrongValueText(error: DomainError): string | undefined {
+  const wrong = error.kind === 'invalidPolicy' ? error.problems.find(({ kind }) => kind === 'invalidValue') : undefined
+  if (wrong?.kind !== 'invalidValue') return undefined
+  return `${wrong.key}: ${JSON.stringify(wrong.value)} is no value for it here, left out`
 }
 
 function typeNamedBy({ 'apply-to': target }: JsonObject): QueueType | undefined {
