@@ -98,6 +98,23 @@ test('a queue whose last consumer has left the old side comes here, although nob
   expect((await ask('DELETE', '/migration?force=true')).status).toBe(200)
 })
 
+test('long backlogs all come home, although they go a few at a time', async () => {
+  const [names, messages] = [['1', '2', '3', '4', '5', '6'].map((number) => `long-${number}`), 1_500]
+  await withChannel(here, async (channel) => {
+    for (const name of names) {
+      await channel.assertQueue(name)
+      for (let i = 0; i < messages; i += 1) channel.sendToQueue(name, Buffer.from(String(i)))
+    }
+    await channel.waitForConfirms()
+  })
+  await ask('PUT', '/migration', { address, goal: 'there' })
+  await withChannel(old, async (channel) => {
+    for (const name of names)
+      await until(`${name} is home`, async () => (await channel.checkQueue(name)).messageCount === messages)
+  })
+  expect((await ask('DELETE', '/migration?force=true')).status).toBe(200)
+})
+
 test('definitions of a file are taken over without their broker', async () => {
   const queue = { name: 'of-a-file', vhost: '/', durable: true, auto_delete: false, arguments: {} }
   const stream = { ...queue, name: 'log', type: 'stream' }

@@ -11,6 +11,7 @@ import type { NodeControl } from '../../node/node-control.ts'
 import type { Place } from '../../peers/gather.ts'
 import { type MigrationRecord, migrationOf } from '../migration-record.ts'
 import { OldBroker } from '../rabbitmq/old-broker.ts'
+import { BacklogTurns } from './backlog-turns.ts'
 import { bothSides, consumersHere, consumersThere, type SideConsumers } from './consumer-counts.ts'
 import { clearShovels, turnShovels } from './migration-shovels.ts'
 
@@ -28,6 +29,7 @@ const MOVING_REST_SHARE = 2
 /** What is known while this node attends to one migration. */
 interface Sight {
   readonly record: MigrationRecord
+  readonly turns: BacklogTurns
   here: SideConsumers | undefined
   /** Undefined until the other side has answered, and when it does not. */
   there: SideConsumers | undefined
@@ -86,14 +88,16 @@ export class MigrationAttendant {
       return LOOK_MS
     }
     const blank = { here: undefined, there: undefined, isNews: false, isLooking: false, changedMs: 0, nextLookMs: 0 }
-    this.#sight = before !== undefined && isDeepStrictEqual(before.record, record) ? before : { record, ...blank }
+    this.#sight =
+      before !== undefined && isDeepStrictEqual(before.record, record)
+        ? before
+        : { record, turns: new BacklogTurns(), ...blank }
     return this.#glance({ node, app }, this.#sight)
   }
 
   async #glance(place: Place, sight: Sight): Promise<number> {
     const startedMs = performance.now()
     const here = await consumersHere(place)
-    const glanceMs = performance.now() - startedMs
     if (!isDeepStrictEqual(here, sight.here)) {
       sight.here = here
       sight.isNews = true
@@ -101,12 +105,14 @@ export class MigrationAttendant {
       sight.nextLookMs = startedMs
     }
     if (!sight.isLooking && startedMs >= sight.nextLookMs) void this.#look(sight)
-    if (sight.isNews && sight.there !== undefined) {
+    // On the way home a backlog may be through, and the next one is due.
+    if ((sight.isNews || sight.record.goal === 'there') && sight.there !== undefined) {
       sight.isNews = false
-      const turned = await turnShovels(place.app, bothSides({ here, there: sight.there }))
+      const turned = await turnShovels(place, { ...sight, consumers: bothSides({ here, there: sight.there }) })
       if (turned.ok && turned.value > 0) this.#log.info('messages go another way now', { queues: turned.value })
       this.#tell(turned.ok ? undefined : turned.error)
     }
+    const glanceMs = performance.now() - startedMs
     return Math.max(GLANCE_MS, Math.min(GLANCE_MS_MAX, glanceMs * REST_SHARE), glanceMs)
   }
 

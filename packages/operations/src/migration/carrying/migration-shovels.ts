@@ -7,9 +7,18 @@ import type { Place } from '../../peers/gather.ts'
 import { type MigrationRecord, migrationOf } from '../migration-record.ts'
 import { keyOf } from '../name-key.ts'
 import type { OldBroker } from '../rabbitmq/old-broker.ts'
-import { backlogShares, backlogsFor } from './backlog-shares.ts'
+import { backlogShares, backlogsHere, backlogsThere } from './backlog-shares.ts'
+import { BacklogTurns } from './backlog-turns.ts'
 import { type CarriedQueue, carriedQueues, directionOf, shovelName, shovelOf } from './carried-queue.ts'
 import { type ConsumerCounts, countConsumers } from './consumer-counts.ts'
+
+type Queue = Omit<CarriedQueue, 'to'>
+
+interface Situation {
+  readonly record: MigrationRecord
+  readonly consumers: ConsumerCounts
+  readonly turns: BacklogTurns
+}
 
 const CHANGES_AT_ONCE = 64
 
@@ -17,31 +26,30 @@ const CHANGES_AT_ONCE = 64
 export async function setShovels(
   place: Place,
   { record, old }: { readonly record: MigrationRecord; readonly old: OldBroker },
-  queues: readonly Omit<CarriedQueue, 'to'>[],
+  queues: readonly Queue[],
 ): Promise<Result<void, string>> {
-  const backlogs = await backlogsFor(place, old, record.goal)
+  const backlogs = record.goal === 'here' ? await backlogsThere(old) : ok(new Map<string, number>())
   if (!backlogs.ok) return backlogs
-  const consumers = await countConsumers(place, old)
-  if (!consumers.ok) return consumers
-  const idle = new Map<string, number>()
-  const ways = queues.map(({ vhost, name }) => {
-    const [key, counts] = [keyOf(vhost, name), consumers.value(vhost, name)]
-    if (counts.here + counts.there === 0) idle.set(key, backlogs.value.get(key) ?? 0)
-    return { vhost, name, to: directionOf(counts, record.goal) }
-  })
-  return setAll(place.app, ways, { amqp: record.amqp, shares: backlogShares(idle) })
+  const counted = await countConsumers(place, old)
+  if (!counted.ok) return counted
+  const consumers = counted.value
+  const idle = queues.filter((queue) => !isConsumed(consumers, queue))
+  const keys = idle.map(({ vhost, name }) => keyOf(vhost, name))
+  const shares = backlogShares(new Map(keys.map((key) => [key, backlogs.value.get(key) ?? 0])))
+  // Those for which somebody waits log in first.
+  const ordered = [...queues.filter((queue) => isConsumed(consumers, queue)), ...idle]
+  const ways = await waysOf(place, ordered, { record, consumers, turns: new BacklogTurns() })
+  return setAll(place.app, ways, { amqp: record.amqp, shares })
 }
 
-/** Of those that there are now. Returns how many have another way. */
-export async function turnShovels(app: AppControl, consumers: ConsumerCounts): Promise<Result<number, string>> {
-  const record = migrationOf(app.metadata)
-  if (record === undefined) return ok(0)
-  const turns = carriedQueues(app.metadata).flatMap(({ vhost, name, to: now }) => {
-    const to = directionOf(consumers(vhost, name), record.goal)
-    return to === now || app.metadata.queue(vhost, name as QueueName) === undefined ? [] : [{ vhost, name, to }] // Looked up.
-  })
-  const set = await setAll(app, turns, { amqp: record.amqp, shares: new Map() })
-  return set.ok ? ok(turns.length) : set
+/** Of those that there are now; the RabbitMQ is not asked. Returns how many have another way. */
+export async function turnShovels(place: Place, situation: Situation): Promise<Result<number, string>> {
+  const { metadata } = place.app
+  const carried = carriedQueues(metadata).filter(({ vhost, name }) => metadata.queue(vhost, name as QueueName)) // Looked up.
+  const ways = (await waysOf(place, carried, situation)).filter(({ to }, at) => to !== carried[at]?.to)
+  if (migrationOf(place.app.metadata)?.goal !== situation.record.goal) return ok(0)
+  const set = await setAll(place.app, ways, { amqp: situation.record.amqp, shares: new Map() })
+  return set.ok ? ok(ways.length) : set
 }
 
 /** False when the cluster takes no changes. */
@@ -51,6 +59,43 @@ export async function clearShovels(app: AppControl): Promise<boolean> {
     if (!cleared.ok && cleared.error.kind === 'unavailable') return false
   }
   return true
+}
+
+function isConsumed(consumers: ConsumerCounts, { vhost, name }: Queue): boolean {
+  const { here, there } = consumers(vhost, name)
+  return here + there > 0
+}
+
+/** In the order of `queues`. */
+async function waysOf(place: Place, queues: readonly Queue[], situation: Situation): Promise<readonly CarriedQueue[]> {
+  const { record, consumers } = situation
+  const waiting = record.goal === 'there' ? await waitingHere(place, queues, situation) : new Set<string>()
+  return queues.map(({ vhost, name }) => {
+    return {
+      vhost,
+      name,
+      to: waiting.has(keyOf(vhost, name)) ? 'here' : directionOf(consumers(vhost, name), record.goal),
+    }
+  })
+}
+
+async function waitingHere(
+  place: Place,
+  queues: readonly Queue[],
+  { consumers, turns }: Situation,
+): Promise<ReadonlySet<string>> {
+  const backlogs = await backlogsHere(place)
+  const ways = new Map(carriedQueues(place.app.metadata).map(({ vhost, name, to }) => [keyOf(vhost, name), to]))
+  const all = queues.map((queue) => {
+    const key = keyOf(queue.vhost, queue.name)
+    return {
+      key,
+      messages: backlogs.get(key) ?? 0,
+      isConsumed: isConsumed(consumers, queue),
+      isGoing: ways.get(key) === 'there',
+    }
+  })
+  return turns.waiting(all, performance.now())
 }
 
 async function setAll(
