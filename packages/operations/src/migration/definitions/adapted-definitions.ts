@@ -147,8 +147,9 @@ function isUnknownBuiltIn(metadata: Metadata, name: string): boolean {
 }
 
 function adaptParameter(adaption: Adaption, item: JsonObject, queues: readonly JsonObject[]): readonly JsonObject[] {
-  const { component, name, value: rule } = item
-  if (component === VHOST_LIMITS) return [item]
+  const { component, name } = item
+  const rule = withObjects(item['value'] ?? null)
+  if (component === VHOST_LIMITS) return [{ ...item, value: rule }]
   if (component !== OPERATOR_POLICY || !isJsonObject(rule)) {
     note(adaption, 'parameter', { ...item, name: `${component} ${name}` }, PLUGIN_PARAMETER)
     return []
@@ -160,6 +161,15 @@ function adaptParameter(adaption: Adaption, item: JsonObject, queues: readonly J
   }
   const adapted = adaptOperatorPolicy(rule, (value) => refusal(adaption, 'parameters', { ...item, value }), otherQueue)
   return noted(adaption, 'operator policy', item, adapted).map((value) => ({ ...item, value }))
+}
+
+/** `rabbitmqctl export_definitions` of 3.10 writes objects within a parameter as lists of pairs. */
+function withObjects(value: Json): Json {
+  const isPair = (one: Json): boolean => Array.isArray(one) && one.length === 2 && typeof one[0] === 'string'
+  const isPairs = Array.isArray(value) && value.length > 0 && value.every(isPair)
+  const object: Json = isPairs ? Object.fromEntries(value) : value
+  if (!isJsonObject(object)) return value
+  return Object.fromEntries(Object.entries(object).map(([key, inner]) => [key, withObjects(inner)]))
 }
 
 function leftOutText(item: JsonObject, error: DomainError): string {

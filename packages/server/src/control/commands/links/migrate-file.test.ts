@@ -120,6 +120,13 @@ test('an operator policy loses keys that are unknown, and is left out where it w
   expect([...metadata.queues()].map(({ settings }) => settings.messagesMax)).toEqual([undefined, 5])
 })
 
+test('an operator policy is taken as rabbitmqctl 3.10 writes it', async () => {
+  const value = { pattern: '', 'apply-to': 'queues', priority: 0, definition: [['max-length', 5]] }
+  const parameters = [{ component: 'operator_policy', vhost: '/', name: 'cap', value }]
+  const { metadata } = await step('start', { queues: [{ ...QUEUE, name: 'q' }], parameters })
+  expect([...metadata.queues()].map(({ settings }) => settings.messagesMax)).toEqual([5])
+})
+
 test('exchanges that a broker makes itself stand in no way', async () => {
   const binding = { vhost: '/', destination: 'q', destination_type: 'queue', routing_key: '#', arguments: {} }
   const { reply } = await step('start', {
