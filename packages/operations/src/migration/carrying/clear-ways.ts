@@ -41,13 +41,14 @@ async function clearThere({ api }: MigrationRecord): Promise<readonly string[]> 
     sectionOf(definitions.value, section)
       .filter(isWay)
       .map(({ vhost, name }) => ({ vhost: String(vhost), name: String(name) }))
-  const exchanges = named('exchanges').map((one) => () => old.remove('exchanges', one))
-  const queues = named('queues').map((one) => () => old.remove('queues', one))
   const kept: string[] = []
-  const removals = [...exchanges, ...queues]
-  for (let at = 0; at < removals.length; at += AT_ONCE) {
-    const outcomes = await Promise.all(removals.slice(at, at + AT_ONCE).map((remove) => remove()))
-    kept.push(...outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error])))
+  // The queue last: it keeps what the exchanges cannot route.
+  for (const kind of ['exchanges', 'queues'] as const) {
+    const all = named(kind)
+    for (let at = 0; at < all.length; at += AT_ONCE) {
+      const outcomes = await Promise.all(all.slice(at, at + AT_ONCE).map((one) => old.remove(kind, one)))
+      kept.push(...outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error])))
+    }
   }
   return kept
 }
