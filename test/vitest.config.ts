@@ -5,7 +5,7 @@ const root = resolve(import.meta.dirname, '..')
 /** Real processes that take minutes: `npm run slow-tests`. */
 const SLOW = [
   ...['docs', 'partition', 'jepsen', 'chaos', 'recovery', 'rabbitmq-links', 'migrate', 'commands'],
-  ...['changed', 'slow-peer'],
+  ...['changed', 'slow-peer', 'federation'],
 ].map((name) => `test/cluster/${name}.test.ts`)
 
 const isSlow = process.env['WARREN_TESTS'] === 'slow'

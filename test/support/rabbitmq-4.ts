@@ -1,5 +1,5 @@
 // What RabbitMQ 4.3 refuses that RabbitMQ 3 and Warren take, in front of a broker that serves the rest: made after its source and its release
-// notes, for it cannot be installed here. AMQP clients and the HTTP API come through ports of its own.
+// notes, for tests that have no RabbitMQ. AMQP clients and the HTTP API come through ports of its own.
 import { createServer as createHttpServer, type IncomingMessage } from 'node:http'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { ByteWriter, decodeMethod, encodeMethodFrame, type Method } from '../../packages/codec/src/index.ts'
