@@ -1,9 +1,10 @@
-// A real RabbitMQ (Debian's package rabbitmq-server) beside Warren, for comparisons: own ports, own folders, no plugins but those asked for.
+// A real RabbitMQ beside Warren, for comparisons: own ports, own folders, no plugins but those asked for. It is Debian's package
+// rabbitmq-server, unless COMPARED_RABBITMQ names the folder `sbin` of another release; the Erlang for that has to come first in PATH.
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process'
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-const BIN = '/usr/lib/rabbitmq/bin'
+const BIN = process.env['COMPARED_RABBITMQ'] || '/usr/lib/rabbitmq/bin'
 /** Of a machine that has much else to do. */
 const READY_MS = 300_000
 const CALL_MS = 5_000
@@ -12,7 +13,7 @@ const CTL_MS = 90_000
 const STOP_MS = 60_000
 const COOKIE = 'COMPARISONCOOKIE'
 
-/** Whether Debian's package is there. */
+/** Whether the one that is to be compared is there. */
 export function rabbitmqInstalled(): boolean {
   return existsSync(join(BIN, 'rabbitmq-server'))
 }
@@ -55,6 +56,15 @@ export class RabbitmqNode {
 
   get isRunning(): boolean {
     return this.#child !== undefined
+  }
+
+  /** `3.10.8`, say; once it has been started. */
+  get release(): string {
+    return /RabbitMQ (\d+\.\d+\.\d+)/.exec(this.#output())?.[1] ?? 'of an unknown release'
+  }
+
+  get hasMirroredQueues(): boolean {
+    return this.release.startsWith('3.')
   }
 
   /** The Erlang machine itself: the child is a shell that waits for it. */

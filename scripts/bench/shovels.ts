@@ -19,19 +19,20 @@ const flags = readFlags(USAGE, { messages: { type: 'string', default: '200000' }
 const messages = wholeNumber(flags.messages, { min: 1000, max: 10_000_000, usage: USAGE })
 
 interface Pair {
+  readonly name: string
   readonly from: string
   readonly to: string
   define(value: string): Promise<unknown>
   stop(): Promise<unknown>
 }
 
-const warren = await measure('Warren', await warrenPair())
+const warren = await measure(await warrenPair())
 if (rabbitmqInstalled()) {
-  const rabbitmq = await measure('RabbitMQ 3.10', await rabbitmqPair())
+  const rabbitmq = await measure(await rabbitmqPair())
   console.log(`Warren carries ${(warren / rabbitmq).toFixed(1)} times as many.`)
 }
 
-async function measure(name: string, pair: Pair): Promise<number> {
+async function measure(pair: Pair): Promise<number> {
   try {
     const load = ['--consumers', '0', '--messages', String(messages), '--size', String(BODY_BYTES), '--confirm', '2000']
     await runPerf(['--uri', pair.from, '--queue', 'from', '--persistent', '--durable', '--no-delete', ...load]).done
@@ -48,7 +49,7 @@ async function measure(name: string, pair: Pair): Promise<number> {
     const startedMs = performance.now()
     await until('all have been carried', has(messages), 600_000)
     const rate = ((messages - messageCount) / (performance.now() - startedMs)) * 1000
-    console.log(`${name}: ${Math.round(rate).toLocaleString('en')} messages a second`)
+    console.log(`${pair.name}: ${Math.round(rate).toLocaleString('en')} messages a second`)
     await client.close()
     return rate
   } finally {
@@ -60,7 +61,7 @@ async function warrenPair(): Promise<Pair> {
   const cluster = await startCluster(2, { joined: false })
   const [from, to] = [cluster.node(1), cluster.node(2)]
   const define = (value: string) => from.mustCtl('set_parameter', 'shovel', 'bench', value)
-  return { from: from.uri, to: to.uri, define, stop: () => cluster.close() }
+  return { name: 'Warren', from: from.uri, to: to.uri, define, stop: () => cluster.close() }
 }
 
 async function rabbitmqPair(): Promise<Pair> {
@@ -80,5 +81,5 @@ async function rabbitmqPair(): Promise<Pair> {
     await Promise.all([from.stop(), to.stop()])
     rmSync(folder, { recursive: true, force: true })
   }
-  return { from: from.uri, to: to.uri, define, stop }
+  return { name: `RabbitMQ ${from.release}`, from: from.uri, to: to.uri, define, stop }
 }

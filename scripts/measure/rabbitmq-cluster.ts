@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePort } from '../local-node.ts'
-import { RabbitmqNode } from '../rabbitmq-node.ts'
+import { RabbitmqNode, type RabbitmqNodeOptions } from '../rabbitmq-node.ts'
 
 export interface RabbitmqCluster {
   readonly nodes: readonly RabbitmqNode[]
@@ -17,6 +17,7 @@ export async function startRabbitmqCluster(
   prefix: string,
   count: number,
   settings?: readonly string[],
+  ofFirst: Pick<RabbitmqNodeOptions, 'plugins' | 'settings'> = {},
 ): Promise<RabbitmqCluster> {
   const folder = mkdtempSync(join(tmpdir(), `rabbitmq-${prefix}-`))
   const nodes: RabbitmqNode[] = []
@@ -27,7 +28,8 @@ export async function startRabbitmqCluster(
   const startOne = async (): Promise<RabbitmqNode> => {
     const name = `${prefix}${nodes.length + 1}@localhost`
     const ports = { amqpPort: await freePort(), distributionPort: await freePort() }
-    const node = new RabbitmqNode({ name, ...ports, folder: join(folder, name), ...(settings && { settings }) })
+    const own = { ...(settings && { settings }), ...(nodes.length === 0 && ofFirst) }
+    const node = new RabbitmqNode({ name, ...ports, folder: join(folder, name), ...own })
     nodes.push(node)
     await node.start()
     return node

@@ -1,15 +1,18 @@
 // `npm run migration`: moves a cluster of two RabbitMQ nodes to Warren and back by `ctl migrate`, with clients at work, and counts what was
 // lost, what came twice, and how long a client had to wait.
 //   npm run migration -- [--queues 200] [--messages 1000000]
+import { setTimeout as sleep } from 'node:timers/promises'
 import { connect } from 'amqplib'
 import { type LocalNode, startCluster, until } from '../../test/support/process-cluster.ts'
 import { readFlags, wholeNumber } from '../command-line.ts'
 import { rabbitmqInstalled } from '../rabbitmq-node.ts'
 import { fillQueues, startOldCluster } from './old-cluster.ts'
-import { SteadyClients, type Wait } from './steady-clients.ts'
+import { SteadyClients } from './steady-clients.ts'
 
 const USAGE = 'Usage: npm run migration -- [--queues N] [--messages N]'
 const STEADY = 4
+/** An operator does not ask more often. */
+const STATUS_MS = 3_000
 const MOVE_MS = 1_800_000
 
 const flags = readFlags(USAGE, {
@@ -47,6 +50,7 @@ async function moveThereAndBack(warren: LocalNode): Promise<boolean> {
   say(`RabbitMQ has ${queues} queues with ${messages} messages, and ${STEADY} pairs of clients`)
 
   await ctl(warren, 'plan', old.api)
+  say('planned')
   await ctl(warren, 'start', old.api)
   say('started')
   await moveClients(clients, warren.uri)
@@ -54,6 +58,7 @@ async function moveThereAndBack(warren: LocalNode): Promise<boolean> {
   await verify(warren)
   await finished(warren)
   say('everything is here')
+  tellWaits(clients)
   const there = await countAll(warren.uri, names)
   say(`${there} waiting messages were counted here`)
   await ctl(warren, 'back', old.api)
@@ -63,6 +68,7 @@ async function moveThereAndBack(warren: LocalNode): Promise<boolean> {
   await verify(warren)
   await finished(warren)
   say('everything is back')
+  tellWaits(clients)
 
   for (const one of clients) await one.stopPublishing()
   await until('the last ones have arrived', () => clients.every(({ missing }) => missing === 0), 60_000).catch(
@@ -75,22 +81,19 @@ async function moveThereAndBack(warren: LocalNode): Promise<boolean> {
   console.log(
     `steady ones: ${sum(({ confirmed }) => confirmed.size)} confirmed, ${sum(({ missing }) => missing)} lost, ${sum(({ duplicates }) => duplicates)} twice, ${sum(({ otherKeys }) => otherKeys)} with another key`,
   )
-  tellLongest(
-    'without a delivery',
-    clients.map(({ queue, longestPause }) => ({ queue, ...longestPause })),
-  )
-  tellLongest(
-    'for a confirm',
-    clients.map(({ queue, longestConfirm }) => ({ queue, ...longestConfirm })),
-  )
-  return lost === 0 && sum(({ missing }) => missing) === 0
+  return there === names.length * Math.floor(messages / queues) && lost === 0 && sum(({ missing }) => missing) === 0
 }
 
-function tellLongest(what: string, waits: readonly (Wait & { readonly queue: string })[]): void {
-  const [longest] = waits.toSorted((one, other) => other.ms - one.ms)
-  if (longest === undefined) return
-  const at = ((longest.atMs - startedMs) / 1000).toFixed(1)
-  console.log(`longest time ${what}: ${Math.round(longest.ms)} ms, of ${longest.queue}, until ${at} s`)
+/** Since they were told last. */
+function tellWaits(clients: readonly SteadyClients[]): void {
+  const waits = clients.map((one) => ({ queue: one.queue, ...one.takeWaits() }))
+  const words = { pause: 'without a delivery', move: "for a consumer's own login", confirm: 'for a confirm' }
+  for (const kind of ['pause', 'move', 'confirm'] as const) {
+    const [longest] = waits.toSorted((one, other) => other[kind].ms - one[kind].ms)
+    if (longest === undefined) continue
+    const at = ((longest[kind].atMs - startedMs) / 1000).toFixed(1)
+    console.log(`longest time ${words[kind]}: ${Math.round(longest[kind].ms)} ms, of ${longest.queue}, until ${at} s`)
+  }
 }
 
 /** Half of them with the consumer first, half with the publisher. */
@@ -103,14 +106,13 @@ async function moveClients(clients: readonly SteadyClients[], uri: string): Prom
 }
 
 async function finished(warren: LocalNode): Promise<void> {
-  let last = ''
-  const isOver = async (): Promise<boolean> => {
-    const { exitCode, stderr } = await warren.ctl('migrate', 'finish')
-    if (exitCode !== 0 && stderr !== last) console.log(stderr.trimEnd())
-    last = stderr
-    return exitCode === 0
+  const isEmpty = async (): Promise<boolean> => {
+    await sleep(STATUS_MS)
+    return /Nothing is left/.test(await warren.mustCtl('migrate', 'status'))
   }
-  await until('the migration is over', isOver, MOVE_MS)
+  await until('nothing is left', isEmpty, MOVE_MS)
+  say('nothing is left')
+  await ctl(warren, 'finish')
 }
 
 async function verify(warren: LocalNode): Promise<void> {

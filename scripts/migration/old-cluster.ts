@@ -1,10 +1,7 @@
 // A cluster of two real RabbitMQ nodes with queues of every kind, as somebody has it who moves.
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { type ConfirmChannel, connect, type Options } from 'amqplib'
 import { freePort } from '../local-node.ts'
-import { RabbitmqNode, type RabbitmqNodeOptions } from '../rabbitmq-node.ts'
+import { startRabbitmqCluster } from '../measure/rabbitmq-cluster.ts'
 
 export interface OldCluster {
   readonly uri: string
@@ -26,28 +23,14 @@ const BATCH = 2_000
 const FILLED_AT_ONCE = 8
 
 export async function startOldCluster(): Promise<OldCluster> {
-  const folder = mkdtempSync(join(tmpdir(), 'old-cluster-'))
   const apiPort = await freePort()
-  const nodes: RabbitmqNode[] = []
-  const stop = async (): Promise<void> => {
-    for (const node of nodes.toReversed()) await node.stop()
-    rmSync(folder, { recursive: true, force: true })
-  }
-  const startOne = async (more: Pick<RabbitmqNodeOptions, 'plugins' | 'settings'>): Promise<RabbitmqNode> => {
-    const name = `old${nodes.length + 1}-${process.pid}@localhost`
-    const ports = { amqpPort: await freePort(), distributionPort: await freePort() }
-    const node = new RabbitmqNode({ name, folder: join(folder, name), ...ports, ...more })
-    nodes.push(node)
-    await node.start()
-    return node
-  }
+  const { first, stop } = await startRabbitmqCluster(`old${process.pid}-`, 2, undefined, {
+    plugins: ['rabbitmq_management'],
+    settings: [`management.tcp.port = ${apiPort}`],
+  })
   try {
-    const settings = [`management.tcp.port = ${apiPort}`]
-    const first = await startOne({ plugins: ['rabbitmq_management'], settings })
-    const second = await startOne({})
-    second.join(first)
     const definition = '{"ha-mode":"all","ha-sync-mode":"automatic"}'
-    first.ctl('set_policy', '--apply-to', 'queues', 'mirrored', '^mirrored-', definition)
+    if (first.hasMirroredQueues) first.ctl('set_policy', '--apply-to', 'queues', 'mirrored', '^mirrored-', definition)
     return { uri: first.uri, api: `http://guest:guest@127.0.0.1:${apiPort}`, stop }
   } catch (error) {
     await stop()

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type ChannelModel, connect } from 'amqplib'
 
 const PACE_MS = 10
+const NO_WAIT: Wait = { ms: 0, atMs: 0 }
 
 export interface Wait {
   readonly ms: number
@@ -15,8 +16,10 @@ export class SteadyClients {
   readonly confirmed = new Set<number>()
   readonly arrived = new Map<number, number>()
   /** The longest times without a delivery, and for a confirm; and when they were over. */
-  longestPause: Wait = { ms: 0, atMs: 0 }
-  longestConfirm: Wait = { ms: 0, atMs: 0 }
+  #longestPause = NO_WAIT
+  #longestConfirm = NO_WAIT
+  /** Of a consumer, from its leaving one broker until the other had taken it: part of a time without a delivery. */
+  #longestMove = NO_WAIT
   /** Deliveries with another key than the one that they were published with. */
   otherKeys = 0
   #lastMs = performance.now()
@@ -37,6 +40,15 @@ export class SteadyClients {
     return [...this.confirmed].filter((number) => !this.arrived.has(number)).length
   }
 
+  /** The longest ones since the last call. */
+  takeWaits(): { readonly pause: Wait; readonly confirm: Wait; readonly move: Wait } {
+    const waits = { pause: this.#longestPause, confirm: this.#longestConfirm, move: this.#longestMove }
+    this.#longestMove = NO_WAIT
+    this.#longestPause = NO_WAIT
+    this.#longestConfirm = NO_WAIT
+    return waits
+  }
+
   async publishTo(uri: string): Promise<void> {
     await this.stopPublishing()
     const client = await connect(uri)
@@ -53,7 +65,7 @@ export class SteadyClients {
         channel.publish('steady', `${this.queue}.key`, Buffer.from(String(number)), { persistent: true })
         await channel.waitForConfirms()
         this.confirmed.add(number)
-        this.longestConfirm = longer(this.longestConfirm, sentMs)
+        this.#longestConfirm = longer(this.#longestConfirm, sentMs)
         await sleep(PACE_MS)
       }
       await client.close()
@@ -66,6 +78,7 @@ export class SteadyClients {
   }
 
   async consumeFrom(uri: string): Promise<void> {
+    const leftMs = performance.now()
     await this.stopConsuming()
     const client = await connect(uri)
     client.on('error', () => undefined) // What is lost is counted.
@@ -77,10 +90,11 @@ export class SteadyClients {
       const number = Number(message.content.toString())
       this.arrived.set(number, (this.arrived.get(number) ?? 0) + 1)
       if (message.fields.routingKey !== `${this.queue}.key`) this.otherKeys += 1
-      this.longestPause = longer(this.longestPause, this.#lastMs)
+      this.#longestPause = longer(this.#longestPause, this.#lastMs)
       this.#lastMs = performance.now()
       channel.ack(message)
     })
+    this.#longestMove = longer(this.#longestMove, leftMs)
   }
 
   async stopConsuming(): Promise<void> {

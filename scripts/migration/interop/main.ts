@@ -1,0 +1,43 @@
+// `npm run interop`: Warren and a real RabbitMQ work together as an operator would have them, and each trial says what it saw.
+//   npm run interop -- [--only links|trouble|move]
+import { inspect } from 'node:util'
+import { readFlags } from '../../command-line.ts'
+import { rabbitmqInstalled } from '../../rabbitmq-node.ts'
+import { linkTrials } from './link-trials.ts'
+import { moveTrials } from './move-trials.ts'
+import { type Pair, startPair, type Trial } from './pair.ts'
+import { troubleTrials } from './trouble-trials.ts'
+
+const USAGE = 'Usage: npm run interop -- [--only links|trouble|move]'
+/** Each has brokers of its own. */
+const GROUPS: Readonly<Record<string, (pair: Pair) => Iterable<Trial> | Promise<Iterable<Trial>>>> = {
+  links: linkTrials,
+  trouble: troubleTrials,
+  move: moveTrials,
+}
+
+const { only } = readFlags(USAGE, { only: { type: 'string' } })
+const groups = Object.entries(GROUPS).filter(([name]) => name === (only ?? name))
+if (groups.length === 0 || !rabbitmqInstalled()) {
+  console.error(groups.length === 0 ? USAGE : 'RabbitMQ is not installed here (Debian: rabbitmq-server)')
+  process.exit(2)
+}
+
+let failures = 0
+for (const [name, trialsOf] of groups) {
+  const pair = await startPair()
+  try {
+    console.log(`# ${name}, with RabbitMQ ${pair.rabbitmqNode.release}`)
+    for (const [what, run] of await trialsOf(pair)) {
+      try {
+        console.log(`ok      ${what}: ${await run()}`)
+      } catch (error) {
+        failures += 1
+        console.log(`FAILED  ${what}: ${inspect(error)}`)
+      }
+    }
+  } finally {
+    await pair.stop()
+  }
+}
+process.exit(failures === 0 ? 0 : 1)

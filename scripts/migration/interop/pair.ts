@@ -1,0 +1,67 @@
+// A node of Warren and one of RabbitMQ with its plugins, which know nothing of each other.
+import { mkdtempSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type LocalNode, startCluster } from '../../../test/support/process-cluster.ts'
+import { freePort } from '../../local-node.ts'
+import { RabbitmqNode } from '../../rabbitmq-node.ts'
+import { Side } from './side.ts'
+
+export interface Pair {
+  readonly warren: Side
+  readonly rabbitmq: Side
+  readonly warrenNode: LocalNode
+  readonly rabbitmqNode: RabbitmqNode
+  /** Whether the RabbitMQ is of release 4 or later. */
+  readonly isRelease4: boolean
+  stop(): Promise<void>
+}
+
+/** What is tried, and what was seen; it throws when that is not as it should be. */
+export type Trial = readonly [what: string, run: () => Promise<string>]
+
+const PLUGINS = ['rabbitmq_management', 'rabbitmq_shovel_management', 'rabbitmq_federation_management']
+
+export async function startPair(): Promise<Pair> {
+  const [ownPort, theirPort] = [await freePort(), await freePort()]
+  const cluster = await startCluster(1, { joined: false, flags: ['--http-port', String(ownPort)] })
+  const warrenNode = cluster.node(1)
+  const rabbitmqNode = new RabbitmqNode({
+    ...{ name: `interop-${process.pid}@localhost`, folder: mkdtempSync(join(tmpdir(), 'interop-')) },
+    ...{ amqpPort: await freePort(), distributionPort: await freePort(), plugins: PLUGINS },
+    settings: [`management.tcp.port = ${theirPort}`],
+  })
+  process.once('exit', () => rabbitmqNode.signal('SIGKILL'))
+  const stop = async (): Promise<void> => {
+    await cluster.close()
+    await rabbitmqNode.stop()
+  }
+  await rabbitmqNode.start().catch(async (error: unknown) => {
+    await stop()
+    throw error
+  })
+  const warren = new Side({
+    ...{ name: 'Warren', uri: warrenNode.uri, apiPort: ownPort },
+    async crash() {
+      await warrenNode.kill()
+      warrenNode.start()
+      await warrenNode.ready()
+    },
+  })
+  const rabbitmq = new Side({
+    ...{ name: 'RabbitMQ', uri: rabbitmqNode.uri, apiPort: theirPort },
+    async crash() {
+      await rabbitmqNode.kill()
+      rabbitmqNode.launch()
+      await rabbitmqNode.ready()
+    },
+  })
+  return {
+    warren,
+    rabbitmq,
+    warrenNode,
+    rabbitmqNode,
+    isRelease4: !rabbitmqNode.hasMirroredQueues,
+    stop,
+  }
+}
