@@ -10,7 +10,9 @@ import { type Bystander, openBystander } from './bystander.ts'
 import { ask, LOGIN, startWatched, type WatchedNode, type WatchedSizes } from './watched.ts'
 
 const CONSOLES = 20
-const WATCHED_MS = 30_000
+const WATCHED_MS = 15_000
+/** The first may have the collection of what the clicks have left. */
+const PAIRS = 3
 /** A console's requests while nobody clicks come again after this time. */
 const ROUND_MS = 5_000
 const TIMES = 10
@@ -190,9 +192,12 @@ async function watchedShares({ processId }: WatchedNode, round: readonly Request
     await action()
     return (processorMs([processId]) - beforeMs) / (performance.now() - startMs)
   }
-  const without = await used(() => sleep(WATCHED_MS))
-  const watched = await used(() => Promise.all(Array.from({ length: CONSOLES }, (_, index) => look(round, index))))
-  return { without, watched }
+  const [without, watched] = [[] as number[], [] as number[]]
+  for (let pair = 0; pair < PAIRS; pair += 1) {
+    without.push(await used(() => sleep(WATCHED_MS)))
+    watched.push(await used(() => Promise.all(Array.from({ length: CONSOLES }, (_, index) => look(round, index)))))
+  }
+  return { without: median(without), watched: median(watched) }
 }
 
 /** They begin at different times, as people do. */

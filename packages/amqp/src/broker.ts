@@ -213,20 +213,28 @@ export class Broker {
     return this.directory.get(record)
   }
 
-  /** `serials`: only those. */
-  listConnections(serials?: ReadonlySet<number>): readonly ConnectionFacts[] {
-    if (serials === undefined) return Array.from(this.#connections.values(), (connection) => connection.facts())
-    return Array.from(serials).flatMap((serial) => this.#connections.get(serial)?.facts() ?? [])
+  listConnections(): readonly ConnectionFacts[] {
+    return [...this.eachConnection()]
   }
 
-  /** `serials`: only those. */
-  listChannels(serials?: ReadonlySet<number>): readonly ChannelFacts[] {
-    const facts: ChannelFacts[] = []
+  /** Each is looked at when it is asked for, in whatever turn. `serials`: only those. */
+  *eachConnection(serials?: ReadonlySet<number>): Iterable<ConnectionFacts> {
+    for (const serial of serials ?? this.#connections.keys()) {
+      const connection = this.#connections.get(serial)
+      if (connection !== undefined) yield connection.facts()
+    }
+  }
+
+  listChannels(): readonly ChannelFacts[] {
+    return [...this.eachChannel()]
+  }
+
+  /** As `eachConnection`. */
+  *eachChannel(serials?: ReadonlySet<number>): Iterable<ChannelFacts> {
     for (const connection of this.#connections.values()) {
       for (const channel of connection.session?.channels.all() ?? [])
-        if (serials?.has(channel.serial) !== false) facts.push(channel.facts())
+        if (serials?.has(channel.serial) !== false) yield channel.facts()
     }
-    return facts
   }
 
   channelSums(): ReturnType<typeof channelSums> {

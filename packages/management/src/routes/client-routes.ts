@@ -133,10 +133,9 @@ function listChannels(call: Call): Promise<Answer> {
 
 async function listConsumers(call: Call): Promise<Answer> {
   const { app, visitor, vhost } = call
-  const [consumers, channels] = await Promise.all([
-    gatherRows(call, { kind: 'list', what: 'consumers', columns: COLUMNS.consumers }),
-    gatherRows(call, { kind: 'list', what: 'channels', columns: ['name', 'user'] }),
-  ])
+  const consumers = await gatherRows(call, { kind: 'list', what: 'consumers', columns: COLUMNS.consumers })
+  await nextTurn()
+  const channels = await gatherRows(call, { kind: 'list', what: 'channels', columns: ['name', 'user'] })
   const users = new Map<string, Json>(channels.rows.map((row) => [String(row['name']), row['user'] ?? '']))
   const visible = new Set<Json>(
     [...app.metadata.vhosts()].map(({ name }) => name).filter((name) => maySee(app, visitor, name)),

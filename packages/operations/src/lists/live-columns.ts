@@ -168,10 +168,10 @@ export async function localListRows(here: Here, query: ListQuery): Promise<reado
 }
 
 /** Some milliseconds. */
-const ROWS_AT_ONCE = 1_000
+const ROWS_AT_ONCE = 500
 
 /** Of thousands a part at a time: clients and heartbeats come in between. */
-async function inTurns<Item>(items: readonly Item[], show: (item: Item) => Row): Promise<readonly Row[]> {
+async function inTurns<Item>(items: Iterable<Item>, show: (item: Item) => Row): Promise<readonly Row[]> {
   const rows: Row[] = []
   for (const item of items) {
     if (rows.length > 0 && rows.length % ROWS_AT_ONCE === 0) await nextTurn()

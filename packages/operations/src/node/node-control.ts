@@ -199,8 +199,8 @@ export interface AppControl {
   forgetLogins(): void
 
   /** What lives on this node only (Broker's methods of these names). `serials`: only those. */
-  listConnections(serials?: ReadonlySet<number>): readonly ConnectionFacts[]
-  listChannels(serials?: ReadonlySet<number>): readonly ChannelFacts[]
+  listConnections(serials?: ReadonlySet<number>): Iterable<ConnectionFacts>
+  listChannels(serials?: ReadonlySet<number>): Iterable<ChannelFacts>
   listConsumers(): readonly ChannelConsumerFacts[]
   listExchangeCounts(): readonly ExchangeCount[]
   listLimitUsage(): readonly OwnerUsage[]
