@@ -3,6 +3,7 @@ import { tableToPlain } from '@warren/codec'
 import type { Json, QueueRecord } from '@warren/model'
 import {
   consumerCapacity,
+  contentPlaces,
   isMirrored,
   messagesIn,
   type QueueView,
@@ -90,17 +91,12 @@ function numbers(record: QueueRecord, statistics: StatisticsJson, growthOf: Grow
     head_message_timestamp: statistics.headTimestamp ?? null,
     memory: queueMemoryBytes(statistics),
     message_bytes: messageBytes,
-    message_bytes_paged_out: 0,
-    message_bytes_ram: messageBytes,
     message_bytes_ready: messageBytesReady,
     message_bytes_unacknowledged: messageBytesUnacknowledged,
     // As RabbitMQ 4.3 has it of quorum queues.
     ...(record.settings.retry === undefined ? {} : { messages_delayed: statistics.messagesDelayed ?? 0 }),
     ...(statistics.messageGroups === undefined ? {} : { message_groups: statistics.messageGroups }),
-    messages_paged_out: 0,
-    messages_ram: messages,
-    messages_ready_ram: messagesReady,
-    messages_unacknowledged_ram: messagesUnacknowledged,
+    ...contentPlaces(statistics),
     ...contents(statistics),
     // Not RabbitMQ's: of the message that waits longest.
     oldest_message_age_seconds: statistics.oldestWaitMs === undefined ? null : statistics.oldestWaitMs / 1000,

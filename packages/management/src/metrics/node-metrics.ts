@@ -108,8 +108,12 @@ const QUEUE_SUMS = metrics<NodeSubject>('gauge', [
     'Size in bytes of all unacknowledged messages',
     ({ totals }) => totals.messageBytesUnacknowledged,
   ],
-  ['queue_messages_ram', 'Ready and unacknowledged messages stored in memory', ({ totals }) => messagesIn(totals)],
-  ['queue_messages_paged_out', 'Messages paged out to disk', () => 0],
+  [
+    'queue_messages_ram',
+    'Ready and unacknowledged messages stored in memory',
+    ({ totals }) => Math.max(0, messagesIn(totals) - (totals.messagesPagedOut ?? 0)),
+  ],
+  ['queue_messages_paged_out', 'Messages paged out to disk', ({ totals }) => totals.messagesPagedOut ?? 0],
   // Not RabbitMQ's.
   [
     'queue_oldest_message_age_seconds',

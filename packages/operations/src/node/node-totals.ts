@@ -30,6 +30,8 @@ export type NodeTotals = DeliveryTotals & {
   readonly messageBytesReady: number
   readonly messageBytesUnacknowledged: number
   readonly queueConsumers: number
+  /** Only on its disk: those of its mirrors too, and once what is in several queues. Absent from older nodes. */
+  readonly messagesPagedOut?: number
 
   /** By protocol, since they were last forgotten; absent from older nodes. */
   readonly logins?: { readonly amqp091: LoginCounts; readonly http: LoginCounts }

@@ -21,6 +21,8 @@ export type QueueState = 'running' | 'down' | 'minority' | { readonly syncing: n
 /** Of a queue without messages, and of a message beside its body: measured on a node with 20,000 queues, and on one with a million messages. */
 const QUEUE_BYTES = 1500
 const MESSAGE_BYTES = 64
+/** Of one that is only on disk: measured with twenty million. */
+const PAGED_OUT_BYTES = 10
 
 export function isQueueDown(record: QueueRecord, members: Members): boolean {
   return record.state === 'down' || members.get(record.leader)?.running !== true
@@ -51,9 +53,24 @@ export function messagesIn(
   return messagesReady + messagesUnacknowledged + messagesDelayed
 }
 
+/** Where contents are, by RabbitMQ's names. Those on disk are taken to be ready, and of the usual size. */
+export function contentPlaces(statistics: StatisticsJson) {
+  const { messagesReady, messageBytesReady, messageBytesUnacknowledged, messagesPagedOut = 0 } = statistics
+  const pagedOut = Math.min(messagesPagedOut, messagesReady)
+  const bytesPagedOut = pagedOut === 0 ? 0 : Math.round((messageBytesReady * pagedOut) / messagesReady)
+  return {
+    message_bytes_paged_out: bytesPagedOut,
+    message_bytes_ram: messageBytesReady + messageBytesUnacknowledged - bytesPagedOut,
+    messages_paged_out: pagedOut,
+    messages_ram: messagesIn(statistics) - pagedOut,
+    messages_ready_ram: messagesReady - pagedOut,
+    messages_unacknowledged_ram: statistics.messagesUnacknowledged,
+  }
+}
+
 export function queueMemoryBytes(statistics: StatisticsJson): number {
-  const { messageBytesReady, messageBytesUnacknowledged } = statistics
-  return QUEUE_BYTES + messageBytesReady + messageBytesUnacknowledged + messagesIn(statistics) * MESSAGE_BYTES
+  const { message_bytes_ram: bytes, messages_ram: here, messages_paged_out: away } = contentPlaces(statistics)
+  return QUEUE_BYTES + bytes + here * MESSAGE_BYTES + away * PAGED_OUT_BYTES
 }
 
 /** The process id of the connection that has an exclusive queue. The broker names a connection `node id:incarnation:serial`. */

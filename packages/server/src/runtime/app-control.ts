@@ -176,12 +176,12 @@ export class RunningApp implements AppControl {
     return this.#application.isPaused ? undefined : connectInside(this.#application.broker, client)
   }
 
-  listConnections(serials?: ReadonlySet<number>): readonly ConnectionFacts[] {
-    return this.#application.broker.listConnections(serials)
+  listConnections(serials?: ReadonlySet<number>): Iterable<ConnectionFacts> {
+    return this.#application.broker.eachConnection(serials)
   }
 
-  listChannels(serials?: ReadonlySet<number>): readonly ChannelFacts[] {
-    return this.#application.broker.listChannels(serials)
+  listChannels(serials?: ReadonlySet<number>): Iterable<ChannelFacts> {
+    return this.#application.broker.eachChannel(serials)
   }
 
   listConsumers(): readonly ChannelConsumerFacts[] {
@@ -234,7 +234,7 @@ export class RunningApp implements AppControl {
     const recent = directory.counts.trends.recent(uid)
     return {
       ...statistics.value,
-      ...queue?.pump.waits(),
+      ...queue?.pump.waits.facts(),
       ...queue?.admission.seen,
       ...(contents ? queue?.contents() : {}),
       ...(syncing === undefined ? {} : { syncing }),

@@ -3,7 +3,7 @@
  * all that the turn has brought.
  */
 import { ByteWriter } from '@warren/codec'
-import { type Epoch, headArrival, type LogIndex, type Position, type QueueUid } from '@warren/kernel'
+import type { Epoch, LogIndex, Position, QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { type Ending, type MachineOutcome, type QueueConsumer, type QueueHost, QueueMachine } from '@warren/queue'
 import type { LocatedMessage } from '@warren/storage'
@@ -22,6 +22,7 @@ import { rulesOf } from './admission.ts'
 import { ContentFetcher } from './contents/content-fetcher.ts'
 import { MassReturn, RETURNED_MAX } from './contents/mass-return.ts'
 import { orderOf, priorityIn, whenOrderIsKnown } from './contents/message-order.ts'
+import { MessageWaits } from './contents/message-waits.ts'
 import { DeliveryNotes, type NotedSurroundings } from './delivery-notes.ts'
 import { returnsNote, returnsText } from './inherited/adopt-messages.ts'
 import type { QueueTimes } from './queue-times.ts'
@@ -62,15 +63,6 @@ export interface PumpSurroundings extends NotedSurroundings {
   readonly tracer: Tracer | undefined
 }
 
-/** How long messages wait here. Those that came back, or were here before the queue was opened, count only while they wait. */
-export interface QueueWaits {
-  /** Messages that were handed out for the first time, and how long they had waited by then. */
-  readonly waitedCount: number
-  readonly waitedMs: number
-  /** Of the one that waits longest; absent when none waits. */
-  readonly oldestWaitMs?: number
-}
-
 /** For checks: a message of a queue that is led here is gone for good, and why. Its place holds it during the call. */
 export type WatchEndings = (queue: PumpedQueue, index: LogIndex, position: Position, ending: Ending) => void
 
@@ -85,6 +77,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   readonly machine: QueueMachine<LocalRequest>
   readonly notes: DeliveryNotes
   readonly contents: ContentFetcher
+  readonly waits: MessageWaits
   /** What is delivered just now is as it is in the log, and with mirrors. */
   deliversAsStored = true
   readonly #queue: PumpedQueue
@@ -94,8 +87,6 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   #watchEndings: WatchEndings | undefined
   /** While the queue is traced. */
   #traces: QueueTraces | undefined = undefined
-  #waitedCount = 0
-  #waitedMs = 0
   #letters: LetterWriter | undefined = undefined
   #mover: MessageMover | undefined = undefined
   /** When it will be told that a message may have expired. */
@@ -110,6 +101,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
     const contents = around.messageLog
     this.machine = new QueueMachine<LocalRequest>({ host: this, contents, ...orderOf(queue.record.settings, contents) })
     this.contents = new ContentFetcher(this.machine, around.messageLog, () => this.mark())
+    this.waits = new MessageWaits(this.machine, around)
     this.notes = new DeliveryNotes(queue, this.machine, around)
   }
 
@@ -346,7 +338,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
     const { messageLog } = this.#around
     messageLog.locate(position)
     const { located } = messageLog
-    if (!redelivered) this.#endWait(located)
+    if (!redelivered) this.waits.ended(located)
     const returns = redelivered ? this.machine.returns.of(index) : 0
     this.deliversAsStored = returns === 0 && !saysNever
     if (this.deliversAsStored) return located
@@ -364,32 +356,6 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   get mover(): MessageMover {
     this.#mover ??= new MessageMover(this, this.#around.letters)
     return this.#mover
-  }
-
-  waits(): QueueWaits {
-    const waits = { waitedCount: this.#waitedCount, waitedMs: this.#waitedMs }
-    const oldestWaitMs = this.oldestWaitMs()
-    return oldestWaitMs === undefined ? waits : { ...waits, oldestWaitMs }
-  }
-
-  /** Undefined when no message waits. */
-  oldestWaitMs(): number | undefined {
-    const first = this.machine.held.firstReady()
-    if (first === undefined) return undefined
-    const { messageLog } = this.#around
-    messageLog.readHead(first)
-    return this.#waitSince(messageLog.head.arrivalMs)
-  }
-
-  #waitSince(arrivalMs: number): number {
-    return Math.max(0, this.#around.time.wallMs - arrivalMs)
-  }
-
-  #endWait({ buffer, recordStart }: LocatedMessage): void {
-    const waitedMs = this.#waitSince(headArrival(buffer, recordStart))
-    this.#waitedCount += 1
-    this.#waitedMs += waitedMs
-    this.#around.counts.waits.add(waitedMs)
   }
 
   #writeLetters(): void {

@@ -8,6 +8,7 @@ import {
   ABSENT,
   type Columns,
   consumerCapacity,
+  contentPlaces,
   gatherRows,
   isMirrored,
   isQueueDown,
@@ -68,21 +69,20 @@ const STATIC_COLUMNS: Columns<QueueItem> = {
     definition === undefined ? ABSENT : policyDefinitionText(definition),
 }
 
-/** Where contents lie is not counted by queue: all count as in memory. */
 const LIVE_COLUMNS: Readonly<Record<string, Live>> = {
   messages_ready: (statistics) => statistics.messagesReady,
   messages_unacknowledged: (statistics) => statistics.messagesUnacknowledged,
   messages_delayed: ({ messagesDelayed }) => messagesDelayed ?? ABSENT,
   message_groups: ({ messageGroups }) => messageGroups ?? ABSENT,
   messages: messagesIn,
-  messages_ready_ram: (statistics) => statistics.messagesReady,
+  messages_ready_ram: (statistics) => contentPlaces(statistics).messages_ready_ram,
   messages_unacknowledged_ram: (statistics) => statistics.messagesUnacknowledged,
-  messages_ram: messagesIn,
+  messages_ram: (statistics) => contentPlaces(statistics).messages_ram,
   messages_persistent: ({ messagesPersistent }) => messagesPersistent ?? ABSENT,
   message_bytes: (statistics) => statistics.messageBytesReady + statistics.messageBytesUnacknowledged,
   message_bytes_ready: (statistics) => statistics.messageBytesReady,
   message_bytes_unacknowledged: (statistics) => statistics.messageBytesUnacknowledged,
-  message_bytes_ram: (statistics) => statistics.messageBytesReady + statistics.messageBytesUnacknowledged,
+  message_bytes_ram: (statistics) => contentPlaces(statistics).message_bytes_ram,
   message_bytes_persistent: ({ messageBytesPersistent }) => messageBytesPersistent ?? ABSENT,
   head_message_timestamp: ({ headTimestamp }) => headTimestamp ?? ABSENT,
   disk_reads: () => 0,

@@ -7,6 +7,7 @@ export function nodeTotals(broker: Broker): NodeTotals {
   return {
     ...broker.channelSums(),
     ...queueSums(broker),
+    messagesPagedOut: broker.directory.messageLog.paging.awayMessages,
     logins: counters.logins,
     ofQuorum: { ...counters.ofQuorum },
     connections: broker.connectionCount,

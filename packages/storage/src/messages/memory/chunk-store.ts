@@ -138,6 +138,12 @@ export class ChunkStore {
     return apart
   }
 
+  countAwayMessages(): number {
+    let messages = 0
+    for (const away of this.#away.values()) messages += away.liveMessages
+    return messages
+  }
+
   findAway(position: Position): AwayChunk | undefined {
     return this.#away.get(Math.floor(position / CHUNK_SPAN))
   }

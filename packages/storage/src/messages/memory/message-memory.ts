@@ -148,6 +148,11 @@ export class MessageMemory {
     return this.#chunks.find(this.#resolve(position)) !== undefined
   }
 
+  /** Its chunk does not count as looked at. */
+  isAway(position: Position): boolean {
+    return this.#chunks.findAway(this.#resolve(position)) !== undefined
+  }
+
   /** Where its contents are that are not here; undefined when they are, or nobody has the message any more. */
   awayChunkOf(position: Position): AwayChunk | undefined {
     const now = this.#resolve(position)

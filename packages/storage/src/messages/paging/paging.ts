@@ -64,6 +64,16 @@ export class Paging {
     return this.#reader.underWay > 0
   }
 
+  /** Live messages whose contents are only on disk. O(chunks), a thousand for a gibibyte. */
+  get awayMessages(): number {
+    return this.#memory.chunks.countAwayMessages()
+  }
+
+  /** For statistics: unlike `MessageLog.isHere` it is no reason for the contents to stay in memory. */
+  isAway(position: Position): boolean {
+    return this.#memory.isAway(position)
+  }
+
   /** As `MessageLog.fetch`. */
   fetch(position: Position, arrived: () => void): void {
     const away = this.#memory.awayChunkOf(position)

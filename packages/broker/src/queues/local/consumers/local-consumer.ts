@@ -3,8 +3,9 @@ import { readContentProperties } from '@warren/codec'
 import type { QueueConsumer, QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { ConsumeOptions, ConsumerFacts, ConsumerHandle, QueueStatistics } from '../../queue-handle.ts'
+import type { QueueWaits } from '../contents/message-waits.ts'
 import type { LocalQueue } from '../local-queue.ts'
-import type { LocalRequest, QueueWaits } from '../queue-pump.ts'
+import type { LocalRequest } from '../queue-pump.ts'
 
 export class LocalConsumer implements ConsumerHandle {
   readonly #queue: LocalQueue
@@ -72,7 +73,7 @@ export const IDLE_STATISTICS: QueueStatistics & QueueContents & QueueWaits = {
   ...{ messagesPersistent: 0, messageBytesPersistent: 0, diskWrites: 0, waitedCount: 0, waitedMs: 0 },
 }
 
-/** O(n), some ms a million. */
+/** Costs what `inLog` does. */
 export function contentsOf(machine: QueueMachine<LocalRequest>, messageLog: MessageLog): QueueContents {
   const { messages, bytes } = machine.held.inLog()
   const counts = { messagesPersistent: messages, messageBytesPersistent: bytes, diskWrites: machine.counts.logged }

@@ -143,3 +143,15 @@ test('who only looks reads from the disk, too', async () => {
   await cluster.quiet()
   expect([...seen].sort()).toEqual([...names].sort())
 })
+
+test('a queue tells about how many of its messages are only on disk, and another one beside it that none is', async () => {
+  const cluster = await QueueCluster.paging('a')
+  const [deep, fresh] = [await cluster.declare('deep', 'a'), await cluster.declare('fresh', 'a')]
+  await fill(cluster, cluster.handle('a', deep))
+  cluster.publish('a', [cluster.handle('a', fresh)], 'new')
+  const { directory, messageLog } = cluster.node('a')
+  const [told = 0, other] = [deep, fresh].map((uid) => directory.localQueue(uid)?.pump.waits.facts().messagesPagedOut)
+  expect(messageLog.paging.awayMessages).toBeGreaterThan(COUNT / 2)
+  expect(Math.abs(told - messageLog.paging.awayMessages)).toBeLessThan(COUNT / 20)
+  expect(other).toBeUndefined()
+})
