@@ -9,7 +9,7 @@ import {
   tableLookup,
 } from '@warren/codec'
 import type { ExchangeName, QueueName, UserName, VhostName } from '@warren/kernel'
-import type { Metadata, QueueRecord } from '@warren/model'
+import { delayQueueName, keptHeaders, type Metadata, type QueueRecord, routedHeaders } from '@warren/model'
 import type { MoveDestination, MoveForecast, MoveOrder } from './move-order.ts'
 
 export type MoveObstacle = keyof MoveForecast['skipped']
@@ -41,7 +41,9 @@ export function planMove(
   const { vhost } = from
   if (order.to.kind !== 'exchange' && metadata.queue(vhost, place.routingKey as QueueName) === undefined) return 'gone' // Looked up only, as all here.
   if (!mayWrite(metadata, vhost, order, place)) return 'refused'
-  const told = withMove(headers, from.name, order.user, nowMs)
+  // What an exchange keeps for later, and is given again, is due: with its delay it would only come back here.
+  const isDue = order.to.kind === 'exchange' && from.name === delayQueueName(place.exchange)
+  const told = withMove(isDue ? routedHeaders(keptHeaders(headers)) : headers, from.name, order.user, nowMs)
   const reached: QueueRecord[] = []
   metadata.router.routeInternally(vhost, place.exchange, place.routingKey, () => told, reached, place.extraKeys)
   if (reached.length === 0) return 'unroutable'
