@@ -30,6 +30,7 @@ import { CLUSTER_ROUTES } from './routes/insight/cluster-routes.ts'
 import { FINDING_ROUTES } from './routes/insight/finding-routes.ts'
 import { LIMIT_ROUTES } from './routes/insight/limit-routes.ts'
 import { PREVIEW_ROUTES } from './routes/insight/preview-routes.ts'
+import { RIGHTS_ROUTES } from './routes/insight/rights-routes.ts'
 import { SEARCH_ROUTES } from './routes/insight/search-routes.ts'
 import { FEDERATION_ROUTES } from './routes/links/federation-routes.ts'
 import { MIGRATION_ROUTES } from './routes/links/migration-routes.ts'
@@ -80,6 +81,7 @@ export const RESOURCES: Resources = {
   ...CLUSTER_ROUTES,
   ...FINDING_ROUTES,
   ...PREVIEW_ROUTES,
+  ...RIGHTS_ROUTES,
   ...SEARCH_ROUTES,
   ...CLIENT_ROUTES,
   ...APPLICATION_ROUTES,

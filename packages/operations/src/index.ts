@@ -63,7 +63,7 @@ export { askLeader, type QueueNumbers, queueNumbers } from './queues/queue-numbe
 export * from './queues/queue-view.ts'
 export * from './queues/rebalance.ts'
 export * from './queues/replicas.ts'
-export { joinQueue, parseSpreadBy, type SpreadRefusal, spreadQueue } from './queues/spread-queue.ts'
+export { isSpread, joinQueue, parseSpreadBy, type SpreadRefusal, spreadQueue } from './queues/spread-queue.ts'
 export * from './routing/follow-route.ts'
 export * from './search/find-objects.ts'
 export {

@@ -36,12 +36,22 @@ export async function joinQueue(
   app: Pick<AppControl, 'propose'>,
   queue: QueueRecord,
 ): Promise<Result<CommandOk, SpreadRefusal>> {
-  const { original, declarations } = queue.former ?? { original: queue.arguments, declarations: [] }
-  const now = plainOf(queue.arguments, GROUP_KEY)
-  const before = [original, ...declarations].findLast((declared) => plainOf(declared, GROUP_KEY) !== now)
-  if (now === null || before === undefined) return fail({ kind: 'notSpread' })
+  const before = beforeSpreading(queue)
+  if (before === undefined) return fail({ kind: 'notSpread' })
   const kept = Object.fromEntries([GROUP_KEY, SINGLE].map((name) => [name, plainOf(before, name)]))
   return changeQueue(app, queue, { arguments: kept, forgets: false })
+}
+
+/** Whether it can be joined. One that was declared with its groups cannot. */
+export function isSpread(queue: QueueRecord): boolean {
+  return beforeSpreading(queue) !== undefined
+}
+
+function beforeSpreading(queue: QueueRecord): FieldTable | undefined {
+  const { original, declarations } = queue.former ?? { original: queue.arguments, declarations: [] }
+  const now = plainOf(queue.arguments, GROUP_KEY)
+  if (now === null) return undefined
+  return [original, ...declarations].findLast((declared) => plainOf(declared, GROUP_KEY) !== now)
 }
 
 /** Null when it is absent, as `QueueWishes` has it. */

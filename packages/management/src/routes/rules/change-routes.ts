@@ -1,6 +1,6 @@
 /** Queues that change in place: name, type and arguments. */
 import { domainErrorText } from '@warren/model'
-import { changeQueue, joinQueue, parseSpreadBy, type QueueWishes, spreadQueue } from '@warren/operations'
+import { changeQueue, isSpread, joinQueue, parseSpreadBy, type QueueWishes, spreadQueue } from '@warren/operations'
 import { demandAccess } from '../../access/visitor.ts'
 import { type Answer, json } from '../../http/answer.ts'
 import { type Call, endpoint, type Resources } from '../../http/call.ts'
@@ -10,7 +10,10 @@ import { queueOf } from '../queue-lookup.ts'
 
 export const CHANGE_ROUTES: Resources = {
   '/queues/:vhost/:name/change': { POST: endpoint('management', change) },
-  '/queues/:vhost/:name/spread': { POST: endpoint('management', spread) },
+  '/queues/:vhost/:name/spread': {
+    GET: endpoint('management', (call) => json({ spread: isSpread(queueOf(call)) })),
+    POST: endpoint('management', spread),
+  },
   '/queues/:vhost/:name/join': { POST: endpoint('management', join) },
 }
 
