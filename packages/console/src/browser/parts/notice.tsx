@@ -50,6 +50,7 @@ const RIGHTS: Readonly<Record<string, string>> = {
   'Not monitor user': 'It needs the tag “monitoring” or “administrator”. An administrator can give it to you.',
   'Not management user': 'It needs one of the tags “management”, “policymaker”, “monitoring” and “administrator”.',
   'User not authorised to access virtual host': 'You have no permissions in this vhost.',
+  'Access refused.': 'It needs the permission to read this queue. An administrator can give it to you.',
   'User not authorised to access object': 'It belongs to another user, or needs another tag.',
 }
 

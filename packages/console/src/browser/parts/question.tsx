@@ -16,6 +16,8 @@ export interface Step {
 export interface Question {
   /** `Delete queue orders.paid?` */
   readonly title: string
+  /** Of the object, if it is in one. */
+  readonly vhost?: string | undefined
   /** What goes with it. */
   readonly lines: readonly string[]
   /** Has to be typed first. */
@@ -42,7 +44,7 @@ export function OpenQuestion(): JSX.Element | null {
   return question.value === undefined ? null : <Dialog key={question.value.title} {...question.value} />
 }
 
-function Dialog({ title, lines, typed, button, steps, hasReason, onDone }: Question): JSX.Element {
+function Dialog({ title, vhost, lines, typed, button, steps, hasReason, onDone }: Question): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null)
   const [text, setText] = useState('')
   const [done, setDone] = useState(0)
@@ -74,7 +76,8 @@ function Dialog({ title, lines, typed, button, steps, hasReason, onDone }: Quest
           <Name text={title} />
         </h2>
         <p class="quiet">
-          in the cluster <b class="which">{clusterName.value}</b>
+          in {vhost === undefined ? null : <Where what="the vhost" name={vhost} after=" of " />}
+          <Where what="the cluster" name={clusterName.value} after="" />
         </p>
         {lines.length === 0 ? null : (
           <ul class="goes">
@@ -94,7 +97,11 @@ function Dialog({ title, lines, typed, button, steps, hasReason, onDone }: Quest
         {typed === undefined ? null : (
           <label class="field">
             <span>
-              Type <b>{typed}</b> to go on
+              Type{' '}
+              <b>
+                <Name text={typed} />
+              </b>{' '}
+              to go on
             </span>
             <input value={text} autocomplete="off" onInput={(event) => setText(event.currentTarget.value)} />
           </label>
@@ -117,5 +124,17 @@ function Dialog({ title, lines, typed, button, steps, hasReason, onDone }: Quest
         </div>
       </form>
     </dialog>
+  )
+}
+
+function Where({ what, name, after }: { readonly what: string; readonly name: string; readonly after: string }) {
+  return (
+    <>
+      {what}{' '}
+      <b class="which">
+        <Name text={name} />
+      </b>
+      {after}
+    </>
   )
 }

@@ -7,11 +7,17 @@ const TYPING_MS = 300
 export interface Preview<Value> {
   readonly value: Value | undefined
   readonly error: ApiError | undefined
+  /** It is the answer to what is asked now. */
+  readonly isFresh: boolean
 }
 
 /** Undefined asks nothing. The last answer stays until the next has come. */
 export function usePreview<Value>(path: string | undefined, body: unknown): Preview<Value> {
-  const [preview, setPreview] = useState<Preview<Value>>({ value: undefined, error: undefined })
+  const asked = JSON.stringify([path, body])
+  const [preview, setPreview] = useState<Omit<Preview<Value>, 'isFresh'> & { readonly asked?: string }>({
+    value: undefined,
+    error: undefined,
+  })
   useEffect(() => {
     if (path === undefined) {
       setPreview({ value: undefined, error: undefined })
@@ -20,9 +26,9 @@ export function usePreview<Value>(path: string | undefined, body: unknown): Prev
     const abort = new AbortController()
     const timer = setTimeout(() => {
       ask<Value>(path, { method: 'POST', body, signal: abort.signal }).then(
-        (value) => setPreview({ value, error: undefined }),
+        (value) => setPreview({ value, error: undefined, asked }),
         (error: unknown) => {
-          if (!abort.signal.aborted && error instanceof ApiError) setPreview({ value: undefined, error })
+          if (!abort.signal.aborted && error instanceof ApiError) setPreview({ value: undefined, error, asked })
         },
       )
     }, TYPING_MS)
@@ -30,6 +36,6 @@ export function usePreview<Value>(path: string | undefined, body: unknown): Prev
       clearTimeout(timer)
       abort.abort()
     }
-  }, [path, JSON.stringify(body)])
-  return preview
+  }, [asked])
+  return { value: preview.value, error: preview.error, isFresh: preview.asked === asked }
 }

@@ -17,6 +17,8 @@ export interface Queue {
   readonly durable?: boolean
   readonly auto_delete?: boolean
   readonly exclusive?: boolean
+  /** They still lead to it. */
+  readonly former_names?: readonly string[]
   readonly arguments?: Table
   readonly policy?: string | null
   readonly operator_policy?: string | null
@@ -36,6 +38,7 @@ export interface Queue {
   readonly messages_ready_details?: Rate
   readonly messages_unacknowledged_details?: Rate
   readonly message_bytes?: number
+  readonly message_bytes_ready?: number
   readonly message_bytes_persistent?: number
   readonly messages_persistent?: number
   readonly memory?: number

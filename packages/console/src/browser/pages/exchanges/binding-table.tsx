@@ -14,11 +14,13 @@ interface BindingTableProps {
   readonly live: Live<readonly Binding[]>
   /** The one that is shown; the page is about the other. */
   readonly end: 'source' | 'destination'
+  /** As far as the end that the page is about allows it. */
+  readonly mayUnbind: boolean
 }
 
 const SHOWN_MAX = 200
 
-export function BindingTable({ live, end }: BindingTableProps): JSX.Element {
+export function BindingTable({ live, end, mayUnbind }: BindingTableProps): JSX.Element {
   const { value: bindings, error } = live
   if (bindings === undefined) return error === undefined ? <Loading /> : <Failure error={error} what="bindings" />
   if (bindings.length === 0) return <p class="quiet">There are none.</p>
@@ -40,7 +42,7 @@ export function BindingTable({ live, end }: BindingTableProps): JSX.Element {
     {
       ...{ id: 'unbind', title: '', fields: [], isMain: true },
       cell: (binding) =>
-        binding.source === '' ? null : (
+        binding.source === '' || !mayUnbind ? null : (
           <button type="button" class="plain small" onClick={() => askToUnbind(binding)}>
             Unbind
           </button>

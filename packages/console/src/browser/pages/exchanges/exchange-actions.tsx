@@ -1,45 +1,60 @@
 /** What can be done with an exchange and its bindings. */
+
 import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { askFirst } from '../../parts/question.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath, ask, withQuery } from '../../state/api.ts'
+import type { Rights } from '../../state/rights.ts'
 import type { Binding, Exchange } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
 import { BindForm } from './bind-form.tsx'
 import { PublishForm } from './publish-form.tsx'
 
-export function ExchangeActions({ exchange }: { readonly exchange: Exchange }): JSX.Element {
+interface ActionsProps {
+  readonly exchange: Exchange
+  readonly rights: Rights
+  /** Messages that it keeps for later. */
+  readonly waiting: number
+}
+
+export function ExchangeActions({ exchange, rights, waiting }: ActionsProps): JSX.Element {
   const { vhost, name, internal } = exchange
   const isOwn = name !== '' && !name.startsWith('amq.')
+  const mayPublish = rights.publish && internal !== true
+  const mayBind = rights.read && name !== ''
   return (
     <>
-      {internal === true ? null : <FormLink form="publish">Publish</FormLink>}
-      {name === '' ? null : <FormLink form="bind">Bind</FormLink>}
-      {isOwn ? (
-        <button type="button" class="danger" onClick={() => void askToDelete(exchange)}>
+      {mayPublish ? <FormLink form="publish">Publish</FormLink> : null}
+      {mayBind ? <FormLink form="bind">Bind</FormLink> : null}
+      {isOwn && rights.configure ? (
+        <button type="button" class="danger" onClick={() => void askToDelete(exchange, waiting)}>
           Delete
         </button>
       ) : null}
-      {openForm() === 'publish' ? <PublishForm vhost={vhost} exchange={name} routingKey="" /> : null}
-      {openForm() === 'bind' && name !== '' ? <BindForm vhost={vhost} from={name} /> : null}
+      {openForm() === 'publish' && mayPublish ? (
+        <PublishForm vhost={vhost} exchange={name} type={exchange.type} routingKey="" />
+      ) : null}
+      {openForm() === 'bind' && mayBind ? <BindForm vhost={vhost} from={name} /> : null}
     </>
   )
 }
 
-async function askToDelete({ vhost, name }: Exchange): Promise<void> {
+async function askToDelete({ vhost, name }: Exchange, waiting: number): Promise<void> {
   const [outgoing, incoming] = await Promise.all(
     ['source', 'destination'].map((end) => ask<readonly Binding[]>(apiPath('exchanges', vhost, name, 'bindings', end))),
   )
   const count = (outgoing?.length ?? 0) + (incoming?.length ?? 0)
   askFirst({
     title: `Delete exchange ${name}?`,
+    vhost,
     lines: [
       ...(count === 0 ? ['Nothing is bound to it'] : [`${counted(count, 'binding')} will go`]),
+      ...(waiting === 0 ? [] : [`${counted(waiting, 'message')} that it keeps will be lost`]),
       'Whoever publishes to it is refused from then on',
     ],
-    typed: count > 0 ? name : undefined,
+    typed: count + waiting > 0 ? name : undefined,
     button: 'Delete exchange',
     steps: [
       {
@@ -67,6 +82,7 @@ export function askToUnbind({
   const kind = type === 'queue' ? 'q' : 'e'
   askFirst({
     title: `Unbind ${destination} from ${source}?`,
+    vhost,
     lines: [`Messages with the key “${key}” no longer come there by this binding`],
     button: 'Unbind',
     steps: [

@@ -21,8 +21,21 @@ const TYPES = [
   ['x-modulus-hash', 'x-modulus-hash: to one, by the key'],
   ['x-random', 'x-random: to any one'],
   ['x-delayed-message', 'x-delayed-message: later, after the time in a header'],
+  ['x-message-deduplication', 'x-message-deduplication: to all, each id once'],
   ['x-recent-history', 'x-recent-history: to all, and the last ones to new bindings'],
 ] as const
+
+/** Types that are refused without an argument: it is put into the form with them. */
+const NEEDED: Readonly<Record<string, Omit<ArgumentRow, 'id'>>> = {
+  'x-delayed-message': { name: 'x-delayed-type', kind: 'text', text: 'direct' },
+  'x-message-deduplication': { name: 'x-cache-size', kind: 'count', text: '10000' },
+}
+
+function withNeeded(rows: readonly ArgumentRow[], type: string): readonly ArgumentRow[] {
+  const needed = NEEDED[type]
+  if (needed === undefined || rows.some(({ name }) => name === needed.name)) return rows
+  return [...rows, { ...needed, id: Math.max(0, ...rows.map(({ id }) => id)) + 1 }]
+}
 
 export function ExchangeForm(): JSX.Element {
   const [vhost, setVhost] = useVhost()
@@ -47,7 +60,15 @@ export function ExchangeForm(): JSX.Element {
       >
         <VhostField vhost={vhost} onChange={setVhost} />
         <TextField label="Name" value={name} onChange={setName} isRequired />
-        <ChoiceField label="Type" value={type} values={TYPES} onChange={setType} />
+        <ChoiceField
+          label="Type"
+          value={type}
+          values={TYPES}
+          onChange={(chosen) => {
+            setType(chosen)
+            setRows(withNeeded(rows, chosen))
+          }}
+        />
         <CheckField label="Durable" help="it is there again after a restart" value={isDurable} onChange={setDurable} />
         <CheckField label="Delete it with its last binding" value={isAutoDelete} onChange={setAutoDelete} />
         <CheckField

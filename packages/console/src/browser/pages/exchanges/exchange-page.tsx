@@ -1,17 +1,22 @@
 /** One exchange: what goes through it, and where to. */
+
 import type { JSX } from 'preact'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, rateSeries } from '../../parts/chart/history.ts'
-import { Arguments, type Fact, Facts, Section } from '../../parts/facts.tsx'
+import { Arguments, Facts, Section } from '../../parts/facts.tsx'
 import { ObjectLink, Tag } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
-import { PageHead } from '../../parts/page-head.tsx'
+import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
+import { type Rights, useRights } from '../../state/rights.ts'
 import type { Binding, Exchange } from '../../state/shapes.ts'
 import { DEFAULT_EXCHANGE, hashOf } from '../../text/address.ts'
-import { rateText } from '../../text/amounts.ts'
+import { countText, rateText } from '../../text/amounts.ts'
+import { MessagesTab } from '../messages/messages-tab.tsx'
 import { RangeChoice, rangeOf } from '../overview/range.tsx'
+import { type Keeper, keeperName } from '../queues/kept/keeper.ts'
+import { useKept } from '../queues/kept/use-kept.ts'
 import { BindingTable } from './binding-table.tsx'
 import { ExchangeActions } from './exchange-actions.tsx'
 import { ExchangeFeatures } from './exchanges-page.tsx'
@@ -20,6 +25,8 @@ const LINES = [
   ['publish_in', 'published to it', 1],
   ['publish_out', 'gone to queues', 2],
 ] as const
+const STATE = { id: 'state', title: 'State' } as const
+const DELAYED = { id: 'delayed', title: 'Delayed' } as const
 
 /** `name` as in the address: the default exchange is `amq.default`. */
 export function ExchangePage({ vhost, name }: { readonly vhost: string; readonly name: string }): JSX.Element {
@@ -27,18 +34,16 @@ export function ExchangePage({ vhost, name }: { readonly vhost: string; readonly
     withQuery(apiPath('exchanges', vhost, name), historyQuery(['msg_rates'], rangeOf())),
   )
   const isDefault = name === DEFAULT_EXCHANGE
-  const outgoing = useLive<readonly Binding[]>(
-    isDefault ? undefined : apiPath('exchanges', vhost, name, 'bindings', 'source'),
-  )
-  const incoming = useLive<readonly Binding[]>(
-    isDefault ? undefined : apiPath('exchanges', vhost, name, 'bindings', 'destination'),
-  )
+  const rights = useRights('exchanges', vhost, exchange === undefined ? undefined : name)
+  const keeper = exchange === undefined ? undefined : keeperOfExchange(exchange)
+  const kept = useKept(vhost, keeper)
+  const waiting = kept?.messages ?? 0
   return (
     <>
       <PageHead
         above={['Exchanges', hashOf(['exchanges'])]}
         name={isDefault ? '(default)' : name}
-        actions={exchange === undefined ? null : <ExchangeActions exchange={exchange} />}
+        actions={exchange === undefined ? null : <ExchangeActions {...{ exchange, rights, waiting }} />}
         tags={
           exchange === undefined ? null : (
             <>
@@ -56,46 +61,78 @@ export function ExchangePage({ vhost, name }: { readonly vhost: string; readonly
         ) : null
       ) : (
         <>
-          <div class="charts">
-            <RangeChoice />
-            <Chart title="Messages per second" series={rateSeries(exchange.message_stats, LINES)} text={rateText} />
-          </div>
-          {isDefault ? (
-            <p>It brings each message to the queue whose name is the routing key. Nothing can be bound to it.</p>
-          ) : (
-            <div class="columns">
-              <Section title="Goes to">
-                <BindingTable live={outgoing} end="destination" />
-              </Section>
-              <Section title="Comes from other exchanges">
-                <BindingTable live={incoming} end="source" />
-              </Section>
-            </div>
+          {keeper?.kind !== 'delayed' ? null : (
+            <Tabs tabs={[STATE, { ...DELAYED, title: `${DELAYED.title} (${countText(waiting)})` }]} />
           )}
-          <Section title="Rules">
-            <Facts
-              facts={[
-                ['Arguments', <Arguments key="a" table={exchange.arguments} />],
-                ['Policy', exchange.policy ?? 'none'],
-                keptFact(exchange),
-              ]}
-            />
-          </Section>
+          {keeper?.kind !== 'delayed' || openTab([STATE, DELAYED]) === STATE.id ? (
+            <ExchangeState exchange={exchange} rights={rights} />
+          ) : kept === undefined ? (
+            <Loading />
+          ) : kept === null ? (
+            <div class="empty">No message waits.</div>
+          ) : (
+            <MessagesTab queue={kept} />
+          )}
         </>
       )}
     </>
   )
 }
 
-/** Exchanges that keep messages for a time have a queue for them. */
-const KEEPERS: Readonly<Record<string, readonly [title: string, prefix: string]>> = {
-  'x-delayed-message': ['Messages that wait', 'amq.delayed.'],
-  'x-recent-history': ['Messages for new bindings', 'amq.recent-history.'],
+function ExchangeState({ exchange, rights }: { readonly exchange: Exchange; readonly rights: Rights }): JSX.Element {
+  const { vhost, name } = exchange
+  return (
+    <>
+      <div class="charts">
+        <RangeChoice />
+        <Chart title="Messages per second" series={rateSeries(exchange.message_stats, LINES)} text={rateText} />
+      </div>
+      {name === '' ? (
+        <p class="lead">
+          It brings each message to the queue whose name is the routing key. Nothing can be bound to it.
+        </p>
+      ) : (
+        <Bindings vhost={vhost} name={name} rights={rights} />
+      )}
+      <Section title="Rules">
+        <Rules exchange={exchange} />
+      </Section>
+    </>
+  )
 }
 
-function keptFact({ vhost, name, type }: Exchange): Fact | undefined {
-  const [title, prefix] = KEEPERS[type] ?? []
-  if (title === undefined) return undefined
-  const queue = `${prefix}${name}`
-  return [title, <ObjectLink key="k" to={hashOf(['queues', vhost, queue])} name={queue} />]
+function keeperOfExchange({ name, type }: Exchange): Keeper | undefined {
+  if (type === 'x-delayed-message') return { kind: 'delayed', owner: name }
+  return type === 'x-recent-history' ? { kind: 'history', owner: name } : undefined
+}
+
+function Rules({ exchange }: { readonly exchange: Exchange }): JSX.Element {
+  const keeper = keeperOfExchange(exchange)
+  const kept = keeper === undefined ? undefined : keeperName(keeper)
+  return (
+    <Facts
+      facts={[
+        ['Arguments', <Arguments key="a" table={exchange.arguments} />],
+        ['Policy', exchange.policy ?? 'none'],
+        kept === undefined
+          ? undefined
+          : ['Keeps messages in', <ObjectLink key="k" to={hashOf(['queues', exchange.vhost, kept])} name={kept} />],
+      ]}
+    />
+  )
+}
+
+function Bindings({ vhost, name, rights }: { readonly vhost: string; readonly name: string; readonly rights: Rights }) {
+  const outgoing = useLive<readonly Binding[]>(apiPath('exchanges', vhost, name, 'bindings', 'source'))
+  const incoming = useLive<readonly Binding[]>(apiPath('exchanges', vhost, name, 'bindings', 'destination'))
+  return (
+    <div class="columns">
+      <Section title="Goes to">
+        <BindingTable live={outgoing} end="destination" mayUnbind={rights.read} />
+      </Section>
+      <Section title="Comes from other exchanges">
+        <BindingTable live={incoming} end="source" mayUnbind={rights.write} />
+      </Section>
+    </div>
+  )
 }

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
-import { type ArgumentRow, argumentTable, rowOf } from '../../parts/form/argument-values.ts'
+import { type ArgumentRow, argumentTable, type KnownArgument, rowOf } from '../../parts/form/argument-values.ts'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form } from '../../parts/form/form.tsx'
 import { Panel } from '../../parts/form/panel.tsx'
@@ -18,10 +18,20 @@ interface PublishProps {
   readonly vhost: string
   /** Without a name: the default exchange. */
   readonly exchange: string
+  /** Of the exchange. */
+  readonly type?: string
   readonly routingKey: string
 }
 
-export function PublishForm({ vhost, exchange, routingKey }: PublishProps): JSX.Element {
+/** Headers that tell an exchange of that type what to do. */
+const HEADERS: Readonly<Record<string, readonly KnownArgument[]>> = {
+  'x-delayed-message': [{ name: 'x-delay', title: 'Delayed by', kind: 'duration', help: 'such as 30 s, 5 min or 2 h' }],
+  'x-message-deduplication': [
+    { name: 'x-deduplication-header', title: 'Its id', kind: 'text', help: 'a second one with it is left out' },
+  ],
+}
+
+export function PublishForm({ vhost, exchange, type = '', routingKey }: PublishProps): JSX.Element {
   const [draft] = useState(takeDraft)
   const [key, setKey] = useState(draft?.routingKey ?? routingKey)
   const [payload, setPayload] = useState(draft?.payload ?? '')
@@ -69,7 +79,7 @@ export function PublishForm({ vhost, exchange, routingKey }: PublishProps): JSX.
           value={isPersistent}
           onChange={setPersistent}
         />
-        <ArgumentEditor legend="Headers" known={[]} rows={headers} onChange={setHeaders} />
+        <ArgumentEditor legend="Headers" known={HEADERS[type] ?? []} rows={headers} onChange={setHeaders} />
         <ArgumentEditor legend="Properties" known={MESSAGE_PROPERTIES} rows={properties} onChange={setProperties} />
         <RoutePreview vhost={vhost} exchange={exchange} message={body} />
         <div aria-live="polite">

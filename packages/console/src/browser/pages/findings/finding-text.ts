@@ -44,7 +44,8 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
   }),
   one_works: ({ waiting: others, messages_ready: ready }) => ({
     title: `one consumer works, ${countText(others)} wait, and ${waiting(ready)}`,
-    advice: 'It has a single active consumer, or an exclusive one: that keeps the order, and more of them do not help.',
+    advice:
+      'It has a single active consumer, or an exclusive one: that keeps the order, and more of them do not help. If order matters only by a key, “Spread” lets them all work.',
   }),
   burst: ({ published_per_second: now, usual_per_second: usual }) => ({
     title: `more comes than usual: ${rateText(now)} instead of ${rateText(usual)}`,

@@ -1,4 +1,5 @@
 /** One message whole: where it comes from, its headers, its body. Its address can be sent. */
+
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Arguments, Facts } from '../../parts/facts.tsx'
@@ -10,6 +11,7 @@ import { ApiError, apiPath, ask } from '../../state/api.ts'
 import type { Queue } from '../../state/shapes.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { bytesText, counted } from '../../text/amounts.ts'
+import { keeperOf } from '../queues/kept/keeper.ts'
 import { deathsOf } from './death-path.ts'
 import { Body } from './message-body.tsx'
 import { headersOf, holderText, type MessageItem } from './message-shape.ts'
@@ -46,7 +48,7 @@ export function MessagePanel({ queue, index }: PanelProps): JSX.Element {
         ) : null
       ) : (
         <div class="form">
-          <Origin vhost={queue.vhost} message={message} />
+          <Origin queue={queue} message={message} />
           <Deaths vhost={queue.vhost} message={message} />
           <Body
             vhost={queue.vhost}
@@ -66,7 +68,8 @@ export function MessagePanel({ queue, index }: PanelProps): JSX.Element {
   )
 }
 
-function Origin({ vhost, message }: { readonly vhost: string; readonly message: MessageItem }): JSX.Element {
+function Origin({ queue: { vhost, name }, message }: Pick<PanelProps, 'queue'> & { readonly message: MessageItem }) {
+  const isDelayed = keeperOf(name)?.kind === 'delayed'
   const { exchange, routing_key: key, arrived, expires, state, held_by: holder, delivery_count: count } = message
   return (
     <Facts
@@ -77,15 +80,20 @@ function Origin({ vhost, message }: { readonly vhost: string; readonly message: 
         ],
         ['Routing key', <Name key="k" text={key} />],
         ['Arrived', <At key="a" ms={arrived ?? undefined} />],
-        expires === null || expires === undefined ? undefined : ['Expires', <At key="e" ms={expires} />],
+        expires === null || expires === undefined
+          ? undefined
+          : [isDelayed ? 'Due' : 'Expires', <At key="e" ms={expires} />],
         [
           'State',
           state === 'unacked'
             ? `held ${holderText(holder)}`
             : state === 'leaving'
               ? 'its dead letter is under way'
-              : 'waits',
+              : state === 'delayed'
+                ? 'rests before a retry'
+                : 'waits',
         ],
+        state === 'delayed' ? ['Ready again', <At key="d" ms={message.due ?? undefined} />] : undefined,
         count === null || count === undefined || count === 0 ? undefined : ['Came back', counted(count, 'time')],
         ['Size', bytesText(message.payload_bytes)],
       ]}

@@ -2,101 +2,133 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
-import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
-import { Name, Tag } from '../../parts/name.tsx'
 import { Failure, Loading, Notice } from '../../parts/notice.tsx'
 import { AddressChoice } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
 import { address, changeQuery } from '../../state/address-bar.ts'
+import { reasonOf } from '../../state/api.ts'
 import type { Queue } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
-import { bytesText, counted, countText } from '../../text/amounts.ts'
-import { durationText } from '../../text/times.ts'
+import { counted, countText } from '../../text/amounts.ts'
+import { keeperOf } from '../queues/kept/keeper.ts'
+import { isDeadLetter, messageColumns } from './message-columns.tsx'
 import { MessagePanel } from './message-panel.tsx'
-import { headersOf, holderText, type MessageItem } from './message-shape.ts'
-import { MoveForm } from './move-form.tsx'
-import { type Found, useMessages, type Wanted } from './use-messages.ts'
-
-function wantedOf(query: Readonly<Record<string, string>>): Wanted {
-  const { from = '', order, contains = '', key = '' } = query
-  return { from, order: order === 'desc' ? 'desc' : 'asc', contains, routingKey: key }
-}
+import { MoveForm } from './moves/move-form.tsx'
+import { usePurposes } from './moves/use-purposes.ts'
+import { saveFound } from './save-found.ts'
+import { type Found, useMessages } from './use-messages.ts'
+import { isSearch, type Wanted, wantedOf } from './wanted.ts'
 
 export function MessagesTab({ queue }: { readonly queue: Queue }): JSX.Element {
-  const { path, query } = address.value
+  const { query } = address.value
   const wanted = wantedOf(query)
   const found = useMessages(queue, wanted)
+  const [picked, select] = useState<ReadonlySet<string>>(new Set())
+  // What is not shown any more is not moved or deleted unseen.
+  const selected = found.items.map(({ index }) => String(index)).filter((index) => picked.has(index))
+  const purposes = usePurposes(queue)
+  const purpose = purposes.find(({ kind }) => kind === openForm())
   const open = query['message']
-  const [selected, select] = useState<ReadonlySet<string>>(new Set())
+  const isSeen = found.seenAtMs > 0
   return (
     <>
       <Search wanted={wanted} onAgain={found.again} />
       {found.error === undefined ? null : <Failure error={found.error} what="messages" />}
-      {found.seenAtMs === 0 ? (
-        found.error === undefined ? (
-          <Loading />
-        ) : null
-      ) : (
-        <>
-          <div class="bar-line">
-            <p class="quiet" aria-live="polite">
+      <div class="bar-line">
+        <p class="quiet" aria-live="polite">
+          {isSeen ? (
+            <>
               {summary(found, wanted, queue)} <At ms={found.seenAtMs} />
-            </p>
-            {queue.messages === 0 ? null : (
-              <FormLink form="move">
-                {selected.size === 0 ? 'Move messages' : `Move ${selected.size} selected`}
-              </FormLink>
-            )}
-          </div>
-          {found.items.length === 0 ? (
-            <Notice
-              tone="plain"
-              title={
-                wanted.contains === '' && wanted.routingKey === ''
-                  ? 'There are no messages here.'
-                  : 'None found so far.'
-              }
-            />
-          ) : (
-            <div class="listed">
-              <Table
-                label="Messages"
-                columns={columns((index) => hashOf(path, { ...query, message: String(index) }))}
-                rows={found.items}
-                keyOf={({ index }) => String(index)}
-                selected={selected}
-                onSelect={select}
-              />
-            </div>
-          )}
-          <div class="pages">
-            {found.isEnd ? (
-              <span class="quiet">That is all.</span>
-            ) : (
-              <button type="button" disabled={found.isBusy} onClick={found.more}>
-                {found.isBusy ? 'Looking …' : 'Go on'}
-              </button>
-            )}
-          </div>
-        </>
+            </>
+          ) : null}
+        </p>
+        <div class="actions">
+          {(queue.messages ?? 0) === 0 && found.items.length === 0
+            ? null
+            : purposes.map(({ kind, verb }) => (
+                <FormLink key={kind} form={kind}>
+                  {selected.length === 0 ? `${verb} messages` : `${verb} ${selected.length} selected`}
+                </FormLink>
+              ))}
+          {found.items.length === 0 ? null : <SaveButton key={JSON.stringify(wanted)} queue={queue} wanted={wanted} />}
+        </div>
+      </div>
+      {isSeen ? <List {...{ queue, found, wanted, picked, select }} /> : found.error === undefined ? <Loading /> : null}
+      {purpose === undefined || (!isSeen && found.error === undefined) ? null : (
+        <MoveForm
+          key={purpose.kind}
+          {...{ queue, purpose, selected, wanted }}
+          isDead={found.items.some(isDeadLetter)}
+          onEnded={found.again}
+        />
       )}
-      {openForm() === 'move' && found.seenAtMs > 0 ? (
-        <MoveForm queue={queue} selected={[...selected]} wanted={wanted} isDead={found.items.some(isDeadLetter)} />
-      ) : null}
       {open === undefined || openForm() !== undefined ? null : <MessagePanel key={open} queue={queue} index={open} />}
     </>
   )
 }
 
-function isDeadLetter(item: MessageItem): boolean {
-  return headersOf(item)['x-death'] !== undefined
+interface ListProps {
+  readonly queue: Queue
+  readonly found: Found
+  readonly wanted: Wanted
+  readonly picked: ReadonlySet<string>
+  readonly select: (indexes: ReadonlySet<string>) => void
 }
 
-function summary({ items, scanned }: Found, { contains, routingKey }: Wanted, { messages = 0 }: Queue): string {
-  if (contains === '' && routingKey === '')
-    return `${countText(items.length)} of ${counted(messages, 'message')}, as of`
-  return `${countText(scanned)} of ${countText(messages)} looked through, ${countText(items.length)} found, as of`
+function List({ queue, found, wanted, picked, select }: ListProps): JSX.Element {
+  const { path, query } = address.value
+  const { items } = found
+  const hrefOf = (index: number): string => hashOf(path, { ...query, form: undefined, message: String(index) })
+  return (
+    <>
+      {items.length === 0 ? (
+        <Notice tone="plain" title={isSearch(wanted) ? 'None found so far.' : 'There are no messages here.'} />
+      ) : (
+        <div class="listed">
+          <Table
+            label="Messages"
+            columns={messageColumns({ items, hrefOf, areDelayed: keeperOf(queue.name)?.kind === 'delayed' })}
+            rows={items}
+            keyOf={({ index }) => String(index)}
+            selected={picked}
+            onSelect={select}
+          />
+        </div>
+      )}
+      <div class="pages">
+        {found.isEnd ? (
+          <span class="quiet">That is all.</span>
+        ) : (
+          <button type="button" disabled={found.isBusy} onClick={found.more}>
+            {found.isBusy ? 'Looking …' : 'Go on'}
+          </button>
+        )}
+      </div>
+    </>
+  )
+}
+
+function summary({ items, count, scanned }: Found, wanted: Wanted, { messages = 0 }: Queue): string {
+  const part = count > items.length ? `; the last ${items.length} are shown` : ''
+  if (!isSearch(wanted)) return `${countText(count)} of ${counted(Math.max(count, messages), 'message')}${part}, as of`
+  return `${countText(scanned)} of ${countText(Math.max(scanned, messages))} looked through, ${countText(count)} found${part}, as of`
+}
+
+function SaveButton({ queue, wanted }: { readonly queue: Queue; readonly wanted: Wanted }): JSX.Element {
+  const [word, setWord] = useState('')
+  const run = (): void => {
+    setWord('Asking …')
+    saveFound(queue, wanted).then(
+      ({ count, isAll }) => setWord(isAll ? '' : `Saved the first ${countText(count)}`),
+      (error: unknown) => setWord(reasonOf(error)),
+    )
+  }
+  return (
+    <button type="button" title="All that the search finds, one line of JSON each" onClick={run}>
+      {word === '' ? 'Save all' : word}
+    </button>
+  )
 }
 
 function Search({ wanted, onAgain }: { readonly wanted: Wanted; readonly onAgain: () => void }): JSX.Element {
@@ -104,11 +136,11 @@ function Search({ wanted, onAgain }: { readonly wanted: Wanted; readonly onAgain
     event.preventDefault()
     const form = new FormData(event.currentTarget as HTMLFormElement)
     const changes = Object.fromEntries(
-      ['contains', 'key', 'from'].map((name) => [name, String(form.get(`look-${name}`) ?? '')]),
+      ['contains', 'key', 'header', 'from'].map((name) => [name, String(form.get(`look-${name}`) ?? '')]),
     )
     if (
       JSON.stringify(changes) ===
-      JSON.stringify({ contains: wanted.contains, key: wanted.routingKey, from: wanted.from })
+      JSON.stringify({ contains: wanted.contains, key: wanted.routingKey, header: wanted.header, from: wanted.from })
     )
       onAgain()
     else changeQuery(changes, true)
@@ -123,6 +155,7 @@ function Search({ wanted, onAgain }: { readonly wanted: Wanted; readonly onAgain
     <form class="search" onSubmit={submit}>
       {field('contains', 'Contains', wanted.contains, 'in body, key, headers, properties')}
       {field('key', 'Routing key', wanted.routingKey, 'exactly')}
+      {field('header', 'Header', wanted.header, 'name, or name=value')}
       {field('from', 'From', wanted.from, 'index, or 2026-12-22T14:03Z')}
       <AddressChoice
         name="order"
@@ -138,59 +171,4 @@ function Search({ wanted, onAgain }: { readonly wanted: Wanted; readonly onAgain
       </button>
     </form>
   )
-}
-
-function columns(hrefOf: (index: number) => string): readonly Column<MessageItem>[] {
-  return [
-    {
-      ...{ id: 'index', title: 'Index', fields: [], isHead: true },
-      cell: ({ index }) => <a href={hrefOf(index)}>{String(index)}</a>,
-    },
-    {
-      ...{ id: 'state', title: 'State', fields: [] },
-      cell: ({ state, held_by: holder, due, redelivered }) => (
-        <span class="tags">
-          {state === 'ready' ? (
-            'ready'
-          ) : state === 'unacked' ? (
-            <Tag text="held" tone="fair" title={holderText(holder)} />
-          ) : state === 'delayed' ? (
-            <Tag text={`rests ${durationText(Math.max(0, (due ?? 0) - Date.now()))}`} tone="quiet" />
-          ) : (
-            <Tag text="leaving" tone="quiet" />
-          )}
-          {redelivered ? <Tag text="was out before" tone="quiet" /> : null}
-        </span>
-      ),
-    },
-    {
-      ...{ id: 'age', title: 'Age', fields: [], isNumber: true, isMain: true },
-      cell: ({ arrived }) => (arrived === null ? '–' : durationText(Math.max(0, Date.now() - arrived))),
-    },
-    {
-      id: 'exchange',
-      title: 'Exchange',
-      fields: [],
-      cell: ({ exchange }) => (exchange === '' ? <span class="quiet">default</span> : <Name text={exchange} />),
-    },
-    { id: 'key', title: 'Routing key', fields: [], isMain: true, cell: ({ routing_key: key }) => <Name text={key} /> },
-    {
-      ...{ id: 'type', title: 'Type', fields: [] },
-      cell: ({ properties }) => <Name text={String(properties['content_type'] ?? '')} />,
-    },
-    {
-      id: 'body',
-      title: 'Body',
-      fields: [],
-      cell: ({ payload, payload_encoding: encoding }) =>
-        encoding === 'string' ? (
-          <span class="glimpse">
-            <Name text={payload} />
-          </span>
-        ) : (
-          <span class="quiet">octets</span>
-        ),
-    },
-    { id: 'size', title: 'Size', fields: [], isNumber: true, cell: ({ payload_bytes: bytes }) => bytesText(bytes) },
-  ]
 }

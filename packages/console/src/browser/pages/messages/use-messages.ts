@@ -1,17 +1,15 @@
 /** Messages of a queue, piece by piece: the broker looks through so many, and goes on when asked. */
+
 import { useEffect, useState } from 'preact/hooks'
+import { ROWS_MAX } from '../../parts/list/selection.ts'
 import { ApiError, apiPath, ask } from '../../state/api.ts'
 import type { MessageItem, MessagePage } from './message-shape.ts'
-
-export interface Wanted {
-  readonly from: string
-  readonly order: 'asc' | 'desc'
-  readonly contains: string
-  readonly routingKey: string
-}
+import { searchQuery, type Wanted } from './wanted.ts'
 
 export interface Found {
+  /** The last ones of `count`: whoever goes on leaves the first behind. */
   readonly items: readonly MessageItem[]
+  readonly count: number
   readonly scanned: number
   readonly next: number | null
   readonly isEnd: boolean
@@ -27,6 +25,7 @@ const COUNT = 50
 const SHOWN_BYTES = 200
 const NOTHING = {
   items: [],
+  count: 0,
   scanned: 0,
   next: null,
   isEnd: false,
@@ -40,20 +39,19 @@ export function useMessages({ vhost, name }: { vhost: string; name: string }, wa
   const [turn, setTurn] = useState(0)
   const look = async (
     from: string,
-    before: readonly MessageItem[],
-    scanned: number,
+    before: Pick<Found, 'items' | 'count' | 'scanned'>,
     isGone: () => boolean,
   ): Promise<void> => {
-    const { order, contains, routingKey } = wanted
     const query = {
-      ...{ from: from === '' ? undefined : from, order, count: COUNT, truncate: SHOWN_BYTES },
-      ...{ contains: contains === '' ? undefined : contains, routing_key: routingKey === '' ? undefined : routingKey },
+      ...{ from: from === '' ? undefined : from, order: wanted.order, count: COUNT, truncate: SHOWN_BYTES },
+      ...searchQuery(wanted),
     }
     try {
       const page = await ask<MessagePage>(apiPath('queues', vhost, name, 'messages'), { query, isExact: true })
       if (isGone()) return
       setFound({
-        ...{ items: [...before, ...page.items], scanned: scanned + page.scanned, next: page.next },
+        ...{ items: [...before.items, ...page.items].slice(-ROWS_MAX), count: before.count + page.items.length },
+        ...{ scanned: before.scanned + page.scanned, next: page.next },
         ...{ isEnd: page.end, isBusy: false, error: undefined, seenAtMs: Date.now() },
       })
     } catch (error) {
@@ -65,7 +63,7 @@ export function useMessages({ vhost, name }: { vhost: string; name: string }, wa
   useEffect(() => {
     let isGone = false
     setFound((last) => ({ ...last, isBusy: true }))
-    void look(wanted.from, [], 0, () => isGone)
+    void look(wanted.from, NOTHING, () => isGone)
     return () => {
       isGone = true
     }
@@ -74,7 +72,7 @@ export function useMessages({ vhost, name }: { vhost: string; name: string }, wa
     ...found,
     more: () => {
       setFound((last) => ({ ...last, isBusy: true }))
-      void look(String(found.next ?? ''), found.items, found.scanned, () => false)
+      void look(String(found.next ?? ''), found, () => false)
     },
     again: () => setTurn((count) => count + 1),
   }

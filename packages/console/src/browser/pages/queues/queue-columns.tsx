@@ -71,6 +71,9 @@ const ALL: readonly Column<Queue>[] = [
   },
   number('messages_ready', 'Ready', { isMain: true }),
   number('messages_unacknowledged', 'Unacked'),
+  number('messages_delayed', 'Delayed', { isExtra: true }),
+  number('message_groups', 'Groups', { isExtra: true }),
+  number('messages_deduplicated', 'Left out', { isExtra: true }),
   number('messages', 'Total', { isExtra: true }),
   {
     ...{ id: 'trend', title: 'Trend', fields: ['messages'] },

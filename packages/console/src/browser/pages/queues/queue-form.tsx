@@ -1,4 +1,5 @@
 /** Adding a queue. */
+
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
@@ -10,15 +11,11 @@ import { address, go } from '../../state/address-bar.ts'
 import { apiPath } from '../../state/api.ts'
 import { nodes } from '../../state/cluster.ts'
 import { hashOf } from '../../text/address.ts'
-import { QUEUE_ARGUMENTS } from '../rules/known-arguments.ts'
+import { QUEUE_ARGUMENTS, QUEUE_TYPES } from '../rules/known-arguments.ts'
 import { useVhost, VhostField } from '../vhost-choice.tsx'
+import { conflictOf } from './in-place/queue-change.ts'
 
 type QueueType = 'classic' | 'quorum'
-
-const TYPES = [
-  ['classic', 'classic: on one node, or mirrored by a policy'],
-  ['quorum', 'quorum: replicated on three nodes'],
-] as const
 
 export function QueueForm(): JSX.Element {
   const [vhost, setVhost] = useVhost()
@@ -40,12 +37,12 @@ export function QueueForm(): JSX.Element {
       <Form
         action="Add queue"
         request={{ method: 'PUT', path: apiPath('queues', vhost, name), body }}
-        problem={given.ok ? undefined : given.problem}
+        problem={given.ok ? conflictOf(body, { type, rows }) : given.problem}
         onDone={() => go(hashOf(['queues', vhost, name]))}
       >
         <VhostField vhost={vhost} onChange={setVhost} />
         <TextField label="Name" value={name} onChange={setName} isRequired />
-        <ChoiceField label="Type" value={type} values={TYPES} onChange={setType} />
+        <ChoiceField label="Type" value={type} values={QUEUE_TYPES} onChange={setType} />
         {type === 'quorum' ? null : (
           <>
             <CheckField

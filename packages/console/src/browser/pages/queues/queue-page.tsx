@@ -1,22 +1,27 @@
 /** One queue. */
+
 import type { JSX } from 'preact'
 import { historyQuery } from '../../parts/chart/history.ts'
-import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { State } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
 import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
+import { type Rights, useRights } from '../../state/rights.ts'
 import type { Queue } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
-import { BindForm } from '../exchanges/bind-form.tsx'
-import { PublishForm } from '../exchanges/publish-form.tsx'
+import { countText } from '../../text/amounts.ts'
 import { QueueDiagnosis } from '../findings/findings.tsx'
 import { MessagesTab } from '../messages/messages-tab.tsx'
 import { rangeOf } from '../overview/range.tsx'
-import { QueueClients } from './queue-clients.tsx'
+import { HttpClients } from './clients/http-clients.tsx'
+import { DroppedTab, keepsDropped } from './kept/dropped-tab.tsx'
+import { keeperOf } from './kept/keeper.ts'
+import { KeeperNote } from './kept/keeper-note.tsx'
+import { useKept } from './kept/use-kept.ts'
+import { QueueActions } from './queue-actions.tsx'
+import { QueueClients } from './clients/queue-clients.tsx'
 import { Features } from './queue-features.tsx'
-import { askToDelete, askToPurge } from './queue-questions.ts'
 import { QueueRoutes } from './queue-routes.tsx'
 import { QueueState } from './queue-state.tsx'
 
@@ -26,6 +31,7 @@ const TABS = [
   { id: 'clients', title: 'Clients' },
   { id: 'routes', title: 'Routes' },
 ] as const
+const DROPPED = { id: 'dropped', title: 'Dropped' } as const
 
 export interface QueueName {
   readonly vhost: string
@@ -35,13 +41,14 @@ export interface QueueName {
 export function QueuePage({ vhost, name }: QueueName): JSX.Element {
   const history = historyQuery(['lengths', 'msg_rates'], rangeOf())
   const { value: queue, error } = useLive<Queue>(withQuery(apiPath('queues', vhost, name), history))
-  const tab = openTab(TABS)
+  // The address may have a former name of it.
+  const rights = useRights('queues', vhost, queue?.name)
   return (
     <>
       <PageHead
         above={['Queues', hashOf(['queues'])]}
-        name={name}
-        actions={queue === undefined ? null : <Actions queue={queue} />}
+        name={queue?.name ?? name}
+        actions={queue === undefined ? null : <QueueActions queue={queue} rights={rights} />}
         tags={
           queue === undefined ? null : (
             <>
@@ -51,37 +58,29 @@ export function QueuePage({ vhost, name }: QueueName): JSX.Element {
         }
       />
       {error === undefined || error.status === 0 ? null : <Failure error={error} what={`queue ${name}`} name={name} />}
-      {queue === undefined ? (
-        error === undefined ? (
-          <Loading />
-        ) : null
-      ) : (
-        <>
-          <Tabs tabs={TABS} />
-          {tab === 'state' ? <QueueDiagnosis vhost={vhost} name={name} /> : null}
-          {tab === 'state' ? <QueueState queue={queue} /> : null}
-          {tab === 'messages' ? <MessagesTab queue={queue} /> : null}
-          {tab === 'clients' ? <QueueClients queue={queue} /> : null}
-          {tab === 'routes' ? <QueueRoutes queue={queue} /> : null}
-        </>
-      )}
+      {queue === undefined ? error === undefined ? <Loading /> : null : <Parts queue={queue} rights={rights} />}
     </>
   )
 }
 
-function Actions({ queue }: { readonly queue: Queue }): JSX.Element {
+function Parts({ queue, rights }: { readonly queue: Queue; readonly rights: Rights }): JSX.Element {
+  const { vhost, name } = queue
+  const keeper = keeperOf(name)
+  const kept = useKept(vhost, keeper === undefined ? { kind: 'dropped', owner: name } : undefined)
+  const tab = openTab([...TABS, ...(keeper === undefined ? [DROPPED] : [])])
+  const hasDropped = tab === 'dropped' || (keeper === undefined && (keepsDropped(queue) || (kept?.messages ?? 0) > 0))
+  const count = kept?.messages ? ` (${countText(kept.messages)})` : ''
   return (
     <>
-      <FormLink form="publish">Publish</FormLink>
-      <FormLink form="bind">Bind</FormLink>
-      <button type="button" onClick={() => askToPurge(queue)}>
-        Purge
-      </button>
-      <button type="button" class="danger" onClick={() => void askToDelete(queue)}>
-        Delete
-      </button>
-      {openForm() === 'publish' ? <PublishForm vhost={queue.vhost} exchange="" routingKey={queue.name} /> : null}
-      {openForm() === 'bind' ? <BindForm vhost={queue.vhost} toQueue={queue.name} /> : null}
+      {keeper === undefined ? null : <KeeperNote vhost={vhost} keeper={keeper} />}
+      <Tabs tabs={hasDropped ? [...TABS, { ...DROPPED, title: DROPPED.title + count }] : TABS} />
+      {tab === 'state' ? <QueueDiagnosis vhost={vhost} name={name} /> : null}
+      {tab === 'state' ? <QueueState queue={queue} /> : null}
+      {tab === 'messages' ? <MessagesTab queue={queue} /> : null}
+      {tab === 'clients' ? <QueueClients queue={queue} /> : null}
+      {tab === 'clients' && keeper === undefined ? <HttpClients queue={queue} rights={rights} /> : null}
+      {tab === 'routes' ? <QueueRoutes queue={queue} mayUnbind={rights.write} /> : null}
+      {tab === 'dropped' ? <DroppedTab queue={queue} kept={kept} /> : null}
     </>
   )
 }

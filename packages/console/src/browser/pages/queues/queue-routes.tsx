@@ -1,4 +1,5 @@
 /** How messages come to a queue, and where its dead letters go. */
+
 import type { JSX } from 'preact'
 import { Facts, Section } from '../../parts/facts.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
@@ -7,14 +8,16 @@ import { useLive } from '../../state/live.ts'
 import type { Binding, Queue } from '../../state/shapes.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { BindingTable } from '../exchanges/binding-table.tsx'
+import { keepsDropped } from './kept/dropped-tab.tsx'
+import { textRule } from './queue-rules.ts'
 
-export function QueueRoutes({ queue }: { readonly queue: Queue }): JSX.Element {
+export function QueueRoutes({ queue, mayUnbind }: { readonly queue: Queue; readonly mayUnbind: boolean }): JSX.Element {
   const { vhost, name } = queue
   const bindings = useLive<readonly Binding[]>(apiPath('queues', vhost, name, 'bindings'))
   return (
     <div class="columns">
       <Section title="Bindings to this queue">
-        <BindingTable live={bindings} end="source" />
+        <BindingTable live={bindings} end="source" mayUnbind={mayUnbind} />
       </Section>
       <div>
         <Section title="Its dead letters">
@@ -29,13 +32,14 @@ export function QueueRoutes({ queue }: { readonly queue: Queue }): JSX.Element {
 }
 
 function DeadLetters({ queue }: { readonly queue: Queue }): JSX.Element {
-  const { vhost, arguments: own = {}, effective_policy_definition: policy = {} } = queue
-  const exchange = own['x-dead-letter-exchange'] ?? policy['dead-letter-exchange']
-  const key = own['x-dead-letter-routing-key'] ?? policy['dead-letter-routing-key']
-  if (typeof exchange !== 'string')
+  const { vhost } = queue
+  const exchange = textRule(queue, 'dead-letter-exchange')
+  const key = textRule(queue, 'dead-letter-routing-key')
+  if (exchange === undefined)
     return (
       <p class="quiet">
-        Messages that expire, are rejected or do not fit are deleted: there is no dead letter exchange.
+        Messages that expire, are rejected or do not fit are{' '}
+        {keepsDropped(queue) ? 'kept for a while, under “Dropped”' : 'deleted'}: there is no dead letter exchange.
       </p>
     )
   return (

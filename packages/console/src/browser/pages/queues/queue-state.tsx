@@ -1,10 +1,11 @@
 /** How a queue is: depth, rates, where it lives, and what rules it. */
+
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { lengthSeries, type RateLine, rateSeries } from '../../parts/chart/history.ts'
-import { Arguments, Facts, Section, Stats } from '../../parts/facts.tsx'
-import { ObjectLink } from '../../parts/name.tsx'
+import { Arguments, type Fact, Facts, Meter, Section, Stats } from '../../parts/facts.tsx'
+import { Name, ObjectLink } from '../../parts/name.tsx'
 import { apiPath, ask, reasonOf } from '../../state/api.ts'
 import { lookAgain } from '../../state/live.ts'
 import { isAdministrator } from '../../state/session.ts'
@@ -13,6 +14,7 @@ import { hashOf } from '../../text/address.ts'
 import { bytesText, counted, countText, isKnown, rateText } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { RangeChoice } from '../overview/range.tsx'
+import { numberRule } from './queue-rules.ts'
 
 const RATES: readonly RateLine[] = [
   ['publish', 'in', 1],
@@ -32,7 +34,7 @@ export function QueueState({ queue }: { readonly queue: Queue }): JSX.Element {
           { name: 'Unacknowledged', value: countText(queue.messages_unacknowledged) },
           ...(queue.messages_delayed === undefined
             ? []
-            : [{ name: 'Delayed', value: countText(queue.messages_delayed) }]),
+            : [{ name: 'Delayed', value: countText(queue.messages_delayed), note: 'rest before a retry' }]),
           ...(queue.message_groups === undefined
             ? []
             : [{ name: 'Groups', value: countText(queue.message_groups), note: 'each at one consumer' }]),
@@ -74,20 +76,33 @@ function isIdle({ consumers, messages_ready: ready }: Queue): boolean {
 }
 
 function Rules({ queue }: { readonly queue: Queue }): JSX.Element {
-  const { vhost, policy, operator_policy: operators } = queue
+  const { vhost, policy, operator_policy: operators, former_names: former = [] } = queue
   const link = (name: string, kind?: 'operator'): JSX.Element => (
     <ObjectLink to={hashOf(['policies', vhost, name], { kind })} name={name} />
   )
   return (
     <Facts
       facts={[
+        former.length === 0 ? undefined : ['Former names', <Name key="f" text={former.join(', ')} />],
         ['Arguments', <Arguments key="a" table={queue.arguments} />],
         ['Policy', policy ? link(policy) : <span class="quiet">none</span>],
         operators ? ['Operators’ policy', link(operators, 'operator')] : undefined,
         ['Policies come to', <Arguments key="e" table={queue.effective_policy_definition} />],
+        limitFact('Limit of messages', queue.messages_ready, numberRule(queue, 'max-length'), countText),
+        limitFact('Limit of size', queue.message_bytes_ready, numberRule(queue, 'max-length-bytes'), bytesText),
       ]}
     />
   )
+}
+
+function limitFact(
+  title: string,
+  used: number | undefined,
+  limit: number | undefined,
+  text: (value: unknown) => string,
+): Fact | undefined {
+  if (limit === undefined) return undefined
+  return [title, <Meter key={title} used={used} limit={limit} text={`${text(used)} of ${text(limit)}`} />]
 }
 
 function Places({ queue }: { readonly queue: Queue }): JSX.Element {

@@ -4,6 +4,11 @@ import type { KnownArgument } from '../../parts/form/argument-values.ts'
 const RETRY_TYPES = ['all', 'failed', 'returned', 'disabled']
 const OVERFLOW = ['drop-head', 'reject-publish', 'reject-publish-dlx']
 
+export const QUEUE_TYPES = [
+  ['classic', 'classic: on one node, or mirrored by a policy'],
+  ['quorum', 'quorum: replicated on three nodes'],
+] as const
+
 /** With their names as policy keys; as arguments they begin with `x-`. */
 const BOTH: readonly KnownArgument[] = [
   { name: 'message-ttl', title: 'Messages expire after', kind: 'duration', help: 'such as 30 s, 5 min or 2 h' },
@@ -31,11 +36,24 @@ const BOTH: readonly KnownArgument[] = [
     ...{ name: 'delayed-retry-type', title: 'What comes back rests', kind: 'text', choices: RETRY_TYPES },
     help: 'all of it; only what was rejected or lost with its consumer; only what was given back by nack',
   },
-  { name: 'delayed-retry-min', title: 'for', kind: 'duration', help: 'the first time, and then longer each time' },
-  { name: 'delayed-retry-max', title: 'for at most', kind: 'duration', help: 'else it is as long each time' },
   {
-    ...{ name: 'delayed-retry-multiplier', title: 'each time so many times as long', kind: 'count' },
-    help: 'else it is longer by the first pause',
+    name: 'delayed-retry-min',
+    title: 'The first pause',
+    kind: 'duration',
+    help: 'of what comes back; then longer each time',
+  },
+  { name: 'delayed-retry-max', title: 'The longest pause', kind: 'duration', help: 'else it is as long each time' },
+  {
+    ...{ name: 'delayed-retry-multiplier', title: 'Pauses grow by the factor', kind: 'count' },
+    help: 'else each is longer by the first pause',
+  },
+  {
+    ...{ name: 'retain-dropped', title: 'What it drops is kept for', kind: 'duration' },
+    help: 'to be looked at and brought back; not with a dead letter exchange',
+  },
+  {
+    ...{ name: 'retain-dropped-bytes', title: 'What it drops is kept up to', kind: 'bytes' },
+    help: 'such as 64 MiB; the oldest go first',
   },
   {
     ...{ name: 'expires', title: 'The queue is deleted unused after', kind: 'duration' },
@@ -60,6 +78,16 @@ const BOTH: readonly KnownArgument[] = [
   },
 ]
 
+/** With the same names as arguments and as policy keys. */
+const DEDUPLICATION: readonly KnownArgument[] = [
+  {
+    ...{ name: 'x-message-deduplication', title: 'Each message once', kind: 'yes' },
+    help: 'told by the header x-deduplication-header',
+  },
+  { name: 'x-cache-ttl', title: 'Ids are remembered for', kind: 'duration', help: 'else while the message is there' },
+  { name: 'x-cache-size', title: 'Ids remembered', kind: 'count', help: 'so many, the last ones' },
+]
+
 export const QUEUE_ARGUMENTS: readonly KnownArgument[] = [
   ...BOTH.map((one) => ({ ...one, name: `x-${one.name}` })),
   { name: 'x-max-priority', title: 'Priorities up to', kind: 'count', help: '1 to 255; few are quicker than many' },
@@ -71,12 +99,7 @@ export const QUEUE_ARGUMENTS: readonly KnownArgument[] = [
     ...{ name: 'x-message-group-key', title: 'In order by header', kind: 'text' },
     help: 'messages with the same value there go to one consumer at a time',
   },
-  {
-    ...{ name: 'x-message-deduplication', title: 'Each message once', kind: 'yes' },
-    help: 'told by the header x-deduplication-header',
-  },
-  { name: 'x-cache-ttl', title: 'Ids are remembered for', kind: 'duration', help: 'else while the message is there' },
-  { name: 'x-cache-size', title: 'Ids remembered', kind: 'count', help: 'so many, the last ones' },
+  ...DEDUPLICATION,
 ]
 
 export const EXCHANGE_ARGUMENTS: readonly KnownArgument[] = [
@@ -100,6 +123,7 @@ export const EXCHANGE_ARGUMENTS: readonly KnownArgument[] = [
     kind: 'count',
     help: 'x-message-deduplication: so many, the last ones',
   },
+  { name: 'x-cache-ttl', title: 'Ids are remembered for', kind: 'duration', help: 'x-message-deduplication: at most' },
   { name: 'x-recent-history-length', title: 'Remembers', kind: 'count', help: 'x-recent-history: so many messages' },
 ]
 
@@ -128,10 +152,7 @@ export const POLICY_KEYS: readonly KnownArgument[] = [
     help: 'other clusters: a set of upstreams, or all that the vhost has',
   },
   { name: 'federation-upstream', title: 'Gets messages from upstream', kind: 'text', help: 'of one other cluster' },
-  {
-    ...{ name: 'x-message-deduplication', title: 'Each message once', kind: 'yes' },
-    help: 'told by the header x-deduplication-header',
-  },
+  ...DEDUPLICATION,
   {
     ...{ name: 'alternate-exchange', title: 'What no binding takes goes to exchange', kind: 'text' },
     help: 'for exchanges',

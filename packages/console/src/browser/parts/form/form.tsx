@@ -3,9 +3,10 @@ import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ask, reasonOf } from '../../state/api.ts'
 import { lookAgain } from '../../state/live.ts'
-import { user } from '../../state/session.ts'
-import { type ApiRequest, curlLine, shellLine } from '../../text/shell.ts'
+import { type ApiRequest, shellLine } from '../../text/shell.ts'
+import { CommandLines, ownCurlLine } from '../command-lines.tsx'
 import { Notice } from '../notice.tsx'
+import { askFirst, type Question } from '../question.tsx'
 
 interface FormProps {
   /** What the button does: `Add queue`. */
@@ -17,26 +18,35 @@ interface FormProps {
   readonly problem?: string | undefined
   /** The same with `ctl`, if there is such a command. */
   readonly ctl?: readonly string[] | undefined
+  /** Asked first, where something is lost by it. */
+  readonly question?: Omit<Question, 'steps' | 'onDone'> | undefined
   readonly onDone: (answer: unknown) => void
   readonly children: ComponentChildren
 }
 
-export function Form({ action, request, next, problem, ctl, onDone, children }: FormProps): JSX.Element {
+export function Form({ action, request, next, problem, ctl, question, onDone, children }: FormProps): JSX.Element {
   const [error, setError] = useState('')
   const [isBusy, setBusy] = useState(false)
+  const run = async (): Promise<void> => {
+    const answer = await send(request)
+    if (next !== undefined) await send(next)
+    onDone(answer)
+  }
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
     if (problem !== undefined) {
       setError(problem)
       return
     }
-    setBusy(true)
     setError('')
+    if (question !== undefined) {
+      askFirst({ ...question, steps: [{ name: action, run }], onDone: () => undefined })
+      return
+    }
+    setBusy(true)
     try {
-      const answer = await send(request)
-      if (next !== undefined) await send(next)
+      await run()
       lookAgain()
-      onDone(answer)
     } catch (failure) {
       setError(reasonOf(failure))
     }
@@ -65,17 +75,11 @@ interface CommandsProps extends Pick<FormProps, 'ctl'> {
 }
 
 function Commands({ requests, ctl }: CommandsProps): JSX.Element {
-  const base = new URL('.', location.href.replace(/#.*/, '')).href
-  const lines = [
-    ...(ctl === undefined ? [] : [shellLine(['ctl', ...ctl])]),
-    ...requests.map((request) => curlLine(request, { base, user: user.value?.name ?? '' })),
-  ]
+  const lines = [...(ctl === undefined ? [] : [shellLine(['ctl', ...ctl])]), ...requests.map(ownCurlLine)]
   return (
     <details class="commands">
       <summary>As a command</summary>
-      {lines.map((line) => (
-        <pre key={line}>{line}</pre>
-      ))}
+      <CommandLines lines={lines} />
     </details>
   )
 }

@@ -11,6 +11,8 @@ export interface Selection {
 }
 
 export const PAGE_SIZE = 100
+/** Of any table: more take too long to draw anew. */
+export const ROWS_MAX = 200
 
 export function selectionOf(query: Readonly<Record<string, string>>, preset = ''): Selection {
   const page = Number(query['page'])

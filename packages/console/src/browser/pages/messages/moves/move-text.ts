@@ -1,8 +1,10 @@
 /** Moving messages in words: what would go where, and how far it is. */
-import { counted, countText } from '../../text/amounts.ts'
+import { counted, countText } from '../../../text/amounts.ts'
 
 export interface Forecast {
   readonly targets: readonly { readonly queue: string; readonly messages: number }[]
+  /** Of those that go nowhere. */
+  readonly deleted?: number
   readonly skipped: Readonly<Record<string, number>>
   readonly scanned: number
   readonly end: boolean
@@ -38,6 +40,11 @@ export function skippedWords({ skipped }: Forecast): readonly string[] {
   return Object.entries(skipped)
     .filter(([, count]) => count > 0)
     .map(([code, count]) => `${counted(count, 'message')} ${SKIPPED[code] ?? code}`)
+}
+
+/** Of more than can be looked at in a second only the least is known. */
+export function lossText({ deleted = 0, end }: Forecast): string {
+  return `${end ? '' : 'At least '}${counted(deleted, 'message')} will be lost`
 }
 
 export function placeOf({ to }: Pick<Job, 'to'>): string {

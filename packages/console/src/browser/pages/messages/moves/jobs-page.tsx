@@ -1,10 +1,10 @@
 /** Moves that are under way, and those of late. */
 import type { JSX } from 'preact'
-import type { Column } from '../../parts/list/column.ts'
-import { ListPage } from '../../parts/list/list-page.tsx'
-import { Name, ObjectLink, State } from '../../parts/name.tsx'
-import { At } from '../../parts/time.tsx'
-import { hashOf } from '../../text/address.ts'
+import type { Column } from '../../../parts/list/column.ts'
+import { ListPage } from '../../../parts/list/list-page.tsx'
+import { Name, ObjectLink, State } from '../../../parts/name.tsx'
+import { At } from '../../../parts/time.tsx'
+import { hashOf } from '../../../text/address.ts'
 import { StopButton } from './job-progress.tsx'
 import { type Job, placeOf, progressText } from './move-text.ts'
 
@@ -61,6 +61,7 @@ export function JobsPage(): JSX.Element {
       isPaged={false}
       sort="-started"
       columns={COLUMNS}
+      fields={'id vhost queue to user state reason done failed skipped total started'.split(' ')}
       keyOf={({ id }) => id}
       nameOf={({ queue }) => queue}
       empty={<p>There are none. Messages are moved from the tab “Messages” of their queue.</p>}

@@ -1,17 +1,23 @@
 /** How far a job is, and an end to it. It goes on when the page is closed. */
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
-import { Name, State } from '../../parts/name.tsx'
-import { Notice } from '../../parts/notice.tsx'
-import { apiPath, ask, reasonOf } from '../../state/api.ts'
-import { lookAgain, useLive } from '../../state/live.ts'
-import { hashOf } from '../../text/address.ts'
-import { rateText } from '../../text/amounts.ts'
+import { useEffect, useState } from 'preact/hooks'
+import { Name, State } from '../../../parts/name.tsx'
+import { Notice } from '../../../parts/notice.tsx'
+import { apiPath, ask, reasonOf } from '../../../state/api.ts'
+import { lookAgain, useLive } from '../../../state/live.ts'
+import { hashOf } from '../../../text/address.ts'
+import { rateText } from '../../../text/amounts.ts'
 import { type Job, placeOf, progressText } from './move-text.ts'
 
 /** `first`: as it was when it began. */
-export function JobProgress({ first }: { readonly first: Job }): JSX.Element {
+export function JobProgress({ first, onEnded }: { readonly first: Job; readonly onEnded: () => void }): JSX.Element {
   const job = useLive<Job>(apiPath('jobs', first.id)).value ?? first
+  const isOver = job.state !== 'running'
+  useEffect(() => {
+    if (!isOver) return
+    onEnded()
+    lookAgain()
+  }, [isOver])
   return (
     <div class="form">
       <p>

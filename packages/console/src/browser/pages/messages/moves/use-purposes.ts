@@ -1,0 +1,19 @@
+/** What can be done with the messages of a queue, by what the queue is and what the user may. */
+import { useRights } from '../../../state/rights.ts'
+import type { Queue } from '../../../state/shapes.ts'
+import { keeperOf } from '../../queues/kept/keeper.ts'
+import type { Purpose } from './move-order.ts'
+
+export function usePurposes({ vhost, name }: Queue): readonly Purpose[] {
+  const keeper = keeperOf(name)
+  const own = useRights('queues', vhost, name)
+  const owners = useRights(keeper?.kind === 'dropped' ? 'queues' : 'exchanges', vhost, keeper?.owner)
+  const owner = keeper?.owner ?? name
+  const all: readonly (readonly [Purpose, boolean])[] = [
+    [{ kind: 'restore', verb: 'Restore', owner }, keeper?.kind === 'dropped' && owners.read && owners.write],
+    [{ kind: 'send', verb: 'Send', owner }, keeper?.kind === 'delayed' && own.read && owners.write],
+    [{ kind: 'move', verb: 'Move', owner }, own.read],
+    [{ kind: 'delete', verb: keeper?.kind === 'delayed' ? 'Cancel' : 'Delete', owner }, own.read],
+  ]
+  return all.flatMap(([purpose, isAllowed]) => (isAllowed ? [purpose] : []))
+}

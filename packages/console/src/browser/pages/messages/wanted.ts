@@ -1,0 +1,51 @@
+/** Which messages somebody looks for, as the address says it, and as the API and `ctl` take it. */
+
+export interface Wanted {
+  readonly from: string
+  readonly order: 'asc' | 'desc'
+  readonly contains: string
+  readonly routingKey: string
+  /** `name=value`, or a name alone for any value. */
+  readonly header: string
+}
+
+export function wantedOf(query: Readonly<Record<string, string>>): Wanted {
+  const { from = '', order, contains = '', key = '', header = '' } = query
+  return { from, order: order === 'desc' ? 'desc' : 'asc', contains, routingKey: key, header }
+}
+
+export function isSearch({ contains, routingKey, header }: Wanted): boolean {
+  return contains !== '' || routingKey !== '' || header !== ''
+}
+
+/** For `messages` of a queue. */
+export function searchQuery(wanted: Wanted): Readonly<Record<string, string>> {
+  const { headers = {}, ...others } = foundBy(wanted)
+  const named = Object.entries(headers).map(([name, value]) => [`header.${encodeURIComponent(name)}`, value])
+  return { ...others, ...Object.fromEntries(named) }
+}
+
+interface Filter {
+  readonly contains?: string
+  readonly routing_key?: string
+  readonly headers?: Readonly<Record<string, string>>
+}
+
+/** For `select.found` of a move. */
+export function foundBy({ contains, routingKey, header }: Wanted): Filter {
+  const [name = '', ...value] = header.split('=')
+  return {
+    ...(contains === '' ? {} : { contains }),
+    ...(routingKey === '' ? {} : { routing_key: routingKey }),
+    ...(header === '' ? {} : { headers: { [name]: value.join('=') } }),
+  }
+}
+
+export function searchFlags(wanted: Wanted): readonly string[] {
+  const { contains, routing_key: key, headers = {} } = foundBy(wanted)
+  return [
+    ...(contains === undefined ? [] : ['--contains', contains]),
+    ...(key === undefined ? [] : ['--routing-key', key]),
+    ...Object.entries(headers).flatMap(([name, value]) => ['--header', `${name}=${value}`]),
+  ]
+}

@@ -1,0 +1,62 @@
+/** Another name, type or arguments for a queue that is in use. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { ArgumentEditor } from '../../../parts/form/argument-editor.tsx'
+import { rowOf } from '../../../parts/form/argument-values.ts'
+import { CheckField, ChoiceField, TextField } from '../../../parts/form/fields.tsx'
+import { Form } from '../../../parts/form/form.tsx'
+import { Panel } from '../../../parts/form/panel.tsx'
+import { Notice } from '../../../parts/notice.tsx'
+import { go } from '../../../state/address-bar.ts'
+import { apiPath } from '../../../state/api.ts'
+import type { Queue } from '../../../state/shapes.ts'
+import { hashOf } from '../../../text/address.ts'
+import { QUEUE_ARGUMENTS, QUEUE_TYPES } from '../../rules/known-arguments.ts'
+import { type Draft, queueChange } from './queue-change.ts'
+
+export function ChangeForm({ queue }: { readonly queue: Queue }): JSX.Element {
+  const { vhost, name } = queue
+  const [before] = useState(() => draftOf(queue))
+  const [draft, setDraft] = useState(before)
+  const set = (part: Partial<Draft>): void => setDraft((last) => ({ ...last, ...part }))
+  const { body, ctl, problem, losses } = queueChange(queue, before, draft)
+  const question = { title: `Change queue ${name}?`, vhost, lines: losses, typed: name, button: 'Change queue' }
+  return (
+    <Panel title={`Change ${name}`}>
+      <Form
+        action="Change queue"
+        request={{ method: 'POST', path: apiPath('queues', vhost, name, 'change'), body }}
+        {...{ ctl, problem }}
+        question={losses.length === 0 ? undefined : question}
+        onDone={() => go(hashOf(['queues', vhost, draft.name]))}
+      >
+        <p class="quiet">Messages, bindings and consumers stay with it, and no client has to be restarted.</p>
+        <TextField
+          label="Name"
+          help="the present one goes on to work; policies are those of the new one"
+          value={draft.name}
+          onChange={(text) => set({ name: text })}
+          isRequired
+        />
+        <ChoiceField<string> label="Type" value={draft.type} values={QUEUE_TYPES} onChange={(type) => set({ type })} />
+        <ArgumentEditor legend="Rules" known={QUEUE_ARGUMENTS} rows={draft.rows} onChange={(rows) => set({ rows })} />
+        <CheckField
+          label="Forget what it was"
+          help="clients that use a former name, or declare it with former arguments, no longer reach it"
+          value={draft.forgets}
+          onChange={(forgets) => set({ forgets })}
+        />
+        {losses.map((loss) => (
+          <Notice key={loss} tone="fair" title={`${loss}.`} />
+        ))}
+      </Form>
+    </Panel>
+  )
+}
+
+function draftOf({ name, type = 'classic', arguments: table = {} }: Queue): Draft {
+  const rows = Object.entries(table)
+    .filter(([key]) => key !== 'x-queue-type')
+    .map(([key, value], id) => rowOf(id, key, value, QUEUE_ARGUMENTS))
+  return { name, type, rows, forgets: false }
+}

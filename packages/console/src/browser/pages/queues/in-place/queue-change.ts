@@ -1,0 +1,76 @@
+/** What a change in place comes to: only what differs is sent, so that what others change meanwhile stays. */
+import { type ArgumentRow, argumentTable } from '../../../parts/form/argument-values.ts'
+import type { Queue, Table } from '../../../state/shapes.ts'
+import { bytesText, counted, isKnown } from '../../../text/amounts.ts'
+import { exactText } from '../../../text/exact-json.ts'
+
+export interface Draft {
+  readonly name: string
+  readonly type: string
+  readonly rows: readonly ArgumentRow[]
+  readonly forgets: boolean
+}
+
+export interface QueueChange {
+  /** As the API takes it. */
+  readonly body: { readonly name?: string; readonly type?: string; readonly arguments?: Table; readonly forget?: true }
+  readonly ctl: readonly string[]
+  /** What has to be mended first. */
+  readonly problem: string | undefined
+  /** What is dropped at once. */
+  readonly losses: readonly string[]
+}
+
+/** `before`: as the form began. */
+export function queueChange(queue: Queue, before: Draft, draft: Draft): QueueChange {
+  const changed = argumentTable(draft.rows.filter((row) => !before.rows.some((old) => isSame(old, row))))
+  const gone = before.rows.filter(({ name }) => !draft.rows.some((row) => row.name === name))
+  const table = { ...Object.fromEntries(gone.map(({ name }) => [name, null])), ...(changed.ok ? changed.table : {}) }
+  const body: QueueChange['body'] = {
+    ...(draft.name === before.name ? {} : { name: draft.name }),
+    ...(draft.type === before.type ? {} : { type: draft.type }),
+    ...(Object.keys(table).length === 0 ? {} : { arguments: table }),
+    ...(draft.forgets ? { forget: true } : {}),
+  }
+  const ctl = [
+    ...['change_queue', '-p', queue.vhost, queue.name],
+    ...(body.name === undefined ? [] : ['--name', body.name]),
+    ...(body.type === undefined ? [] : ['--type', body.type]),
+    ...(body.arguments === undefined ? [] : ['--arguments', exactText(body.arguments)]),
+    ...(draft.forgets ? ['--forget'] : []),
+  ]
+  const nothing = Object.keys(body).length === 0 ? 'Nothing is changed.' : undefined
+  const problem = changed.ok ? (conflictOf(queue, draft) ?? nothing) : changed.problem
+  return { body, ctl, problem, losses: lossesOf(queue, table) }
+}
+
+function isSame(left: ArgumentRow, right: ArgumentRow): boolean {
+  return left.name === right.name && left.kind === right.kind && left.text === right.text
+}
+
+/** What cannot go together, in a queue that is changed or added. */
+export function conflictOf(
+  { durable, auto_delete }: Pick<Queue, 'durable' | 'auto_delete'>,
+  { type, rows }: Pick<Draft, 'type' | 'rows'>,
+): string | undefined {
+  const has = (name: string): boolean => rows.some((row) => row.name === name)
+  if (has('x-max-priority') && has('x-message-group-key')) return 'A queue has priorities or groups, not both.'
+  if (has('x-dead-letter-routing-key') && !has('x-dead-letter-exchange'))
+    return 'A key for dead letters needs an exchange for them.'
+  if (type !== 'quorum') return undefined
+  if (has('x-max-priority')) return 'A quorum queue has no priorities.'
+  if (durable === false) return 'A transient queue cannot become a quorum queue.'
+  return auto_delete === true ? 'A queue that goes with its last consumer cannot become a quorum queue.' : undefined
+}
+
+function lossesOf(queue: Queue, table: Table): readonly string[] {
+  const rules = { ...queue.arguments, ...table }
+  const overflow = rules['x-overflow'] ?? queue.effective_policy_definition?.['overflow'] ?? 'drop-head'
+  if (overflow !== 'drop-head') return []
+  const { messages_ready: ready = 0, message_bytes_ready: bytes = 0 } = queue
+  const [countMax, bytesMax] = [rules['x-max-length'], rules['x-max-length-bytes']]
+  return [
+    ...(isKnown(countMax) && ready > countMax ? [counted(ready - countMax, 'message')] : []),
+    ...(isKnown(bytesMax) && bytes > bytesMax ? [`${bytesText(bytes - bytesMax)} of messages`] : []),
+  ].map((what) => `${what} will be dropped, the oldest first`)
+}

@@ -1,0 +1,47 @@
+/** What can be done with a queue, as far as the queue and the user's permissions allow it. */
+import type { JSX } from 'preact'
+import { FormLink, openForm } from '../../parts/form/panel.tsx'
+import type { Rights } from '../../state/rights.ts'
+import type { Queue } from '../../state/shapes.ts'
+import { BindForm } from '../exchanges/bind-form.tsx'
+import { PublishForm } from '../exchanges/publish-form.tsx'
+import { ChangeForm } from './in-place/change-form.tsx'
+import { Spreading } from './in-place/spread-form.tsx'
+import { keeperOf } from './kept/keeper.ts'
+import { PausesForm } from './kept/pauses-form.tsx'
+import { askToDelete, askToPurge } from './queue-questions.ts'
+
+export function QueueActions({ queue, rights }: { readonly queue: Queue; readonly rights: Rights }): JSX.Element {
+  const { vhost, name, messages_delayed: resting = 0 } = queue
+  const keeper = keeperOf(name)
+  const form = openForm()
+  // What a connection has for itself is locked for all others.
+  const isShared = queue.exclusive !== true
+  const isServed = isShared && queue.state !== 'down'
+  const mayPublish = rights.publish && keeper === undefined
+  const mayBind = rights.write && isServed && keeper === undefined
+  const mayChange = rights.configure && isServed && !name.startsWith('amq.')
+  return (
+    <>
+      {rights.read && isServed && resting > 0 ? <FormLink form="pauses">End pauses</FormLink> : null}
+      {mayPublish ? <FormLink form="publish">Publish</FormLink> : null}
+      {mayBind ? <FormLink form="bind">Bind</FormLink> : null}
+      {mayChange ? <FormLink form="change">Change</FormLink> : null}
+      {mayChange ? <Spreading queue={queue} /> : null}
+      {rights.read && isServed ? (
+        <button type="button" onClick={() => askToPurge(queue)}>
+          Purge
+        </button>
+      ) : null}
+      {rights.configure && isShared && keeper?.kind !== 'delayed' ? (
+        <button type="button" class="danger" onClick={() => void askToDelete(queue)}>
+          Delete
+        </button>
+      ) : null}
+      {form === 'pauses' && rights.read ? <PausesForm queue={queue} /> : null}
+      {form === 'publish' && mayPublish ? <PublishForm vhost={vhost} exchange="" routingKey={name} /> : null}
+      {form === 'bind' && rights.write ? <BindForm vhost={vhost} toQueue={name} /> : null}
+      {form === 'change' && rights.configure ? <ChangeForm queue={queue} /> : null}
+    </>
+  )
+}

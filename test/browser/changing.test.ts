@@ -1,0 +1,180 @@
+// Queues that change in place, and the rules that RabbitMQ has not: on three nodes, with the names that hurt.
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import { describe, expect, test } from 'vitest'
+import { chromiumPath } from '../../scripts/console/chromium.ts'
+import { AWKWARD, ConsoleTour } from './support/console-tour.ts'
+
+describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
+  const tour = new ConsoleTour(3)
+  const addRule = async (title: string, value: string): Promise<void> => {
+    await tour.form.getByLabel('Add to Rules').selectOption({ label: title })
+    await tour.form.getByLabel(title, { exact: true }).fill(value)
+  }
+
+  test('a queue gets another name, type and arguments, and keeps its messages', async () => {
+    const { page, form } = tour
+    const [old, fresh] = [`old ${AWKWARD}`, `new ${AWKWARD}`]
+    await tour.declare(old, { 'x-max-priority': 5, 'x-expires': 3_600_000 })
+    await tour.publish(old, ['one', 'two'])
+    await tour.open(['queues', '/', old])
+    await page.getByRole('link', { name: 'Change', exact: true }).click()
+    await form.getByLabel('Name', { exact: true }).fill(fresh)
+    await form.getByLabel('Type').selectOption('quorum')
+    await form.getByRole('button', { name: 'Change queue' }).click()
+    await form.getByRole('alert').getByText('A quorum queue has no priorities.').waitFor()
+    await form.getByRole('button', { name: 'Leave out x-max-priority' }).click()
+    await addRule('Messages expire after', '2 h')
+    await tour.inspect('change')
+    const words = await tour.ctlWords()
+    expect(words.slice(0, 8)).toEqual(['change_queue', '-p', '/', old, '--name', fresh, '--type', 'quorum'])
+    await form.getByRole('button', { name: 'Change queue' }).click()
+    await page.getByRole('heading', { level: 1, name: fresh }).waitFor()
+    await page.getByText('Former names').waitFor()
+    const changed = await tour.queue(fresh)
+    expect(changed).toMatchObject({ type: 'quorum', former_names: [old] })
+    expect(changed['arguments']).toEqual({
+      'x-queue-type': 'quorum',
+      'x-expires': 3_600_000,
+      'x-message-ttl': 7_200_000,
+    })
+    await tour.holds(fresh, ['one', 'two'])
+
+    await tour.open(['queues', '/', old], 'form=change')
+    await page.getByRole('heading', { level: 1, name: fresh }).waitFor()
+    await form.getByLabel('Forget what it was').check()
+    await form.getByRole('button', { name: 'Change queue' }).click()
+    await form.waitFor({ state: 'detached' })
+    expect(await tour.queue(fresh)).not.toHaveProperty('former_names')
+  })
+
+  test('a change that drops messages is asked about first, and the limit is shown with how full it is', async () => {
+    const { page, form } = tour
+    const name = `full ${AWKWARD}`
+    await tour.declare(name)
+    await tour.publish(name, ['1', '2', '3'])
+    await tour.open(['queues', '/', name], 'form=change')
+    await addRule('At most so many messages', '1')
+    await form.getByRole('button', { name: 'Change queue' }).click()
+    const question = page.getByRole('dialog')
+    await question.getByText('2 messages will be dropped').waitFor()
+    await question.getByText(/^in the vhost \/ of the cluster ./).waitFor()
+    await tour.inspect('change-question')
+    await tour.holds(name, ['1', '2', '3'])
+    await question.getByRole('textbox').fill(name)
+    await question.getByRole('button', { name: 'Change queue' }).click()
+    await tour.holds(name, ['3'])
+    await page.locator('.meter', { hasText: '1 of 1' }).waitFor()
+  })
+
+  test('a queue is spread by a header, counts its groups, and is joined again by the command that is shown', async () => {
+    const { page, form } = tour
+    const name = `line ${AWKWARD}`
+    await tour.declare(name, { 'x-single-active-consumer': true })
+    for (const customer of ['ann', 'bob', 'ann']) await tour.publish(name, [customer], { [AWKWARD]: customer })
+    await tour.open(['queues', '/', name])
+    await page.getByRole('link', { name: 'Spread' }).click()
+    await form.getByLabel('Header', { exact: true }).fill(AWKWARD)
+    await tour.inspect('spread')
+    await form.getByRole('button', { name: 'Spread queue' }).click()
+    await page.locator('.stats > div', { hasText: /^Groups2/ }).waitFor()
+    await page.getByRole('link', { name: 'Join' }).click()
+    const words = await tour.ctlWords()
+    await tour.inspect('join')
+    await tour.console.cluster.node(2).mustCtl(...words)
+    await page.getByRole('link', { name: 'Spread' }).click()
+
+    await form.getByLabel('In order stays what has').selectOption('routing-key')
+    await form.getByRole('button', { name: 'Spread queue' }).click()
+    await page.getByRole('link', { name: 'Join' }).click()
+    await form.getByRole('button', { name: 'Join queue' }).click()
+    await page.getByRole('link', { name: 'Spread' }).waitFor()
+    expect((await tour.queue(name))['arguments']).toEqual({ 'x-single-active-consumer': true })
+  })
+
+  test('a queue that was declared with groups offers neither to spread nor to join', async () => {
+    const { page } = tour
+    await tour.declare('grouped', { 'x-message-group-key': 'customer' })
+    const asked = page.waitForResponse(/grouped\/spread$/)
+    await tour.open(['queues', '/', 'grouped'])
+    expect(await (await asked).json()).toEqual({ spread: false })
+    await page.getByRole('link', { name: 'Change', exact: true }).waitFor()
+    expect(await page.getByRole('link', { name: /^(?:Spread|Join)$/ }).count()).toBe(0)
+  })
+
+  test('one policy has pauses, dropped messages, ids and traces by their titles, and the queue counts what it left out', async () => {
+    const { page, form } = tour
+    const name = `ruled ${AWKWARD}`
+    await tour.declare(name)
+    await tour.open(['policies'], 'form=add')
+    await form.getByLabel('Name', { exact: true }).fill(AWKWARD)
+    await form.getByLabel('Pattern').fill('^ruled')
+    for (const label of ['What comes back rests', 'Each message once'])
+      await form.getByLabel('Add to Rules').selectOption({ label })
+    await addRule('The first pause', '1 s')
+    await addRule('The longest pause', '1 min')
+    await addRule('Pauses grow by the factor', '2')
+    await addRule('What it drops is kept for', '1 d')
+    await addRule('What it drops is kept up to', '1 MiB')
+    await addRule('Ids are remembered for', '10 min')
+    await addRule('Ids remembered', '1000')
+    await addRule('Messages traced by OpenTelemetry', '0.1')
+    await tour.inspect('policy-rules')
+    await form.getByRole('button', { name: 'Add policy' }).click()
+    await form.waitFor({ state: 'detached' })
+    expect((await tour.queue(name))['effective_policy_definition']).toEqual({
+      ...{ 'delayed-retry-type': 'all', 'delayed-retry-min': 1_000, 'delayed-retry-max': 60_000 },
+      ...{ 'delayed-retry-multiplier': 2, 'retain-dropped': 86_400_000, 'retain-dropped-bytes': 1_048_576 },
+      ...{ 'x-message-deduplication': true, 'x-cache-ttl': 600_000, 'x-cache-size': 1_000, 'trace-sampling-rate': 0.1 },
+    })
+    await tour.publish(name, ['once', 'twice'], { 'x-deduplication-header': 'id' })
+    await tour.open(['queues', '/', name])
+    await page.locator('.stats > div', { hasText: /^Left out11 id known/ }).waitFor()
+    await tour.inspect('queue-with-rules')
+  })
+
+  test('an exchange that takes each id once is added, and leaves out the second', async () => {
+    const { page, form } = tour
+    const name = `once ${AWKWARD}`
+    await tour.declare('receipts')
+    await tour.open(['exchanges'], 'form=add')
+    await form.getByLabel('Name', { exact: true }).fill(name)
+    await form.getByLabel('Type').selectOption('x-message-deduplication')
+    await form.getByRole('button', { name: 'Add exchange' }).click()
+    await page.getByRole('link', { name: 'Publish' }).click()
+    await tour.console.api('POST', `bindings/%2F/e/${encodeURIComponent(name)}/q/receipts`, {})
+    await form.getByLabel('Add to Headers').selectOption({ label: 'Its id' })
+    await form.getByLabel('Its id').fill('7')
+    for (const [body, word] of [
+      ['first', 'Published.'],
+      ['second', 'Published, 2 times'],
+    ] as const) {
+      await form.getByLabel('Body', { exact: true }).fill(body)
+      await form.getByRole('button', { name: 'Publish message' }).click()
+      await form.getByText(word).waitFor()
+    }
+    await tour.holds('receipts', ['first'])
+  })
+
+  test('the lines for plain HTTP publish, take and acknowledge, as they stand there', async () => {
+    const { page } = tour
+    const name = `plain ${AWKWARD}`
+    await tour.declare(name)
+    await tour.open(['queues', '/', name], 'tab=clients')
+    await page.getByRole('heading', { name: 'Over plain HTTP' }).waitFor()
+    await tour.inspect('plain-http')
+    const [publish = '', take = '', acknowledge = ''] = await page.locator('main pre').allTextContents()
+    const run = async (line: string): Promise<Record<string, unknown>> => {
+      const typed = line.replace('curl -u guest ', "curl -s --noproxy '*' -u guest:guest ")
+      return JSON.parse((await promisify(execFile)('sh', ['-c', typed])).stdout) as Record<string, unknown>
+    }
+    expect(await run(publish)).toMatchObject({ confirmed: 1 })
+    const taken = await run(take)
+    expect(taken).toMatchObject({ messages: [{ payload: 'hello' }] })
+    expect(await run(acknowledge.replace('TOKEN', String(taken['token'])))).toEqual({ left: 0 })
+    await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
+    await page.getByRole('button', { name: 'Copy' }).first().click()
+    await page.getByRole('button', { name: 'Copied' }).waitFor()
+    expect(await page.evaluate('navigator.clipboard.readText()')).toBe(publish)
+  })
+})

@@ -1,0 +1,102 @@
+/** One browser on a cluster, signed in for all tests of a file; each test fails if the page complains or has a fault. */
+import { execFileSync } from 'node:child_process'
+import type { Locator, Page } from 'playwright-core'
+import { afterAll, afterEach, beforeAll, expect } from 'vitest'
+import { signIn, type Visit, visit } from '../../../scripts/console/chromium.ts'
+import { until } from '../../support/process-cluster.ts'
+import { type ConsoleCluster, startConsole } from './console-cluster.ts'
+import { faultsOf } from './inspection.ts'
+
+/** Markup, quotes, slashes, an escape, and other scripts. */
+export const AWKWARD = `<b>x</b> "ünï"/%2F 'q' ب🐇`
+
+export class ConsoleTour {
+  #started: { readonly console: ConsoleCluster; readonly visited: Visit } | undefined = undefined
+  readonly #faults: string[] = []
+
+  /** Within a `describe`. The browser is on the last node, and the API on the first, which leads what is declared. */
+  constructor(nodes: number) {
+    let console: ConsoleCluster | undefined
+    beforeAll(async () => {
+      console = await startConsole(nodes)
+      this.#started = { console, visited: await visit(console.bases.at(-1) ?? '') }
+      await signIn(this.page, this.base)
+    })
+    afterEach(() => {
+      expect([...this.#faults.splice(0), ...this.complaints.splice(0)]).toEqual([])
+    })
+    afterAll(async () => {
+      await this.#started?.visited.close()
+      await console?.cluster.close()
+    })
+  }
+
+  get console(): ConsoleCluster {
+    return this.#running().console
+  }
+
+  get page(): Page {
+    return this.#running().visited.page
+  }
+
+  /** A test that has the node refuse something takes the browser's word of it out. */
+  get complaints(): string[] {
+    return this.#running().visited.complaints
+  }
+
+  get base(): string {
+    return this.console.bases.at(-1) ?? ''
+  }
+
+  /** The open form. */
+  get form(): Locator {
+    return this.page.getByRole('complementary')
+  }
+
+  /** `parts` as they are called, `query` as it stands in an address. */
+  async open(parts: readonly string[], query = ''): Promise<void> {
+    await this.page.goto(`${this.base}#/${parts.map(encodeURIComponent).join('/')}${query === '' ? '' : `?${query}`}`)
+  }
+
+  async inspect(name: string): Promise<void> {
+    this.#faults.push(...(await faultsOf(this.page, name)))
+    if ((await this.page.locator('b', { hasText: /^x$/ }).count()) > 0) this.#faults.push(`${name}: a name is markup`)
+  }
+
+  async declare(queue: string, table: object = {}): Promise<void> {
+    await this.console.api('PUT', `queues/%2F/${encodeURIComponent(queue)}`, { durable: true, arguments: table })
+  }
+
+  /** To a queue, by its name. */
+  async publish(queue: string, payloads: readonly string[], headers: object = {}): Promise<void> {
+    const messages = payloads.map((payload) => ({ routing_key: queue, payload, properties: { headers } }))
+    await this.console.api('POST', 'exchanges/%2F/amq.default/messages', { messages })
+  }
+
+  async queue(name: string): Promise<Readonly<Record<string, unknown>>> {
+    return (await this.console.api('GET', `queues/%2F/${encodeURIComponent(name)}`)) as Record<string, unknown>
+  }
+
+  /** Waits until the queue has these bodies, and no others. */
+  async holds(queue: string, payloads: readonly string[]): Promise<void> {
+    await until(`${queue} holds ${payloads.join(', ')}`, async () => {
+      const page = await this.console.api('GET', `queues/%2F/${encodeURIComponent(queue)}/messages`)
+      const found = (page as { readonly items: readonly { readonly payload: string }[] }).items
+      expect(found.map(({ payload }) => payload)).toEqual(payloads)
+      return true
+    })
+  }
+
+  /** The arguments of `ctl` that the open form shows, as a shell reads them. */
+  async ctlWords(): Promise<readonly string[]> {
+    await this.form.getByText('As a command').click()
+    const line = (await this.form.locator('pre', { hasText: /^ctl / }).textContent()) ?? ''
+    const words = execFileSync('sh', ['-c', `ctl() { printf '%s\\0' "$@"; }; ${line}`], { encoding: 'utf8' })
+    return words.split('\0').slice(0, -1)
+  }
+
+  #running(): { readonly console: ConsoleCluster; readonly visited: Visit } {
+    if (this.#started === undefined) throw new Error('the tour has not begun')
+    return this.#started
+  }
+}

@@ -1,0 +1,62 @@
+/** Whether what is on the screen fits it, and everybody can use it; and pictures of it, for whoever wants to look. */
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import type { Page } from 'playwright-core'
+import { until } from '../../support/process-cluster.ts'
+
+const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
+/** A folder. */
+const PICTURES = process.env['WARREN_PICTURES']
+const SERIOUS = ['serious', 'critical']
+const HEIGHT = 900
+const LARGE = { width: 1440, colorScheme: 'light' } as const
+/** The narrowest that is promised. */
+const SMALL = { width: 360, colorScheme: 'dark' } as const
+/** Of the page, and of what lies above it and scrolls by itself. */
+const TOO_WIDE = `Math.max(document.documentElement.scrollWidth - innerWidth,
+  ...[...document.querySelectorAll('.panel, dialog[open]')].map((one) => one.scrollWidth - one.clientWidth))`
+
+type Look = { readonly width: number; readonly colorScheme: 'light' | 'dark' }
+type Finding = { readonly id: string; readonly impact: string; readonly nodes: readonly { readonly html: string }[] }
+
+/** What is wrong on a large light screen, and on a small dark one. It is a large light one afterwards. */
+export async function faultsOf(page: Page, name: string): Promise<readonly string[]> {
+  await until('all is there', async () => (await page.locator('.loading').count()) === 0)
+  if (PICTURES !== undefined) await takePictures(page, PICTURES, name)
+  // Evaluated by the browser's tools, not by the page, whose policy would refuse it.
+  if ((await page.evaluate('typeof axe')) === 'undefined') await page.evaluate(AXE)
+  const faults: string[] = []
+  for (const look of [SMALL, LARGE]) {
+    await show(page, look)
+    const tooWide = Number(await page.evaluate(TOO_WIDE))
+    const found = [...(tooWide > 0 ? [`${tooWide} pixels too wide`] : []), ...(await findings(page))]
+    faults.push(...found.map((fault) => `${name} at ${look.width}: ${fault}`))
+  }
+  return faults
+}
+
+async function show(page: Page, { width, colorScheme }: Look): Promise<void> {
+  await page.setViewportSize({ width, height: HEIGHT })
+  await page.emulateMedia({ colorScheme })
+  await page.evaluate('new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)))')
+}
+
+async function takePictures(page: Page, folder: string, name: string): Promise<void> {
+  for (const width of [1440, 390]) {
+    for (const colorScheme of ['light', 'dark'] as const) {
+      await show(page, { width, colorScheme })
+      const file = `${width}-${colorScheme}-${name.replaceAll(/[^\w=.-]+/g, '_')}.png`
+      const fullPage = (await page.locator('.panel, dialog[open]').count()) === 0
+      await page.screenshot({ path: join(folder, file), fullPage })
+    }
+  }
+}
+
+async function findings(page: Page): Promise<readonly string[]> {
+  const { violations } = (await page.evaluate("axe.run({ resultTypes: ['violations'] })")) as {
+    readonly violations: readonly Finding[]
+  }
+  const serious = violations.filter(({ impact }) => SERIOUS.includes(impact))
+  return serious.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html.slice(0, 200)).join(' | ')}`)
+}

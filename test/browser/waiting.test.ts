@@ -1,0 +1,207 @@
+// Messages that are delayed, rest, were dropped or are searched for, and what is done with them: on three nodes, with the names that hurt.
+import { readFileSync } from 'node:fs'
+import { describe, expect, test } from 'vitest'
+import { chromiumPath } from '../../scripts/console/chromium.ts'
+import { AWKWARD, ConsoleTour } from './support/console-tour.ts'
+
+const HOUR_MS = 3_600_000
+
+describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
+  const tour = new ConsoleTour(3)
+  const row = (text: string) =>
+    tour.page.getByRole('table', { name: 'Messages' }).getByRole('row').filter({ hasText: text })
+  const agree = async (name: string, button: string): Promise<void> => {
+    const question = tour.page.getByRole('dialog')
+    await question.getByRole('textbox').fill(name)
+    await question.getByRole('button', { name: button }).click()
+  }
+
+  test('delayed messages are listed with their times, and are sent now or cancelled', async () => {
+    const { page, form } = tour
+    const [exchange, queue] = [`later ${AWKWARD}`, `due ${AWKWARD}`]
+    const path = `%2F/${encodeURIComponent(exchange)}`
+    await tour.declare(queue)
+    await tour.open(['exchanges'], 'form=add')
+    await form.getByLabel('Name', { exact: true }).fill(exchange)
+    await form.getByLabel('Type').selectOption('x-delayed-message')
+    await form.getByRole('button', { name: 'Add exchange' }).click()
+    await page.getByRole('link', { name: 'Publish' }).click()
+    await tour.console.api('POST', `bindings/%2F/e/${encodeURIComponent(exchange)}/q/${encodeURIComponent(queue)}`, {})
+    await form.getByLabel('Body', { exact: true }).fill('by delay')
+    await form.getByLabel('Add to Headers').selectOption({ label: 'Delayed by' })
+    await form.getByLabel('Delayed by').fill('1 h')
+    await form.getByRole('button', { name: 'Publish message' }).click()
+    await form.getByText('Published.').waitFor()
+    await tour.inspect('publish-delayed')
+    const dueMs = Date.now() + 48 * HOUR_MS
+    const properties = { headers: { 'x-deliver-at': dueMs } }
+    const messages = ['by time', 'unwanted', 'patient'].map((payload) => ({ routing_key: '', payload, properties }))
+    await tour.console.api('POST', `exchanges/${path}/messages`, { messages })
+
+    await page.getByRole('link', { name: 'Delayed (4)' }).click()
+    const shown = await row('by time').locator('time').getAttribute('datetime')
+    expect(Math.abs(Date.parse(shown ?? '') - dueMs)).toBeLessThan(HOUR_MS)
+    await tour.inspect('delayed')
+    for (const text of ['by delay', 'by time']) await row(text).getByRole('checkbox').check()
+    await page.getByRole('link', { name: 'Send 2 selected' }).click()
+    await form.getByText(`2 to ${queue}`).waitFor()
+    await tour.inspect('delayed-send')
+    await form.getByRole('button', { name: 'Send messages now' }).click()
+    await tour.holds(queue, ['by delay', 'by time'])
+    await row('by delay').waitFor({ state: 'detached' })
+
+    await row('unwanted').getByRole('checkbox').check()
+    await page.getByRole('link', { name: 'Cancel 1 selected' }).click()
+    await form.getByText('1 message will be lost').waitFor()
+    await form.getByRole('button', { name: 'Cancel messages' }).click()
+    await agree(exchange, 'Cancel messages')
+    await tour.holds(`amq.delayed.${exchange}`, ['patient'])
+    await tour.holds(queue, ['by delay', 'by time'])
+
+    await tour.open(['queues', '/', `amq.delayed.${exchange}`])
+    await page.getByRole('button', { name: 'Purge' }).waitFor()
+    expect(await page.getByRole('button', { name: 'Delete' }).count()).toBe(0)
+    await tour.inspect('delayed-queue')
+  })
+
+  test('messages that rest are shown so, and their pauses are ended', async () => {
+    const { page, form } = tour
+    const name = `resting ${AWKWARD}`
+    await tour.declare(name, { 'x-delayed-retry-type': 'all', 'x-delayed-retry-min': HOUR_MS })
+    await tour.publish(name, ['failed', 'failed too'])
+    const look = { count: 2, ackmode: 'reject_requeue_true', encoding: 'auto' }
+    await tour.console.api('POST', `queues/%2F/${encodeURIComponent(name)}/get`, look)
+    await tour.open(['queues', '/', name], 'tab=messages')
+    await row('failed too')
+      .getByText(/^rests /)
+      .waitFor()
+    await page.getByRole('link', { name: 'End pauses' }).click()
+    expect(await tour.ctlWords()).toEqual(['end_pauses', '-p', '/', name])
+    await tour.inspect('pauses')
+    await form.getByRole('button', { name: 'End pauses' }).click()
+    await form.getByText('2 pauses ended.').waitFor()
+    await page.getByRole('link', { name: 'End pauses' }).waitFor({ state: 'detached' })
+    expect(await tour.queue(name)).toMatchObject({ messages_ready: 2, messages_delayed: 0 })
+  })
+
+  test('what a queue has dropped is counted, looked at and restored, also when the rule has gone', async () => {
+    const { page, form } = tour
+    const name = `tight ${AWKWARD}`
+    const definition = { 'max-length': 1, 'retain-dropped': 24 * HOUR_MS }
+    await tour.declare(name)
+    await tour.console.api('PUT', 'policies/%2F/tight', { pattern: '^tight', definition })
+    await tour.open(['queues', '/', name])
+    await page.getByRole('link', { name: 'Dropped', exact: true }).click()
+    await page.getByText('Nothing has been dropped and kept so far.').waitFor()
+    await tour.publish(name, ['first', 'second', 'third'])
+    await tour.holds(`amq.dropped.${name}`, ['first', 'second'])
+    await page.reload()
+    await page.getByText('is kept for 1 d.').waitFor()
+    await row('first').getByText('did not fit').waitFor()
+    await tour.inspect('dropped')
+    await row('first').getByRole('link').click()
+    await form.locator('pre', { hasText: 'first' }).waitFor()
+    await tour.inspect('dropped-message')
+
+    await tour.console.api('DELETE', 'policies/%2F/tight')
+    await tour.open(['queues', '/', name])
+    await page.getByRole('link', { name: 'Dropped (2)' }).click()
+    await row('second').getByRole('checkbox').check()
+    await page.getByRole('link', { name: 'Restore 1 selected' }).click()
+    await form.getByText(`1 to ${name}`).waitFor()
+    await tour.inspect('restore')
+    await form.getByRole('button', { name: 'Restore messages' }).click()
+    await tour.holds(name, ['third', 'second'])
+    await row('second').waitFor({ state: 'detached' })
+    await tour.inspect('job')
+
+    await page.getByRole('button', { name: 'Close' }).click()
+    await page.getByRole('link', { name: 'Restore messages' }).click()
+    await tour.console.cluster.node(2).mustCtl(...(await tour.ctlWords()))
+    await tour.holds(name, ['third', 'second', 'first'])
+  })
+
+  test('what is found by a header is saved, copied and deleted, and the rest is moved by the command that is shown', async () => {
+    const { page, form } = tour
+    const [name, other] = [`mixed ${AWKWARD}`, `aside ${AWKWARD}`]
+    for (const queue of [name, other]) await tour.declare(queue)
+    await tour.publish(name, ['bad', '{"id":9007199254740993}'], { [AWKWARD]: 'a=b' })
+    await tour.publish(name, ['good'], { [AWKWARD]: 'other' })
+    await tour.open(['queues', '/', name], 'tab=messages')
+    await page.getByLabel('Header').fill(`${AWKWARD}=a=b`)
+    await page.getByRole('button', { name: 'Look' }).click()
+    await page.getByText('2 found').waitFor()
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('button', { name: 'Save all' }).click(),
+    ])
+    expect(download.suggestedFilename()).toMatch(/^mixed[\w.-]+messages\.jsonl$/)
+    const lines = readFileSync(await download.path(), 'utf8')
+      .trim()
+      .split('\n')
+    expect(lines.map((line) => JSON.parse(line) as unknown)).toMatchObject([
+      { payload: 'bad' },
+      { payload: '{"id":9007199254740993}' },
+    ])
+
+    await page.getByRole('link', { name: 'Move messages' }).click()
+    await form.getByLabel('Its name').fill(other)
+    await form.getByLabel('They stay here, too').check()
+    await form.getByText(`2 to ${other}`).waitFor()
+    await tour.inspect('move')
+    await form.getByRole('button', { name: 'Copy messages' }).click()
+    await tour.holds(other, ['bad', '{"id":9007199254740993}'])
+
+    await page.getByRole('link', { name: 'Delete messages' }).click()
+    await form.getByText('2 messages will be lost').waitFor()
+    await form.getByRole('button', { name: 'Delete messages' }).click()
+    await page.getByRole('dialog').getByText('2 messages will be lost').waitFor()
+    await tour.inspect('delete-messages')
+    await agree(name, 'Delete messages')
+    await tour.holds(name, ['good'])
+
+    await tour.open(['queues', '/', name], 'tab=messages&key=&contains=good&form=move')
+    await form.getByLabel('Its name').fill(other)
+    await tour.console.cluster.node(2).mustCtl(...(await tour.ctlWords()))
+    await tour.holds(other, ['bad', '{"id":9007199254740993}', 'good'])
+  })
+
+  test('dead letters say why they died, and go back at a rate until the job is stopped', async () => {
+    const { page, form } = tour
+    const [name, dead] = [`jobs ${AWKWARD}`, `dead ${AWKWARD}`]
+    for (const queue of [name, dead]) await tour.declare(queue)
+    const definition = { 'message-ttl': 0, 'dead-letter-exchange': '', 'dead-letter-routing-key': dead }
+    await tour.console.api('PUT', 'policies/%2F/deadly', { pattern: '^jobs', definition })
+    await tour.publish(name, ['1', '2'])
+    await tour.holds(dead, ['1', '2'])
+    await tour.console.api('DELETE', 'policies/%2F/deadly')
+    await tour.open(['queues', '/', dead], 'tab=messages&form=move')
+    await page.getByText(`expired in ${name}`).first().waitFor({ state: 'attached' })
+    await form.getByLabel('At most so many a second').fill('0.001')
+    await form.getByText(`2 to ${name}`).waitFor()
+    await form.getByRole('button', { name: 'Move messages' }).click()
+    await tour.holds(name, ['1'])
+    await form.getByRole('button', { name: 'Stop' }).click()
+    await form.getByText('stopped').waitFor()
+    await tour.holds(dead, ['2'])
+    await form.getByRole('link', { name: 'All jobs' }).click()
+    await page.getByRole('row', { name: /dead .* where they died stopped 1 of 2 guest/ }).waitFor()
+    await tour.inspect('jobs')
+  })
+
+  test('who goes on through a long queue has no more than 200 rows', async () => {
+    const { page } = tour
+    await tour.declare('long')
+    await tour.publish(
+      'long',
+      Array.from({ length: 260 }, (_, number) => `n${number}.`),
+    )
+    await tour.open(['queues', '/', 'long'], 'tab=messages')
+    for (const count of [50, 100, 150, 200, 250]) {
+      await page.getByText(`${count} of 260 messages`).waitFor()
+      await page.getByRole('button', { name: 'Go on' }).click()
+    }
+    await row('n259.').waitFor()
+    expect(await page.locator('tbody tr').count()).toBe(200)
+  })
+})
