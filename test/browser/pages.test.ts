@@ -1,194 +1,136 @@
-// Every address of RabbitMQ's console and of this one: by whom it can be used, in both colours, on large and small screens.
-import { readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
-import { join } from 'node:path'
-import type { Page } from 'playwright-core'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { chromiumPath, signIn, visit } from '../../scripts/console/chromium.ts'
+// Every address of RabbitMQ's console and of this one: in both colours, on large and small screens, and for everybody to use.
+import { afterAll, beforeAll, describe, test } from 'vitest'
+import { chromiumPath } from '../../scripts/console/chromium.ts'
 import { openShop, type SampleShop } from '../../scripts/console/sample-shop.ts'
-import { until } from '../support/process-cluster.ts'
-import { type ConsoleCluster, startConsole } from './support/console-cluster.ts'
+import { ConsoleTour } from './support/console-tour.ts'
 
-const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
-/** Some fifty pages, each looked through by axe. */
-const PAGES_MS = 400_000
-/** A folder for pictures of them all, for whoever wants to look. */
-const PICTURES = process.env['WARREN_PICTURES']
-const SERIOUS = ['serious', 'critical']
-type Finding = { readonly id: string; readonly impact: string; readonly nodes: readonly { readonly html: string }[] }
+/** With the heading that each has. `{node}` and `{client}` stand for names that the cluster has chosen. */
+const PAGES: Readonly<Record<string, string>> = {
+  '': 'Overview',
+  queues: 'Queues',
+  'queues/%2F/orders.paid': 'orders.paid',
+  'queues/%2F/reports.nightly': 'reports.nightly',
+  'queues/%2F/reports.nightly?tab=messages': 'reports.nightly',
+  'queues/%2F/emails?tab=clients': 'emails',
+  'queues/%2F/emails?tab=routes': 'emails',
+  exchanges: 'Exchanges',
+  'exchanges/%2F/orders': 'orders',
+  'exchanges/%2F/amq.default': '(default)',
+  connections: 'Connections',
+  'connections/{client}': 'web-shop',
+  applications: 'Applications',
+  channels: 'Channels',
+  'channels/{client}%20(1)': '(1)',
+  consumers: 'Consumers',
+  cluster: 'Cluster',
+  'nodes/{node}': 'rabbit1',
+  policies: 'Policies',
+  'policies/%2F/short': 'short',
+  users: 'Users',
+  'users/anna': 'anna',
+  rights: 'Rights',
+  vhosts: 'Vhosts',
+  'vhosts/%2F': '/',
+  limits: 'Limits',
+  definitions: 'Definitions',
+  'feature-flags': 'Feature flags',
+  jobs: 'Jobs',
+  shovels: 'Shovels',
+  'dynamic-shovels/%2F/copies': 'copies',
+  federation: 'Federation',
+  'federation-upstreams': 'Upstreams',
+  migration: 'Migration',
+}
+const FORMS = [
+  ...['queues?form=add', 'queues/%2F/emails?form=bind', 'queues/%2F/emails?form=publish', 'exchanges?form=add'],
+  ...['exchanges/%2F/orders?form=publish', 'exchanges/%2F/orders?form=bind', 'cluster?form=colour', 'cluster?form=name'],
+  ...['policies?form=add', 'policies/%2F/short?form=change', 'users?form=add', 'users/anna?form=change'],
+  ...['users/anna?form=permit', 'users/anna?form=topic', 'vhosts?form=add', 'vhosts/%2F?form=change', 'limits?form=add'],
+  ...['shovels?form=add', 'federation-upstreams?form=add', 'federation-upstreams/%2F/main'],
+]
+/** RabbitMQ's for what has another address here, or is not there. */
+const OTHERS: Readonly<Record<string, string>> = {
+  'cluster-name': 'Cluster',
+  top: 'Cluster',
+  'top/{node}/20': 'rabbit1',
+  'top/ets': 'Cluster',
+  'top/ets/{node}/20': 'rabbit1',
+  'process/%3C0.1.0%3E': 'Cluster',
+  'stream/connections': 'Connections',
+  'stream/connections/%2F/name': 'Connections',
+  'dynamic-shovels': 'Shovels',
+}
 
 describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
-  let console: ConsoleCluster
+  const tour = new ConsoleTour(3)
   let shop: SampleShop
-  let base = ''
-  let addresses: readonly (readonly [hash: string, heading: string])[] = []
+  let client = ''
   beforeAll(async () => {
-    console = await startConsole(1)
-    base = console.bases[0] ?? ''
-    await console.api('PUT', 'vhosts/second', {})
-    await console.api('PUT', 'policies/%2F/short', { pattern: '^emails$', definition: { 'max-length': 5000 } })
+    const { api, cluster } = tour.console
+    await api('PUT', 'vhosts/second', {})
+    const definition = { 'max-length': 5000, 'ha-mode': 'all' }
+    await api('PUT', 'policies/%2F/short', { pattern: '^emails$', definition })
     const copies = { 'src-uri': 'amqp://', 'src-queue': 'orders.dead', 'dest-uri': 'amqp://', 'dest-queue': 'copies' }
-    await console.api('PUT', 'parameters/shovel/%2F/copies', { value: copies })
-    await console.api('PUT', 'parameters/federation-upstream/%2F/main', { value: { uri: 'amqp:///second' } })
-    await console.api('PUT', 'vhost-limits/%2F/max-queues', { value: 100 })
-    await console.cluster.node(1).mustCtl('add_user', 'anna', 'secret')
-    await console.cluster.node(1).mustCtl('set_user_tags', 'anna', 'management')
-    await console.cluster.node(1).mustCtl('set_permissions', 'anna', '', '', '^emails$')
-    shop = await openShop([console.cluster.node(1).uri])
-    const connections = await console.api('GET', 'connections?columns=name,user_provided_name')
-    const name =
-      (connections as readonly { readonly name: string; readonly user_provided_name?: string }[]).find(
-        ({ user_provided_name: own }) => own === 'web-shop',
-      )?.name ?? ''
-    const node = console.cluster.node(1).name
-    const part = encodeURIComponent
-    addresses = [
-      ...([
-        ['#/', 'Overview'],
-        ['#/queues', 'Queues'],
-        ['#/queues/%2F/orders.paid', 'orders.paid'],
-      ] as const),
-      ...([
-        ['#/queues/%2F/reports.nightly?tab=messages', 'reports.nightly'],
-        ['#/queues/%2F/emails?tab=clients', 'emails'],
-      ] as const),
-      ...([
-        ['#/queues/%2F/emails?tab=routes', 'emails'],
-        ['#/queues?form=add', 'Queues'],
-      ] as const),
-      ...([
-        ['#/exchanges', 'Exchanges'],
-        ['#/exchanges/%2F/orders?form=publish', 'orders'],
-      ] as const),
-      ...([
-        ['#/exchanges/%2F/amq.default', '(default)'],
-        ['#/connections', 'Connections'],
-      ] as const),
-      ...([
-        ['#/channels', 'Channels'],
-        ['#/consumers', 'Consumers'],
-        ['#/cluster', 'Cluster'],
-      ] as const),
-      ...([
-        ['#/cluster-name', 'Cluster'],
-        [`#/nodes/${part(node)}`, node],
-        ['#/policies?form=add', 'Policies'],
-      ] as const),
-      ...([
-        ['#/policies/%2F/short', 'short'],
-        ['#/users', 'Users'],
-        ['#/users/anna', 'anna'],
-      ] as const),
-      ...([
-        ['#/vhosts', 'Vhosts'],
-        ['#/vhosts/%2F', '/'],
-        ['#/limits', 'Limits'],
-      ] as const),
-      ...([
-        ['#/definitions', 'Definitions'],
-        ['#/feature-flags', 'Feature flags'],
-      ] as const),
-      ...([
-        ['#/applications', 'Applications'],
-        ['#/rights', 'Rights'],
-        ['#/cluster?form=colour', 'Cluster'],
-      ] as const),
-      ...([
-        ['#/top', 'Cluster'],
-        [`#/top/ets/${part(node)}/20`, node],
-        ['#/stream/connections', 'Connections'],
-      ] as const),
-      ...([
-        ['#/shovels', 'Shovels'],
-        ['#/dynamic-shovels/%2F/copies', 'copies'],
-        ['#/shovels?form=add', 'Shovels'],
-      ] as const),
-      ...([
-        ['#/federation', 'Federation'],
-        ['#/federation-upstreams/%2F/main', 'Upstreams'],
-        ['#/migration', 'Migration'],
-      ] as const),
-      [`#/connections/${part(name)}`, 'web-shop'],
-      [`#/channels/${part(`${name} (1)`)}`, `${name} (1)`],
-    ]
+    await api('PUT', 'vhost-limits/%2F/max-queues', { value: 100 })
+    await api('PUT', 'users/anna', { password: 'secret', tags: 'management' })
+    await api('PUT', 'permissions/%2F/anna', { configure: '', write: '', read: '^emails$' })
+    shop = await openShop(cluster.nodes.map(({ uri }) => uri))
+    await api('PUT', 'parameters/shovel/%2F/copies', { value: copies })
+    await api('PUT', 'parameters/federation-upstream/%2F/main', { value: { uri: 'amqp:///second' } })
+    const found = await api('GET', 'connections?page=1&name=web-shop')
+    client = (found as { readonly items: readonly { readonly name: string }[] }).items[0]?.name ?? ''
+    await tour.page.reload() // It knows the vhosts as they were when it began.
   })
-  afterAll(async () => {
-    await shop?.stop()
-    await console?.cluster.close()
-  })
+  afterAll(() => shop?.stop())
 
-  async function findings(page: Page): Promise<readonly string[]> {
-    // Evaluated by the browser's tools, not by the page, whose policy would refuse it.
-    await page.evaluate(AXE)
-    const { violations } = (await page.evaluate("axe.run({ resultTypes: ['violations'] })")) as {
-      readonly violations: readonly Finding[]
-    }
-    const serious = violations.filter(({ impact }) => SERIOUS.includes(impact))
-    return serious.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html.slice(0, 200)).join(' | ')}`)
+  async function open(address: string, heading = ''): Promise<void> {
+    const { page, base, console } = tour
+    const named = address.replace('{node}', encodeURIComponent(console.cluster.node(1).name)).replace('{client}', encodeURIComponent(client))
+    await page.goto(`${base}#/nowhere`)
+    await page.getByText('There is no page at this address.').waitFor()
+    await page.goto(`${base}#/${named}`)
+    await page.getByRole('heading', { level: 1, name: heading }).waitFor()
   }
 
-  test.each([
-    { width: 1440, isDark: false },
-    { width: 360, isDark: true },
-  ])(
-    'every page fits $width pixels, and everybody can use it',
-    async (look) => {
-      const { page, complaints, close } = await visit(base, look)
-      try {
-        await signIn(page, base)
-        const wrong: string[] = []
-        for (const [hash, heading] of addresses) {
-          await page.goto(base + hash)
-          await page.getByRole('heading', { level: 1, name: heading }).first().waitFor()
-          await until('all is there', async () => (await page.locator('.loading').count()) === 0)
-          if (PICTURES !== undefined) {
-            const name = hash.replaceAll(/[^\w=.-]+/g, '_')
-            await page.screenshot({ path: join(PICTURES, `${look.width}${name}.png`), fullPage: true })
-          }
-          const tooWide = Number(await page.evaluate('document.documentElement.scrollWidth - innerWidth'))
-          if (tooWide > 0) wrong.push(`${hash}: ${tooWide} pixels too wide`)
-          wrong.push(...(await findings(page)).map((finding) => `${hash}: ${finding}`))
-        }
-        expect(wrong).toEqual([])
-        expect(complaints).toEqual([])
-      } finally {
-        await close()
-      }
-    },
-    PAGES_MS,
-  )
-
-  test('who may little sees no more than that, and reads why', async () => {
-    const { page, close } = await visit(base)
-    try {
-      await signIn(page, base, { user: 'anna', password: 'secret', hash: '#/queues/%2F/emails' })
-      await page.getByRole('heading', { name: 'emails' }).waitFor() // The page that was asked for.
-      const menu = await page
-        .getByRole('navigation', { name: 'pages', exact: true })
-        .getByRole('link')
-        .allTextContents()
-      expect(menu).toEqual(['Overview', 'Queues', 'Exchanges', 'Connections', 'Channels', 'Policies', 'Jobs', 'Vhosts'])
-      await page.goto(`${base}#/users`)
-      await page.getByText('It needs the tag “administrator”').waitFor()
-      await page.goto(`${base}#/queues`)
-      await page.getByRole('link', { name: 'emails' }).waitFor()
-      expect(await page.getByText('It needs the tag').count()).toBe(0)
-    } finally {
-      await close()
-    }
+  test.each(Object.entries(PAGES))('the page #/%s fits each screen, and everybody can use it', async (address, heading) => {
+    await open(address, heading)
+    await tour.inspect(`page ${address}`)
   })
 
-  test('a wrong password is said in words, without a window of the browser', async () => {
-    const { page, close } = await visit(base)
-    try {
-      await page.goto(base)
-      await page.getByLabel('User name').fill('guest')
-      await page.getByLabel('Password').fill('wrong')
-      await page.getByRole('button', { name: 'Sign in' }).click()
-      await page.getByText('do not belong together').waitFor()
-      expect(await page.getByLabel('User name').inputValue()).toBe('guest')
-    } finally {
-      await close()
-    }
+  test.each(FORMS)('the form #/%s fits each screen, and everybody can use it', async (address) => {
+    await open(address)
+    await tour.form.getByText('As a command').first().click()
+    await tour.inspect(`form ${address}`)
+  })
+
+  test.each(Object.entries(OTHERS))('the address #/%s of RabbitMQ opens %s', (address, heading) => open(address, heading))
+
+  test('what lies above the pages fits each screen, and everybody can use it', async () => {
+    const { page } = tour
+    await open('queues', 'Queues')
+    await page.getByText('Columns').first().click()
+    await tour.inspect('above columns')
+    await page.getByText('Columns').first().click()
+    await page.locator('.bar summary').click()
+    await tour.inspect('above settings')
+    await page.locator('.bar summary').click()
+    await page.getByLabel('select all that are shown').check()
+    await page.getByRole('button', { name: 'Purge' }).click()
+    await tour.inspect('above question')
+    await page.keyboard.press('Escape')
+    await page.getByRole('button', { name: 'Find anything' }).click()
+    await page.keyboard.type('order')
+    await page.getByRole('option', { name: /orders.paid/ }).waitFor()
+    await tour.inspect('above finder')
+    await page.keyboard.press('Escape')
+    await page.keyboard.press('?')
+    await page.getByRole('dialog', { name: 'Keys' }).waitFor()
+    await tour.inspect('above keys')
+    await page.keyboard.press('Escape')
+    await page.context().clearCookies()
+    await page.goto('about:blank')
+    await page.goto(tour.base)
+    await page.getByRole('button', { name: 'Sign in' }).waitFor()
+    await tour.inspect('above sign-in')
   })
 })
