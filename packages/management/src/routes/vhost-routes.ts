@@ -14,6 +14,7 @@ import {
   vhostLimitReached,
   vhostTagsCommand,
 } from '@warren/operations'
+import { has } from '../access/visitor.ts'
 import { queueCounters } from '../answers/queue-json.ts'
 import type { Counters } from '../answers/rates.ts'
 import { selected, withColumns } from '../answers/selection.ts'
@@ -36,8 +37,12 @@ export const VHOST_ROUTES: Resources = {
   '/vhosts/:vhost/start/:node': { POST: endpoint('administrator', startVhost) },
 }
 
+/** Who monitors sees names and totals of all, also of those without permissions (RabbitMQ). */
 async function listVhosts(call: Call): Promise<Answer> {
-  return selected(await vhostsJson(call, vhostsOf(call)), call.query)
+  const seen = has(call.visitor, 'monitoring')
+    ? [...call.app.metadata.vhosts()].map(({ name }) => name)
+    : vhostsOf(call)
+  return selected(await vhostsJson(call, seen), call.query)
 }
 
 async function showVhost(call: Call): Promise<Answer> {
