@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact'
 import type { Table } from '../state/shapes.ts'
 import { exactText } from '../text/exact-json.ts'
-import { Name } from './name.tsx'
+import { Name, shown } from './name.tsx'
 
 export interface Stat {
   readonly name: string
@@ -37,7 +37,7 @@ export function Facts({ facts }: { readonly facts: readonly (Fact | undefined)[]
         fact === undefined || fact[1] === undefined || fact[1] === null ? null : (
           <div key={fact[0]}>
             <dt>{fact[0]}</dt>
-            <dd>{fact[1]}</dd>
+            <dd>{shown(fact[1])}</dd>
           </div>
         ),
       )}

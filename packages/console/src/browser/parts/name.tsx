@@ -1,6 +1,8 @@
 /** Text of users. It can end a line at its dots, and shows what would be invisible. */
+
 import type { ComponentChildren, JSX } from 'preact'
-import { breakable, visibleParts } from '../text/visible-text.ts'
+import { hasVhosts } from '../state/cluster.ts'
+import { breakable, visibleParts, visibleText } from '../text/visible-text.ts'
 
 export function Name({ text }: { readonly text: string }): JSX.Element {
   return (
@@ -10,6 +12,11 @@ export function Name({ text }: { readonly text: string }): JSX.Element {
       )}
     </bdi>
   )
+}
+
+/** For places that take anything: a plain text may be a user's, so what is invisible in it becomes a mark. */
+export function shown(content: ComponentChildren): ComponentChildren {
+  return typeof content === 'string' ? visibleText(content) : content
 }
 
 function pieces(text: string): ComponentChildren {
@@ -25,11 +32,20 @@ export function ObjectLink({ to, name }: { readonly to: string; readonly name: s
   )
 }
 
+/** Below a name, where a list has no room for the column of vhosts. */
+export function InVhost({ vhost }: { readonly vhost: string }): JSX.Element | null {
+  return hasVhosts.value ? (
+    <small class="quiet in-vhost">
+      in <Name text={vhost} />
+    </small>
+  ) : null
+}
+
 /** Small words for what something is; `title` says more. */
 export function Tag({ text, tone, title }: { readonly text: string; readonly tone?: Tone; readonly title?: string }) {
   return (
     <span class={`tag ${tone ?? ''}`} title={title}>
-      {text}
+      {visibleText(text)}
     </span>
   )
 }

@@ -1,7 +1,9 @@
 /** What has to be said in words: errors, empty lists, pages that cannot be shown. */
+
 import type { ComponentChildren, JSX } from 'preact'
 import type { ApiError } from '../state/api.ts'
 import { Icon } from './icon.tsx'
+import { shown } from './name.tsx'
 import { Similar } from './similar.tsx'
 
 interface NoticeProps {
@@ -15,8 +17,8 @@ export function Notice({ tone, title, children }: NoticeProps): JSX.Element {
     <div class={`notice ${tone}`} role={tone === 'bad' ? 'alert' : undefined}>
       {tone === 'plain' ? null : <Icon name={tone === 'good' ? 'good' : 'warning'} />}
       <div>
-        {title === undefined ? null : <strong>{title}</strong>}
-        {children === undefined ? null : <div>{children}</div>}
+        {title === undefined ? null : <strong>{shown(title)}</strong>}
+        {children === undefined ? null : <div>{shown(children)}</div>}
       </div>
     </div>
   )

@@ -1,9 +1,11 @@
 /** A form beside the page that it belongs to, at an address of its own: `?form=add`. */
+
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { address, changeQuery } from '../../state/address-bar.ts'
 import { hashOf } from '../../text/address.ts'
 import { Icon } from '../icon.tsx'
+import { Name } from '../name.tsx'
 
 export function openForm(): string | undefined {
   return address.value.query['form']
@@ -60,7 +62,9 @@ export function Panel({ title, children, parameter }: PanelProps): JSX.Element {
       }}
     >
       <header>
-        <h2>{title}</h2>
+        <h2>
+          <Name text={title} />
+        </h2>
         <button type="button" class="plain" aria-label="Close" onClick={close}>
           <Icon name="close" />
         </button>
