@@ -30,6 +30,7 @@ export function Keys(): JSX.Element | null {
   const wentAtMs = useRef(Number.NEGATIVE_INFINITY)
   useEffect(() => {
     const press = (event: KeyboardEvent): void => {
+      if (event.key === 'Escape') closeMenus()
       const isSearch = event.key.toLowerCase() === 'k' && (event.ctrlKey || event.metaKey)
       if (!isSearch && (event.ctrlKey || event.metaKey || event.altKey || isTyping(event.target))) return
       const place = event.timeStamp - wentAtMs.current < TOGETHER_MS ? PLACES[event.key] : undefined
@@ -46,6 +47,14 @@ export function Keys(): JSX.Element | null {
     return () => document.removeEventListener('keydown', press)
   }, [])
   return isListed.value ? <KeyList /> : null
+}
+
+/** The sheets below “Columns” and the user's name. */
+function closeMenus(): void {
+  for (const menu of document.querySelectorAll<HTMLDetailsElement>('details.menu[open]')) {
+    menu.open = false
+    menu.querySelector('summary')?.focus()
+  }
 }
 
 function isTyping(target: EventTarget | null): boolean {

@@ -10,11 +10,13 @@ export interface Live<Value> {
   /** Of the last look that got an answer. */
   readonly value: Value | undefined
   readonly seenAtMs: number
+  /** That `value` is the answer to. */
+  readonly path: string
   /** Of the last look, when it failed. */
   readonly error: ApiError | undefined
 }
 
-const NOTHING = { value: undefined, seenAtMs: 0, error: undefined } as const
+const NOTHING = { value: undefined, seenAtMs: 0, path: '', error: undefined } as const
 const changes = signal(0)
 /** When the newest answer came, and whether the last call got none. */
 export const lastAnswer = signal<{ readonly atMs: number; readonly isLost: boolean }>({
@@ -92,7 +94,7 @@ class Watch<Value> {
       const value = await ask<Value>(this.#path, { signal: this.#abort.signal, headers: this.#age() })
       this.#failures = 0
       lastAnswer.value = { atMs: Date.now(), isLost: false }
-      this.#tell(() => ({ value, seenAtMs: Date.now(), error: undefined }))
+      this.#tell(() => ({ value, seenAtMs: Date.now(), path: this.#path, error: undefined }))
     } catch (error) {
       if (this.#abort.signal.aborted) return
       const failure = error instanceof ApiError ? error : new ApiError(0, String(error))

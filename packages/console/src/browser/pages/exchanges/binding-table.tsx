@@ -18,8 +18,6 @@ interface BindingTableProps {
   readonly mayUnbind: boolean
 }
 
-const SHOWN_MAX = 200
-
 export function BindingTable({ live, end, mayUnbind }: BindingTableProps): JSX.Element {
   const { value: bindings, error } = live
   if (bindings === undefined) return error === undefined ? <Loading /> : <Failure error={error} what="bindings" />
@@ -49,16 +47,7 @@ export function BindingTable({ live, end, mayUnbind }: BindingTableProps): JSX.E
         ),
     },
   ]
-  return (
-    <>
-      <Table label="Bindings" columns={columns} rows={bindings.slice(0, SHOWN_MAX)} keyOf={bindingKey} />
-      {bindings.length > SHOWN_MAX ? (
-        <p class="quiet">
-          The first {SHOWN_MAX} of {bindings.length}.
-        </p>
-      ) : null}
-    </>
-  )
+  return <Table label="Bindings" columns={columns} rows={bindings} keyOf={bindingKey} />
 }
 
 export function bindingKey({ source, destination, destination_type: type, properties_key: key }: Binding): string {

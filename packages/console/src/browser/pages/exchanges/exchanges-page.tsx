@@ -4,7 +4,7 @@ import { PerSecond } from '../../parts/amount.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { ListPage } from '../../parts/list/list-page.tsx'
-import { ObjectLink, Tag } from '../../parts/name.tsx'
+import { InVhost, ObjectLink, Tag } from '../../parts/name.tsx'
 import { hasVhosts } from '../../state/cluster.ts'
 import { type Exchange, rateOf } from '../../state/shapes.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
@@ -25,7 +25,12 @@ const rate = (field: string, title: string): Column<Exchange> => ({
 const COLUMNS: readonly Column<Exchange>[] = [
   {
     ...{ id: 'name', title: 'Name', fields: ['name', 'vhost'], sort: 'name', isHead: true },
-    cell: (exchange) => <ObjectLink to={exchangeKey(exchange)} name={exchange.name} />,
+    cell: (exchange) => (
+      <>
+        <ObjectLink to={exchangeKey(exchange)} name={exchange.name} />
+        <InVhost vhost={exchange.vhost} />
+      </>
+    ),
     text: ({ name }) => name,
   },
   {

@@ -2,7 +2,7 @@
 import { Count, PerSecond } from '../../parts/amount.tsx'
 import { Sparkline } from '../../parts/chart/sparkline.tsx'
 import type { Column } from '../../parts/list/column.ts'
-import { ObjectLink, State } from '../../parts/name.tsx'
+import { InVhost, ObjectLink, State } from '../../parts/name.tsx'
 import { hasNodes, hasVhosts } from '../../state/cluster.ts'
 import { type Queue, rateOf } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
@@ -35,7 +35,12 @@ const rate = (field: string, title: string, more: Partial<Column<Queue>> = {}): 
 const ALL: readonly Column<Queue>[] = [
   {
     ...{ id: 'name', title: 'Name', fields: ['name', 'vhost'], sort: 'name', isHead: true },
-    cell: (queue) => <ObjectLink to={queueKey(queue)} name={queue.name} />,
+    cell: (queue) => (
+      <>
+        <ObjectLink to={queueKey(queue)} name={queue.name} />
+        <InVhost vhost={queue.vhost} />
+      </>
+    ),
     text: ({ name }) => name,
   },
   {

@@ -1,4 +1,5 @@
 /** Policies of users and operators, in the order in which they count. */
+
 import type { JSX } from 'preact'
 import { Arguments } from '../../parts/facts.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
@@ -11,10 +12,15 @@ import { isAdministrator, isPolicymaker } from '../../state/session.ts'
 import type { Policy } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { VhostChoice, vhostPath } from '../vhost-choice.tsx'
+import { useFollowers } from './followers.ts'
 import { PolicyForm, type PolicyKind } from './policy-form.tsx'
 import { askToDeletePolicy } from './policy-questions.ts'
 
-function columns(kind: PolicyKind, isChangeable: boolean): readonly Column<Policy>[] {
+function columns(
+  kind: PolicyKind,
+  isChangeable: boolean,
+  followers: (policy: Policy) => string,
+): readonly Column<Policy>[] {
   const all: readonly Column<Policy>[] = [
     {
       ...{ id: 'name', title: 'Name', fields: ['name', 'vhost'], sort: 'name', isHead: true },
@@ -53,6 +59,7 @@ function columns(kind: PolicyKind, isChangeable: boolean): readonly Column<Polic
       cell: ({ definition }) => <Arguments table={definition} />,
       text: ({ definition }) => JSON.stringify(definition),
     },
+    { id: 'followers', title: 'Holds for', fields: [], cell: followers, text: followers },
     {
       ...{ id: 'priority', title: 'Priority', fields: ['priority'], sort: 'priority', isNumber: true, isMain: true },
       cell: ({ priority }) => priority,
@@ -74,6 +81,7 @@ export function PoliciesPage(): JSX.Element {
   const kind: PolicyKind = address.value.query['kind'] === 'operator' ? 'operator-policies' : 'policies'
   const isOperators = kind === 'operator-policies'
   const isChangeable = isOperators ? isAdministrator.value : isPolicymaker.value
+  const followers = useFollowers(kind)
   return (
     <>
       <nav class="tabs" aria-label="whose policies">
@@ -91,7 +99,7 @@ export function PoliciesPage(): JSX.Element {
         path={vhostPath(kind)}
         isPaged={false}
         sort="-priority"
-        columns={columns(kind, isChangeable)}
+        columns={columns(kind, isChangeable, followers)}
         keyOf={({ vhost, name }) => `${vhost} ${name}`}
         nameOf={({ name, pattern }) => `${name} ${pattern}`}
         filters={<VhostChoice />}

@@ -7,8 +7,9 @@ import type { PolicyKind } from './policy-form.tsx'
 export function askToDeletePolicy(kind: PolicyKind, { vhost, name, pattern }: Policy, onDone?: () => void): void {
   askFirst({
     title: `Delete policy ${name}?`,
+    vhost,
     lines: [
-      `What matches “${pattern}” in vhost ${vhost} follows the policy with the next priority, or none`,
+      `What matches “${pattern}” follows the policy with the next priority, or none`,
       'Queues that were mirrored by it alone keep their messages on one node',
     ],
     button: 'Delete policy',

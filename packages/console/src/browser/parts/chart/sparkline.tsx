@@ -20,7 +20,7 @@ export function Sparkline({
   if (value !== undefined && trail.at(-1)?.atMs !== atMs) trail.push({ atMs, value })
   if (trail.length > POINTS_MAX) trail.shift()
   const [first, last] = [trail[0], trail.at(-1)]
-  if (first === undefined || last === undefined || trail.length < 2) return <span class="quiet">–</span>
+  if (first === undefined || last === undefined || trail.length < 2) return <span class="spark quiet">–</span>
   const values = trail.map((point) => point.value)
   const [lowest, highest] = [Math.min(...values), Math.max(...values)]
   const x = (at: number): number => ((at - first.atMs) / (last.atMs - first.atMs)) * (WIDTH - 2) + 1

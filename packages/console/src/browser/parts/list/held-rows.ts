@@ -1,4 +1,4 @@
-/** Rows that keep their places while somebody points at them, types in them or marks text in them. */
+/** Rows that keep their places while somebody points at them, moves through them by keys or marks text in them. */
 import { useRef, useState } from 'preact/hooks'
 
 export interface HeldRows<Row> {
@@ -17,7 +17,7 @@ export function useHeldRows<Row>(fresh: readonly Row[], keyOf: (row: Row) => str
   const shown = useRef<{ view: string; rows: readonly Row[] }>({ view, rows: fresh })
   const area = useRef({ isPointed: false })
   area.current.isPointed = isPointed
-  const isHeld = (isPointed || hasMark()) && shown.current.view === view && shown.current.rows.length > 0
+  const isHeld = (isPointed || hasMark() || hasFocus()) && shown.current.view === view && shown.current.rows.length > 0
   const rows = isHeld ? inPlace(shown.current.rows, fresh, keyOf) : fresh
   shown.current = { view, rows }
   const isOld = rows !== fresh && !hasSameOrder(rows, fresh, keyOf)
@@ -60,4 +60,9 @@ function hasMark(): boolean {
   const { anchorNode } = selection
   const element = anchorNode instanceof Element ? anchorNode : anchorNode?.parentElement
   return element?.closest('tbody') != null
+}
+
+/** By keys: a click leaves the focus behind in a row, too, long after the pointer has gone. */
+function hasFocus(): boolean {
+  return document.querySelector('tbody :focus-visible') !== null
 }

@@ -12,7 +12,7 @@ import { type Column, shownColumns } from './column.ts'
 import { useHeldRows } from './held-rows.ts'
 import { ListTools } from './list-tools.tsx'
 import { Pages } from './pages.tsx'
-import { type Selection, selectHere, selectionOf, selectionQuery } from './selection.ts'
+import { foundHere, type Selection, selectHere, selectionOf, selectionQuery } from './selection.ts'
 import { Table } from './table.tsx'
 
 export interface ListPageProps<Row> {
@@ -33,8 +33,8 @@ export interface ListPageProps<Row> {
   readonly fields?: readonly string[]
   readonly filters?: ComponentChildren
   readonly actions?: ComponentChildren
-  /** What can be done with those that are selected. */
-  readonly bulk?: (rows: readonly Row[], clear: () => void) => ComponentChildren
+  /** What can be done with those that are selected. `keep`: those that stay so, for it has failed with them. */
+  readonly bulk?: (rows: readonly Row[], keep: (failed?: readonly Row[]) => void) => ComponentChildren
   /** What to say when there is none at all. */
   readonly empty: ComponentChildren
 }
@@ -46,7 +46,7 @@ export function ListPage<Row>(props: ListPageProps<Row>): JSX.Element {
   const shown = shownColumns(columns, chosen)
   const wanted = selectionOf(address.value.query, props.sort)
   const { live, page, error } = usePage(props, shown, wanted)
-  const { rows, isOld, release, watch } = useHeldRows(page?.items ?? [], keyOf, JSON.stringify([props.path, wanted]))
+  const { rows, isOld, release, watch } = useHeldRows(page?.items ?? [], keyOf, JSON.stringify([live.path, wanted]))
   const picked = rows.filter((row) => selected.has(keyOf(row)))
   return (
     <>
@@ -59,7 +59,8 @@ export function ListPage<Row>(props: ListPageProps<Row>): JSX.Element {
       <ListTools
         {...{ noun, filters, columns, shown, wanted, path: pathOf(props, columns, wanted) }}
         isPaged={props.isPaged}
-        rows={page?.items ?? []}
+        plural={props.plural ?? `${noun}s`}
+        rows={Array.isArray(live.value) && error === undefined ? foundHere<Row>(live.value, wanted, props.nameOf) : []}
         isWrong={error !== undefined && wanted.name !== ''}
         onChoose={(next) => {
           chooseColumns(noun, next)
@@ -69,7 +70,8 @@ export function ListPage<Row>(props: ListPageProps<Row>): JSX.Element {
       />
       {bulk === undefined || picked.length === 0 ? null : (
         <div class="bulk">
-          <b>{counted(picked.length, noun, props.plural)} selected</b> {bulk(picked, () => select(new Set()))}
+          <b>{counted(picked.length, noun, props.plural)} selected</b>{' '}
+          {bulk(picked, (failed = []) => select(new Set(failed.map(keyOf))))}
           <button type="button" class="plain" onClick={() => select(new Set())}>
             Clear
           </button>

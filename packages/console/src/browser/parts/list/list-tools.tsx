@@ -1,10 +1,12 @@
 /** What stands above a list: its filter, its columns, and a file of what is found. */
+
 import type { ComponentChildren, JSX } from 'preact'
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { changeQuery } from '../../state/address-bar.ts'
 import { ask, reasonOf } from '../../state/api.ts'
 import type { Page } from '../../state/shapes.ts'
 import { csvOf, fileName } from '../../text/csv.ts'
+import { visibleText } from '../../text/visible-text.ts'
 import { save } from '../download.ts'
 import { Icon } from '../icon.tsx'
 import type { Column } from './column.ts'
@@ -12,6 +14,7 @@ import type { Selection } from './selection.ts'
 
 interface ToolsProps<Row> {
   readonly noun: string
+  readonly plural: string
   readonly columns: readonly Column<Row>[]
   readonly shown: readonly Column<Row>[]
   readonly chosen: ReadonlyMap<string, boolean>
@@ -22,6 +25,7 @@ interface ToolsProps<Row> {
   /** With all columns. */
   readonly path: string
   readonly isPaged: boolean
+  /** Of a list that the API gives whole: all that the filter finds. */
   readonly rows: readonly Row[]
 }
 
@@ -43,17 +47,19 @@ export function ListTools<Row>(props: ToolsProps<Row>): JSX.Element {
         </summary>
         <fieldset class="sheet">
           <legend>Columns</legend>
-          {columns.map(({ id, title, isHead }) => (
-            <label key={id}>
-              <input
-                type="checkbox"
-                checked={shown.some((column) => column.id === id)}
-                disabled={isHead}
-                onChange={(event) => onChoose(new Map([...chosen, [id, event.currentTarget.checked]]))}
-              />
-              {title}
-            </label>
-          ))}
+          {columns
+            .filter(({ title }) => title !== '')
+            .map(({ id, title, isHead }) => (
+              <label key={id}>
+                <input
+                  type="checkbox"
+                  checked={shown.some((column) => column.id === id)}
+                  disabled={isHead}
+                  onChange={(event) => onChoose(new Map([...chosen, [id, event.currentTarget.checked]]))}
+                />
+                {visibleText(title)}
+              </label>
+            ))}
         </fieldset>
       </details>
       <FileButton {...props} />
@@ -63,8 +69,12 @@ export function ListTools<Row>(props: ToolsProps<Row>): JSX.Element {
 
 function NameFilter({ noun, name, isWrong }: { noun: string; name: string; isWrong: boolean }): JSX.Element {
   const [timer, setTimer] = useState<ReturnType<typeof setTimeout> | undefined>(undefined)
+  // The address follows the keys a moment later: until then the field has what is typed, not what the address says.
+  const [typed, setTyped] = useState(name)
+  useEffect(() => setTyped(name), [name])
+  useEffect(() => () => clearTimeout(timer), [timer])
   const type = (text: string): void => {
-    clearTimeout(timer)
+    setTyped(text)
     setTimer(setTimeout(() => changeQuery({ name: text, page: undefined }), TYPING_MS))
   }
   return (
@@ -74,7 +84,7 @@ function NameFilter({ noun, name, isWrong }: { noun: string; name: string; isWro
       <input
         type="search"
         placeholder={`Name of the ${noun}, or /pattern/`}
-        value={name}
+        value={typed}
         aria-invalid={isWrong}
         title={isWrong ? 'This is no regular expression' : undefined}
         onInput={(event) => type(event.currentTarget.value)}
@@ -83,7 +93,7 @@ function NameFilter({ noun, name, isWrong }: { noun: string; name: string; isWro
   )
 }
 
-function FileButton<Row>({ noun, columns, path, isPaged, rows }: ToolsProps<Row>): JSX.Element {
+function FileButton<Row>({ plural, columns, path, isPaged, rows }: ToolsProps<Row>): JSX.Element {
   const [state, setState] = useState('')
   const run = async (): Promise<void> => {
     setState('Asking …')
@@ -92,7 +102,7 @@ function FileButton<Row>({ noun, columns, path, isPaged, rows }: ToolsProps<Row>
       const texts = columns.flatMap(({ title, text }) => (text === undefined ? [] : [{ title, text }]))
       const lines = all.map((row) => texts.map(({ text }) => text(row)))
       const header = texts.map(({ title }) => title)
-      save(fileName([`${noun}s`], 'csv'), 'text/csv', csvOf(header, lines))
+      save(fileName([plural], 'csv'), 'text/csv', csvOf(header, lines))
       setState('')
     } catch (error) {
       setState(reasonOf(error))

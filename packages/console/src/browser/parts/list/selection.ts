@@ -39,14 +39,21 @@ export function selectionQuery({ name, sort, page }: Selection): Readonly<Record
 }
 
 /** Throws SyntaxError for a pattern that is none. */
-export function selectHere<Row>(
+export function foundHere<Row>(
   rows: readonly Row[],
-  { name, sort, page }: Selection,
+  { name, sort }: Selection,
   nameOf: (row: Row) => string,
-): Page<Row> {
+): readonly Row[] {
   const matches = matcher(name)
   const found = rows.filter((row) => matches(nameOf(row)))
   if (sort !== '') found.sort(orderOf(sort.replace(/^-/, '').split('.'), sort.startsWith('-') ? -1 : 1))
+  return found
+}
+
+/** One page of them. Throws as `foundHere`. */
+export function selectHere<Row>(rows: readonly Row[], wanted: Selection, nameOf: (row: Row) => string): Page<Row> {
+  const { page } = wanted
+  const found = foundHere(rows, wanted, nameOf)
   const pages = Math.max(1, Math.ceil(found.length / PAGE_SIZE))
   const shown = Math.min(page, pages)
   return {

@@ -1,6 +1,11 @@
 /** Rows and columns. Sorted by its headings, if `onSort` is there. */
+
 import type { JSX } from 'preact'
+import { useLayoutEffect, useRef } from 'preact/hooks'
+import { countText } from '../../text/amounts.ts'
+import { shown } from '../name.tsx'
 import type { Column } from './column.ts'
+import { ROWS_MAX } from './selection.ts'
 
 export interface TableProps<Row> {
   readonly label: string
@@ -18,12 +23,16 @@ export interface TableProps<Row> {
 
 export function Table<Row>(props: TableProps<Row>): JSX.Element {
   const { label, columns, rows, keyOf, atMs = 0, selected, onSelect } = props
+  const table = useRef<HTMLTableElement>(null)
+  useLayoutEffect(() => {
+    if (table.current !== null) keepWidths(table.current)
+  })
   return (
     <div class="scroll">
-      <table class="list" aria-label={label} {...props.watch}>
+      <table ref={table} class="list" aria-label={label} {...props.watch}>
         <Head {...props} />
         <tbody>
-          {rows.map((row) => {
+          {rows.slice(0, ROWS_MAX).map((row) => {
             const key = keyOf(row)
             return (
               <tr key={key} class={selected?.has(key) === true ? 'selected' : undefined}>
@@ -45,12 +54,30 @@ export function Table<Row>(props: TableProps<Row>): JSX.Element {
           })}
         </tbody>
       </table>
+      {rows.length > ROWS_MAX ? (
+        <p class="quiet">
+          The first {ROWS_MAX} of {countText(rows.length)}.
+        </p>
+      ) : null}
     </div>
   )
 }
 
+/** Room for `999/s` and `1,000` from the beginning. */
+const DIGITS_MIN = 5
+
+/** A column of numbers stays as wide as it once was: else the others move, and their rows wrap anew, with each look. */
+function keepWidths({ tHead, tBodies }: HTMLTableElement): void {
+  const rows = [...(tBodies[0]?.rows ?? [])]
+  for (const head of tHead?.querySelectorAll<HTMLTableCellElement>('.number') ?? []) {
+    const lengths = rows.map(({ cells }) => cells[head.cellIndex]?.textContent?.length ?? 0)
+    const before = Number(head.style.getPropertyValue('--digits'))
+    head.style.setProperty('--digits', String(Math.max(DIGITS_MIN, before, ...lengths)))
+  }
+}
+
 function Value<Row>({ column, row, atMs }: { column: Column<Row>; row: Row; atMs: number }): JSX.Element {
-  const content = column.cell(row, atMs)
+  const content = shown(column.cell(row, atMs))
   if (column.isHead === true)
     return (
       <th scope="row" class={classOf(column)}>
@@ -79,7 +106,7 @@ function Head<Row>({ columns, rows, keyOf, sort = '', onSort, selected, onSelect
         {columns.map((column) => (
           <th key={column.id} scope="col" class={classOf(column)} aria-sort={orderOf(column, sort)}>
             {column.sort === undefined || onSort === undefined ? (
-              column.title
+              shown(column.title)
             ) : (
               <button type="button" class="sort" onClick={() => onSort(nextSort(column, sort))}>
                 {column.title}

@@ -1,0 +1,30 @@
+/** For how many queues and exchanges each policy holds. Asked once, and after a change: it takes all their names. */
+import { withQuery } from '../../state/api.ts'
+import { useLive } from '../../state/live.ts'
+import type { Policy, Queue } from '../../state/shapes.ts'
+import { counted, UNKNOWN } from '../../text/amounts.ts'
+import { vhostPath } from '../vhost-choice.tsx'
+import type { PolicyKind } from './policy-form.tsx'
+
+type Follower = Pick<Queue, 'vhost' | 'policy' | 'operator_policy'>
+
+/** `2 queues, 1 exchange` */
+export function useFollowers(kind: PolicyKind): (policy: Policy) => string {
+  const field = kind === 'policies' ? 'policy' : 'operator_policy'
+  const query = { disable_stats: true, columns: `vhost,${field}` }
+  const queues = useLive<readonly Follower[]>(withQuery(vhostPath('queues'), query), false).value
+  const exchanges = useLive<readonly Follower[]>(withQuery(vhostPath('exchanges'), query), false).value
+  if (queues === undefined || exchanges === undefined) return () => UNKNOWN
+  const byPolicy = (all: readonly Follower[]) => Map.groupBy(all, (one) => JSON.stringify([one.vhost, one[field]]))
+  const sorts = [
+    ['queue', byPolicy(queues)],
+    ['exchange', byPolicy(exchanges)],
+  ] as const
+  return ({ vhost, name }) => {
+    const words = sorts.flatMap(([noun, groups]) => {
+      const found = groups.get(JSON.stringify([vhost, name]))
+      return found === undefined ? [] : [counted(found.length, noun)]
+    })
+    return words.length === 0 ? 'none' : words.join(', ')
+  }
+}
