@@ -36,8 +36,14 @@ export function UserPage({ name }: { readonly name: string }): JSX.Element {
                 <Tag key={tag} text={tag} tone="quiet" />
               ))}{' '}
               <span class="quiet">
-                Last came <LastLogin user={user} />,{' '}
-                <a href={hashOf(['connections'], { user: name })}>its connections</a>
+                {user.last_login == null ? (
+                  'Has not come since the nodes started'
+                ) : (
+                  <>
+                    Last came <LastLogin user={user} />
+                  </>
+                )}
+                , <a href={hashOf(['connections'], { user: name })}>its connections</a>
               </span>
             </>
           )

@@ -35,7 +35,7 @@ const ALL: readonly Column<Parameter>[] = [
     text: ({ value }) => shownJson(value),
   },
   {
-    ...{ id: 'delete', title: '', fields: [] },
+    ...{ id: 'delete', title: '', fields: [], isMain: true },
     cell: (upstream) => (
       <button type="button" class="plain small" onClick={() => askToDelete(upstream)}>
         Delete

@@ -51,7 +51,11 @@ function commonColumns(hrefOf: (index: number) => string): readonly Column<Messa
   return [
     {
       ...{ id: 'index', title: 'Index', fields: [], isHead: true },
-      cell: ({ index }) => <a href={hrefOf(index)}>{String(index)}</a>,
+      cell: ({ index }) => (
+        <a class="whole" href={hrefOf(index)}>
+          {String(index)}
+        </a>
+      ),
     },
     {
       ...{ id: 'state', title: 'State', fields: [] },

@@ -153,7 +153,7 @@ function Search({ wanted, onAgain }: { readonly wanted: Wanted; readonly onAgain
   )
   return (
     <form class="search" onSubmit={submit}>
-      {field('contains', 'Contains', wanted.contains, 'in body, key, headers, properties')}
+      {field('contains', 'Contains', wanted.contains, 'in body, key, headers')}
       {field('key', 'Routing key', wanted.routingKey, 'exactly')}
       {field('header', 'Header', wanted.header, 'name, or name=value')}
       {field('from', 'From', wanted.from, 'index, or 2026-12-22T14:03Z')}

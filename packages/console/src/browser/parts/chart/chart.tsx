@@ -13,6 +13,8 @@ interface ChartProps {
 }
 
 const HEIGHT = 168
+/** Above and below the lines. The word that stands in for them is as high, so that nothing moves when they come. */
+const MARGINS = 20
 const TABLE_ROWS = 12
 
 export function Chart({ title, series, text, height = HEIGHT }: ChartProps): JSX.Element {
@@ -38,17 +40,18 @@ export function Chart({ title, series, text, height = HEIGHT }: ChartProps): JSX
     <figure class="chart">
       <figcaption>
         <h3>{title}</h3>
+        <span class="quiet">{pointerMs === undefined || isEmpty ? null : <At ms={pointerMs} />}</span>
         <Legend series={series} text={text} atMs={pointerMs} />
       </figcaption>
       <div ref={area} class="plot" onPointerMove={follow} onPointerLeave={() => setPointerMs(undefined)}>
         {isEmpty ? (
-          <p class="quiet" style={{ height: `${height}px` }}>
+          <p class="quiet" style={{ height: `${height + MARGINS}px` }}>
             The line begins with the next looks, in a few seconds.
           </p>
         ) : null}
         {isEmpty ? null : <Lines frame={frame} series={series} pointerMs={pointerMs} />}
       </div>
-      {isEmpty ? null : <Numbers title={title} series={series} text={text} />}
+      <Numbers title={title} series={series} text={text} />
     </figure>
   )
 }
@@ -66,18 +69,18 @@ function Lines({
   const { step } = axisOf(end)
   const marks = Array.from({ length: Math.round(end / step) + 1 }, (_, index) => index * step)
   return (
-    <svg width={width} height={height + 20} viewBox={`0 -16 ${width} ${height + 20}`} aria-hidden="true">
+    <svg width={width} height={height + MARGINS} viewBox={`0 -16 ${width} ${height + MARGINS}`} aria-hidden="true">
       {marks.map((mark) => (
-        <g key={mark}>
-          <line class="grid" x1={0} x2={width} y1={yOf(frame, mark)} y2={yOf(frame, mark)} />
-          <text class="axis" x={2} y={yOf(frame, mark) - 3}>
-            {mark === 0 ? '' : shortCount(mark)}
-          </text>
-        </g>
+        <line key={mark} class="grid" x1={0} x2={width} y1={yOf(frame, mark)} y2={yOf(frame, mark)} />
       ))}
       <path class="area" d={areaOf(frame, series[0]?.points ?? [])} />
       {series.map(({ name, colour, points }) => (
         <path key={name} class={`line c${colour}`} d={lineOf(frame, points)} />
+      ))}
+      {marks.slice(1).map((mark) => (
+        <text key={mark} class="axis" x={2} y={yOf(frame, mark) - 3}>
+          {shortCount(mark)}
+        </text>
       ))}
       {pointerMs === undefined ? null : (
         <line class="pointer" x1={xOf(frame, pointerMs)} x2={xOf(frame, pointerMs)} y1={0} y2={height} />
@@ -108,11 +111,6 @@ function Legend({
           </li>
         )
       })}
-      {atMs === undefined ? null : (
-        <li class="quiet">
-          <At ms={atMs} />
-        </li>
-      )}
     </ul>
   )
 }

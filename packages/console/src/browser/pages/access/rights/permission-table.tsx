@@ -85,7 +85,7 @@ export function TopicTable({ permissions, end }: { permissions: readonly TopicPe
     { id: 'write', title: 'Keys to send with', fields: [], isMain: true, cell: ({ write }) => patternText(write) },
     { id: 'read', title: 'Keys to bind with', fields: [], isMain: true, cell: ({ read }) => patternText(read) },
     {
-      ...{ id: 'clear', title: '', fields: [] },
+      ...{ id: 'clear', title: '', fields: [], isMain: true },
       cell: ({ user, vhost, exchange }) => (
         <button
           type="button"

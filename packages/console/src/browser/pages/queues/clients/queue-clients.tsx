@@ -5,7 +5,6 @@ import { Section } from '../../../parts/facts.tsx'
 import type { Column } from '../../../parts/list/column.ts'
 import { Table } from '../../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../../parts/name.tsx'
-import { Notice } from '../../../parts/notice.tsx'
 import { apiPath, withQuery } from '../../../state/api.ts'
 import { useLive } from '../../../state/live.ts'
 import type { Connection, Consumer, Page, Queue, Rate } from '../../../state/shapes.ts'
@@ -21,7 +20,7 @@ export function QueueClients({ queue }: { readonly queue: Queue }): JSX.Element 
     <>
       <Section title="Consumers">
         {consumers.length === 0 ? (
-          <Notice tone="plain" title="Nobody consumes from this queue." />
+          <p class="quiet">Nobody consumes from this queue.</p>
         ) : (
           <Table
             label="Consumers"
@@ -139,7 +138,7 @@ function Publishers({
   return (
     <Section title="Publishers">
       {publishers.length === 0 ? (
-        <Notice tone="plain" title="Nobody who is connected has published to it last." />
+        <p class="quiet">Nobody who is connected has published to it last.</p>
       ) : (
         <Table
           label="Publishers"
