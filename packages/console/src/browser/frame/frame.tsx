@@ -117,6 +117,11 @@ function Alarms(): JSX.Element {
           Nothing in the vhost / can be shown or changed until it passes them on as they are.
         </Notice>
       ) : null}
+      {hasNoVhost.value ? (
+        <Notice tone="fair" title="You may use no vhost, so there is nothing to see.">
+          An administrator can give you permissions in one.
+        </Notice>
+      ) : null}
       {isLost ? (
         <Notice tone="bad" title="The node does not answer.">
           What you see is from <At ms={atMs} />. The console goes on trying.
@@ -163,6 +168,8 @@ function BlockingAlarms({ alarms: blocking }: { readonly alarms: readonly Alarm[
   )
 }
 
+const hasNoVhost = signal(false)
+
 /** Found once, when the vhosts are known. */
 const hasDecodingProxy = signal(false)
 
@@ -188,6 +195,7 @@ function useSurroundings(): void {
   useEffect(() => {
     if (seen === undefined) return
     if (vhosts.value.length === 0 && seen.some(({ name }) => name === '/')) void checkProxy()
+    hasNoVhost.value = seen.length === 0
     vhosts.value = seen.map(({ name }) => name)
   }, [seen])
   useEffect(() => {

@@ -1,10 +1,12 @@
 /** The question before something is lost: what goes, in which cluster, and a button that says what it does. */
+
 import { signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { reasonOf } from '../state/api.ts'
 import { clusterName } from '../state/cluster.ts'
 import { lookAgain } from '../state/live.ts'
+import { visibleText } from '../text/visible-text.ts'
 import { Name } from './name.tsx'
 import { Notice } from './notice.tsx'
 
@@ -68,6 +70,8 @@ function Dialog({ title, vhost, lines, typed, button, steps, hasReason, onDone }
     setTimeout(lookAgain) // The page of what was deleted has gone by then.
     if (failed.length === 0) close()
   }
+  // What is invisible in a name cannot be typed: its mark does, as it is shown.
+  const isAgreed = typed === undefined || visibleText(text) === visibleText(typed)
   const isFinished = !isBusy && done === steps.length && steps.length > 1
   return (
     <dialog ref={dialog} aria-labelledby="question" onClose={close}>
@@ -99,7 +103,7 @@ function Dialog({ title, vhost, lines, typed, button, steps, hasReason, onDone }
             <span>
               Type{' '}
               <b>
-                <Name text={typed} />
+                <Name text={visibleText(typed)} />
               </b>{' '}
               to go on
             </span>
@@ -117,8 +121,8 @@ function Dialog({ title, vhost, lines, typed, button, steps, hasReason, onDone }
             {isFinished ? 'Close' : 'Cancel'}
           </button>
           {isFinished ? null : (
-            <button type="submit" class="danger sure" disabled={isBusy || (typed !== undefined && text !== typed)}>
-              {button}
+            <button type="submit" class="danger sure" disabled={isBusy || !isAgreed}>
+              <Name text={button} />
             </button>
           )}
         </div>

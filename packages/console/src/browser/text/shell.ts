@@ -18,10 +18,10 @@ export function curlLine({ method, path, body }: ApiRequest, { base, user }: { b
   return shellLine(['curl', '-u', user, '-X', method, base + path, ...content])
 }
 
-/** Without passwords, those in addresses of brokers neither. */
+/** Without passwords and their hashes, those in addresses of brokers neither. */
 export function shownJson(value: unknown): string {
   return JSON.stringify(value, (name: string, inner: unknown) =>
-    name === 'password' ? '...' : typeof inner === 'string' ? shownAddress(inner) : inner,
+    name === 'password' || name === 'password_hash' ? '...' : typeof inner === 'string' ? shownAddress(inner) : inner,
   )
 }
 

@@ -52,6 +52,7 @@ export function UserForm({ user }: { readonly user: UserRecord | undefined }): J
             ? undefined
             : { method: 'PUT', path: apiPath('permissions', vhost, name), body: { ...PRESETS[rights] } }
         }
+        nextCtl={commandsOf({ name, isNew: user === undefined, secret, tags, vhost, rights })}
         problem={secret === 'set' && password === '' ? 'A password cannot be empty.' : undefined}
         onDone={() => (user === undefined ? go(hashOf(['users', name])) : closeForm())}
       >
@@ -84,4 +85,24 @@ export function UserForm({ user }: { readonly user: UserRecord | undefined }): J
       </Form>
     </Panel>
   )
+}
+
+interface Typed {
+  readonly name: string
+  readonly isNew: boolean
+  readonly secret: Secret
+  readonly tags: readonly string[]
+  readonly vhost: string
+  readonly rights: PresetName
+}
+
+/** Dots stand for the password. */
+function commandsOf({ name, isNew, secret, tags, vhost, rights }: Typed): readonly (readonly string[])[] {
+  const { configure, write, read } = PRESETS[rights]
+  return [
+    ...(isNew ? [['add_user', name, '...']] : secret === 'set' ? [['change_password', name, '...']] : []),
+    ...(secret === 'none' ? [['clear_password', name]] : []),
+    ['set_user_tags', name, ...tags],
+    ...(vhost === '' ? [] : [['set_permissions', '-p', vhost, name, configure, write, read]]),
+  ]
 }

@@ -17,11 +17,18 @@ export function VhostForm({ vhost }: { readonly vhost: Vhost | undefined }): JSX
     ...{ description, tags, tracing: isTraced },
     ...(vhost === undefined && type === 'quorum' ? { default_queue_type: type } : {}),
   }
+  const flags = [
+    ...(description === '' ? [] : ['--description', description]),
+    ...(tags === '' ? [] : ['--tags', tags]),
+    ...(type === 'quorum' ? ['--default-queue-type', type] : []),
+  ]
   return (
     <Panel title={vhost === undefined ? 'Add a vhost' : `Change ${vhost.name}`}>
       <Form
         action={vhost === undefined ? 'Add vhost' : 'Save vhost'}
         request={{ method: 'PUT', path: apiPath('vhosts', name), body }}
+        ctl={vhost === undefined ? ['add_vhost', name, ...flags] : undefined}
+        nextCtl={isTraced === (vhost?.tracing === true) ? [] : [[isTraced ? 'trace_on' : 'trace_off', '-p', name]]}
         onDone={closeForm}
       >
         {vhost === undefined ? (

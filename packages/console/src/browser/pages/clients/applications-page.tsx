@@ -7,12 +7,11 @@ import { Name, ObjectLink, Tag } from '../../parts/name.tsx'
 import { address } from '../../state/address-bar.ts'
 import { apiPath, ask, withQuery } from '../../state/api.ts'
 import { hasVhosts } from '../../state/cluster.ts'
-import { isAdministrator, user } from '../../state/session.ts'
 import type { Application, Connection, Page } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, countText } from '../../text/amounts.ts'
 import { VhostChoice, vhostPath } from '../vhost-choice.tsx'
-import { askToClose } from './client-questions.ts'
+import { askToClose, mayClose } from './client-questions.ts'
 
 /** In an address, which holds no empty values: clients without a name. */
 const UNNAMED = '(none)'
@@ -99,7 +98,7 @@ const ALL: readonly Column<Application>[] = [
   {
     ...{ id: 'close', title: '', fields: [], isMain: true },
     cell: (application) =>
-      isAdministrator.value || application.user === user.value?.name ? (
+      mayClose(application) ? (
         <button type="button" class="plain small" onClick={() => void closeAll(application)}>
           Close all
         </button>

@@ -1,4 +1,5 @@
 /** All channels that the user may see, and one of them. */
+
 import type { JSX } from 'preact'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, rateSeries } from '../../parts/chart/history.ts'
@@ -8,6 +9,7 @@ import { Table } from '../../parts/list/table.tsx'
 import { ObjectLink, State } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
+import { go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import type { Channel } from '../../state/shapes.ts'
@@ -16,6 +18,7 @@ import { countText, rateText } from '../../text/amounts.ts'
 import { RangeChoice, rangeOf } from '../overview/range.tsx'
 import { VhostChoice } from '../vhost-choice.tsx'
 import { channelColumns, channelKey } from './channel-columns.tsx'
+import { askToClose, mayClose } from './client-questions.ts'
 import { clientsPath } from './connections-page.tsx'
 import { CONSUMER_COLUMNS, consumerKey } from './consumer-columns.tsx'
 
@@ -47,7 +50,12 @@ export function ChannelPage({ name }: { readonly name: string }): JSX.Element {
   const consumers = channel?.consumer_details ?? []
   return (
     <>
-      <PageHead above={['Channels', hashOf(['channels'])]} name={name} tags={<State state={channel?.state} />} />
+      <PageHead
+        above={['Channels', hashOf(['channels'])]}
+        name={name}
+        tags={<State state={channel?.state} />}
+        actions={channel === undefined ? null : <CloseButton channel={channel} />}
+      />
       {error === undefined || error.status === 0 ? null : <Failure error={error} what={`channel ${name}`} />}
       {channel === undefined ? (
         error === undefined ? (
@@ -79,6 +87,17 @@ export function ChannelPage({ name }: { readonly name: string }): JSX.Element {
         </>
       )}
     </>
+  )
+}
+
+/** A channel cannot be closed alone. */
+function CloseButton({ channel }: { readonly channel: Channel }): JSX.Element | null {
+  const name = channel.connection_details?.name
+  if (name === undefined || !mayClose(channel)) return null
+  return (
+    <button type="button" class="danger" onClick={() => askToClose([{ name }], () => go(hashOf(['channels'])))}>
+      Close its connection
+    </button>
   )
 }
 

@@ -1,6 +1,8 @@
 /** What is asked before connections are closed. */
+
 import { askFirst, reason } from '../../parts/question.tsx'
 import { apiPath, ask } from '../../state/api.ts'
+import { isAdministrator, user } from '../../state/session.ts'
 import type { Connection } from '../../state/shapes.ts'
 import { counted } from '../../text/amounts.ts'
 
@@ -9,6 +11,11 @@ type Asked = Pick<Connection, 'name' | 'user_provided_name' | 'user'>
 const closing = ({ name }: Asked): Promise<unknown> => {
   const why = reason.value.replace(/[^\x20-\x7e]/g, '?').trim() // A header holds nothing else.
   return ask(apiPath('connections', name), { method: 'DELETE', headers: why === '' ? {} : { 'x-reason': why } })
+}
+
+/** Who monitors sees those of all, and closes the own ones. */
+export function mayClose({ user: of }: Pick<Connection, 'user'>): boolean {
+  return isAdministrator.value || of === user.value?.name
 }
 
 export function askToClose(connections: readonly Asked[], done: () => void): void {

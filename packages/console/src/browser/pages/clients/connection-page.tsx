@@ -11,13 +11,12 @@ import { At } from '../../parts/time.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import { isAdministrator, user } from '../../state/session.ts'
 import type { Channel, Connection, Counted } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, countText } from '../../text/amounts.ts'
 import { RangeChoice, rangeOf } from '../overview/range.tsx'
 import { channelColumns, channelKey } from './channel-columns.tsx'
-import { askToClose } from './client-questions.ts'
+import { askToClose, mayClose } from './client-questions.ts'
 import { ConnectionState, libraryOf } from './connection-columns.tsx'
 
 export function ConnectionPage({ name }: { readonly name: string }): JSX.Element {
@@ -30,7 +29,7 @@ export function ConnectionPage({ name }: { readonly name: string }): JSX.Element
         above={['Connections', hashOf(['connections'])]}
         name={connection?.user_provided_name ?? name}
         actions={
-          connection === undefined || !(isAdministrator.value || connection.user === user.value?.name) ? null : (
+          connection === undefined || !mayClose(connection) ? null : (
             <button
               type="button"
               class="danger"

@@ -9,7 +9,7 @@ import type { Connection } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { VhostChoice } from '../vhost-choice.tsx'
 import { askedClients, askedText } from './applications-page.tsx'
-import { askToClose } from './client-questions.ts'
+import { askToClose, mayClose } from './client-questions.ts'
 import { connectionColumns, connectionKey } from './connection-columns.tsx'
 
 /** `connections` or `channels` of the chosen vhost, or of all. */
@@ -48,11 +48,14 @@ export function ConnectionsPage(): JSX.Element {
           By application
         </a>
       }
-      bulk={(connections, clear) => (
-        <button type="button" class="danger" onClick={() => askToClose(connections, clear)}>
-          Close
-        </button>
-      )}
+      fields={['user']}
+      bulk={(connections, clear) =>
+        !connections.every(mayClose) ? null : (
+          <button type="button" class="danger" onClick={() => askToClose(connections, clear)}>
+            Close
+          </button>
+        )
+      }
       empty={<p>No client is connected. AMQP clients connect to any node.</p>}
     />
   )

@@ -6,12 +6,17 @@ import type { Binding, Queue } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
 
-type Asked = Pick<Queue, 'name' | 'vhost' | 'messages' | 'messages_ready' | 'consumers'>
+type Asked = Pick<Queue, 'name' | 'vhost' | 'messages' | 'messages_unacknowledged' | 'consumers'>
 
 /** One that was said to be empty or unused has to be so still. */
 function deletion({ vhost, name, messages, consumers }: Asked): () => Promise<unknown> {
   const query = { 'if-empty': messages === 0 ? true : undefined, 'if-unused': consumers === 0 ? true : undefined }
   return () => ask(withQuery(apiPath('queues', vhost, name), query), { method: 'DELETE' })
+}
+
+/** Those that rest go, too; those that consumers hold do not. */
+function purgedOf({ messages = 0, messages_unacknowledged: held = 0 }: Asked): number {
+  return messages - held
 }
 
 function purging({ vhost, name }: Asked): () => Promise<unknown> {
@@ -27,27 +32,32 @@ export async function askToDelete({ vhost, name }: Asked): Promise<void> {
   const { messages = 0, consumers = 0 } = queue
   askFirst({
     title: `Delete queue ${name}?`,
+    vhost,
     lines: [
       ...(messages > 0 ? [`${counted(messages, 'message')} will be lost`] : ['It is empty']),
       ...(consumers > 0 ? [`${counted(consumers, 'consumer')} will be cancelled`] : ['Nobody consumes from it']),
       ...(bindings.length > 1 ? [`${counted(bindings.length - 1, 'binding')} will go`] : []),
     ],
     typed: messages > 0 || consumers > 0 ? name : undefined,
-    button: 'Delete queue',
+    button: `Delete queue ${name}`,
     steps: [{ name, run: deletion(queue) }],
     onDone: (failed) => {
       if (failed.length === 0) go(hashOf(['queues']))
+      // It may be empty or unused no more: the question names what is there now. If that cannot be seen, it stays as it is.
+      else askToDelete(queue).catch(() => undefined)
     },
   })
 }
 
 export function askToPurge(queue: Asked): void {
-  const { name, messages_ready: ready = 0 } = queue
+  const { vhost, name } = queue
+  const ready = purgedOf(queue)
   askFirst({
     title: `Purge queue ${name}?`,
+    vhost,
     lines: [`${counted(ready, 'message')} will be lost`, 'Those that consumers hold stay with them'],
     typed: ready > 0 ? name : undefined,
-    button: 'Purge queue',
+    button: `Purge queue ${name}`,
     steps: [{ name, run: purging(queue) }],
     onDone: () => undefined,
   })
@@ -55,24 +65,28 @@ export function askToPurge(queue: Asked): void {
 
 const LISTED_MAX = 500
 
-/** `clear`: all has been done. */
-export function askForSeveral(action: 'Delete' | 'Purge', queues: readonly Asked[], clear: () => void): void {
+/** `keep` is told those that it has failed with. */
+export function askForSeveral<One extends Asked>(
+  action: 'Delete' | 'Purge',
+  queues: readonly One[],
+  keep: (failed: readonly One[]) => void,
+): void {
   const run = action === 'Delete' ? deletion : purging
-  const messages = queues.reduce((sum, queue) => sum + (queue.messages ?? 0), 0)
+  const lostOf = (queue: One): number => (action === 'Delete' ? (queue.messages ?? 0) : purgedOf(queue))
+  const placeOf = ({ name, vhost }: One): string => `${name} in ${vhost}`
+  const messages = queues.reduce((sum, queue) => sum + lostOf(queue), 0)
+  const consumers = action === 'Delete' ? queues.reduce((sum, queue) => sum + (queue.consumers ?? 0), 0) : 0
   const count = counted(queues.length, 'queue')
   askFirst({
     title: `${action} ${count}?`,
     lines: [
       `${counted(messages, 'message')} will be lost`,
-      ...queues
-        .slice(0, LISTED_MAX)
-        .map(({ name, vhost, messages: own = 0 }) => `${name} in ${vhost}: ${counted(own, 'message')}`),
+      ...(consumers > 0 ? [`${counted(consumers, 'consumer')} will be cancelled`] : []),
+      ...queues.slice(0, LISTED_MAX).map((queue) => `${placeOf(queue)}: ${counted(lostOf(queue), 'message')}`),
     ],
-    typed: queues.length > 1 ? String(queues.length) : messages > 0 ? queues[0]?.name : undefined,
+    typed: queues.length > 1 ? String(queues.length) : messages + consumers > 0 ? queues[0]?.name : undefined,
     button: `${action} ${count}`,
-    steps: queues.map((queue) => ({ name: queue.name, run: run(queue) })),
-    onDone: (failed) => {
-      if (failed.length === 0) clear()
-    },
+    steps: queues.map((queue) => ({ name: placeOf(queue), run: run(queue) })),
+    onDone: (failed) => keep(queues.filter((queue) => failed.includes(placeOf(queue)))),
   })
 }

@@ -19,14 +19,14 @@ export function QueuesPage(): JSX.Element {
         columns={queueColumns()}
         keyOf={queueKey}
         nameOf={({ name }) => name}
-        fields={['name', 'vhost', 'state', 'messages', 'consumers']}
+        fields={['name', 'vhost', 'state', 'messages', 'messages_unacknowledged', 'consumers']}
         actions={<FormLink form="add">Add a queue</FormLink>}
-        bulk={(queues, clear) => (
+        bulk={(queues, keep) => (
           <>
-            <button type="button" onClick={() => askForSeveral('Purge', queues, clear)}>
+            <button type="button" onClick={() => askForSeveral('Purge', queues, keep)}>
               Purge
             </button>
-            <button type="button" class="danger" onClick={() => askForSeveral('Delete', queues, clear)}>
+            <button type="button" class="danger" onClick={() => askForSeveral('Delete', queues, keep)}>
               Delete
             </button>
           </>

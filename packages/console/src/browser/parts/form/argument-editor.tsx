@@ -1,7 +1,10 @@
 /** Arguments as rows: those that the console knows by their titles, and any other by key, type and value. */
+
 import type { JSX } from 'preact'
+import { bytesText } from '../../text/amounts.ts'
+import { durationText } from '../../text/times.ts'
 import { Icon } from '../icon.tsx'
-import type { ArgumentKind, ArgumentRow, KnownArgument } from './argument-values.ts'
+import { type ArgumentKind, type ArgumentRow, argumentValue, type KnownArgument } from './argument-values.ts'
 
 interface EditorProps {
   readonly legend: string
@@ -79,7 +82,10 @@ function Row({ row, known, onChange }: RowProps): JSX.Element {
           {known.title} <code>{known.name}</code>
         </span>
         <Value label={known.title} row={row} choices={known.choices} onChange={onChange} />
-        <small class="quiet">{known.help}</small>
+        <small class="quiet">
+          {readAs(row)}
+          {known.help}
+        </small>
       </div>
     )
   return (
@@ -106,6 +112,14 @@ function Row({ row, known, onChange }: RowProps): JSX.Element {
       <Value label="Value" row={row} choices={undefined} onChange={onChange} />
     </div>
   )
+}
+
+/** A time or a size the other way round: with its unit, or as the broker takes it. */
+function readAs({ kind, text }: ArgumentRow): JSX.Element | null {
+  const value = kind === 'duration' || kind === 'bytes' ? argumentValue(kind, text) : undefined
+  if (typeof value !== 'number') return null
+  const [unit, withUnit] = kind === 'duration' ? ['ms', durationText(value)] : ['bytes', bytesText(value)]
+  return <b class="read-as">{String(value) === text.trim() ? `about ${withUnit}` : `${value} ${unit}`}</b>
 }
 
 type ValueProps = Omit<RowProps, 'known'> & {

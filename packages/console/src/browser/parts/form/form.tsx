@@ -18,13 +18,25 @@ interface FormProps {
   readonly problem?: string | undefined
   /** The same with `ctl`, if there is such a command. */
   readonly ctl?: readonly string[] | undefined
+  /** Where it takes more than one. */
+  readonly nextCtl?: readonly (readonly string[])[]
   /** Asked first, where something is lost by it. */
   readonly question?: Omit<Question, 'steps' | 'onDone'> | undefined
   readonly onDone: (answer: unknown) => void
   readonly children: ComponentChildren
 }
 
-export function Form({ action, request, next, problem, ctl, question, onDone, children }: FormProps): JSX.Element {
+export function Form({
+  action,
+  request,
+  next,
+  problem,
+  ctl,
+  nextCtl = [],
+  question,
+  onDone,
+  children,
+}: FormProps): JSX.Element {
   const [error, setError] = useState('')
   const [isBusy, setBusy] = useState(false)
   const run = async (): Promise<void> => {
@@ -61,7 +73,10 @@ export function Form({ action, request, next, problem, ctl, question, onDone, ch
           {action}
         </button>
       </div>
-      <Commands requests={next === undefined ? [request] : [request, next]} ctl={ctl} />
+      <Commands
+        requests={next === undefined ? [request] : [request, next]}
+        ctl={ctl === undefined ? nextCtl : [ctl, ...nextCtl]}
+      />
     </form>
   )
 }
@@ -70,12 +85,13 @@ function send({ path, method, body = {} }: ApiRequest): Promise<unknown> {
   return ask(path, { method, body })
 }
 
-interface CommandsProps extends Pick<FormProps, 'ctl'> {
+interface CommandsProps {
+  readonly ctl: readonly (readonly string[])[]
   readonly requests: readonly ApiRequest[]
 }
 
 function Commands({ requests, ctl }: CommandsProps): JSX.Element {
-  const lines = [...(ctl === undefined ? [] : [shellLine(['ctl', ...ctl])]), ...requests.map(ownCurlLine)]
+  const lines = [...ctl.map((words) => shellLine(['ctl', ...words])), ...requests.map(ownCurlLine)]
   return (
     <details class="commands">
       <summary>As a command</summary>
