@@ -7,7 +7,7 @@ import { Form } from '../../parts/form/form.tsx'
 import { closeForm, FormLink, openForm, Panel } from '../../parts/form/panel.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { Failure, Loading, Notice } from '../../parts/notice.tsx'
-import { COLOURS, type Colour, clusterColour, clusterName } from '../../state/cluster.ts'
+import { COLOURS, type Colour, clusterColour, clusterName, hasNodes } from '../../state/cluster.ts'
 import { useLive } from '../../state/live.ts'
 import { isAdministrator } from '../../state/session.ts'
 import { type ClusterFacts, clusterWord } from './cluster-text.ts'
@@ -32,6 +32,24 @@ function NameForm(): JSX.Element {
           onChange={setName}
           isRequired
         />
+      </Form>
+    </Panel>
+  )
+}
+
+function RebalanceForm(): JSX.Element {
+  return (
+    <Panel title="Rebalance the leaders">
+      <Form
+        action="Rebalance"
+        request={{ method: 'POST', path: 'api/rebalance/queues' }}
+        ctl={['rebalance', 'all']}
+        onDone={closeForm}
+      >
+        <p class="quiet">
+          Replicated queues get other leaders, until each node leads about as many. It goes on in the background;
+          “Queues led” shows how far it is.
+        </p>
       </Form>
     </Panel>
   )
@@ -76,6 +94,7 @@ export function ClusterPage(): JSX.Element {
         <div class="actions">
           {isAdministrator.value ? (
             <>
+              {hasNodes.value ? <FormLink form="rebalance">Rebalance</FormLink> : null}
               <FormLink form="colour">Colour</FormLink>
               <FormLink form="name">Change its name</FormLink>
             </>
@@ -95,6 +114,7 @@ export function ClusterPage(): JSX.Element {
         <NodeTable />
       </Section>
       {openForm() === 'colour' && isAdministrator.value ? <ColourForm /> : null}
+      {openForm() === 'rebalance' && isAdministrator.value ? <RebalanceForm /> : null}
       {openForm() === 'name' && isAdministrator.value ? <NameForm /> : null}
     </>
   )

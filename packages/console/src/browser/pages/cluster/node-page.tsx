@@ -1,4 +1,5 @@
 /** One node. */
+
 import type { JSX } from 'preact'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, pointsOf } from '../../parts/chart/history.ts'
@@ -8,10 +9,11 @@ import { Failure, Loading, Notice } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import type { Node } from '../../state/shapes.ts'
+import type { Node, Overview } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, countText, isKnown } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
+import { PortList } from '../overview/background.tsx'
 import { RangeChoice, rangeOf } from '../overview/range.tsx'
 import { DiskMeter, stateOf } from './node-table.tsx'
 
@@ -93,6 +95,7 @@ function Running({ node }: { readonly node: Node }): JSX.Element {
             facts={[
               ['Version', node.applications?.[0]?.version],
               ['Process', node.os_pid],
+              ['Listens on', <NodePorts key="p" name={node.name} />],
               ['Data', node.db_dir],
               ['Log', node.log_files?.join(', ')],
               ['Configuration', node.config_files?.length === 0 ? 'none' : node.config_files?.join(', ')],
@@ -103,6 +106,11 @@ function Running({ node }: { readonly node: Node }): JSX.Element {
       </div>
     </>
   )
+}
+
+function NodePorts({ name }: { readonly name: string }): JSX.Element {
+  const listeners = useLive<Overview>('api/overview', false).value?.listeners ?? []
+  return <PortList listeners={listeners.filter(({ node }) => node === name)} />
 }
 
 function MemoryParts({ memory = {} }: { readonly memory: Node['memory'] }): JSX.Element {

@@ -51,8 +51,36 @@ export function FindingNotice({ finding, isOwn = false }: FindingProps): JSX.Ele
         </>
       }
     >
-      {advice === '' ? undefined : <Name text={advice} />}
+      {advice === '' ? undefined : (
+        <>
+          <Name text={advice} /> <Offer finding={finding} place={place} />
+        </>
+      )}
     </Notice>
+  )
+}
+
+/** By the code of a finding: the tab of the queue that has its evidence, and what helps. */
+const OFFERS = new Map<string, readonly [text: string, tab: string]>([
+  ['stuck', ['Who holds them', 'clients']],
+  ['in_circles', ['Look at the first, or move it aside', 'messages']],
+  ['one_works', ['Who works, and who waits', 'clients']],
+  ['burst', ['Who publishes', 'clients']],
+  ['too_slow', ['Who consumes', 'clients']],
+])
+
+function Offer({
+  finding,
+  place,
+}: {
+  readonly finding: Finding
+  readonly place: readonly string[]
+}): JSX.Element | null {
+  const [text, tab] = OFFERS.get(finding.code) ?? []
+  return text === undefined ? null : (
+    <a class="offer" href={hashOf(place, { tab })}>
+      {text}
+    </a>
   )
 }
 

@@ -38,19 +38,23 @@ const PORTS: readonly Column<NodePorts>[] = [
   },
   {
     ...{ id: 'ports', title: 'Listens on', fields: [], isMain: true },
-    cell: ([, listeners]) => (
-      <ul class="ports">
-        {listeners.map(({ protocol, ip_address: address, port }) => (
-          <li key={`${protocol} ${address} ${port}`} title={`${protocol} on ${address}, port ${port}`}>
-            <span class="quiet">{protocol.replace('http/prometheus', 'metrics')}</span> {port}
-          </li>
-        ))}
-      </ul>
-    ),
+    cell: ([, listeners]) => <PortList listeners={listeners} />,
   },
 ]
 
 export function Ports({ listeners }: { readonly listeners: readonly Listener[] }): JSX.Element {
   const rows = [...Map.groupBy(listeners, ({ node }) => node)]
   return <Table label="Ports" columns={PORTS} rows={rows} keyOf={([node]) => node} />
+}
+
+export function PortList({ listeners }: { readonly listeners: readonly Listener[] }): JSX.Element {
+  return (
+    <ul class="ports">
+      {listeners.map(({ protocol, ip_address: address, port }) => (
+        <li key={`${protocol} ${address} ${port}`} title={`${protocol} on ${address}, port ${port}`}>
+          <span class="quiet">{protocol.replace('http/prometheus', 'metrics')}</span> {port}
+        </li>
+      ))}
+    </ul>
+  )
 }
