@@ -1,4 +1,5 @@
 // What people do with queues, exchanges, users and policies, in a real browser, by what stands on the page.
+import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { chromiumPath, signIn, type Visit, visit } from '../../scripts/console/chromium.ts'
 import { until } from '../support/process-cluster.ts'
@@ -12,7 +13,7 @@ describe.runIf(hasBrowser)('in a browser', () => {
   let visited: Visit
   let base = ''
   beforeAll(async () => {
-    console = await startConsole(1)
+    console = await startConsole(3)
     base = console.bases[0] ?? ''
     visited = await visit(base)
     await signIn(visited.page, base)
@@ -35,6 +36,7 @@ describe.runIf(hasBrowser)('in a browser', () => {
     await form.getByRole('button', { name: 'Add queue' }).click()
     await form.getByRole('alert').getByText('x-message-ttl').waitFor()
     await form.getByLabel('Messages expire after').fill('2 h')
+    await form.getByText('7200000 ms').waitFor()
     await form.getByRole('button', { name: 'Add queue' }).click()
     await page.getByRole('heading', { name: 'orders.paid' }).waitFor()
     expect(await console.api('GET', 'queues/%2F/orders.paid')).toMatchObject({
@@ -71,6 +73,8 @@ describe.runIf(hasBrowser)('in a browser', () => {
     await console.api('POST', 'exchanges/%2F/amq.default/publish', message)
     await question.getByRole('button', { name: 'Delete queue' }).click()
     await question.getByRole('alert').getByText('not empty').waitFor()
+    await question.getByText('1 message will be lost').waitFor() // It is asked anew.
+    expect(await question.getByRole('button', { name: 'Delete queue empty' }).isDisabled()).toBe(true)
     await question.getByRole('button', { name: 'Cancel' }).click()
     expect(await console.api('GET', 'queues/%2F/empty')).toMatchObject({ messages: 1 })
     await console.api('DELETE', 'queues/%2F/empty')
@@ -127,7 +131,7 @@ describe.runIf(hasBrowser)('in a browser', () => {
     await form.getByLabel('Name', { exact: true }).fill('anna')
     await form.getByLabel('New password').fill('secret')
     await form.getByText('As a command').click()
-    expect(await form.locator('pre').allInnerTexts()).not.toContain('secret')
+    expect((await form.locator('pre').allInnerTexts()).join('\n')).toMatch(/^ctl add_user anna \.\.\.\n(?!.*secret)/s)
     await form.getByRole('button', { name: 'Add user' }).click()
     await page.getByText('This user may use no vhost').waitFor()
     await page.getByRole('link', { name: 'Permit a vhost' }).click()
@@ -194,11 +198,32 @@ describe.runIf(hasBrowser)('in a browser', () => {
     await comparison.getByText('will be created').click()
     await comparison.getByText('imported').waitFor()
     expect(await console.api('GET', 'queues?name=imported&page=1')).toMatchObject({ filtered_count: 0 })
+    const right = Buffer.from(JSON.stringify({ queues: [queue] }))
+    await page.getByLabel('File').setInputFiles({ name: 'right.json', mimeType: 'application/json', buffer: right })
+    await comparison.getByText('will be refused').waitFor({ state: 'detached' })
+    await page.getByRole('button', { name: 'Take in …' }).click()
+    await page.getByRole('dialog').getByRole('button', { name: 'Take in' }).click()
+    await page.getByText('All of it has been taken in.').waitFor()
+    expect(await console.api('GET', 'queues/%2F/imported')).toMatchObject({ durable: true })
+    await console.api('DELETE', 'queues/%2F/imported')
+    await page.getByLabel('With the hashes of passwords').uncheck()
     const [download] = await Promise.all([
       page.waitForEvent('download'),
       page.getByRole('button', { name: 'Save definitions' }).click(),
     ])
     expect(download.suggestedFilename()).toMatch(/definitions\.json$/)
+    expect(readFileSync(await download.path(), 'utf8')).not.toMatch(/"password_hash": ?"[^"]/)
+  })
+
+  test('a form takes the focus, and Esc gives it back to where it was', async () => {
+    const { page } = visited
+    await page.goto(`${base}#/queues`)
+    await page.getByRole('link', { name: 'Add a queue' }).focus()
+    await page.keyboard.press('Enter')
+    await page.locator('aside input:focus').waitFor()
+    await page.keyboard.press('Escape')
+    await page.locator('a:focus-visible', { hasText: 'Add a queue' }).waitFor()
+    expect(await page.getByRole('complementary').count()).toBe(0)
   })
 
   test('all is reached by keys alone', async () => {

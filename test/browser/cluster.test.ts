@@ -31,7 +31,14 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
         .waitFor()
       expect(await through.page.getByRole('textbox', { name: 'Name' }).inputValue()).toBe('half-typed')
       await direct.page.getByText('The node does not answer.').waitFor()
-      expect(await direct.page.getByRole('link', { name: 'on-two' }).isVisible()).toBe(true)
+      await direct.page.locator('.stale').getByRole('link', { name: 'on-two' }).waitFor()
+      // What is not known of it is no zero.
+      expect(
+        await through.page
+          .getByRole('row', { name: /on-two/ })
+          .locator('.number')
+          .allTextContents(),
+      ).toEqual(Array(7).fill('–'))
 
       await through.page.goto(`${first}#/queues/%2F/on-two`)
       await through.page.getByText(`It is down, for ${lost} does not run`).waitFor()

@@ -15,7 +15,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   let visited: Visit
   let base = ''
   beforeAll(async () => {
-    console = await startConsole(1)
+    console = await startConsole(3)
     base = console.bases[0] ?? ''
     await console.api('PUT', `queues/%2F/${PART}`, { durable: true })
     await console.api('PUT', `exchanges/%2F/${PART}`, { type: 'topic', durable: true })
@@ -84,6 +84,25 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       readonly message_stats?: Record<string, number>
     }
     expect(queue.message_stats?.['deliver_get'] ?? 0).toBe(0)
+  })
+
+  test('a large body is shown in part until all is asked for, also as octets, and is copied exactly', async () => {
+    const { page } = visited
+    const body = `${'x'.repeat(60_000)}the end`
+    await publish(body)
+    await page.goto(`${base}#/`)
+    await page.goto(`${base}#/queues/%2F/${PART}?tab=messages&order=desc`)
+    await page.getByRole('table', { name: 'Messages' }).getByRole('link').first().click()
+    const panel = page.getByRole('complementary')
+    await panel.getByText('The first 48.8 KiB of 58.6 KiB.').waitFor()
+    await panel.getByRole('button', { name: 'Show more' }).click()
+    await panel.locator('pre', { hasText: 'the end' }).waitFor()
+    await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
+    await panel.getByRole('button', { name: 'Copy', exact: true }).click()
+    await panel.getByText('Copied.').waitFor()
+    expect(await page.evaluate('navigator.clipboard.readText()')).toBe(body)
+    await panel.getByRole('button', { name: 'octets' }).click()
+    await panel.locator('pre', { hasText: '78 78 78 78' }).waitFor()
   })
 
   test('a packed body is unpacked when asked', async () => {

@@ -43,9 +43,21 @@ const PAGES: Readonly<Record<string, string>> = {
 }
 const FORMS = [
   ...['queues?form=add', 'queues/%2F/emails?form=bind', 'queues/%2F/emails?form=publish', 'exchanges?form=add'],
-  ...['exchanges/%2F/orders?form=publish', 'exchanges/%2F/orders?form=bind', 'cluster?form=colour', 'cluster?form=name'],
+  ...[
+    'exchanges/%2F/orders?form=publish',
+    'exchanges/%2F/orders?form=bind',
+    'cluster?form=colour',
+    'cluster?form=name',
+    'cluster?form=rebalance',
+  ],
   ...['policies?form=add', 'policies/%2F/short?form=change', 'users?form=add', 'users/anna?form=change'],
-  ...['users/anna?form=permit', 'users/anna?form=topic', 'vhosts?form=add', 'vhosts/%2F?form=change', 'limits?form=add'],
+  ...[
+    'users/anna?form=permit',
+    'users/anna?form=topic',
+    'vhosts?form=add',
+    'vhosts/%2F?form=change',
+    'limits?form=add',
+  ],
   ...['shovels?form=add', 'federation-upstreams?form=add', 'federation-upstreams/%2F/main'],
 ]
 /** RabbitMQ's for what has another address here, or is not there. */
@@ -85,17 +97,22 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
 
   async function open(address: string, heading = ''): Promise<void> {
     const { page, base, console } = tour
-    const named = address.replace('{node}', encodeURIComponent(console.cluster.node(1).name)).replace('{client}', encodeURIComponent(client))
+    const named = address
+      .replace('{node}', encodeURIComponent(console.cluster.node(1).name))
+      .replace('{client}', encodeURIComponent(client))
     await page.goto(`${base}#/nowhere`)
     await page.getByText('There is no page at this address.').waitFor()
     await page.goto(`${base}#/${named}`)
     await page.getByRole('heading', { level: 1, name: heading }).waitFor()
   }
 
-  test.each(Object.entries(PAGES))('the page #/%s fits each screen, and everybody can use it', async (address, heading) => {
-    await open(address, heading)
-    await tour.inspect(`page ${address}`)
-  })
+  test.each(Object.entries(PAGES))(
+    'the page #/%s fits each screen, and everybody can use it',
+    async (address, heading) => {
+      await open(address, heading)
+      await tour.inspect(`page ${address}`)
+    },
+  )
 
   test.each(FORMS)('the form #/%s fits each screen, and everybody can use it', async (address) => {
     await open(address)
@@ -103,7 +120,9 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.inspect(`form ${address}`)
   })
 
-  test.each(Object.entries(OTHERS))('the address #/%s of RabbitMQ opens %s', (address, heading) => open(address, heading))
+  test.each(Object.entries(OTHERS))('the address #/%s of RabbitMQ opens %s', (address, heading) =>
+    open(address, heading),
+  )
 
   test('what lies above the pages fits each screen, and everybody can use it', async () => {
     const { page } = tour

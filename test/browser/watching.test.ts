@@ -12,7 +12,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   let clients: readonly ChannelModel[] = []
   let base = ''
   beforeAll(async () => {
-    console = await startConsole(1)
+    console = await startConsole(3)
     base = console.bases[0] ?? ''
     await console.api('PUT', 'queues/%2F/mails', { durable: true })
     clients = await Promise.all(
@@ -86,6 +86,69 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.goto(`${base}#/consumers`)
     await page.getByRole('row', { name: /^mails slow .* guest 2 2 yes running$/ }).waitFor()
     await channel?.close()
+  })
+
+  test('a queue with one consumer at work says so, and leads to who works and who publishes', async () => {
+    const { page } = visited
+    const channel = await clients[2]?.createChannel()
+    await channel?.assertQueue('line', { arguments: { 'x-single-active-consumer': true } })
+    await channel?.prefetch(1)
+    for (const consumerTag of ['works', 'waits']) await channel?.consume('line', () => undefined, { consumerTag })
+    for (let i = 0; i < 3; i += 1) channel?.sendToQueue('line', Buffer.from('x'))
+    await page.goto(`${base}#/queues/%2F/line`)
+    await page.getByText('One consumer works, 1 wait').waitFor()
+    await page.getByRole('link', { name: 'Who works, and who waits' }).click()
+    await page
+      .getByRole('table', { name: 'Consumers' })
+      .getByRole('row', { name: /^shop works .* running 1 / })
+      .waitFor()
+    await page
+      .getByRole('table', { name: 'Publishers' })
+      .getByRole('row', { name: /^shop .* guest default line / })
+      .waitFor()
+    await channel?.deleteQueue('line')
+    await channel?.close()
+    expect(visited.complaints).toEqual([])
+  })
+
+  test('from a channel its connection is closed, and the client is told the reason', async () => {
+    const { page } = visited
+    const client = await connect(console.cluster.node(2).uri)
+    client.on('error', () => undefined)
+    const closed = new Promise((told) => client.once('close', told))
+    await client.createChannel()
+    await page.goto(`${base}#/channels`)
+    await page
+      .getByRole('row')
+      .filter({ hasText: console.cluster.node(2).name })
+      .getByRole('link')
+      .click()
+    await page.getByRole('button', { name: 'Close its connection' }).click()
+    await page.getByLabel('Reason').fill('it hangs')
+    await page.getByRole('button', { name: 'Close connection' }).click()
+    expect(String(await closed)).toContain('it hangs')
+  })
+
+  test('a node says where it listens, and who does not reach whom is said in words', async () => {
+    const { page } = visited
+    const [first, second] = [console.cluster.node(1), console.cluster.node(2)]
+    await page.goto(`${base}#/nodes/${encodeURIComponent(second.name)}`)
+    await page.locator('.ports').getByText(new URL(second.uri).port).waitFor()
+    await page.route('**/api/cluster', async (route) => {
+      const answer = await route.fetch()
+      const facts = (await answer.json()) as {
+        readonly members: readonly { readonly name: string; readonly view: { readonly reaches: readonly string[] } }[]
+      }
+      const members = facts.members.map(({ view, ...member }) => ({
+        ...member,
+        view: { ...view, reaches: view.reaches.filter((name) => member.name !== first.name || name !== second.name) },
+      }))
+      await route.fulfill({ response: answer, json: { ...facts, members } })
+    })
+    await page.goto(`${base}#/cluster`)
+    await page.getByText(`${first.name} does not reach ${second.name}.`).waitFor()
+    await page.unroute('**/api/cluster')
+    await page.goto(`${base}#/`)
   })
 
   test('limits are set, and shown with how full they are', async () => {
@@ -182,7 +245,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       await route.fulfill({ response: answer, json: { ...facts, members } })
     })
     await page.goto(`${base}#/cluster`)
-    await page.getByRole('table', { name: 'Kept aside' }).getByRole('link', { name: 'add it' }).click()
+    await page.getByRole('table', { name: 'Kept aside' }).getByRole('link', { name: 'add it' }).first().click()
     expect(await page.getByRole('complementary').getByLabel('Name', { exact: true }).inputValue()).toBe('lost')
     await page.unroute('**/api/cluster')
   })

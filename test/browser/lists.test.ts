@@ -1,0 +1,193 @@
+// Long lists, and what happens to them while somebody types, points and reads.
+import { readFileSync } from 'node:fs'
+import { beforeAll, describe, expect, test } from 'vitest'
+import { chromiumPath } from '../../scripts/console/chromium.ts'
+import { until } from '../support/process-cluster.ts'
+import { ConsoleTour } from './support/console-tour.ts'
+
+const COUNT = 210
+const NAMES = Array.from({ length: COUNT }, (_, number) => `q${String(number).padStart(3, '0')}`)
+const LISTS = [
+  'queues',
+  'exchanges',
+  'connections',
+  'applications',
+  'channels',
+  'consumers',
+  'policies',
+  'users',
+  'vhosts',
+  'jobs',
+  'feature-flags',
+]
+
+describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
+  const tour = new ConsoleTour(3)
+  beforeAll(async () => {
+    const queues = NAMES.map((name) => ({ name, vhost: '/', durable: true, auto_delete: false, arguments: {} }))
+    const policies = [...NAMES, '=1+1'].map((name) => ({
+      ...{ name, vhost: '/', pattern: `^${name.replace('=1+1', 'none')}$`, priority: 0 },
+      ...{ 'apply-to': 'queues', definition: { 'max-length': 1_000_000 } },
+    }))
+    await tour.console.api('POST', 'definitions', { queues, policies })
+    await choose('Look again', '2')
+  })
+  async function choose(setting: string, value: string): Promise<void> {
+    await tour.page.locator('.bar summary').click()
+    await tour.page.getByLabel(setting).selectOption(value)
+    await tour.page.locator('.bar summary').click()
+  }
+  const names = (): Promise<readonly string[]> => tour.page.locator('tbody th a').allTextContents()
+  const firstIs = (name: string): Promise<void> =>
+    until(`${name} is the first`, async () => (await names())[0] === name)
+  const readyOf = (name: string, count: string) =>
+    tour.page.getByRole('row', { name: new RegExp(`${name} .* ${count} 0 `) })
+
+  test('a filter takes what is typed key by key', async () => {
+    const { page } = tour
+    await tour.open(['queues'])
+    await firstIs('q000')
+    await page.getByLabel('Filter by name').pressSequentially('q123', { delay: 30 })
+    await firstIs('q123')
+    expect(await page.getByLabel('Filter by name').inputValue()).toBe('q123')
+  })
+
+  test('a click on a heading sorts while the pointer stays there, and pages and the way back keep the view', async () => {
+    const { page } = tour
+    await tour.open(['queues'], 'sort=name')
+    await firstIs('q000')
+    await page.getByRole('button', { name: 'Name' }).click()
+    await firstIs('q209')
+    await page.getByRole('button', { name: 'Next' }).click()
+    await firstIs('q109')
+    await page.reload()
+    await firstIs('q109')
+    await page.goBack()
+    await firstIs('q209')
+    expect(await names()).toHaveLength(100)
+  })
+
+  test.each(['pointer', 'focus', 'selection'] as const)('no row moves while the %s is in the list', async (what) => {
+    const { page } = tour
+    for (const name of ['q010', 'q011']) await tour.console.api('DELETE', `queues/%2F/${name}/contents`)
+    await tour.publish('q010', ['1'])
+    await tour.open(['queues'], 'name=q01&sort=-messages_ready')
+    await page.mouse.move(0, 0)
+    await page.reload()
+    await firstIs('q010')
+    const link = page.getByRole('link', { name: 'q010' })
+    if (what === 'pointer') await link.hover()
+    else if (what === 'focus') await link.focus()
+    else await link.selectText()
+    await tour.publish('q011', ['1', '2'])
+    await readyOf('q011', '2').waitFor()
+    expect((await names())[0]).toBe('q010')
+    if (what === 'selection') expect(await page.evaluate('String(getSelection())')).toBe('q010')
+    await page.getByRole('button', { name: 'sort again' }).dispatchEvent('click')
+    await firstIs('q011')
+  })
+
+  test('nothing changes its place when numbers change, or a row is selected', async () => {
+    const { page } = tour
+    const places = () =>
+      page.evaluate(`[...document.querySelectorAll('thead th, tbody th')].map((cell) => {
+      const { x, y } = cell.getBoundingClientRect()
+      return [Math.round(x), Math.round(y)]
+    })`)
+    await tour.open(['queues'], 'name=q02')
+    await page.reload()
+    await firstIs('q020')
+    const before = await places()
+    await tour.publish('q020', Array.from({ length: 1_200 }, String))
+    await readyOf('q020', '1,200').waitFor()
+    await page.getByRole('img', { name: 'growing' }).waitFor()
+    await page.locator('tbody').getByRole('checkbox').first().check()
+    await page.getByText('1 queue selected').waitFor()
+    expect(await places()).toEqual(before)
+  })
+
+  test.each([
+    ['queues', COUNT],
+    ['policies', COUNT + 1],
+  ] as const)('the file of %s has all pages, and no formula', async (list, count) => {
+    const { page } = tour
+    await tour.open([list])
+    await page.getByText(`1 to 100 of ${count}`).waitFor()
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('button', { name: 'CSV' }).click(),
+    ])
+    expect(download.suggestedFilename()).toBe(`${list}.csv`)
+    const [, ...lines] = readFileSync(await download.path(), 'utf8')
+      .trim()
+      .split('\r\n')
+    expect(lines).toHaveLength(count)
+    expect(lines.filter((line) => line.startsWith('='))).toEqual([])
+  })
+
+  test('a policy says for how many it holds, and a column that is chosen stays', async () => {
+    const { page } = tour
+    await tour.open(['policies'], 'name=q007')
+    await page.getByRole('row', { name: /^q007 .* 1 queue / }).waitFor()
+    await tour.open(['queues'], 'name=q007')
+    await page.getByText('Columns').first().click()
+    await page.getByRole('checkbox', { name: 'Groups' }).check()
+    await page.keyboard.press('Escape')
+    await page.getByRole('checkbox', { name: 'Groups' }).waitFor({ state: 'hidden' })
+    await page.reload()
+    await page.getByRole('columnheader', { name: 'Groups' }).waitFor()
+  })
+
+  test('a table without pages has 200 rows at most, and says so', async () => {
+    const { page } = tour
+    const bindings = NAMES.map((destination) => ({
+      ...{ source: 'amq.fanout', vhost: '/', destination, destination_type: 'queue', routing_key: '', arguments: {} },
+    }))
+    await tour.console.api('POST', 'definitions', { bindings })
+    await tour.open(['exchanges', '/', 'amq.fanout'])
+    await page.getByText(`The first 200 of ${COUNT}.`).waitFor()
+    expect(await page.locator('tbody tr').count()).toBe(200)
+  })
+
+  test.each(LISTS)('the list of %s asks for its columns only', async (list) => {
+    await tour.open(['nowhere'])
+    const asked = tour.page.waitForRequest((request) => new URL(request.url()).pathname === `/api/${list}`)
+    await tour.open([list])
+    expect(new URL((await asked).url()).searchParams.get('columns')).toMatch(/\w/)
+  })
+
+  test('the first page takes ten requests and 200 kB at most', async () => {
+    const { page } = tour
+    await page.goto('about:blank')
+    await (await page.context().newCDPSession(page)).send('Network.clearBrowserCache')
+    await tour.open(['queues'])
+    await firstIs('q000')
+    // What is asked again is refreshing.
+    const loaded = (await page.evaluate(`[...new Map(['navigation', 'resource']
+      .flatMap((type) => performance.getEntriesByType(type)).map((one) => [one.name, one.encodedBodySize])).values()]`)) as number[]
+    expect(loaded.length).toBeLessThanOrEqual(10)
+    const bytes = loaded.reduce((sum, size) => sum + size, 0)
+    expect(bytes).toBeGreaterThan(20_000)
+    expect(bytes).toBeLessThan(200_000)
+  })
+
+  test('a hidden tab asks nothing, and looks at once when it is seen again', async () => {
+    const { page } = tour
+    const hide = (isHidden: boolean) =>
+      page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${isHidden}, configurable: true })
+        document.dispatchEvent(new Event('visibilitychange'))`)
+    await page.clock.install()
+    await page.goto('about:blank')
+    await tour.open(['queues'], 'name=q03')
+    await firstIs('q030')
+    await hide(true)
+    await page.evaluate(
+      '{ window.asked = 0; const own = fetch; window.fetch = (...all) => (window.asked++, own(...all)) }',
+    )
+    await page.clock.runFor(600_000)
+    expect(await page.evaluate('window.asked')).toBe(0)
+    await tour.publish('q030', ['1', '2', '3'])
+    await hide(false)
+    await readyOf('q030', '3').waitFor()
+  })
+})

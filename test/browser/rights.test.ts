@@ -1,0 +1,158 @@
+// What each user sees, and is offered: by tags, and by permissions.
+import { type ChannelModel, connect } from 'amqplib'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { chromiumPath, signIn } from '../../scripts/console/chromium.ts'
+import { AWKWARD, ConsoleTour } from './support/console-tour.ts'
+
+const COMMON = ['Overview', 'Queues', 'Exchanges', 'Connections', 'Channels', 'Policies', 'Jobs', 'Vhosts']
+const MENUS = {
+  management: COMMON,
+  policymaker: COMMON,
+  monitoring: [...COMMON, 'Cluster', 'Shovels'],
+  administrator: [...COMMON, 'Cluster', 'Shovels', 'Users', 'Definitions', 'Feature flags'],
+}
+const QUEUE = `mine ${AWKWARD}`
+
+describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
+  const tour = new ConsoleTour(3)
+  let client: ChannelModel
+  beforeAll(async () => {
+    const { api, cluster } = tour.console
+    for (const tag of Object.keys(MENUS)) {
+      await api('PUT', `users/${tag}`, { password: 'secret', tags: tag })
+      await api('PUT', `permissions/%2F/${tag}`, { configure: '', write: '', read: '^mine' })
+    }
+    await api('PUT', 'users/nobody', { password: 'secret', tags: 'management' })
+    await api('PUT', 'users/untagged', { password: 'secret', tags: '' })
+    await api('PUT', 'vhosts/other', {})
+    await api('PUT', 'queues/other/elsewhere', { durable: true })
+    for (const name of [QUEUE, 'foreign']) {
+      await tour.declare(name)
+      await tour.publish(name, ['one'])
+    }
+    client = await connect(cluster.node(2).uri, { clientProperties: { connection_name: 'of-guest' } })
+  })
+  afterAll(() => client?.close())
+
+  async function become(user: string, hash: string): Promise<void> {
+    await tour.page.goto('about:blank')
+    await tour.page.context().clearCookies()
+    await signIn(tour.page, tour.base, { user, password: user === 'guest' ? 'guest' : 'secret', hash })
+  }
+  const buttons = (): Promise<readonly string[]> =>
+    tour.page.locator('.page-head > .actions > :is(a, button)').allTextContents()
+  /** The browser logs each refusal. */
+  const forgiveRefusals = (): void => {
+    expect(tour.complaints.splice(0).filter((complaint) => !/status of 40[01]/.test(complaint))).toEqual([])
+  }
+
+  test.each(Object.entries(MENUS))(
+    'the tag %s has the pages that work for it, and sees what is its to see',
+    async (tag, menu) => {
+      const { page } = tour
+      const [isMonitor, isAdministrator] = [menu.includes('Cluster'), menu.includes('Users')]
+      await become(tag, '#/queues')
+      await page.getByRole('link', { name: 'foreign' }).waitFor()
+      expect(await page.getByRole('link', { name: 'elsewhere' }).count()).toBe(isAdministrator ? 1 : 0)
+      const links = page.locator('nav.side').getByRole('link')
+      expect((await links.allTextContents()).toSorted()).toEqual(menu.toSorted())
+      for (const title of menu) {
+        await links.filter({ hasText: title }).click()
+        await page.getByRole('heading', { level: 1, name: title }).waitFor()
+        await page.locator('.loading').first().waitFor({ state: 'detached' })
+        if (title === 'Policies')
+          expect(await buttons()).toEqual(tag === 'policymaker' || isAdministrator ? ['Add a policy'] : [])
+        if (title === 'Vhosts') expect(await page.getByRole('row', { name: /^other/ }).count()).toBe(isMonitor ? 1 : 0)
+        if (title === 'Overview')
+          expect(await page.getByRole('heading', { name: 'Nodes' }).count()).toBe(isMonitor ? 1 : 0)
+      }
+      await tour.open(['limits'])
+      await page.locator('.empty').waitFor()
+      await tour.open(['connections'])
+      await page.getByText(isMonitor ? 'of-guest' : 'No client is connected').waitFor()
+      if (!isMonitor) return
+      await page.getByLabel('select all that are shown').check()
+      await page.getByText('1 connection selected').waitFor()
+      expect(await page.getByRole('button', { name: 'Close' }).count()).toBe(isAdministrator ? 1 : 0)
+    },
+  )
+
+  test.each(['management', 'administrator'])(
+    '%s has the buttons that the permissions allow, and reads which one is missing',
+    async (user) => {
+      const { page } = tour
+      await become(user, `#/queues/%2F/${encodeURIComponent(QUEUE)}?tab=messages`)
+      await page.getByRole('link', { name: 'Delete messages' }).waitFor()
+      await page.getByRole('button', { name: 'Purge' }).waitFor()
+      expect(await buttons()).toEqual(['Purge'])
+      await tour.inspect(`rights ${user}`)
+      const asked = page.waitForResponse(/amq\.direct\/rights$/)
+      await tour.open(['exchanges', '/', 'amq.direct'])
+      expect(await (await asked).json()).toEqual({ configure: false, write: false, read: false, publish: false })
+      await page.getByText('There are none.').first().waitFor()
+      expect(await buttons()).toEqual([])
+      await tour.open(['queues', '/', 'foreign'], 'tab=messages')
+      await page.getByText('It needs the permission to read this queue.').waitFor()
+      expect(await buttons()).toEqual([])
+      forgiveRefusals()
+    },
+  )
+
+  test('a page beyond the tags names the one that is missing, and the next page has nothing of that', async () => {
+    const { page } = tour
+    await become('management', '#/users')
+    await page.getByText('It needs the tag “administrator”').waitFor()
+    await tour.open(['cluster'])
+    await page.getByText('It needs the tag “monitoring”').first().waitFor()
+    await tour.open(['queues'])
+    await page.getByRole('link', { name: 'foreign' }).waitFor()
+    expect(await page.getByText('It needs the tag').count()).toBe(0)
+    forgiveRefusals()
+  })
+
+  test('of several each has its result, and those that failed stay selected', async () => {
+    const { page } = tour
+    await become('management', '#/queues')
+    await page.getByLabel('select all that are shown').check()
+    await page.getByRole('button', { name: 'Purge' }).click()
+    const question = page.getByRole('dialog')
+    await question.getByRole('textbox').fill('2')
+    await question.getByRole('button', { name: 'Purge 2 queues' }).click()
+    await question.getByRole('alert').getByText('foreign in /', { exact: true }).waitFor()
+    await question.getByRole('button', { name: 'Close' }).click()
+    await page.getByText('1 queue selected').waitFor()
+    expect(
+      await page
+        .getByRole('row', { name: /foreign/ })
+        .getByRole('checkbox')
+        .isChecked(),
+    ).toBe(true)
+    await tour.holds(QUEUE, [])
+    await tour.holds('foreign', ['one'])
+    forgiveRefusals()
+  })
+
+  test('who may use no vhost reads why all is empty', async () => {
+    await become('nobody', '#/queues')
+    await tour.page.getByText('You may use no vhost, so there is nothing to see.').waitFor()
+    await tour.inspect('no-vhost')
+  })
+
+  test('a wrong password and a user without a tag are said in words, without a window of the browser', async () => {
+    const { page } = tour
+    await page.goto('about:blank')
+    await page.context().clearCookies()
+    await page.goto(tour.base)
+    for (const [user, password, word] of [
+      ['guest', 'wrong', 'do not belong together'],
+      ['untagged', 'secret', '“management”'],
+    ] as const) {
+      await page.getByLabel('User name').fill(user)
+      await page.getByLabel('Password').fill(password)
+      await page.getByRole('button', { name: 'Sign in' }).click()
+      await page.getByText(word).waitFor()
+      expect(await page.getByLabel('User name').inputValue()).toBe(user)
+    }
+    forgiveRefusals()
+  })
+})

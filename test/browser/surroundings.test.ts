@@ -1,0 +1,209 @@
+// What is around the queues: vhosts, nodes, feature flags, what the user has chosen, and a path in front of it all.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { request } from 'node:https'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { connect } from 'amqplib'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { chromiumPath, signIn, visit } from '../../scripts/console/chromium.ts'
+import { freePort } from '../../scripts/local-node.ts'
+import { startCluster, until } from '../support/process-cluster.ts'
+import { startConsole } from './support/console-cluster.ts'
+import { AWKWARD, ConsoleTour } from './support/console-tour.ts'
+
+/** It would turn what follows it round. */
+const TURNED = `${AWKWARD}\u202e`
+
+describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
+  const tour = new ConsoleTour(3)
+  async function choose(setting: string, value: string): Promise<void> {
+    await tour.page.locator('.bar summary').click()
+    await tour.page.getByLabel(setting).selectOption(value)
+    await tour.page.keyboard.press('Escape')
+  }
+
+  test('a vhost is added, its name and all others are text with marks in every place, and it is deleted by its name', async () => {
+    const { page, form, console } = tour
+    const part = encodeURIComponent(TURNED)
+    await tour.open(['vhosts'], 'form=add')
+    await form.getByLabel('Name', { exact: true }).fill(TURNED)
+    await form.getByLabel('Description').fill(TURNED)
+    expect(await tour.ctlWords()).toEqual(['add_vhost', TURNED, '--description', TURNED])
+    await form.getByRole('button', { name: 'Add vhost' }).click()
+    await form.waitFor({ state: 'detached' })
+    await console.api('PUT', `users/${part}`, { password: 'secret', tags: TURNED.replaceAll(' ', '') })
+    await console.api('PUT', `permissions/${part}/${part}`, { configure: '.*', write: '.*', read: '.*' })
+    await console.api('PUT', `policies/${part}/${part}`, {
+      pattern: '.*',
+      definition: { 'dead-letter-routing-key': TURNED },
+    })
+    const address = new URL(console.cluster.node(2).uri)
+    const login = {
+      hostname: address.hostname,
+      port: Number(address.port),
+      username: TURNED,
+      password: 'secret',
+      vhost: part,
+    }
+    const client = await connect(login, { clientProperties: { connection_name: TURNED, product: TURNED } })
+    client.on('error', () => undefined) // Its vhost is deleted.
+    const channel = await client.createChannel()
+    await channel.assertExchange(TURNED, 'direct')
+    await channel.assertQueue(TURNED, { arguments: { [TURNED]: TURNED } })
+    await channel.bindQueue(TURNED, TURNED, TURNED)
+    await channel.consume(TURNED, () => undefined, { consumerTag: TURNED })
+    channel.publish(TURNED, TURNED, Buffer.from(TURNED), { headers: { [TURNED]: TURNED }, messageId: TURNED })
+    const own = `${part}/${part}`
+    const places = [
+      ...[
+        'queues',
+        'exchanges',
+        'connections',
+        'applications',
+        'channels',
+        'consumers',
+        'policies',
+        'users',
+        'rights',
+        'vhosts',
+      ],
+      ...['', '?tab=messages', '?tab=clients', '?tab=routes', '?form=bind'].map((query) => `queues/${own}${query}`),
+      ...[`exchanges/${own}`, `policies/${own}`, `users/${part}`, `vhosts/${part}`],
+    ]
+    const turned: string[] = []
+    for (const place of places) {
+      await tour.open(['nowhere'])
+      await page.goto(`${tour.base}#/${place}`)
+      await page.getByRole('main').getByText('U+202E').filter({ visible: true }).first().waitFor()
+      await tour.inspect(`names ${place.replaceAll(part, 'NAME')}`)
+      // A command has to be exact.
+      const text = await page.evaluate(`(() => {
+        const main = document.querySelector('main').cloneNode(true)
+        for (const line of main.querySelectorAll('.command')) line.remove()
+        return main.textContent
+      })()`)
+      if (String(text).includes('\u202e')) turned.push(place.replaceAll(part, 'NAME'))
+    }
+    expect(turned).toEqual([])
+
+    await page.getByRole('button', { name: 'Delete' }).click()
+    const question = page.getByRole('dialog')
+    await question.getByText('1 queue with').waitFor()
+    await question.getByRole('textbox').fill(`${AWKWARD}[U+202E]`)
+    await question.getByRole('button', { name: 'Delete vhost' }).click()
+    await page.getByText('1 vhost', { exact: true }).waitFor()
+  })
+
+  test('leaders are rebalanced, and the cluster gets a name that its questions have', async () => {
+    const { page, form, console } = tour
+    for (const name of ['a', 'b', 'c']) await tour.declare(name, { 'x-queue-type': 'quorum' })
+    await tour.open(['cluster'])
+    await page.getByText(/^3 of 3 disc nodes run, majority safe; .* may be stopped/).waitFor()
+    await page.getByText('leads the metadata').waitFor()
+    await page.getByRole('link', { name: 'Rebalance' }).click()
+    await form.getByRole('button', { name: 'Rebalance' }).click()
+    await until('each node leads one', async () => {
+      const queues = (await console.api('GET', 'queues/%2F?columns=node')) as readonly { readonly node: string }[]
+      return new Set(queues.map(({ node }) => node)).size === 3
+    })
+    await page.getByRole('link', { name: 'Change its name' }).click()
+    await form.getByLabel('Name', { exact: true }).fill(AWKWARD)
+    await form.getByRole('button', { name: 'Save name' }).click()
+    await page.locator('.bar').getByText(AWKWARD).waitFor()
+    await tour.open(['feature-flags'])
+    await page.getByRole('row', { name: /^quorum_queue .* enabled/ }).waitFor()
+    await page.getByRole('button', { name: 'Enable all' }).click()
+    await page.getByRole('dialog').getByText(`in the cluster ${AWKWARD}`).waitFor()
+    const enabled = page.waitForResponse(/feature-flags\/all\/enable$/)
+    await page.getByRole('dialog').getByRole('button', { name: 'Enable' }).click()
+    expect((await enabled).ok()).toBe(true)
+    expect(await page.title()).toContain(AWKWARD)
+  })
+
+  test('a chart has its numbers as a table, and its range is in the address', async () => {
+    const { page } = tour
+    await tour.open(['nodes', tour.console.cluster.node(1).name])
+    await page.getByLabel('Time range').selectOption('minute')
+    await page.reload()
+    expect(await page.getByLabel('Time range').inputValue()).toBe('minute')
+    await page.getByText('As a table').first().click()
+    await page.getByRole('table', { name: 'Memory' }).getByText(/MiB/).first().waitFor()
+  })
+
+  test('times are those of the browser’s zone, which is named, or UTC; the exact one is there to point at', async () => {
+    const { page } = tour
+    const session = await page.context().newCDPSession(page)
+    await session.send('Emulation.setTimezoneOverride', { timezoneId: 'Asia/Tokyo' })
+    await tour.publish('a', ['one'])
+    await page.goto('about:blank')
+    await tour.open(['queues', '/', 'a'], 'tab=messages')
+    const time = page.locator('.bar-line time')
+    const exact = (await time.getAttribute('title')) ?? ''
+    const clock = (hours: number): string => new Date(Date.parse(exact) + hours * 3_600_000).toISOString().slice(11, 19)
+    expect(await time.textContent()).toContain(clock(9))
+    expect(await page.getByLabel('Times').textContent()).toContain('Asia/Tokyo')
+    await choose('Times', 'utc')
+    await time.getByText(clock(0)).waitFor()
+  })
+
+  test('colours follow the system until others are chosen, which stay', async () => {
+    const { page } = tour
+    const isDark = async (): Promise<boolean> =>
+      Number(/\d+/.exec(String(await page.evaluate('getComputedStyle(document.body).backgroundColor')))?.[0]) < 128
+    await page.emulateMedia({ colorScheme: 'dark' })
+    expect(await isDark()).toBe(true)
+    await page.emulateMedia({ colorScheme: 'light' })
+    expect(await isDark()).toBe(false)
+    await choose('Colours', 'dark')
+    await page.reload()
+    await page.getByRole('main').waitFor()
+    expect(await isDark()).toBe(true)
+  })
+
+  test('under TLS the session is for TLS only, and lasts as long as the node is told', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'warren-tls-'))
+    onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+    const port = await freePort()
+    const files = resolve(import.meta.dirname, '../../packages/rpc/test-support/certificates')
+    const settings = {
+      ...{ 'ssl.port': port, 'ssl.ip': '127.0.0.1', login_session_timeout: 5 },
+      ...{ 'ssl.certfile': join(files, 'node.pem'), 'ssl.keyfile': join(files, 'node-key.pem') },
+    }
+    writeFileSync(
+      join(folder, 'node.conf'),
+      Object.entries(settings)
+        .map(([key, value]) => `management.${key} = ${value}\n`)
+        .join(''),
+    )
+    const cluster = await startCluster(1, { joined: false, flags: ['--config', join(folder, 'node.conf')] })
+    onTestFinished(() => cluster.close())
+    const cookie = await new Promise<string | undefined>((done, failed) => {
+      const options = {
+        ...{ host: '127.0.0.1', port, servername: 'localhost', ca: readFileSync(join(files, 'ca.pem')), agent: false },
+        ...{ method: 'POST', path: '/api/session', headers: { 'x-warren-console': '1' } },
+      }
+      request(options, (response) => done(response.resume().headers['set-cookie']?.[0]))
+        .on('error', failed)
+        .end(JSON.stringify({ username: 'guest', password: 'guest' }))
+    })
+    expect(cookie).toMatch(/; Max-Age=(?:300|2\d\d); HttpOnly; SameSite=Strict; Secure$/)
+  })
+
+  test('all works below a path, and nothing is asked beside it', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'warren-prefix-'))
+    onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+    writeFileSync(join(folder, 'node.conf'), 'management.path_prefix = /rabbit\n')
+    const below = await startConsole(1, ['--config', join(folder, 'node.conf')])
+    onTestFinished(() => below.cluster.close())
+    const base = `${below.bases[0]}rabbit/`
+    const { page, complaints, close } = await visit(base)
+    onTestFinished(close)
+    await signIn(page, base, { hash: '#/queues?form=add' })
+    await page.getByRole('complementary').getByLabel('Name', { exact: true }).fill(AWKWARD)
+    await page.getByText('As a command').click()
+    await page.getByText(`${base}api/queues/%2F/`).waitFor()
+    await page.getByRole('button', { name: 'Add queue' }).click()
+    await page.getByText('All is well: it is empty').waitFor()
+    expect(complaints).toEqual([])
+  })
+})
