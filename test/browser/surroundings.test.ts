@@ -120,6 +120,24 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(await page.title()).toContain(AWKWARD)
   })
 
+  test('a policy of the operator is added, counts its queues, and is deleted', async () => {
+    const { page, form } = tour
+    await tour.declare('bounded')
+    await tour.open(['policies'], 'kind=operator&form=add')
+    await form.getByLabel('Name', { exact: true }).fill('ceiling')
+    await form.getByLabel('Pattern').fill('^bounded$')
+    await form.getByLabel('Add to Rules').selectOption({ label: 'At most so many messages' })
+    await form.getByLabel('At most so many messages').fill('10')
+    await form.getByRole('button', { name: 'Add policy' }).click()
+    await page.getByRole('row', { name: /^ceiling .* 1 queue / }).waitFor()
+    expect(await tour.queue('bounded')).toMatchObject({ operator_policy: 'ceiling' })
+    await page.getByRole('link', { name: 'ceiling' }).click()
+    await page.getByRole('link', { name: 'bounded' }).waitFor()
+    await page.getByRole('button', { name: 'Delete' }).click()
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete policy' }).click()
+    await page.locator('.empty').waitFor()
+  })
+
   test('a chart has its numbers as a table, and its range is in the address', async () => {
     const { page } = tour
     await tour.open(['nodes', tour.console.cluster.node(1).name])
@@ -204,6 +222,10 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByText(`${base}api/queues/%2F/`).waitFor()
     await page.getByRole('button', { name: 'Add queue' }).click()
     await page.getByText('All is well: it is empty').waitFor()
+    await page.goto(`${base}#/queues`)
+    await page.getByRole('columnheader', { name: 'Ready' }).waitFor()
+    // One node, and one vhost.
+    expect(await page.getByRole('columnheader', { name: /Leader|Vhost/ }).count()).toBe(0)
     expect(complaints).toEqual([])
   })
 })

@@ -8,10 +8,17 @@ import type { PolicyKind } from './policy-form.tsx'
 
 type Follower = Pick<Queue, 'vhost' | 'policy' | 'operator_policy'>
 
+/** The list without numbers is quicker, but does not name the operators' policies. */
+export function followersQuery(kind: PolicyKind, column: string): Readonly<Record<string, string | boolean>> {
+  return kind === 'policies'
+    ? { disable_stats: true, columns: `${column},policy` }
+    : { columns: `${column},operator_policy` }
+}
+
 /** `2 queues, 1 exchange` */
 export function useFollowers(kind: PolicyKind): (policy: Policy) => string {
   const field = kind === 'policies' ? 'policy' : 'operator_policy'
-  const query = { disable_stats: true, columns: `vhost,${field}` }
+  const query = followersQuery(kind, 'vhost')
   const queues = useLive<readonly Follower[]>(withQuery(vhostPath('queues'), query), false).value
   const exchanges = useLive<readonly Follower[]>(withQuery(vhostPath('exchanges'), query), false).value
   if (queues === undefined || exchanges === undefined) return () => UNKNOWN

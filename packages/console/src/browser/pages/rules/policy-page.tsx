@@ -6,12 +6,13 @@ import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { address, go } from '../../state/address-bar.ts'
-import { apiPath } from '../../state/api.ts'
+import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { isAdministrator, isPolicymaker } from '../../state/session.ts'
 import type { Policy, Queue } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
+import { followersQuery } from './followers.ts'
 import { PolicyForm, type PolicyKind } from './policy-form.tsx'
 import { askToDeletePolicy } from './policy-questions.ts'
 
@@ -79,7 +80,7 @@ function Followers({
   readonly kind: PolicyKind
   readonly policy: Policy
 }): JSX.Element {
-  const path = `${apiPath('queues', vhost)}?disable_stats=true&columns=name,policy,operator_policy`
+  const path = withQuery(apiPath('queues', vhost), followersQuery(kind, 'name'))
   const queues = useLive<readonly Queue[]>(path, false).value
   if (queues === undefined) return <Loading />
   const field = kind === 'policies' ? 'policy' : 'operator_policy'
