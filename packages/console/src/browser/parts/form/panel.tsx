@@ -1,7 +1,7 @@
 /** A form beside the page that it belongs to, at an address of its own: `?form=add`. */
 
 import type { ComponentChildren, JSX } from 'preact'
-import { useEffect, useRef } from 'preact/hooks'
+import { useLayoutEffect, useRef } from 'preact/hooks'
 import { address, changeQuery } from '../../state/address-bar.ts'
 import { hashOf } from '../../text/address.ts'
 import { Icon } from '../icon.tsx'
@@ -45,7 +45,8 @@ export function FormLink({
 export function Panel({ title, children, parameter }: PanelProps): JSX.Element {
   const close = parameter === undefined ? closeForm : () => changeQuery({ [parameter]: undefined }, true)
   const panel = useRef<HTMLElement>(null)
-  useEffect(() => {
+  // At once: a frame later somebody may be in another field, and what is typed would go to the first.
+  useLayoutEffect(() => {
     const before = document.activeElement
     panel.current?.querySelector<HTMLElement>('input:not([type="hidden"]), select, textarea')?.focus()
     return () => {
