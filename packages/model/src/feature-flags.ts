@@ -182,6 +182,14 @@ export const RESCUED_MESSAGES: FeatureFlag = {
   commands: [],
 }
 
+/** Older members would refuse such policies, while the others take them. */
+export const NEWER_POLICIES: FeatureFlag = {
+  name: 'newer_policies',
+  description: 'Policies may be for one type of queue, name upstreams by a pattern, and have target-group-size',
+  stability: 'stable',
+  commands: [],
+}
+
 /** All that this software supports. A flag is never removed or renamed: clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   {
@@ -228,6 +236,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   MESSAGE_TRACES,
   CHANGED_QUEUES,
   RESCUED_MESSAGES,
+  NEWER_POLICIES,
   {
     name: 'parameters',
     description: 'Runtime parameters and limits of vhosts and users',

@@ -177,7 +177,8 @@ export interface EpochRecord {
   readonly leader: NodeId
 }
 
-export type PolicyTarget = 'queues' | 'exchanges' | 'all'
+/** Those for one type of queue are RabbitMQ's since 3.12; a policy for streams applies to nothing. */
+export type PolicyTarget = 'queues' | 'exchanges' | 'all' | 'classic_queues' | 'quorum_queues' | 'streams'
 
 /** Checked, with RabbitMQ's names and keys in the order of their bytes: its JSON is what the lists show. */
 export interface PolicyDefinition {

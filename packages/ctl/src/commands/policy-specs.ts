@@ -52,7 +52,10 @@ function setting({
         text: 'of the policies that match, the one with the highest applies; a whole number, by default 0',
         isInteger: true,
       },
-      { flags: '--apply-to <queues | exchanges | all>', text: 'what the policy is for; by default all' },
+      {
+        flags: '--apply-to <queues | exchanges | all>',
+        text: 'what the policy is for, or classic_queues or quorum_queues; by default all',
+      },
     ],
     needs: 'app',
     banner: ({ vhost, arguments: [name = '', pattern = '', definition = ''], options }) => {

@@ -33,6 +33,32 @@ function refusalText(replica: Replica, command: Command): string {
 }
 
 describe('which policy a queue follows', () => {
+  test('one that names a type is for the queues of that type, and for no exchange', () => {
+    const replica = mirroredCluster()
+    const early = setPolicy('c', '', { 'max-length': 1 }, { applyTo: 'classic_queues' })
+    expect(replica.refuse(early)).toEqual({ kind: 'featureFlagDisabled', flag: 'newer_policies' })
+    for (const name of ['newer_policies', 'quorum_queue']) replica.do({ kind: 'enableFeatureFlag', name })
+    replica.declareQueue('classic')
+    replica.do(declareQueue('quorum', { arguments: table({ 'x-queue-type': text('quorum') }) }))
+    replica.do(
+      setPolicy('c', '', { 'max-length': 1, 'queue-leader-locator': 'balanced' }, { applyTo: 'classic_queues' }),
+    )
+    replica.do(setPolicy('q', '', { 'max-length': 2, 'target-group-size': 3 }, { applyTo: 'quorum_queues' }))
+    replica.do(setPolicy('s', '', { 'max-length': 3 }, { applyTo: 'streams', priority: 9 }))
+    expect([policyOf(replica, 'classic'), policyOf(replica, 'quorum')]).toEqual(['c', 'q'])
+    const matched = (['exchange', 'new classic', 'new quorum'] as const).map(
+      (subject) => replica.metadata.matchPolicy(vhost, subject, queueName('other'))?.name,
+    )
+    expect(matched).toEqual([undefined, 'c', 'q'])
+  })
+
+  test('upstreams are named in one way, and a pattern of them is one', () => {
+    const replica = bootstrapped()
+    const both = { 'federation-upstream-pattern': '^eu', 'federation-upstream': 'main' }
+    expect(refusalText(replica, setPolicy('f', '', both))).toContain('together')
+    expect(refusalText(replica, setPolicy('f', '', { 'federation-upstream-pattern': '(' }))).toContain('not a valid')
+  })
+
   test('the one with the highest priority of those that match', () => {
     const replica = bootstrapped()
     replica.declareQueue('q1')
@@ -269,8 +295,8 @@ describe('an operator policy', () => {
     expect(refusal({ 'ha-mode': 'all' })).toBe(
       'Validation failed\n\n[{<<"ha-mode">>,<<"all">>}] are not recognised policy settings\n',
     )
-    expect(refusal({ 'max-length': 5, 'target-group-size': 1 })).toBe(
-      'Validation failed\n\n[{<<"target-group-size">>,1}] are not recognised policy settings\n',
+    expect(refusal({ 'max-length': 5, 'queue-colour': 1 })).toBe(
+      'Validation failed\n\n[{<<"queue-colour">>,1}] are not recognised policy settings\n',
     )
     expect(refusal({})).toBe('Validation failed\n\nno policy provided\n')
     expect(refusal({ 'max-length': -1 })).toBe('Validation failed\n\n-1 is not a valid maximum length\n')

@@ -17,11 +17,13 @@ import {
   LOOK_AROUND,
   MESSAGE_TRACES,
   MIRRORED_QUEUES,
+  NEWER_POLICIES,
 } from '../feature-flags.ts'
 import { place, withoutMirrors } from '../mirroring/placement.ts'
 import { DEFAULT_EXCHANGE } from '../names.ts'
 import { alternateExchange, exchangeDeduplication, queueSettings } from '../policies/effective-settings.ts'
 import {
+  hasNewerKey,
   parseOperatorPolicyDefinition,
   parsePolicyDefinition,
   policyDefinitionText,
@@ -32,7 +34,8 @@ import type { ExchangeRecord, PolicyDefinition, PolicyRecord, PolicyTarget, Queu
 import type { ExchangeNode } from '../routing/node.ts'
 import type { MetadataState } from '../state.ts'
 
-const TARGETS: ReadonlySet<string> = new Set<PolicyTarget>(['queues', 'exchanges', 'all'])
+const NEWER_TARGETS: readonly PolicyTarget[] = ['classic_queues', 'quorum_queues', 'streams']
+const TARGETS: ReadonlySet<string> = new Set<PolicyTarget>(['queues', 'exchanges', 'all', ...NEWER_TARGETS])
 
 export function decideSetPolicy(state: MetadataState, command: SetPolicy): Decision {
   const checked = checkedPolicy(state, command, parsePolicyDefinition(command.definition))
@@ -81,6 +84,10 @@ export function checkedPolicy(
   }
   if (definition.value[TRACE_KEY] !== undefined && !state.featureFlags.has(MESSAGE_TRACES.name)) {
     return fail({ kind: 'featureFlagDisabled', flag: MESSAGE_TRACES.name })
+  }
+  const isNewer = NEWER_TARGETS.includes(applyTo) || hasNewerKey(definition.value)
+  if (isNewer && !state.featureFlags.has(NEWER_POLICIES.name)) {
+    return fail({ kind: 'featureFlagDisabled', flag: NEWER_POLICIES.name })
   }
   return ok({ vhost, name, pattern, applyTo, definition: definition.value, priority })
 }

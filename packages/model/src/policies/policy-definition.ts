@@ -10,6 +10,7 @@ import {
 import { RETAIN_DROPPED, RETAIN_DROPPED_BYTES } from '../arguments/retention-arguments.ts'
 import { RETRY_TYPES } from '../arguments/retry-arguments.ts'
 import { isTraceRate, TRACE_KEY } from '../arguments/trace-argument.ts'
+import { compilePattern } from '../patterns/pattern.ts'
 import type { PolicyDefinition, QueueType } from '../record.ts'
 import { isJsonList, type JsonValue } from './json-value.ts'
 import type { PolicyProblem } from './policy-problem.ts'
@@ -26,6 +27,9 @@ const MIN_IN_SYNC = 'min-in-sync'
 /** Federation (RabbitMQ's plugin): one of them. */
 const UPSTREAM = 'federation-upstream'
 const UPSTREAM_SET = 'federation-upstream-set'
+const UPSTREAM_PATTERN = 'federation-upstream-pattern'
+/** Taken, so that definitions of RabbitMQ 3.13 and later load; the group of a quorum queue changes by command only. */
+const GROUP_SIZE = 'target-group-size'
 const PROMOTIONS = ['when-synced', 'always']
 
 const LOCATOR_KEYS: ReadonlyMap<string, Check> = new Map([
@@ -44,6 +48,7 @@ const PLAIN_KEYS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['delivery-limit', isCount],
   ['expires', isPositive],
   [UPSTREAM, isText],
+  [UPSTREAM_PATTERN, (value) => isText(value) && compilePattern(value).ok],
   [UPSTREAM_SET, isText],
   ['initial-cluster-size', isCount],
   ['max-age', (value) => typeof value === 'string' && MAX_AGE.test(value)],
@@ -59,6 +64,7 @@ const PLAIN_KEYS: ReadonlyMap<string, Check> = new Map<string, Check>([
   [RETAIN_DROPPED, isPositive],
   [RETAIN_DROPPED_BYTES, isPositive],
   ['stream-max-segment-size-bytes', (value) => isCount(value) && value <= SEGMENT_BYTES_MAX],
+  [GROUP_SIZE, isPositive],
   [TRACE_KEY, isTraceRate],
   [CACHE_PERSISTENCE, isPersistence],
   [CACHE_SIZE, isPositive],
@@ -81,6 +87,7 @@ const FOREIGN_KEYS: Readonly<Record<QueueType, readonly string[]>> = {
     'queue-leader-locator',
     'initial-cluster-size',
     'dead-letter-strategy',
+    GROUP_SIZE,
   ],
   quorum: [
     'queue-mode',
@@ -107,6 +114,7 @@ const OPERATOR_KEYS: ReadonlySet<string> = new Set([
   'message-ttl',
   RETAIN_DROPPED,
   RETAIN_DROPPED_BYTES,
+  GROUP_SIZE,
 ])
 
 /** That of an operator policy. */
@@ -149,6 +157,11 @@ export function isForQueueType(type: QueueType, definition: PolicyDefinition): b
   return FOREIGN_KEYS[type].every((key) => definition[key] === undefined)
 }
 
+/** One that takes the feature flag `newer_policies`. */
+export function hasNewerKey(definition: PolicyDefinition): boolean {
+  return definition[GROUP_SIZE] !== undefined || definition[UPSTREAM_PATTERN] !== undefined
+}
+
 function parseJson(text: string): JsonValue | undefined {
   try {
     return JSON.parse(text) as JsonValue // What else could it be.
@@ -159,7 +172,8 @@ function parseJson(text: string): JsonValue | undefined {
 
 function firstProblem(fields: Fields): PolicyProblem | undefined {
   if (fields.size === 0) return { kind: 'emptyDefinition' }
-  if (fields.has(UPSTREAM) && fields.has(UPSTREAM_SET)) return { kind: 'upstreamsTwice' }
+  if ([UPSTREAM, UPSTREAM_SET, UPSTREAM_PATTERN].filter((key) => fields.has(key)).length > 1)
+    return { kind: 'upstreamsTwice' }
   const problem =
     wrongValue(fields, LOCATOR_KEYS) ??
     wrongValue(fields, PLAIN_KEYS) ??

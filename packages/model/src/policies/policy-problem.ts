@@ -37,6 +37,7 @@ const VALUE_NAMES: Readonly<Record<string, string>> = {
   'delivery-limit': 'delivery limit',
   expires: 'queue expiry',
   'federation-upstream': 'federation upstream name',
+  'federation-upstream-pattern': 'federation upstream pattern name',
   'federation-upstream-set': 'federation upstream set name',
   'ha-mode': 'ha-mode value',
   'initial-cluster-size': 'cluster size',
@@ -53,6 +54,7 @@ const VALUE_NAMES: Readonly<Record<string, string>> = {
   'retain-dropped': 'time to keep dropped messages for. Must be a positive integer',
   'retain-dropped-bytes': 'size of dropped messages to keep. Must be a positive integer',
   'stream-max-segment-size-bytes': 'segment size',
+  'target-group-size': "size of a quorum queue's group",
   'trace-sampling-rate': 'trace sampling rate. Must be a number from 0 to 1',
 }
 

@@ -6,8 +6,8 @@ import { isDelayQueue } from '../routing/kept/own-queue.ts'
 import { retainedFrom } from '../routing/kept/retention-queue.ts'
 import { isForQueueType } from './policy-definition.ts'
 
-/** `exchange`, or the queue's type. newQueue: one of whatever type, whose place a policy may say even if it does not apply to it then. */
-export type PolicySubject = 'exchange' | QueueType | 'newQueue'
+/** `exchange`, or the queue's type. `new`: a queue whose place a policy may say, even if its keys keep it from applying then. */
+export type PolicySubject = 'exchange' | QueueType | `new ${QueueType}`
 
 export class PolicyTable {
   readonly vhost: VhostName
@@ -65,12 +65,18 @@ export class Policy {
     assert(pattern.ok, 'the pattern of a policy was compiled before it was stored')
     this.record = record
     this.#pattern = pattern.value
-    const isForQueues = record.applyTo !== 'exchanges'
+    const { applyTo, definition } = record
+    const names = (type: QueueType): boolean =>
+      applyTo === 'all' || applyTo === 'queues' || applyTo === `${type}_queues`
+    // The releases of RabbitMQ that know `classic_queues` let that key place them, too.
+    const { 'queue-leader-locator': _, ...withoutLocator } = definition
     this.#isFor = {
-      exchange: record.applyTo !== 'queues',
-      newQueue: isForQueues,
-      classic: isForQueues && isForQueueType('classic', record.definition),
-      quorum: isForQueues && isForQueueType('quorum', record.definition),
+      exchange: applyTo === 'all' || applyTo === 'exchanges',
+      'new classic': names('classic'),
+      'new quorum': names('quorum'),
+      classic:
+        names('classic') && isForQueueType('classic', applyTo === 'classic_queues' ? withoutLocator : definition),
+      quorum: names('quorum') && isForQueueType('quorum', definition),
     }
   }
 

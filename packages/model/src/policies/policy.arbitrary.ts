@@ -56,7 +56,7 @@ export const policyCommand: fc.Arbitrary<Command> = fc.oneof(
       vhost: vhosts,
       name: names,
       pattern: fc.constantFrom('', '^q', '1$', '(', 'q|x2'),
-      applyTo: fc.constantFrom('all', 'all', 'queues', 'exchanges', 'bogus'),
+      applyTo: fc.constantFrom('all', 'all', 'queues', 'exchanges', 'classic_queues', 'quorum_queues', 'bogus'),
       definition: definitions,
       priority: fc.integer({ min: -1, max: 2 }),
     }),

@@ -7,7 +7,7 @@ import { RecurringRun } from '../shovels/recurring-run.ts'
 import { ExchangeRun, type ReadExchange } from './exchange-run.ts'
 import { type FederationLinkStatus, type FederationParts, type LinkSubject, upstreamNameOf } from './link-subject.ts'
 import { QueueRun } from './queue-run.ts'
-import { UPSTREAM, UPSTREAM_SET, upstreamsOf } from './upstream-parameter.ts'
+import { UPSTREAM, UPSTREAM_PATTERN, UPSTREAM_SET, upstreamsOf } from './upstream-parameter.ts'
 
 export interface FederationLinksOptions extends FederationParts {
   metadata(): Metadata
@@ -152,5 +152,5 @@ function* subjectsOf(metadata: Metadata): Iterable<LinkSubject> {
 }
 
 function hasUpstreams({ definition }: { readonly definition: PolicyDefinition }): boolean {
-  return definition[UPSTREAM] !== undefined || definition[UPSTREAM_SET] !== undefined
+  return [UPSTREAM, UPSTREAM_SET, UPSTREAM_PATTERN].some((key) => definition[key] !== undefined)
 }

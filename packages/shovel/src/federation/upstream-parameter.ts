@@ -1,5 +1,5 @@
 /** The parameters that federation has (RabbitMQ: Federation Plugin): upstreams, and sets of them. */
-import type { Json } from '@warren/model'
+import { compilePattern, type Json } from '@warren/model'
 import {
   type Check,
   faultsOf,
@@ -16,6 +16,8 @@ import { ACK_MODES, type AckMode, addressesOf } from '../parameters/shovel-param
 
 export const UPSTREAM = 'federation-upstream'
 export const UPSTREAM_SET = 'federation-upstream-set'
+/** A key of policies only. */
+export const UPSTREAM_PATTERN = 'federation-upstream-pattern'
 
 /** As a link needs it, with what a set says otherwise. */
 export interface Upstream {
@@ -109,6 +111,9 @@ export function upstreamsOf(
   }
   const single = definition[UPSTREAM]
   if (typeof single === 'string') return found(single)
+  const patternText = definition[UPSTREAM_PATTERN]
+  const pattern = typeof patternText === 'string' ? compilePattern(patternText) : undefined
+  if (pattern?.ok) return [...known.keys()].filter((name) => pattern.value.matches(name)).flatMap((name) => found(name))
   const setName = definition[UPSTREAM_SET]
   if (typeof setName !== 'string') return []
   const set = parameters(UPSTREAM_SET).get(setName)

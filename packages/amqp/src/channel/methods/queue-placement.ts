@@ -1,7 +1,7 @@
 /** On which node a new queue lives (RabbitMQ: queue master location). */
 import { type QueueDeclare, tableLookup } from '@warren/codec'
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
-import type { Metadata } from '@warren/model'
+import { type Metadata, queueTypeOf } from '@warren/model'
 import type { BrokerContext } from '../../broker-context.ts'
 
 type PlacementContext = Pick<BrokerContext, 'nodeId' | 'config' | 'random'> & {
@@ -20,7 +20,7 @@ export function placeQueue(broker: PlacementContext, declare: QueueDeclare, vhos
   const argument =
     tableLookup(declare.arguments, 'x-queue-leader-locator') ?? tableLookup(declare.arguments, 'x-queue-master-locator')
   const { metadata } = broker.metadata
-  const policy = metadata.matchPolicy(vhost, 'newQueue', name)?.definition
+  const policy = metadata.matchPolicy(vhost, `new ${queueTypeOf(declare.arguments)}`, name)?.definition
   const byPolicy = policy?.['queue-leader-locator'] ?? policy?.['queue-master-locator']
   const locator = argument?.type === 'longstr' ? argument.value : (byPolicy ?? broker.config.queueMasterLocator)
   if (FEWEST.has(locator)) return fewestQueues(metadata, broker.nodeId)

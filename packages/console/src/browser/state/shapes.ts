@@ -215,7 +215,7 @@ export interface Policy {
   readonly vhost: string
   readonly name: string
   readonly pattern: string
-  readonly 'apply-to': 'queues' | 'exchanges' | 'all'
+  readonly 'apply-to': 'queues' | 'exchanges' | 'all' | 'classic_queues' | 'quorum_queues' | 'streams'
   readonly definition: Table
   readonly priority: number
 }

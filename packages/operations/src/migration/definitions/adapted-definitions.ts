@@ -3,14 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { tableToPlain } from '@warren/codec'
 import type { ExchangeName, NodeId, QueueName, VhostName } from '@warren/kernel'
-import {
-  compilePattern,
-  type DomainError,
-  domainErrorText,
-  type Json,
-  type Metadata,
-  VHOST_LIMITS,
-} from '@warren/model'
+import { type DomainError, domainErrorText, type Json, type Metadata, VHOST_LIMITS } from '@warren/model'
 import { isJsonObject, type JsonObject, OPERATOR_POLICY, sectionOf } from '../../definitions/definition-document.ts'
 import { commandsFor } from '../../definitions/import-definitions.ts'
 import { withoutWays } from '../carrying/way-exchanges.ts'
@@ -64,7 +57,7 @@ export function adaptDefinitions(
     const adapted = adaptPolicy(item, { version, refusal: (policy) => refusal(adaption, 'policies', policy) })
     return noted(adaption, 'policy', item, adapted)
   })
-  const parameters = sectionOf(original, 'parameters').flatMap((item) => adaptParameter(adaption, item, queues))
+  const parameters = sectionOf(original, 'parameters').flatMap((item) => adaptParameter(adaption, item))
   const globals = sectionOf(original, 'global_parameters').filter(({ name }) => !OWN_GLOBALS.has(name))
   return {
     document: { ...original, queues, exchanges, bindings, policies, parameters, global_parameters: globals },
@@ -146,7 +139,7 @@ function isUnknownBuiltIn(metadata: Metadata, name: string): boolean {
   return ![...metadata.vhosts()].some((vhost) => metadata.exchange(vhost.name, name as ExchangeName)) // Looked up.
 }
 
-function adaptParameter(adaption: Adaption, item: JsonObject, queues: readonly JsonObject[]): readonly JsonObject[] {
+function adaptParameter(adaption: Adaption, item: JsonObject): readonly JsonObject[] {
   const { component, name } = item
   const rule = withObjects(item['value'] ?? null)
   if (component === VHOST_LIMITS) return [{ ...item, value: rule }]
@@ -154,12 +147,7 @@ function adaptParameter(adaption: Adaption, item: JsonObject, queues: readonly J
     note(adaption, 'parameter', { ...item, name: `${component} ${name}` }, PLUGIN_PARAMETER)
     return []
   }
-  const otherQueue = (type: string): string | undefined => {
-    const pattern = compilePattern(String(rule['pattern'] || '^'))
-    const others = queues.filter((queue) => queue['vhost'] === item['vhost'] && typeOf(queue) !== type)
-    return others.map((queue) => String(queue['name'])).find((one) => pattern.ok && pattern.value.matches(one))
-  }
-  const adapted = adaptOperatorPolicy(rule, (value) => refusal(adaption, 'parameters', { ...item, value }), otherQueue)
+  const adapted = adaptOperatorPolicy(rule, (value) => refusal(adaption, 'parameters', { ...item, value }))
   return noted(adaption, 'operator policy', item, adapted).map((value) => ({ ...item, value }))
 }
 

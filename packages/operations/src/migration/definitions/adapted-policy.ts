@@ -16,57 +16,41 @@ export interface PolicySetting {
   refusal(policy: JsonObject): DomainError | undefined
 }
 
-type QueueType = 'classic' | 'quorum'
-
 const FOR_STREAMS: AdaptedPolicy = { policy: undefined, changes: ['it is for streams, which are not here'] }
-/** `apply-to` names no type here, but a policy with such a key is for that type alone. Each has the value that holds without it. */
-const KEEPS_TO: Readonly<Record<QueueType, readonly [key: string, value: string]>> = {
-  classic: ['queue-mode', 'default'],
-  quorum: ['dead-letter-strategy', 'at-most-once'],
-}
+/** A policy with this key is for quorum queues alone, and exchanges. The value is the one that holds without it. */
+const FOR_QUORUM = { 'dead-letter-strategy': 'at-most-once' }
 
 export function adaptPolicy(item: JsonObject, { version, refusal }: PolicySetting): AdaptedPolicy {
   if (item['apply-to'] === 'streams') return FOR_STREAMS
   const changes: string[] = []
   let definition = definitionOf(item)
-  const isNew = isRelease4(version) && item['apply-to'] !== 'exchanges'
-  const only = typeNamedBy(item) ?? (isNew && !isForClassicQueuesOf4(definition) ? 'quorum' : undefined)
+  // Its keys say which queues it is for, by other rules than here.
+  const isByKeysOf4 = isRelease4(version) && ['all', 'queues'].includes(String(item['apply-to'] ?? 'all'))
+  const isForQuorum = isByKeysOf4 && !isForClassicQueuesOf4(definition)
   if (definition['ha-mode'] === 'nodes' && Array.isArray(definition['ha-params'])) {
     const count = definition['ha-params'].length
     definition = { ...definition, 'ha-mode': 'exactly', 'ha-params': count }
     changes.push(`ha-mode nodes names others than there are here: it is exactly ${count}`)
   }
   const { 'queue-leader-locator': locator, ...others } = definition
-  if (locator !== undefined && (only === 'classic' || (isNew && only === undefined))) {
+  if (locator !== undefined && isByKeysOf4 && !isForQuorum) {
     definition = others
     changes.push('queue-leader-locator: left out, for with it no classic queue would get the rest')
   }
   if (Object.keys(definition).length === 0) return { policy: undefined, changes }
-  const taken = withoutRefused({ ...forAllTypes(item), definition }, refusal)
+  const taken = withoutRefused({ ...item, definition }, refusal)
   if (taken.policy === undefined) return taken
   changes.push(...taken.changes)
   definition = definitionOf(taken.policy)
   // It was taken as one.
-  if (only === undefined || !isForQueueType(only === 'classic' ? 'quorum' : 'classic', definition as PolicyDefinition))
+  if (!isForQuorum || !isForQueueType('classic', definition as PolicyDefinition))
     return { policy: taken.policy, changes }
-  const [key, value] = KEEPS_TO[only]
-  changes.push(`it gets ${key} ${value}, which keeps it to ${only} queues`)
-  return { policy: { ...taken.policy, definition: { ...definition, [key]: value } }, changes }
+  changes.push('it gets dead-letter-strategy at-most-once, which keeps it to quorum queues')
+  return { policy: { ...taken.policy, definition: { ...definition, ...FOR_QUORUM } }, changes }
 }
 
-/** `otherQueue`: the name of one that its pattern matches, and that is not of this type. */
-export function adaptOperatorPolicy(
-  rule: JsonObject,
-  refusal: PolicySetting['refusal'],
-  otherQueue: (type: QueueType) => string | undefined,
-): AdaptedPolicy {
-  if (rule['apply-to'] === 'streams') return FOR_STREAMS
-  const only = typeNamedBy(rule)
-  const taken = withoutRefused(forAllTypes(rule), refusal)
-  if (only === undefined || taken.policy === undefined) return taken
-  const other = otherQueue(only)
-  if (other === undefined) return { ...taken, changes: [`it was for ${only} queues and is for all`, ...taken.changes] }
-  return { policy: undefined, changes: [`it is for ${only} queues, and would limit "${other}" here, too`] }
+export function adaptOperatorPolicy(rule: JsonObject, refusal: PolicySetting['refusal']): AdaptedPolicy {
+  return rule['apply-to'] === 'streams' ? FOR_STREAMS : withoutRefused(rule, refusal)
 }
 
 function withoutRefused(given: JsonObject, refusal: PolicySetting['refusal']): AdaptedPolicy {
@@ -97,14 +81,6 @@ function wrongValueText(error: DomainError): string | undefined {
   const wrong = error.kind === 'invalidPolicy' ? error.problems.find(({ kind }) => kind === 'invalidValue') : undefined
   if (wrong?.kind !== 'invalidValue') return undefined
   return `${wrong.key}: ${JSON.stringify(wrong.value)} is no value for it here, left out`
-}
-
-function typeNamedBy({ 'apply-to': target }: JsonObject): QueueType | undefined {
-  return target === 'classic_queues' ? 'classic' : target === 'quorum_queues' ? 'quorum' : undefined
-}
-
-function forAllTypes(policy: JsonObject): JsonObject {
-  return typeNamedBy(policy) === undefined ? policy : { ...policy, 'apply-to': 'queues' }
 }
 
 export function definitionOf({ definition }: JsonObject): JsonObject {

@@ -35,7 +35,7 @@ function queuesOf(definitions: JsonObject): readonly OldQueue[] {
   const policies = sectionOf(definitions, 'policies').flatMap((policy) => {
     const { vhost, priority, definition } = policy
     const pattern = compilePattern(text(policy['pattern'], ''))
-    const isForQueues = policy['apply-to'] !== 'exchanges'
+    const isForQueues = !['exchanges', 'quorum_queues', 'streams'].includes(String(policy['apply-to']))
     const isMirroring = isJsonObject(definition) && definition['ha-mode'] !== undefined
     return pattern.ok && isForQueues
       ? [{ vhost, priority: Number(priority ?? 0), pattern: pattern.value, isMirroring }]

@@ -18,6 +18,9 @@ const TARGETS = [
   ['queues', 'queues'],
   ['exchanges', 'exchanges'],
   ['all', 'queues and exchanges'],
+  ['classic_queues', 'classic queues'],
+  ['quorum_queues', 'quorum queues'],
+  ['streams', 'streams (there are none)'],
 ] as const
 
 interface PolicyFormProps {

@@ -101,9 +101,9 @@ test('policies of RabbitMQ 4 are for the queues that they were for', async () =>
   ])
 })
 
-test('an operator policy loses keys that are unknown, and is left out where it would limit another type of queue', async () => {
+test('an operator policy loses keys that are unknown, and limits the type of queue that it names', async () => {
   const limiting = (name: string, pattern: string) => {
-    const definition = { 'max-length': 5, 'target-group-size': 3 }
+    const definition = { 'max-length': 5, 'target-group-size': 3, 'queue-colour': 'red' }
     const value = { pattern, 'apply-to': 'quorum_queues', priority: 0, definition }
     return { component: 'operator_policy', vhost: 'new', name, value }
   }
@@ -114,7 +114,7 @@ test('an operator policy loses keys that are unknown, and is left out where it w
   })
   const differences = [
     { name: 'narrow', isLeftOut: false },
-    { name: 'wide', isLeftOut: true, means: expect.stringContaining('"classic"') },
+    { name: 'wide', isLeftOut: false, means: expect.stringContaining('queue-colour') },
   ]
   expect(reply).toMatchObject({ value: { plan: { obstacles: [], differences } } })
   expect([...metadata.queues()].map(({ settings }) => settings.messagesMax)).toEqual([undefined, 5])
