@@ -32,7 +32,7 @@ export function resourceSettings() {
       type: byteCount(MIB, Number.MAX_SAFE_INTEGER, '128MiB'),
       defaultText: 'an eighth of the memory watermark, but 16 MiB at least and 512 MiB at most',
       unit: 'bytes',
-      text: "Contents of messages that may be in memory, and an eighth of it while nobody reads them; those that wait beyond it are on disk only, and are read back ahead of consumers. RabbitMQ's `vm_memory_high_watermark_paging_ratio` has no effect.",
+      text: "Contents of messages that may be in memory, and at most an eighth of it while nobody reads them; those that wait beyond it are on disk only, and are read back ahead of consumers. RabbitMQ's `vm_memory_high_watermark_paging_ratio` has no effect.",
     }),
     memoryAvailable: optional({
       key: 'total_memory_available_override_value',

@@ -6,7 +6,7 @@ import { assert, type Position } from '@warren/kernel'
 import { AwayChunk } from '../paging/away-chunk.ts'
 import type { Segment } from '../segments/segment.ts'
 import { Chunk } from './chunk.ts'
-import { Slab } from './slab.ts'
+import { SLAB_CHUNKS, Slab } from './slab.ts'
 
 /** Offsets take the low 22 bits of a position: chunks are at most 4 MiB, but for those of a single record. */
 const CHUNK_SPAN = 4194304
@@ -67,6 +67,11 @@ export class ChunkStore {
 
   get chunkBytes(): number {
     return this.#chunkBytes
+  }
+
+  /** What goes back to the system in one piece. */
+  get slabBytes(): number {
+    return this.#chunkBytes * SLAB_CHUNKS
   }
 
   /** The largest record that shares a chunk with others. */

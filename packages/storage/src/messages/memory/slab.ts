@@ -6,7 +6,7 @@
 import { assert } from '@warren/kernel'
 import { Chunk } from './chunk.ts'
 
-const SLAB_CHUNKS = 33
+export const SLAB_CHUNKS = 33
 
 export class Slab {
   readonly #chunkBytes: number

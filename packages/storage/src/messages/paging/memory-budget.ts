@@ -41,7 +41,10 @@ export class MemoryBudget {
   /** To be called each second or so. What nobody looks at leaves little by little, so that a node at rest is small. */
   rest(): void {
     for (const chunk of this.#chunks.all()) if (chunk.awaited > 0) chunk.awaited -= 1
-    this.step(this.#bytes * REST_SHARE, RESTING.chunks, RESTING.messages)
+    // What is left of a backlog lies all over the slabs that it took, and would keep them all.
+    const restBytes = this.#bytes * REST_SHARE
+    const isScattered = this.#chunks.bytes > restBytes + this.#chunks.slabBytes
+    this.step(isScattered ? 0 : restBytes, RESTING.chunks, RESTING.messages)
   }
 
   /** Cheap while there is enough. */

@@ -69,6 +69,20 @@ test.each([true, false])(
   },
 )
 
+test('at rest a backlog keeps no more memory than an eighth of the budget and a slab, wherever its rest lay', async () => {
+  const { log } = await open(new MemoryDisk(), 512 * CHUNK_BYTES)
+  const positions = await fill(log, 1, 4000)
+  expect(log.memoryBytes).toBeGreaterThan(250 * CHUNK_BYTES)
+  log.maintain()
+  // Those that are looked at stay longest: some of each slab.
+  for (const [i, position] of positions.entries()) if (i % 100 === 0) log.isHere(position)
+  await vi.waitFor(() => {
+    log.maintain()
+    expect(log.memoryBytes).toBeLessThanOrEqual((64 + 33) * CHUNK_BYTES)
+  }, PATIENCE)
+  await log.close()
+})
+
 test('who asks for one after the other finds the next ones here, and no more of them than the budget allows', async () => {
   const { log } = await open(new MemoryDisk(), 16 * CHUNK_BYTES)
   const positions = await fill(log, 1, 1000)
