@@ -1,6 +1,6 @@
 // What each user sees, and is offered: by tags, and by permissions.
 import { type ChannelModel, connect } from 'amqplib'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { chromiumPath, signIn } from '../../scripts/console/chromium.ts'
 import { AWKWARD, ConsoleTour } from './support/console-tour.ts'
 
@@ -130,6 +130,20 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.holds(QUEUE, [])
     await tour.holds('foreign', ['one'])
     forgiveRefusals()
+  })
+
+  test('who does not monitor is told of an alarm too, and no more than which, where and since when', async () => {
+    const { page } = tour
+    const node = tour.console.cluster.node(1)
+    await node.mustCtl('set_vm_memory_high_watermark', 'absolute', '1')
+    onTestFinished(async () => void (await node.mustCtl('set_vm_memory_high_watermark', '0.8')))
+    await become('management', '#/policies')
+    const alarm = page.getByRole('alert').filter({ hasText: `blocked: ${node.name} is over its limit of memory` })
+    await alarm.getByText(/Since \d+:\d+:\d+/).waitFor()
+    const told = await page.waitForResponse(/api\/alarms$/)
+    expect(await told.json()).toEqual([{ node: node.name, resource: 'memory', since: expect.any(Number) }])
+    await node.mustCtl('set_vm_memory_high_watermark', '0.8')
+    await alarm.waitFor({ state: 'detached' })
   })
 
   test('who may use no vhost reads why all is empty', async () => {

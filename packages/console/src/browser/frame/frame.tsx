@@ -109,7 +109,8 @@ function Menu(): JSX.Element {
 /** Publishers that wait are everybody's business, on every page. */
 function Alarms(): JSX.Element {
   const { isLost, atMs } = lastAnswer.value
-  const blocking = alarms.value.filter(({ isBlocking }) => isBlocking)
+  const told = useLive<readonly Alarm[]>(isMonitor.value ? undefined : 'api/alarms').value ?? []
+  const blocking = isMonitor.value ? alarms.value : told
   return (
     <div class="alarms" aria-live="polite">
       {hasDecodingProxy.value ? (
@@ -132,25 +133,27 @@ function Alarms(): JSX.Element {
   )
 }
 
-/** With since when, and how many wait. */
+/** With since when, and for who monitors how many wait. */
 function BlockingAlarms({ alarms: blocking }: { readonly alarms: readonly Alarm[] }): JSX.Element {
-  const findings = useLive<readonly Finding[]>('api/attention').value ?? []
+  const findings = useLive<readonly Finding[]>(isMonitor.value ? 'api/attention' : undefined).value ?? []
   return (
     <>
-      {blocking.map(({ node, resource, text }) => {
+      {blocking.map(({ node, resource, since }) => {
         const found = findings.find(({ object, facts }) => object.name === node && facts['resource'] === resource)
         const waiting = Number(found?.facts['connections_blocked'] ?? 0)
+        const sinceMs = since ?? found?.since
+        const cause = resource === 'disk' ? 'has too little free disk space' : `is over its limit of ${resource}`
         return (
           <Notice
-            key={node + text}
+            key={node + resource}
             tone="bad"
             title={
               <>
-                {text}
-                {found?.since == null ? null : (
+                {`Publishers are blocked: ${node} ${cause}.`}
+                {sinceMs == null ? null : (
                   <>
                     {' '}
-                    Since <At ms={found.since} />.
+                    Since <At ms={sinceMs} />.
                   </>
                 )}
               </>

@@ -11,42 +11,22 @@ export const nodes = signal<readonly Node[]>([])
 export const hasVhosts = computed(() => vhosts.value.length > 1)
 export const hasNodes = computed(() => nodes.value.length !== 1)
 
+/** It blocks publishers. */
 export interface Alarm {
-  readonly text: string
-  /** Publishers wait. */
-  readonly isBlocking: boolean
   readonly node: string
-  readonly resource?: 'memory' | 'disk'
+  readonly resource: string
+  /** Milliseconds since 1970. */
+  readonly since?: number | null
 }
 
+/** As `nodes` tell them: none for who does not monitor. */
 export const alarms = computed(() => nodes.value.flatMap(alarmsOf))
 
-function alarmsOf({ name: node, running, mem_alarm, disk_free_alarm, partitions = [] }: Node): readonly Alarm[] {
-  if (running !== true) return [{ node, isBlocking: false, text: `${node} is down.` }]
+function alarmsOf({ name: node, running, mem_alarm, disk_free_alarm }: Node): readonly Alarm[] {
+  if (running !== true) return []
   return [
-    ...(mem_alarm === true
-      ? [
-          {
-            node,
-            isBlocking: true,
-            resource: 'memory' as const,
-            text: `Publishers are blocked: ${node} is over its limit of memory.`,
-          },
-        ]
-      : []),
-    ...(disk_free_alarm === true
-      ? [
-          {
-            node,
-            isBlocking: true,
-            resource: 'disk' as const,
-            text: `Publishers are blocked: ${node} has too little free disk space.`,
-          },
-        ]
-      : []),
-    ...(partitions.length === 0
-      ? []
-      : [{ node, isBlocking: false, text: `${node} does not reach ${partitions.join(', ')}.` }]),
+    ...(mem_alarm === true ? [{ node, resource: 'memory' }] : []),
+    ...(disk_free_alarm === true ? [{ node, resource: 'disk' }] : []),
   ]
 }
 

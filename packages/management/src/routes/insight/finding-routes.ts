@@ -1,5 +1,5 @@
 /** What needs somebody's attention, and why a queue grows. */
-import { clusterAttention, diagnoseQueue } from '@warren/operations'
+import { clusterAlarms, clusterAttention, diagnoseQueue } from '@warren/operations'
 import { has, maySee } from '../../access/visitor.ts'
 import { type Answer, json, list } from '../../http/answer.ts'
 import { type Call, endpoint, type Resources } from '../../http/call.ts'
@@ -7,8 +7,15 @@ import { unavailable } from '../../http/refusal.ts'
 import { queueOf } from '../queue-lookup.ts'
 
 export const FINDING_ROUTES: Resources = {
+  '/alarms': { GET: endpoint('management', alarms) },
   '/attention': { GET: endpoint('management', attention) },
   '/queues/:vhost/:name/diagnosis': { GET: endpoint('management', diagnosis) },
+}
+
+/** An alarm blocks the publishers of every user, so that each may know of it; the figures behind it are for those who monitor. */
+async function alarms(call: Call): Promise<Answer> {
+  const found = await clusterAlarms(call)
+  return list(found.alarms.map(({ node, resource, sinceMs = null }) => ({ node, resource, since: sinceMs })))
 }
 
 async function attention(call: Call): Promise<Answer> {
