@@ -98,6 +98,40 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     },
   )
 
+  test('who may configure nothing is not offered to add or to delete, in lists or by the finder', async () => {
+    const { page } = tour
+    await become('management', '#/exchanges')
+    await page.getByRole('link', { name: 'amq.direct' }).waitFor()
+    await expect.poll(buttons).toEqual([])
+    await tour.open(['queues'])
+    await page.getByRole('link', { name: 'foreign' }).waitFor()
+    expect(await buttons()).toEqual([])
+    await page.getByLabel('select all that are shown').check()
+    expect(await page.locator('.bulk button').allTextContents()).toEqual(['Purge', 'Clear'])
+    await page.getByRole('button', { name: 'Find anything' }).click()
+    const finder = page.getByRole('dialog')
+    await finder.getByRole('combobox').fill('purge mine')
+    await finder.getByRole('option', { name: /^Purge mine/ }).waitFor()
+    await finder.getByRole('combobox').fill('delete mine')
+    await finder.getByText('No queue that you may delete').waitFor()
+    await finder.getByRole('combobox').fill('Add a')
+    await finder.getByText('Nothing has that in its name.').waitFor()
+  })
+
+  test('a monitor chooses among the vhosts that it may enter, and adds only where it may configure', async () => {
+    const { page, form, console } = tour
+    await console.api('PUT', 'vhosts/own', {})
+    onTestFinished(async () => void (await console.api('DELETE', 'vhosts/own')))
+    await console.api('PUT', 'permissions/own/monitoring', { configure: '.*', write: '', read: '' })
+    await become('monitoring', '#/queues')
+    const choices = () => page.locator('.choice').getByRole('option').allTextContents()
+    await expect.poll(choices).toEqual(['all vhosts', 'vhost /', 'vhost own'])
+    await page.getByRole('link', { name: 'Add a queue' }).click()
+    await expect.poll(() => form.getByLabel('Vhost').getByRole('option').allTextContents()).toEqual(['own'])
+    await tour.open(['queues'], 'vhost=%2F')
+    await expect.poll(buttons).toEqual([])
+  })
+
   test('a page beyond the tags names the one that is missing, and the next page has nothing of that', async () => {
     const { page } = tour
     await become('management', '#/users')

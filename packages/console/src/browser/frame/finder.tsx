@@ -7,6 +7,7 @@ import { Icon } from '../parts/icon.tsx'
 import { Name } from '../parts/name.tsx'
 import { go } from '../state/address-bar.ts'
 import { apiPath, ask } from '../state/api.ts'
+import { mayAccess } from '../state/rights.ts'
 import { theme } from '../state/settings.ts'
 import type { Queue } from '../state/shapes.ts'
 import { hashOf } from '../text/address.ts'
@@ -96,7 +97,13 @@ function Open(): JSX.Element {
           </div>
         ))}
       </div>
-      {text !== '' && entries.length === 0 ? <p class="quiet">Nothing has that in its name.</p> : null}
+      {text !== '' && entries.length === 0 ? (
+        <p class="quiet">
+          {action === undefined
+            ? 'Nothing has that in its name.'
+            : `No queue that you may ${action} has that in its name.`}
+        </p>
+      ) : null}
     </dialog>
   )
 }
@@ -114,6 +121,7 @@ function entryOf(object: FoundObject, action: QueueAction | undefined): readonly
   const { kind, vhost, name } = object
   if (action !== undefined) {
     if (kind !== 'queue' || vhost === null) return []
+    if (!mayAccess(action === 'purge' ? 'read' : 'configure', vhost)) return []
     const run = (): void => {
       const queue = ask<Queue>(apiPath('queues', vhost, name))
       void queue.then(action === 'purge' ? askToPurge : askToDelete, () => go(placeOf(object)))
@@ -128,9 +136,12 @@ function actions(text: string): readonly Entry[] {
   const pages = menu()
     .flat()
     .map(({ to, title }): Entry => ({ kind: 'page', title, run: () => go(to === '' ? '#/' : hashOf([to])) }))
-  const others: readonly Entry[] = [
+  const additions: readonly Entry[] = [
     { kind: 'action', title: 'Add a queue', run: () => go(hashOf(['queues'], { form: 'add' })) },
     { kind: 'action', title: 'Add an exchange', run: () => go(hashOf(['exchanges'], { form: 'add' })) },
+  ]
+  const others: readonly Entry[] = [
+    ...(mayAccess('configure') ? additions : []),
     ...(['light', 'dark'] as const).map((name) => ({
       ...{ kind: 'action', title: `Colours: ${name}` },
       run: () => {

@@ -20,6 +20,7 @@ import {
   vhosts,
 } from '../state/cluster.ts'
 import { lastAnswer, useLive } from '../state/live.ts'
+import { useVhostRights } from '../state/rights.ts'
 import { isMonitor } from '../state/session.ts'
 import type { Finding, Node } from '../state/shapes.ts'
 import { hashOf } from '../text/address.ts'
@@ -31,6 +32,7 @@ import { Preferences } from './preferences.tsx'
 
 export function Frame({ children }: { readonly children: ComponentChildren }): JSX.Element {
   useSurroundings()
+  useVhostRights()
   const [isOpen, setOpen] = useState(false)
   useEffect(() => setOpen(false), [address.value.path.join('/')])
   return (

@@ -5,12 +5,13 @@ import { ChoiceField } from '../parts/form/fields.tsx'
 import { AddressChoice } from '../parts/page-head.tsx'
 import { address } from '../state/address-bar.ts'
 import { apiPath } from '../state/api.ts'
-import { hasVhosts, vhosts } from '../state/cluster.ts'
+import { hasVhosts } from '../state/cluster.ts'
+import { type Access, usableVhosts } from '../state/rights.ts'
 import { visibleText } from '../text/visible-text.ts'
 
 export function VhostChoice(): JSX.Element | null {
   if (!hasVhosts.value) return null
-  const values = vhosts.value.map((name) => [name, `vhost ${visibleText(name)}`] as const)
+  const values = usableVhosts().map((name) => [name, `vhost ${visibleText(name)}`] as const)
   return <AddressChoice name="vhost" label="Vhost" preset="" values={[['', 'all vhosts'], ...values]} />
 }
 
@@ -20,19 +21,23 @@ export function vhostPath(what: string): string {
   return vhost === undefined ? apiPath(what) : apiPath(what, vhost)
 }
 
-/** For a form: the vhost that the list shows, or the first. */
-export function useVhost(): readonly [string, (vhost: string) => void] {
-  return useState(address.value.query['vhost'] ?? vhosts.value[0] ?? '/')
+/** For a form: the vhost that the list shows, or the first in which the user has `access`. */
+export function useVhost(access?: Access): readonly [string, (vhost: string) => void] {
+  const [chosen, choose] = useState(address.value.query['vhost'])
+  return [chosen ?? usableVhosts(access)[0] ?? '/', choose]
 }
 
 export function VhostField({
   vhost,
+  access,
   onChange,
 }: {
   readonly vhost: string
+  readonly access?: Access
   readonly onChange: (vhost: string) => void
 }) {
   if (!hasVhosts.value) return null
-  const values = vhosts.value.map((name) => [name, visibleText(name)] as const)
+  // An address may name any: the field shows what will be sent.
+  const values = [...new Set([...usableVhosts(access), vhost])].map((name) => [name, visibleText(name)] as const)
   return <ChoiceField label="Vhost" value={vhost} values={values} onChange={onChange} />
 }

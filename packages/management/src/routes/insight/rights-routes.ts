@@ -1,11 +1,15 @@
 /** What the one who asks may do with a queue or an exchange, wherever that user is known: the console offers no more than that. */
-import { mayAccess, type ResourceKind } from '@warren/broker'
+import { mayAccess, mayEnter, type ResourceKind } from '@warren/broker'
+import type { VhostName } from '@warren/kernel'
 import type { Access } from '@warren/model'
 import { json } from '../../http/answer.ts'
 import { type Call, endpoint, parameter, type Resources } from '../../http/call.ts'
-import { exchangeName } from '../queue-lookup.ts'
+import { exchangeName, vhostsOf } from '../queue-lookup.ts'
 
 export const RIGHTS_ROUTES: Resources = {
+  '/rights': {
+    GET: endpoint('management', (call) => json(vhostsOf(call).map((vhost) => ({ vhost, ...rightsIn(call, vhost) })))),
+  },
   '/queues/:vhost/:name/rights': {
     GET: endpoint('management', async (call) => {
       const own = await rightsTo(call, 'queue', parameter(call, 'name'))
@@ -19,6 +23,18 @@ export const RIGHTS_ROUTES: Resources = {
       return json({ ...own, publish: own.write })
     }),
   },
+}
+
+/** The two ways to write that nothing is allowed (RabbitMQ: Access Control). */
+const NO_NAME = new Set(['', '^$'])
+
+/** False where no name is allowed. A backend outside of the cluster answers for single names only, so that it may allow any. */
+function rightsIn({ app, visitor: { user } }: Call, vhost: VhostName): Readonly<Record<Access, boolean>> {
+  const may = (access: Access): boolean =>
+    user.rights === undefined
+      ? !NO_NAME.has(app.metadata.permission(user.name, vhost)?.[access] ?? '')
+      : mayEnter(app.metadata, user, vhost)
+  return { configure: may('configure'), write: may('write'), read: may('read') }
 }
 
 /** By the name alone: the object need not be there. */

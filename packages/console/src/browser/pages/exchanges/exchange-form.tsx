@@ -38,7 +38,7 @@ function withNeeded(rows: readonly ArgumentRow[], type: string): readonly Argume
 }
 
 export function ExchangeForm(): JSX.Element {
-  const [vhost, setVhost] = useVhost()
+  const [vhost, setVhost] = useVhost('configure')
   const [name, setName] = useState('')
   const [type, setType] = useState<(typeof TYPES)[number][0]>('topic')
   const [isDurable, setDurable] = useState(true)
@@ -58,7 +58,7 @@ export function ExchangeForm(): JSX.Element {
         problem={table.ok ? undefined : table.problem}
         onDone={() => go(hashOf(['exchanges', vhost, name]))}
       >
-        <VhostField vhost={vhost} onChange={setVhost} />
+        <VhostField vhost={vhost} access="configure" onChange={setVhost} />
         <TextField label="Name" value={name} onChange={setName} isRequired />
         <ChoiceField
           label="Type"

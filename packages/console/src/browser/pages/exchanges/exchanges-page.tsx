@@ -5,7 +5,9 @@ import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { InVhost, ObjectLink, Tag } from '../../parts/name.tsx'
+import { address } from '../../state/address-bar.ts'
 import { hasVhosts } from '../../state/cluster.ts'
+import { mayAccess } from '../../state/rights.ts'
 import { type Exchange, rateOf } from '../../state/shapes.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { VhostChoice, vhostPath } from '../vhost-choice.tsx'
@@ -86,7 +88,9 @@ export function ExchangesPage(): JSX.Element {
         keyOf={exchangeKey}
         nameOf={({ name }) => name}
         filters={<VhostChoice />}
-        actions={<FormLink form="add">Add an exchange</FormLink>}
+        actions={
+          mayAccess('configure', address.value.query['vhost']) ? <FormLink form="add">Add an exchange</FormLink> : null
+        }
         empty={<p>There are no exchanges that you may see.</p>}
       />
       {openForm() === 'add' ? <ExchangeForm /> : null}

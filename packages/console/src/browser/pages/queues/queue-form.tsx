@@ -18,7 +18,7 @@ import { conflictOf } from './in-place/queue-change.ts'
 type QueueType = 'classic' | 'quorum'
 
 export function QueueForm(): JSX.Element {
-  const [vhost, setVhost] = useVhost()
+  const [vhost, setVhost] = useVhost('configure')
   const [name, setName] = useState(address.value.query['of'] ?? '')
   const [type, setType] = useState<QueueType>('classic')
   const [isDurable, setDurable] = useState(true)
@@ -40,7 +40,7 @@ export function QueueForm(): JSX.Element {
         problem={given.ok ? conflictOf(body, { type, rows }) : given.problem}
         onDone={() => go(hashOf(['queues', vhost, name]))}
       >
-        <VhostField vhost={vhost} onChange={setVhost} />
+        <VhostField vhost={vhost} access="configure" onChange={setVhost} />
         <TextField label="Name" value={name} onChange={setName} isRequired />
         <ChoiceField label="Type" value={type} values={QUEUE_TYPES} onChange={setType} />
         {type === 'quorum' ? null : (

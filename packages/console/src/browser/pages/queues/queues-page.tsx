@@ -2,6 +2,8 @@
 import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
+import { address } from '../../state/address-bar.ts'
+import { mayAccess } from '../../state/rights.ts'
 import type { Queue } from '../../state/shapes.ts'
 import { VhostChoice, vhostPath } from '../vhost-choice.tsx'
 import { queueColumns, queueKey } from './queue-columns.tsx'
@@ -20,15 +22,21 @@ export function QueuesPage(): JSX.Element {
         keyOf={queueKey}
         nameOf={({ name }) => name}
         fields={['name', 'vhost', 'state', 'messages', 'messages_unacknowledged', 'consumers']}
-        actions={<FormLink form="add">Add a queue</FormLink>}
+        actions={
+          mayAccess('configure', address.value.query['vhost']) ? <FormLink form="add">Add a queue</FormLink> : null
+        }
         bulk={(queues, keep) => (
           <>
-            <button type="button" onClick={() => askForSeveral('Purge', queues, keep)}>
-              Purge
-            </button>
-            <button type="button" class="danger" onClick={() => askForSeveral('Delete', queues, keep)}>
-              Delete
-            </button>
+            {queues.some(({ vhost }) => mayAccess('read', vhost)) ? (
+              <button type="button" onClick={() => askForSeveral('Purge', queues, keep)}>
+                Purge
+              </button>
+            ) : null}
+            {queues.some(({ vhost }) => mayAccess('configure', vhost)) ? (
+              <button type="button" class="danger" onClick={() => askForSeveral('Delete', queues, keep)}>
+                Delete
+              </button>
+            ) : null}
           </>
         )}
         filters={<VhostChoice />}
