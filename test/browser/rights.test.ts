@@ -132,6 +132,25 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await expect.poll(buttons).toEqual([])
   })
 
+  test('the overview counts one vhost when it is chosen, which stands in the address and is refused to strangers', async () => {
+    const { page } = tour
+    await become('guest', '#/')
+    const number = (name: string) => page.locator('.stats > div', { hasText: name }).locator('dd').first().textContent()
+    const numbers = () => Promise.all(['Queues', 'Ready', 'Connections'].map(number))
+    await expect.poll(numbers).toEqual(['3', '2', '1'])
+    await page.getByRole('link', { name: 'foreign' }).waitFor()
+    await page.getByLabel('Vhost').selectOption('other')
+    await expect.poll(numbers).toEqual(['1', '0', '0'])
+    await page.getByRole('link', { name: 'foreign' }).waitFor({ state: 'detached' })
+    expect(new URL(page.url()).hash).toBe('#/?vhost=other')
+    await tour.inspect('overview of a vhost')
+    await page.getByLabel('Vhost').selectOption('/')
+    await expect.poll(numbers).toEqual(['2', '2', '1'])
+    await become('management', '#/?vhost=other')
+    await page.getByText('You have no permissions in this vhost.').waitFor()
+    forgiveRefusals()
+  })
+
   test('a page beyond the tags names the one that is missing, and the next page has nothing of that', async () => {
     const { page } = tour
     await become('management', '#/users')

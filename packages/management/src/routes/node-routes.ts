@@ -38,6 +38,7 @@ import { membersOf, vhostsOf } from './queue-lookup.ts'
 
 export const NODE_ROUTES: Resources = {
   '/overview': { GET: endpoint('management', overview) },
+  '/vhosts/:vhost/overview': { GET: endpoint('management', overview) },
   '/cluster-name': {
     GET: endpoint('management', ({ app }) => json({ name: app.metadata.clusterName, ...consoleColour(app.metadata) })),
     PUT: endpoint('administrator', setClusterName),
@@ -75,28 +76,31 @@ export async function sampleOverview(place: Place, growthOf: GrowthOf): Promise<
   growthOf(OVERVIEW, { ...lengthsOf(sum), ...messageCounters(sum), ...sumOf(totals.map(churn)) })
 }
 
+/** Of one vhost, if the path names one; churn and ports are the cluster's all the same. */
 async function overview(call: Call): Promise<Answer> {
   const { app, node, growthOf, visitor } = call
   const isMonitor = has(visitor, 'monitoring')
+  const isWhole = isMonitor && call.vhost === ''
   const snapshot = node.snapshot()
   const vhosts = vhostsOf(call)
   const exchanges = vhosts.reduce((count, vhost) => count + [...app.metadata.exchanges(vhost)].length, 0)
   const queues = vhosts.reduce((count, vhost) => count + app.metadata.queueCountIn(vhost), 0)
   const totals = [...(await clusterTotals(call)).values()]
   const sum = (pick: (one: NodeTotals) => number): number => totals.reduce((count, one) => count + pick(one), 0)
-  const { lengths, messages } = isMonitor
-    ? { lengths: lengthsOf(sum), messages: messageCounters(sum) }
+  const { lengths, messages, consumers } = isWhole
+    ? { lengths: lengthsOf(sum), messages: messageCounters(sum), consumers: sum((one) => one.consumers) }
     : await visibleNumbers(call)
   const churned = sumOf(totals.map(churn))
-  const growth = growthOf(isMonitor ? OVERVIEW : `${OVERVIEW} of ${visitor.user.name}`, {
+  const part = call.vhost === '' ? `of ${visitor.user.name}` : `in ${call.vhost}`
+  const growth = growthOf(isWhole ? OVERVIEW : `${OVERVIEW} ${part}`, {
     ...lengths,
     ...messages,
     ...churned,
   })
   const hasActivity = Object.values(messages).some((count) => count > 0)
-  const clients = isMonitor
+  const clients = isWhole
     ? { channels: sum((one) => one.channels), connections: sum((one) => one.connections) }
-    : await ownClients(call)
+    : await visibleClients(call)
   const objects = { ...clients, exchanges, queues }
   return json(
     withColumns(call.query)({
@@ -116,17 +120,21 @@ async function overview(call: Call): Promise<Answer> {
       message_stats: hasActivity ? growth.details(messages, 'msg_rates') : {},
       churn_rates: growth.details(churned, 'msg_rates'),
       queue_totals: growth.details(lengths, 'lengths'),
-      object_totals: isMonitor ? { ...objects, consumers: sum((one) => one.consumers) } : objects,
+      object_totals: isMonitor ? { ...objects, consumers } : objects,
       statistics_db_event_queue: 0,
       ...(isMonitor ? await portsJson(call) : {}),
     }),
   )
 }
 
-async function ownClients(call: Call): Promise<{ readonly channels: number; readonly connections: number }> {
+/** Who does not monitor sees its own only. */
+async function visibleClients(call: Call): Promise<{ readonly channels: number; readonly connections: number }> {
+  const { visitor } = call
+  const isMonitor = has(visitor, 'monitoring')
   const count = async (what: 'channels' | 'connections'): Promise<number> => {
-    const { rows } = await gatherRows(call, { kind: 'list', what, columns: ['user'] })
-    return rows.filter(({ user }) => user === call.visitor.user.name).length
+    const { rows } = await gatherRows(call, { kind: 'list', what, columns: ['user', 'vhost'] })
+    const here = rows.filter(({ vhost }) => call.vhost === '' || vhost === call.vhost)
+    return here.filter(({ user }) => isMonitor || user === visitor.user.name).length
   }
   return { channels: await count('channels'), connections: await count('connections') }
 }
@@ -140,7 +148,9 @@ function lengthsOf(sum: Sum): Counters {
 }
 
 /** Of the queues in the visitor's vhosts. */
-async function visibleNumbers(call: Call): Promise<{ readonly lengths: Counters; readonly messages: Counters }> {
+async function visibleNumbers(
+  call: Call,
+): Promise<{ readonly lengths: Counters; readonly messages: Counters; readonly consumers: number }> {
   const members = membersOf(call)
   const queues = vhostsOf(call).flatMap((vhost) => [...call.app.metadata.queues(vhost)])
   const up = queues.filter((queue) => !isQueueDown(queue, members))
@@ -149,7 +159,8 @@ async function visibleNumbers(call: Call): Promise<{ readonly lengths: Counters;
   const unacknowledged = numbers.reduce((count, one) => count + one.messagesUnacknowledged, 0)
   const messages = numbers.reduce((count, one) => count + messagesIn(one), 0)
   const lengths = { messages, messages_ready: ready, messages_unacknowledged: unacknowledged }
-  return { lengths, messages: sumOf(numbers.map(queueCounters)) }
+  const consumers = numbers.reduce((count, one) => count + one.consumers, 0)
+  return { lengths, messages: sumOf(numbers.map(queueCounters)), consumers }
 }
 
 function messageCounters(sum: Sum): Counters {

@@ -80,7 +80,7 @@ export function Frame({ children }: { readonly children: ComponentChildren }): J
 }
 
 /** Whose address may name a vhost. */
-const LISTS = new Set(['queues', 'exchanges', 'connections', 'channels', 'policies'])
+const LISTS = new Set(['', 'queues', 'exchanges', 'connections', 'channels', 'policies'])
 
 function Menu(): JSX.Element {
   const here = address.value.path[0] ?? ''
@@ -94,7 +94,7 @@ function Menu(): JSX.Element {
           {group.map(({ to, title, icon, also }) => (
             <li key={to}>
               <a
-                href={to === '' ? '#/' : hashOf([to], ofVhost(to))}
+                href={hashOf(to === '' ? [] : [to], ofVhost(to))}
                 aria-current={here === to || also?.includes(here) === true ? 'page' : undefined}
               >
                 <Icon name={icon} />

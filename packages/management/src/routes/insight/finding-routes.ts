@@ -9,6 +9,7 @@ import { queueOf } from '../queue-lookup.ts'
 export const FINDING_ROUTES: Resources = {
   '/alarms': { GET: endpoint('management', alarms) },
   '/attention': { GET: endpoint('management', attention) },
+  '/attention/:vhost': { GET: endpoint('management', attention) },
   '/queues/:vhost/:name/diagnosis': { GET: endpoint('management', diagnosis) },
 }
 
@@ -21,7 +22,8 @@ async function alarms(call: Call): Promise<Answer> {
 async function attention(call: Call): Promise<Answer> {
   const { app, visitor } = call
   const seesAll = has(visitor, 'monitoring')
-  const sees = (vhost: Parameters<typeof maySee>[2]): boolean => seesAll || maySee(app, visitor, vhost)
+  const sees = (vhost: Parameters<typeof maySee>[2]): boolean =>
+    call.vhost === '' ? seesAll || maySee(app, visitor, vhost) : vhost === call.vhost
   return list(await clusterAttention(call, { sees, isWhole: seesAll }))
 }
 

@@ -8,6 +8,7 @@ import { useLive } from '../../state/live.ts'
 import type { Finding } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
+import { vhostPath } from '../vhost-choice.tsx'
 import { DamagedMessages } from './damaged-messages.tsx'
 import { findingText } from './finding-text.ts'
 
@@ -88,9 +89,9 @@ function capital(text: string): string {
   return `${text[0]?.toUpperCase() ?? ''}${text.slice(1)}`
 }
 
-/** Of the whole cluster, worst first; a quiet word when there is nothing. */
+/** Of the nodes, and the queues of the chosen vhost or of all, worst first; a quiet word when there is nothing. */
 export function Attention(): JSX.Element | null {
-  const findings = useLive<readonly Finding[]>('api/attention').value
+  const findings = useLive<readonly Finding[]>(vhostPath('attention')).value
   if (findings === undefined) return null
   if (findings.length === 0) return <Notice tone="good" title="All is well: nothing needs attention." />
   // Alarms are on every page already.

@@ -1,10 +1,11 @@
-/** The whole cluster at a glance: what needs attention first. */
+/** The whole cluster, or one vhost, at a glance: what needs attention first. */
 import type { JSX } from 'preact'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, lengthSeries, type RateLine, rateSeries } from '../../parts/chart/history.ts'
 import { Section, Stats } from '../../parts/facts.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
-import { withQuery } from '../../state/api.ts'
+import { address } from '../../state/address-bar.ts'
+import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { isMonitor } from '../../state/session.ts'
 import { type Overview, rateOf } from '../../state/shapes.ts'
@@ -12,6 +13,7 @@ import { hashOf } from '../../text/address.ts'
 import { countText, rateText } from '../../text/amounts.ts'
 import { NodeTable } from '../cluster/node-table.tsx'
 import { Attention } from '../findings/findings.tsx'
+import { VhostChoice } from '../vhost-choice.tsx'
 import { Churn, Ports } from './background.tsx'
 import { RangeChoice, rangeOf } from './range.tsx'
 
@@ -29,15 +31,21 @@ const UNROUTABLE: readonly RateLine[] = [
 ]
 
 export function OverviewPage(): JSX.Element {
+  const { vhost } = address.value.query
+  const path = vhost === undefined ? apiPath('overview') : apiPath('vhosts', vhost, 'overview')
   const { value: overview, error } = useLive<Overview>(
-    withQuery('api/overview', historyQuery(['lengths', 'msg_rates'], rangeOf())),
+    withQuery(path, historyQuery(['lengths', 'msg_rates'], rangeOf())),
   )
+  // The numbers of the vhost before would pass for those of one that is refused.
+  if (vhost !== undefined && error !== undefined && error.status >= 400 && error.status < 500)
+    return <Failure error={error} what={`vhost ${vhost}`} />
   if (overview === undefined) return error === undefined ? <Loading /> : <Failure error={error} what="overview" />
   return (
     <>
       <header class="page-head">
         <h1>Overview</h1>
         <div class="actions">
+          <VhostChoice />
           <RangeChoice />
         </div>
       </header>
@@ -57,7 +65,7 @@ export function OverviewPage(): JSX.Element {
         </Section>
       ) : null}
       <div class="columns">
-        <Section title="Coming and going">
+        <Section title={vhost === undefined ? 'Coming and going' : 'Coming and going, in all vhosts'}>
           <Churn overview={overview} />
         </Section>
         {overview.listeners === undefined ? null : (
@@ -80,6 +88,7 @@ function linesOf({ message_stats: stats }: Overview): readonly RateLine[] {
 
 function Numbers({ overview }: { readonly overview: Overview }): JSX.Element {
   const { object_totals: objects = {}, queue_totals: lengths = {}, message_stats: stats } = overview
+  const { vhost } = address.value.query
   return (
     <Stats
       stats={[
@@ -87,10 +96,10 @@ function Numbers({ overview }: { readonly overview: Overview }): JSX.Element {
         { name: 'Unacknowledged', value: countText(lengths['messages_unacknowledged']) },
         { name: 'Published', value: rateText(rateOf(stats, 'publish') ?? 0) },
         { name: 'Delivered', value: rateText(rateOf(stats, 'deliver_get') ?? 0) },
-        { name: 'Queues', value: countText(objects['queues']), to: hashOf(['queues']) },
-        { name: 'Consumers', value: countText(objects['consumers']), to: hashOf(['consumers']) },
-        { name: 'Connections', value: countText(objects['connections']), to: hashOf(['connections']) },
-        { name: 'Channels', value: countText(objects['channels']), to: hashOf(['channels']) },
+        { name: 'Queues', value: countText(objects['queues']), to: hashOf(['queues'], { vhost }) },
+        { name: 'Consumers', value: countText(objects['consumers']), to: hashOf(['consumers'], { vhost }) },
+        { name: 'Connections', value: countText(objects['connections']), to: hashOf(['connections'], { vhost }) },
+        { name: 'Channels', value: countText(objects['channels']), to: hashOf(['channels'], { vhost }) },
       ]}
     />
   )
