@@ -148,7 +148,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByRole('table', { name: 'Memory' }).getByText(/MiB/).first().waitFor()
   })
 
-  test('times are those of the browser’s zone, which is named, or UTC; the exact one is there to point at', async () => {
+  test('times are those of the browser’s zone, which is named, or UTC; the exact one is there to point at and to focus', async () => {
     const { page } = tour
     const session = await page.context().newCDPSession(page)
     await session.send('Emulation.setTimezoneOverride', { timezoneId: 'Asia/Tokyo' })
@@ -160,6 +160,13 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const clock = (hours: number): string => new Date(Date.parse(exact) + hours * 3_600_000).toISOString().slice(11, 19)
     expect(await time.textContent()).toContain(clock(9))
     expect(await page.getByLabel('Times').textContent()).toContain('Asia/Tokyo')
+    const added = async () =>
+      String(await page.evaluate(`getComputedStyle(document.querySelector('.bar-line time'), '::after').content`))
+    expect(await added()).toBe('none')
+    await time.focus()
+    await page.keyboard.press('Shift+Tab')
+    await page.keyboard.press('Tab')
+    expect(await added()).toMatch(/\d{4}-\d\d-\d\dT[\d:.]+Z/)
     await choose('Times', 'utc')
     await time.getByText(clock(0)).waitFor()
   })

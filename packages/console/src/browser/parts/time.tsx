@@ -1,4 +1,4 @@
-/** A time, in the zone that the user has chosen; the exact one on hover. */
+/** A time, in the zone that the user has chosen; the exact one on hover and on focus. */
 import type { JSX } from 'preact'
 import { zone } from '../state/settings.ts'
 import { UNKNOWN } from '../text/amounts.ts'
@@ -8,7 +8,8 @@ export function At({ ms }: { readonly ms: number | undefined }): JSX.Element {
   if (ms === undefined || !Number.isFinite(ms)) return <span>{UNKNOWN}</span>
   const exact = new Date(ms).toISOString()
   return (
-    <time dateTime={exact} title={exact}>
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: who has no pointer gets the exact time by the focus.
+    <time dateTime={exact} title={exact} tabIndex={0}>
       {clockText(ms, { nowMs: Date.now(), isUtc: zone.value === 'utc' })}
     </time>
   )
