@@ -22,6 +22,12 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       await through.page.getByRole('textbox', { name: 'Name' }).fill('half-typed')
       await signIn(direct.page, second, { hash: '#/queues' })
       await direct.page.getByRole('link', { name: 'on-two' }).waitFor()
+      const single = await direct.page.context().newPage()
+      await single.goto(`${second}#/queues/%2F/on-one`)
+      await single.locator('.stats').waitFor()
+      const opacity = async () =>
+        Number(await single.evaluate(`getComputedStyle(document.querySelector('.stats')).opacity`))
+      expect(await opacity()).toBe(1)
 
       await console.cluster.node(2).kill()
 
@@ -32,6 +38,8 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       expect(await through.page.getByRole('textbox', { name: 'Name' }).inputValue()).toBe('half-typed')
       await direct.page.getByText('The node does not answer.').waitFor()
       await direct.page.locator('.stale').getByRole('link', { name: 'on-two' }).waitFor()
+      await single.getByText('The node does not answer.').waitFor()
+      expect(await opacity()).toBeLessThan(1)
       // What is not known of it is no zero.
       expect(
         await through.page

@@ -1,5 +1,5 @@
 /** What is around every page: the menu, the cluster's name, alarms, and what the user has chosen. */
-import { signal } from '@preact/signals'
+import { computed, signal } from '@preact/signals'
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Icon } from '../parts/icon.tsx'
@@ -29,6 +29,9 @@ import { Finder, isFinding } from './finder.tsx'
 import { Keys } from './keys.tsx'
 import { menu } from './menu.ts'
 import { Preferences } from './preferences.tsx'
+
+/** Of its own, so that the frame is not drawn anew with every answer. */
+const isLost = computed(() => lastAnswer.value.isLost)
 
 export function Frame({ children }: { readonly children: ComponentChildren }): JSX.Element {
   useSurroundings()
@@ -68,7 +71,7 @@ export function Frame({ children }: { readonly children: ComponentChildren }): J
       <nav class={`side ${isOpen ? 'open' : ''}`} aria-label="pages">
         <Menu />
       </nav>
-      <main id="main" tabIndex={-1}>
+      <main id="main" tabIndex={-1} class={isLost.value ? 'lost' : undefined}>
         <Alarms />
         {children}
       </main>
@@ -110,7 +113,7 @@ function Menu(): JSX.Element {
 
 /** Publishers that wait are everybody's business, on every page. */
 function Alarms(): JSX.Element {
-  const { isLost, atMs } = lastAnswer.value
+  const { atMs } = lastAnswer.value
   const told = useLive<readonly Alarm[]>(isMonitor.value ? undefined : 'api/alarms').value ?? []
   const blocking = isMonitor.value ? alarms.value : told
   return (
@@ -125,7 +128,7 @@ function Alarms(): JSX.Element {
           An administrator can give you permissions in one.
         </Notice>
       ) : null}
-      {isLost ? (
+      {isLost.value ? (
         <Notice tone="bad" title="The node does not answer.">
           What you see is from <At ms={atMs} />. The console goes on trying.
         </Notice>
