@@ -171,6 +171,19 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await time.getByText(clock(0)).waitFor()
   })
 
+  test('a rate is a dash until the node has looked twice', async () => {
+    const { page, console } = tour
+    await console.api('PUT', 'vhosts/fresh', {})
+    onTestFinished(async () => void (await console.api('DELETE', 'vhosts/fresh')))
+    await tour.open([], 'vhost=fresh')
+    const rate = page
+      .getByRole('row', { name: /^Connections/ })
+      .getByRole('cell')
+      .nth(1)
+    await rate.getByText('–').waitFor()
+    await rate.getByText(/\d\/s$/).waitFor()
+  })
+
   test('colours follow the system until others are chosen, which stay', async () => {
     const { page } = tour
     const isDark = async (): Promise<boolean> =>

@@ -17,6 +17,16 @@ test('a rate is the growth between two looks five seconds apart, and stays until
   expect(rate(rates, 9_000)).toEqual({ rate: 100 })
 })
 
+test('who asks for it gets null, not zero, until there is a second look', () => {
+  let nowMs = 0
+  const rates = new Rates(() => nowMs)
+  const query = new URLSearchParams('unknown_rates=null')
+  const details = () => rates.of('q', { publish: 7 }, query).details({ publish: 7 }, 'msg_rates')['publish_details']
+  expect(details()).toEqual({ rate: null })
+  nowMs = 5_000
+  expect(details()).toEqual({ rate: 0 })
+})
+
 test('history has the newest sample first, as far back as somebody has looked', () => {
   let nowMs = 100_000
   const rates = new Rates(() => nowMs)

@@ -99,9 +99,11 @@ export class Growth {
   /** Each counter `X` with its `X_details`; `first`: rates before there is a second look. Throws HttpRefusal for a range that is none. */
   details(counters: Counters, group: HistoryGroup, first: Counters = {}): Record<string, Json> {
     const range = rangeOf(this.#facts.query, group)
+    // RabbitMQ says 0 of what it does not know yet, and its clients count on a number.
+    const unknown = this.#facts.query?.get('unknown_rates') === 'null' ? null : 0
     const fields: Record<string, Json> = {}
     for (const [name, count] of Object.entries(counters)) {
-      const rate = this.#facts.rates[name] ?? first[name] ?? 0
+      const rate = this.#facts.rates[name] ?? first[name] ?? unknown
       fields[name] = count
       fields[`${name}_details`] = range === undefined ? { rate } : { rate, ...this.#history(name, range) }
     }

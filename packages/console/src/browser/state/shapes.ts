@@ -1,7 +1,8 @@
 /** What the HTTP API answers, as far as the console shows it. Anything may be absent: older nodes, and queues that are down, say less. */
 
 export interface Rate {
-  readonly rate?: number
+  /** Null, for who asks with `unknown_rates=null`: not known yet. */
+  readonly rate?: number | null
   readonly samples?: readonly { readonly sample: number; readonly timestamp: number }[]
 }
 export type Table = Readonly<Record<string, unknown>>
@@ -199,7 +200,12 @@ export interface Overview {
 /** The rate of a counter; undefined when it is not known. */
 export function rateOf(counted: Counted | undefined, name: string): number | undefined {
   const details = counted?.[`${name}_details`]
-  return typeof details === 'object' ? details.rate : undefined
+  return typeof details === 'object' ? (details.rate ?? undefined) : undefined
+}
+
+/** The API leaves out what has never counted anything: that is zero. Undefined before the second look at a counter. */
+export function rateOrZero(counted: Counted | undefined, name: string): number | undefined {
+  return counted?.[`${name}_details`] === undefined ? 0 : rateOf(counted, name)
 }
 
 export interface Page<Item> {

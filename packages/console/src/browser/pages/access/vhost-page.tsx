@@ -7,9 +7,9 @@ import { Failure, Loading } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { askFirst } from '../../parts/question.tsx'
 import { go } from '../../state/address-bar.ts'
-import { apiPath, ask } from '../../state/api.ts'
+import { apiPath, ask, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import { type Page, type Permission, rateOf, type Vhost } from '../../state/shapes.ts'
+import { type Page, type Permission, rateOrZero, type Vhost } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted, countText, rateText } from '../../text/amounts.ts'
 import { Limits } from './limits/limits.tsx'
@@ -18,7 +18,7 @@ import { VhostForm } from './vhost-form.tsx'
 import { vhostState } from './vhosts-page.tsx'
 
 export function VhostPage({ name }: { readonly name: string }): JSX.Element {
-  const { value: vhost, error } = useLive<Vhost>(apiPath('vhosts', name))
+  const { value: vhost, error } = useLive<Vhost>(withQuery(apiPath('vhosts', name), { unknown_rates: 'null' }))
   const permissions = useLive<readonly Permission[]>(apiPath('vhosts', name, 'permissions')).value ?? []
   return (
     <>
@@ -51,8 +51,8 @@ export function VhostPage({ name }: { readonly name: string }): JSX.Element {
             stats={[
               { name: 'Ready', value: countText(vhost.messages_ready ?? 0) },
               { name: 'Unacknowledged', value: countText(vhost.messages_unacknowledged ?? 0) },
-              { name: 'In', value: rateText(rateOf(vhost.message_stats, 'publish') ?? 0) },
-              { name: 'Out', value: rateText(rateOf(vhost.message_stats, 'deliver_get') ?? 0) },
+              { name: 'In', value: rateText(rateOrZero(vhost.message_stats, 'publish')) },
+              { name: 'Out', value: rateText(rateOrZero(vhost.message_stats, 'deliver_get')) },
               { name: 'Users', value: countText(permissions.length) },
             ]}
           />

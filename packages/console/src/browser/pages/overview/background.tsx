@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
 import { ObjectLink } from '../../parts/name.tsx'
-import { type Listener, type Overview, rateOf } from '../../state/shapes.ts'
+import { type Listener, type Overview, rateOrZero } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText, rateText } from '../../text/amounts.ts'
 
@@ -22,9 +22,9 @@ export function Churn({ overview: { churn_rates: churn } }: { readonly overview:
   const columns: readonly Column<ChurnRow>[] = [
     { id: 'what', title: 'What', fields: [], isHead: true, cell: ({ title }) => title },
     { ...number('came', 'Opened', ({ came }) => countText(churn?.[came])), isMain: true },
-    number('coming', 'a second', ({ came }) => rateText(rateOf(churn, came) ?? 0)),
+    number('coming', 'a second', ({ came }) => rateText(rateOrZero(churn, came))),
     { ...number('went', 'Closed', ({ went }) => countText(churn?.[went])), isMain: true },
-    number('going', 'a second', ({ went }) => rateText(rateOf(churn, went) ?? 0)),
+    number('going', 'a second', ({ went }) => rateText(rateOrZero(churn, went))),
   ]
   return <Table label="Coming and going" columns={columns} rows={CHURN} keyOf={({ title }) => title} />
 }
