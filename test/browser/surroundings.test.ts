@@ -171,6 +171,14 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await time.getByText(clock(0)).waitFor()
   })
 
+  test('rates say that they are means', async () => {
+    const { page } = tour
+    await tour.open(['exchanges'])
+    expect(await page.getByText('0/s').first().getAttribute('title')).toMatch(/^Rates are means over/)
+    await tour.open([])
+    await page.getByRole('figure').getByText('means between two looks').waitFor()
+  })
+
   test('a rate is a dash until the node has looked twice', async () => {
     const { page, console } = tour
     await console.api('PUT', 'vhosts/fresh', {})

@@ -5,6 +5,7 @@ import { Icon } from '../parts/icon.tsx'
 import { Name } from '../parts/name.tsx'
 import { signOut, user } from '../state/session.ts'
 import { REFRESHES, refresh, THEMES, theme, zone } from '../state/settings.ts'
+import { RATES_ARE_MEANS } from '../text/amounts.ts'
 
 export function Preferences(): JSX.Element {
   const localZone = new Intl.DateTimeFormat().resolvedOptions().timeZone
@@ -24,6 +25,7 @@ export function Preferences(): JSX.Element {
           values={REFRESHES}
           word={(value) => (value === 'off' ? 'when asked' : `every ${value} s`)}
         />
+        <small class="quiet">{RATES_ARE_MEANS}</small>
         <Choice
           title="Times"
           choice={zone}

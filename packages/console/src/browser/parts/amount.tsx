@@ -1,6 +1,6 @@
 /** Numbers in tables: those that are zero step back, so that the others stand out. */
 import type { JSX } from 'preact'
-import { countText, rateText } from '../text/amounts.ts'
+import { countText, RATES_ARE_MEANS, rateText } from '../text/amounts.ts'
 
 const NO_RATE = rateText(0)
 
@@ -10,5 +10,9 @@ export function Count({ of }: { readonly of: unknown }): JSX.Element {
 
 export function PerSecond({ of }: { readonly of: unknown }): JSX.Element {
   const text = rateText(of)
-  return <span class={text === NO_RATE ? 'zero' : undefined}>{text}</span>
+  return (
+    <span class={text === NO_RATE ? 'zero' : undefined} title={RATES_ARE_MEANS}>
+      {text}
+    </span>
+  )
 }

@@ -2,6 +2,9 @@
 
 export const UNKNOWN = '–'
 
+/** The node takes a look when somebody asks, every five seconds at most. */
+export const RATES_ARE_MEANS = 'Rates are means over the time between the last two looks, 5 s or more.'
+
 const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 })
 const SHORT = new Intl.NumberFormat('en-US', { maximumFractionDigits: 1 })
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const

@@ -57,7 +57,12 @@ export function QueueState({ queue }: { readonly queue: Queue }): JSX.Element {
       <div class="charts">
         <RangeChoice />
         <Chart title="Messages" series={lengthSeries(queue as unknown as Counted)} text={countText} />
-        <Chart title="Messages per second" series={rateSeries(stats, RATES)} text={rateText} />
+        <Chart
+          title="Messages per second"
+          note="means between two looks"
+          series={rateSeries(stats, RATES)}
+          text={rateText}
+        />
       </div>
       <div class="columns">
         <Section title="Rules">

@@ -7,6 +7,8 @@ import { areaOf, axisOf, type Frame, frameOf, lineOf, type Series, xOf, yOf } fr
 
 interface ChartProps {
   readonly title: string
+  /** Beside the title, while the pointer names no time. */
+  readonly note?: string
   readonly series: readonly Series[]
   readonly text: (value: number) => string
   readonly height?: number
@@ -17,7 +19,7 @@ const HEIGHT = 168
 const MARGINS = 20
 const TABLE_ROWS = 12
 
-export function Chart({ title, series, text, height = HEIGHT }: ChartProps): JSX.Element {
+export function Chart({ title, note, series, text, height = HEIGHT }: ChartProps): JSX.Element {
   const [width, setWidth] = useState(600)
   const [pointerMs, setPointerMs] = useState<number | undefined>(undefined)
   const area = useRef<HTMLDivElement>(null)
@@ -40,7 +42,7 @@ export function Chart({ title, series, text, height = HEIGHT }: ChartProps): JSX
     <figure class="chart">
       <figcaption>
         <h3>{title}</h3>
-        <span class="quiet">{pointerMs === undefined || isEmpty ? null : <At ms={pointerMs} />}</span>
+        <span class="quiet">{pointerMs === undefined || isEmpty ? note : <At ms={pointerMs} />}</span>
         <Legend series={series} text={text} atMs={pointerMs} />
       </figcaption>
       <div ref={area} class="plot" onPointerMove={follow} onPointerLeave={() => setPointerMs(undefined)}>
