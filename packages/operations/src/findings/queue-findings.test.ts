@@ -80,6 +80,16 @@ test('consumers with full hands that acknowledge less than comes are too slow, a
   ])
 })
 
+test('slow consumers whose hands are full with one message each are told from those that hold more', () => {
+  const trend = { published: 30, publishedHourly: 30, acknowledged: 20, growth: 10 }
+  const isOneAtATime = (messagesUnacknowledged: number, isOneServed = false) =>
+    findings({ consumers: 2, messagesReady: 100, messagesUnacknowledged }, trend, { isHeldUp: true, isOneServed }).find(
+      ({ code }) => code === 'too_slow',
+    )?.facts['one_at_a_time']
+  expect([isOneAtATime(2), isOneAtATime(20)]).toEqual([true, false])
+  expect([isOneAtATime(1, true), isOneAtATime(2, true)]).toEqual([true, false])
+})
+
 test('of a queue with nothing wrong it is told when it will be empty, or full', () => {
   expect(findings({ consumers: 1, messagesReady: 600 }, { growth: -10 })).toMatchObject([
     { code: 'steady', facts: { empty_in_seconds: 60, full_in_seconds: null } },

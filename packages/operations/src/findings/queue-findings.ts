@@ -97,7 +97,7 @@ const CHECKS: readonly Check[] = [
     const facts = { published_per_second: rate(trend.published), usual_per_second: rate(trend.publishedHourly) }
     return finding(record, 'burst', 'info', facts)
   },
-  ({ record, numbers, trend, isHeldUp }) => {
+  ({ record, numbers, trend, isHeldUp, isOneServed }) => {
     if (!isGrowing(trend) || !isHeldUp || numbers.consumers === 0) return undefined
     const { published, acknowledged } = trend
     return finding(record, 'too_slow', 'warning', {
@@ -105,6 +105,8 @@ const CHECKS: readonly Check[] = [
       consumers: numbers.consumers,
       consumers_needed: acknowledged > 0 ? Math.ceil((numbers.consumers * published) / acknowledged) : null,
       ms_per_message: acknowledged > 0 ? Math.round((1000 * numbers.consumers) / acknowledged) : null,
+      // Their hands are full, so that what they hold is their prefetch.
+      one_at_a_time: numbers.messagesUnacknowledged === (isOneServed ? 1 : numbers.consumers),
     })
   },
 ]

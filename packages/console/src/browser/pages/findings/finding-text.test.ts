@@ -21,6 +21,11 @@ test('each finding says what is so with its numbers, and what would help', () =>
   )
 })
 
+test('slow consumers that take one message at a time are told of the round trip', () => {
+  const slow = { consumers: 1, consumers_needed: 2, ms_per_message: 40, one_at_a_time: true }
+  expect(told('too_slow', slow).advice).toContain('there is 1. At prefetch 1 each message waits for a round trip')
+})
+
 test('a finding of a newer node is shown as it is', () => {
   expect(told('too_hot', { degrees: 90 })).toEqual({ title: 'too hot', advice: '{"degrees":90}' })
   expect(told('constructor', {}).title).toBe('constructor')

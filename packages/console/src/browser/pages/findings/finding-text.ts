@@ -13,6 +13,8 @@ const list = (value: unknown): readonly unknown[] => (Array.isArray(value) ? val
 const names = (value: unknown): string => list(value).map(String).join(', ')
 const number = (value: unknown): number => (isKnown(value) ? value : 0)
 
+const ROUND_TRIP = ' At prefetch 1 each message waits for a round trip: a higher one saves that time.'
+
 const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
   not_served: ({ state, leader, durable, in_step, needed, missing }) =>
     state === 'minority'
@@ -57,11 +59,13 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     consumers,
     consumers_needed: needed,
     ms_per_message: each,
+    one_at_a_time: isOneAtATime,
   }) => ({
     title: `consumers are too slow: ${rateText(come)} come, ${rateText(go)} are done`,
-    advice: isKnown(needed)
-      ? `A message takes ${durationText(each)}. ${countText(needed)} such consumers would keep up; there ${consumers === 1 ? 'is' : 'are'} ${countText(consumers)}.`
-      : 'Add consumers, or let each take more at a time.',
+    advice:
+      (isKnown(needed)
+        ? `A message takes ${durationText(each)}. ${countText(needed)} such consumers would keep up; there ${consumers === 1 ? 'is' : 'are'} ${countText(consumers)}.`
+        : 'Add consumers, or let each take more at a time.') + (isOneAtATime === true ? ROUND_TRIP : ''),
   }),
   lacks_replicas: ({ mirrors_in_step: has, mirrors_wanted: wanted, missing }) => ({
     title: `${countText(has)} of ${counted(number(wanted), 'mirror')} ${number(wanted) === 1 ? 'is' : 'are'} in step`,
