@@ -82,7 +82,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     for (let i = 0; i < 3; i += 1) channel?.sendToQueue('mails', Buffer.from('x'))
     await channel?.consume('mails', () => undefined, { consumerTag: 'slow' })
     await page.goto(`${base}#/queues/%2F/mails?tab=clients`)
-    await page.getByRole('row', { name: /^shop slow .* 2 [\d.]+ s$/ }).waitFor()
+    await page.getByRole('row', { name: /^shop slow .* 2 [\d.]+ s amqplib [\d.]+$/ }).waitFor()
     await page.goto(`${base}#/consumers`)
     await page.getByRole('row', { name: /^mails slow .* guest 2 2 yes running$/ }).waitFor()
     await channel?.close()
@@ -104,7 +104,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       .waitFor()
     await page
       .getByRole('table', { name: 'Publishers' })
-      .getByRole('row', { name: /^shop .* guest default line / })
+      .getByRole('row', { name: /^shop .* guest default line .* amqplib [\d.]+$/ })
       .waitFor()
     await channel?.deleteQueue('line')
     await channel?.close()

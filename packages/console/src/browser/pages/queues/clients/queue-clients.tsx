@@ -10,11 +10,13 @@ import { useLive } from '../../../state/live.ts'
 import type { Connection, Consumer, Page, Queue, Rate } from '../../../state/shapes.ts'
 import { hashOf } from '../../../text/address.ts'
 import { durationText } from '../../../text/times.ts'
+import { libraryOf } from '../../clients/connection-columns.tsx'
 import { CONSUMER_COLUMNS, consumerKey } from '../../clients/consumer-columns.tsx'
 
 export function QueueClients({ queue }: { readonly queue: Queue }): JSX.Element {
   const consumers = queue.consumer_details ?? []
-  const nameOf = useApplications(queue.vhost)
+  const connectionOf = useConnections(queue.vhost)
+  const ofConsumer = ({ channel_details: channel }: Consumer) => connectionOf(channel?.connection_name)
   const heldBy = useHolders(queue)
   return (
     <>
@@ -25,16 +27,17 @@ export function QueueClients({ queue }: { readonly queue: Queue }): JSX.Element 
           <Table
             label="Consumers"
             columns={[
-              application<Consumer>(({ channel_details: channel }) => nameOf(channel?.connection_name)),
+              application(ofConsumer),
               ...CONSUMER_COLUMNS.filter(({ id }) => id !== 'queue' && id !== 'held'),
               ...held(heldBy),
+              library(ofConsumer),
             ]}
             rows={consumers}
             keyOf={consumerKey}
           />
         )}
       </Section>
-      <Publishers queue={queue} nameOf={nameOf} />
+      <Publishers queue={queue} connectionOf={connectionOf} />
     </>
   )
 }
@@ -97,22 +100,21 @@ const PUBLISHERS: readonly Column<Publisher>[] = [
   },
 ]
 
-/** By what their channels sent last. */
-type NameOf = (connection: string | undefined) => string
+type ConnectionOf = (name: string | undefined) => Connection | undefined
 
 /** Connections that are asked for their names. */
 const NAMED_MAX = 500
 
-/** What clients call themselves, by connection; empty for those that do not. */
-function useApplications(vhost: string): NameOf {
-  const columns = 'name,user_provided_name'
+/** What clients call themselves, and which library they use. */
+function useConnections(vhost: string): ConnectionOf {
+  const columns = 'name,user_provided_name,client_properties.product,client_properties.version'
   const path = withQuery(apiPath('vhosts', vhost, 'connections'), { page: 1, page_size: NAMED_MAX, columns })
   const found = useLive<Page<Connection>>(path, false).value?.items ?? []
-  const names = new Map(found.map(({ name, user_provided_name: own = '' }) => [name, own]))
-  return (connection = '') => names.get(connection) ?? ''
+  const byName = new Map(found.map((connection) => [connection.name, connection]))
+  return (name = '') => byName.get(name)
 }
 
-function application<Row>(nameOf: (row: Row) => string): Column<Row> {
+function application<Row>(connectionOf: (row: Row) => Connection | undefined): Column<Row> {
   return {
     id: 'application',
     title: 'Application',
@@ -120,21 +122,33 @@ function application<Row>(nameOf: (row: Row) => string): Column<Row> {
     isMain: true,
     cell: (row) => (
       <b>
-        <Name text={nameOf(row)} />
+        <Name text={connectionOf(row)?.user_provided_name ?? ''} />
       </b>
     ),
   }
 }
 
+function library<Row>(connectionOf: (row: Row) => Connection | undefined): Column<Row> {
+  return {
+    ...{ id: 'library', title: 'Client', fields: [] },
+    cell: (row) => {
+      const connection = connectionOf(row)
+      return connection === undefined ? null : <Name text={libraryOf(connection)} />
+    },
+  }
+}
+
+/** By what their channels sent last. */
 function Publishers({
   queue: { vhost, name },
-  nameOf,
+  connectionOf,
 }: {
   readonly queue: Queue
-  readonly nameOf: NameOf
+  readonly connectionOf: ConnectionOf
 }): JSX.Element | null {
   const publishers = useLive<readonly Publisher[]>(apiPath('queues', vhost, name, 'publishers')).value
   if (publishers === undefined) return null
+  const ofPublisher = ({ connection }: Publisher) => connectionOf(connection)
   return (
     <Section title="Publishers">
       {publishers.length === 0 ? (
@@ -142,7 +156,7 @@ function Publishers({
       ) : (
         <Table
           label="Publishers"
-          columns={[application<Publisher>(({ connection }) => nameOf(connection)), ...PUBLISHERS]}
+          columns={[application(ofPublisher), ...PUBLISHERS, library(ofPublisher)]}
           rows={publishers}
           keyOf={({ channel }) => channel}
         />
