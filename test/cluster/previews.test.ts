@@ -56,6 +56,20 @@ test('a policy shows what it would do to each queue, and sets nothing', async ()
   expect(shown).toContain('mails')
 })
 
+test('a policy that stays as it is changes none of its queues and exchanges', async () => {
+  const policy = { name: 'same', pattern: '^(mails|amq.fanout)$', definition: { 'max-length': 9 }, 'apply-to': 'all' }
+  const preview = async (body: object) => (await cluster.ask(2, '/policy-preview/%2F', 'POST', body)).value
+  expect(await preview(policy)).toMatchObject({ total: 2, changed: 2 })
+  await cluster.ask(1, '/policies/%2F/same', 'PUT', policy)
+  expect(await preview(policy)).toMatchObject({ total: 2, changed: 0 })
+  expect(await preview({ ...policy, definition: { 'max-length': 8 } })).toMatchObject({ total: 2, changed: 2 })
+  expect(await preview({ ...policy, pattern: '^mails$' })).toMatchObject({
+    ...{ total: 2, changed: 1 },
+    items: [{ object: { name: 'amq.fanout' }, after: { policy: null } }, { object: { name: 'mails' } }],
+  })
+  await cluster.ask(1, '/policies/%2F/same', 'DELETE')
+})
+
 test('a permission is checked, and the line named that decides', async () => {
   const check = async (question: object, user = 'guest') =>
     (await cluster.fetch(2, '/permission-check', { method: 'POST', body: { vhost: '/', ...question }, user })).json()

@@ -1,4 +1,5 @@
 /** What a policy would do, queue by queue, before anybody sets it. */
+import { isDeepStrictEqual } from 'node:util'
 import { ok, type Result } from '@warren/kernel'
 import type { Command, DomainError, Json, PolicyDefinition, PolicyPreview, PreviewedQueue } from '@warren/model'
 import type { Place } from '../peers/gather.ts'
@@ -20,9 +21,13 @@ type Followed = { readonly policy: string | null; readonly definition: Json }
 export type PolicyEffects = {
   readonly items: readonly PolicyEffect[]
   readonly total: number
+  /** Those that get another policy, or other rules. They are the first of `items`. */
+  readonly changed: number
   /** Other policies of the same priority that match some of them. */
   readonly rivals: readonly string[]
 }
+
+type Previewed = PreviewedQueue | PolicyPreview['exchanges'][number]
 
 const ITEMS_MAX = 500
 
@@ -35,25 +40,38 @@ export async function policyEffects(
   if (!preview.ok) return preview
   const { queues, exchanges, rivals } = preview.value
   const members = new Map([...metadata.members()].map((member) => [member.id, member]))
-  const shown = queues.slice(0, ITEMS_MAX)
-  const up = shown.map(({ before }) => before).filter((queue) => !isQueueDown(queue, members))
+  const isOperators = command.kind === 'setOperatorPolicy'
+  const named = ({ policy, operatorPolicy }: PreviewedQueue['before']): string | null =>
+    (isOperators ? operatorPolicy : policy) ?? null
+  const isChanged = (one: Previewed): boolean => {
+    if ('after' in one)
+      return named(one.before) !== named(one.after) || !isDeepStrictEqual(one.definitionBefore, one.definitionAfter)
+    const { vhost, policy } = one.before
+    const old = policy === undefined ? undefined : metadata.policy(vhost, policy)
+    return policy !== one.policyAfter?.name || !isDeepStrictEqual(old?.definition, one.policyAfter?.definition)
+  }
+  const { changed = [], same = [] } = Object.groupBy([...queues, ...exchanges], (one) =>
+    isChanged(one) ? 'changed' : 'same',
+  )
+  const shown = [...changed, ...same].slice(0, ITEMS_MAX)
+  const up = shown
+    .flatMap((one) => ('after' in one ? [one.before] : []))
+    .filter((queue) => !isQueueDown(queue, members))
   const numbers = await queueNumbers(place, up, { contents: false, warnings: [] })
   const nameOf = (node: PreviewedQueue['before']['leader']): string => members.get(node)?.name ?? node
-  const isOperators = command.kind === 'setOperatorPolicy'
-  const ofQueues = shown.map((queue): PolicyEffect => {
+  const queueEffect = (queue: PreviewedQueue): PolicyEffect => {
     const { before, after, definitionBefore, definitionAfter } = queue
-    const named = ({ policy, operatorPolicy }: typeof before): string | null =>
-      (isOperators ? operatorPolicy : policy) ?? null
     return {
       object: { kind: 'queue', vhost: before.vhost, name: before.name },
       before: { policy: named(before), definition: plain(definitionBefore) },
       after: { policy: named(after), definition: plain(definitionAfter) },
       effects: [...mirrorEffects(queue, nameOf), ...limitEffects(queue, numbers.get(before.uid))],
     }
-  })
+  }
   return ok({
-    items: [...ofQueues, ...exchanges.map(exchangeEffect)].slice(0, ITEMS_MAX),
+    items: shown.map((one) => ('after' in one ? queueEffect(one) : exchangeEffect(one))),
     total: queues.length + exchanges.length,
+    changed: changed.length,
     rivals: rivals.map(({ name }) => name),
   })
 }

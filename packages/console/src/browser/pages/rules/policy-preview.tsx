@@ -20,6 +20,8 @@ interface Effects {
     readonly effects: readonly string[]
   }[]
   readonly total: number
+  /** So many of the first; absent from older nodes. */
+  readonly changed?: number
   readonly rivals: readonly string[]
 }
 
@@ -39,17 +41,20 @@ export function PolicyPreview({
   )
   if (error !== undefined && error.status === 400) return <Notice tone="fair" title={error.message} />
   if (value === undefined) return null
-  const { items, total, rivals } = value
+  const { items, total, changed = total, rivals } = value
   return (
     <section class="preview" aria-label="What it will change" aria-live="polite">
-      <h3>{total === 0 ? 'It changes nothing that is there now.' : `It changes ${counted(total, 'object')}`}</h3>
+      <h3>{changed === 0 ? 'It changes nothing that is there now.' : `It changes ${counted(changed, 'object')}`}</h3>
+      {total === changed ? null : (
+        <p class="quiet">It goes on holding for {counted(total - changed, 'object')}, with the same rules.</p>
+      )}
       {rivals.length === 0 ? null : (
         <Notice tone="fair" title={`${rivals.join(', ')} matches some of the same, with the same priority.`}>
           The first by name holds. Give one of them another priority.
         </Notice>
       )}
       <ul>
-        {items.slice(0, SHOWN_MAX).map(({ object, before, after, effects }) => (
+        {items.slice(0, Math.min(changed, SHOWN_MAX)).map(({ object, before, after, effects }) => (
           <li key={`${object.kind} ${object.name}`}>
             <b>
               <Name text={object.name} />
@@ -61,7 +66,7 @@ export function PolicyPreview({
           </li>
         ))}
       </ul>
-      {total > SHOWN_MAX ? <p class="quiet">and {counted(total - SHOWN_MAX, 'more', 'more')}</p> : null}
+      {changed > SHOWN_MAX ? <p class="quiet">and {counted(changed - SHOWN_MAX, 'more', 'more')}</p> : null}
     </section>
   )
 }
