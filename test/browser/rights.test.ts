@@ -2,6 +2,7 @@
 import { type ChannelModel, connect } from 'amqplib'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { chromiumPath, signIn } from '../../scripts/console/chromium.ts'
+import { until } from '../support/process-cluster.ts'
 import { AWKWARD, ConsoleTour } from './support/console-tour.ts'
 
 const COMMON = ['Overview', 'Queues', 'Exchanges', 'Connections', 'Channels', 'Policies', 'Jobs', 'Vhosts']
@@ -41,6 +42,11 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   }
   const buttons = (): Promise<readonly string[]> =>
     tour.page.locator('.page-head > .actions > :is(a, button)').allTextContents()
+  const shows = (read: () => Promise<readonly unknown[]>, texts: readonly string[]): Promise<void> =>
+    until(`it shows [${texts.join(', ')}]`, async () => {
+      expect(await read()).toEqual(texts)
+      return true
+    })
   /** The browser logs each refusal. */
   const forgiveRefusals = (): void => {
     expect(tour.complaints.splice(0).filter((complaint) => !/status of 40[01]/.test(complaint))).toEqual([])
@@ -102,7 +108,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const { page } = tour
     await become('management', '#/exchanges')
     await page.getByRole('link', { name: 'amq.direct' }).waitFor()
-    await expect.poll(buttons).toEqual([])
+    await shows(buttons, [])
     await tour.open(['queues'])
     await page.getByRole('link', { name: 'foreign' }).waitFor()
     expect(await buttons()).toEqual([])
@@ -125,11 +131,11 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await console.api('PUT', 'permissions/own/monitoring', { configure: '.*', write: '', read: '' })
     await become('monitoring', '#/queues')
     const choices = () => page.locator('.choice').getByRole('option').allTextContents()
-    await expect.poll(choices).toEqual(['all vhosts', 'vhost /', 'vhost own'])
+    await shows(choices, ['all vhosts', 'vhost /', 'vhost own'])
     await page.getByRole('link', { name: 'Add a queue' }).click()
-    await expect.poll(() => form.getByLabel('Vhost').getByRole('option').allTextContents()).toEqual(['own'])
+    await shows(() => form.getByLabel('Vhost').getByRole('option').allTextContents(), ['own'])
     await tour.open(['queues'], 'vhost=%2F')
-    await expect.poll(buttons).toEqual([])
+    await shows(buttons, [])
   })
 
   test('the overview counts one vhost when it is chosen, which stands in the address and is refused to strangers', async () => {
@@ -137,15 +143,15 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await become('guest', '#/')
     const number = (name: string) => page.locator('.stats > div', { hasText: name }).locator('dd').first().textContent()
     const numbers = () => Promise.all(['Queues', 'Ready', 'Connections'].map(number))
-    await expect.poll(numbers).toEqual(['3', '2', '1'])
+    await shows(numbers, ['3', '2', '1'])
     await page.getByRole('link', { name: 'foreign' }).waitFor()
     await page.getByLabel('Vhost').selectOption('other')
-    await expect.poll(numbers).toEqual(['1', '0', '0'])
+    await shows(numbers, ['1', '0', '0'])
     await page.getByRole('link', { name: 'foreign' }).waitFor({ state: 'detached' })
     expect(new URL(page.url()).hash).toBe('#/?vhost=other')
     await tour.inspect('overview of a vhost')
     await page.getByLabel('Vhost').selectOption('/')
-    await expect.poll(numbers).toEqual(['2', '2', '1'])
+    await shows(numbers, ['2', '2', '1'])
     await become('management', '#/?vhost=other')
     await page.getByText('You have no permissions in this vhost.').waitFor()
     forgiveRefusals()
