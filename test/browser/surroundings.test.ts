@@ -120,6 +120,22 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(await page.title()).toContain(AWKWARD)
   })
 
+  test('one feature flag is enabled, after a question', async () => {
+    const { page } = tour
+    // A new cluster has all of them: until the question, the list is that of an older one.
+    const list = /api\/feature-flags\?/
+    await page.route(list, (route) => route.fulfill({ json: [{ name: 'quorum_queue', desc: '', state: 'disabled' }] }))
+    await tour.open(['queues'])
+    await tour.open(['feature-flags'])
+    await page.getByRole('button', { name: 'Enable', exact: true }).click()
+    await page.getByRole('dialog').getByText('Enable quorum_queue?').waitFor()
+    await page.unroute(list)
+    const enabled = page.waitForResponse(/feature-flags\/quorum_queue\/enable$/)
+    await page.getByRole('dialog').getByRole('button', { name: 'Enable' }).click()
+    expect((await enabled).ok()).toBe(true)
+    await page.getByRole('row', { name: /^quorum_queue .* enabled/ }).waitFor()
+  })
+
   test('a policy of the operator is added, counts its queues, and is deleted', async () => {
     const { page, form } = tour
     await tour.declare('bounded')
