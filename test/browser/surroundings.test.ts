@@ -198,7 +198,10 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   test('a rate is a dash until the node has looked twice', async () => {
     const { page, console } = tour
     await console.api('PUT', 'vhosts/fresh', {})
-    onTestFinished(async () => void (await console.api('DELETE', 'vhosts/fresh')))
+    onTestFinished(async () => {
+      await tour.open(['queues']) // Else it goes on asking for what is gone.
+      await console.api('DELETE', 'vhosts/fresh')
+    })
     await tour.open([], 'vhost=fresh')
     const rate = page
       .getByRole('row', { name: /^Connections/ })
