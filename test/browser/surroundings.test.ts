@@ -192,7 +192,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.open(['exchanges'])
     expect(await page.getByText('0/s').first().getAttribute('title')).toMatch(/^Rates are means over/)
     await tour.open([])
-    await page.getByRole('figure').getByText('means between two looks').waitFor()
+    await page.getByRole('figure').getByText('the mean of each 5 s').waitFor()
   })
 
   test('a rate is a dash until the node has looked twice', async () => {

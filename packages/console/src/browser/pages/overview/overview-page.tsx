@@ -55,7 +55,7 @@ export function OverviewPage(): JSX.Element {
         <Chart title="Messages in queues" series={lengthSeries(overview.queue_totals)} text={countText} />
         <Chart
           title="Messages per second"
-          note="means between two looks"
+          note="the mean of each 5 s"
           series={rateSeries(overview.message_stats, linesOf(overview))}
           text={rateText}
         />

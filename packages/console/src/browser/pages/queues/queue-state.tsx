@@ -59,7 +59,7 @@ export function QueueState({ queue }: { readonly queue: Queue }): JSX.Element {
         <Chart title="Messages" series={lengthSeries(queue as unknown as Counted)} text={countText} />
         <Chart
           title="Messages per second"
-          note="means between two looks"
+          note="the mean of each 5 s"
           series={rateSeries(stats, RATES)}
           text={rateText}
         />
