@@ -10,7 +10,8 @@ import { openShop } from './sample-shop.ts'
 const FILE = join(resolve(import.meta.dirname, '../..'), 'packages/docs/console.png')
 const AMQP_PORT = Number(process.env['WARREN_START_AMQP_PORT'] ?? 5672)
 const HTTP_PORT = Number(process.env['WARREN_START_HTTP_PORT'] ?? 15672)
-const SIZE = { width: 1280, height: 880 }
+/** So wide that the numbers have one row, and the legends two columns. */
+const SIZE = { width: 1440, height: 900 }
 /** So long that the lines of the last minute are whole. */
 const SELLING_MS = 75_000
 /** Everybody who opens the README loads it. */
