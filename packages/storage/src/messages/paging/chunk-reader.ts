@@ -167,9 +167,10 @@ export class ChunkReader {
       if (apart !== undefined) memory.chunks.releasedAway(away, 0)
     }
     away.isBack = true
+    // Before anybody is told: once one of them has looked at the chunk, or moved its messages, nothing keeps it for the others.
+    this.#options.onBack()
     if (apart !== undefined) damage.tell(apart, 'found') // Whoever waits for one of them finds his queue without it.
     this.#tell(away)
-    this.#options.onBack()
     this.#start()
   }
 
