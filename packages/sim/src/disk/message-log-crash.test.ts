@@ -124,17 +124,26 @@ class Run {
     if (this.#durable > 0 && this.#random.next() < 0.3) await this.#damage()
   }
 
-  /** A message that was there when this life began: its block is not the last one. */
+  /** A message that was there when this life began; not one that has just been moved: a last block that is bad counts as torn. */
   async #damage(): Promise<void> {
     const messages = [...this.#base.values()].flatMap((queue) => [...queue.messages.values()])
     const message = messages[this.#random.below(messages.length)]
     if (message === undefined) return
-    message.isDamaged = true
+    const copies: { readonly name: string; readonly at: number; readonly block: number }[] = []
+    let lastBlock = 0
     for (const name of await this.#timers.until(this.#disk.list())) {
       const bytes = Buffer.from((await this.#timers.until(this.#disk.readFile(name))) ?? [])
-      for (let at = bytes.indexOf(message.body); at >= 0; at = bytes.indexOf(message.body, at + 1))
-        this.#disk.rot(name, at + this.#random.below(message.body.length))
+      const blocks = placesOf(Buffer.from('WBLK'), bytes).filter((at) => at + 24 <= bytes.length)
+      const sequenceAt = (block: number | undefined): number =>
+        block === undefined ? 0 : bytes.readUInt32BE(block + 20)
+      lastBlock = Math.max(lastBlock, ...blocks.map(sequenceAt))
+      for (const at of placesOf(message.body, bytes))
+        copies.push({ name, at, block: sequenceAt(blocks.findLast((block) => block < at)) })
     }
+    // The very last one may be torn indeed.
+    if (copies.some(({ block }) => block >= lastBlock - 1)) return
+    message.isDamaged = true
+    for (const { name, at } of copies) this.#disk.rot(name, at + this.#random.below(message.body.length))
   }
 
   #end(): SimDisk {
@@ -462,6 +471,12 @@ async function signatureOf(
     lines.push(`${uid} last ${queue.lastIndex}: ${messages.join(' ')} ${shownNotes(queue.notes)}`)
   }
   return lines.join('\n')
+}
+
+function placesOf(part: Buffer, bytes: Buffer): readonly number[] {
+  const places: number[] = []
+  for (let at = bytes.indexOf(part); at >= 0; at = bytes.indexOf(part, at + 1)) places.push(at)
+  return places
 }
 
 function describe(message: Pick<Message, 'body' | 'isDamaged'> | undefined): string {
