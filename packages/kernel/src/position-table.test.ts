@@ -52,9 +52,12 @@ test('a table that held many loses none of those that stay', () => {
 test('runs and batches of a large table have each message once', () => {
   const table = new PositionTable()
   const indexes = Array.from({ length: 10_000 }, (_, i) => 2 ** 33 + i).filter((index) => index % 1000 !== 0)
-  for (const index of indexes) table.set(index, 1, 1)
+  for (const index of indexes) table.set(index, 2, 3)
   const inRuns: number[] = []
   table.forEachRun((first, count) => inRuns.push(...Array.from({ length: count }, (_, i) => first + i)))
   expect(inRuns).toEqual(indexes)
-  expect(Array.from(table.takeAll(), (batch) => [...batch.indexes]).flat()).toEqual(indexes)
+  const other = new PositionTable()
+  for (const batch of table.takeAll()) other.setAll(batch)
+  expect([table.size, other.size, [...other.sortedIndexes()]]).toEqual([0, indexes.length, indexes])
+  expect([other.find(2 ** 33 + 1), other.takenPosition, other.takenMeta]).toEqual([true, 2, 3])
 })

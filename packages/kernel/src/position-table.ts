@@ -78,6 +78,25 @@ export class PositionTable {
     this.#size += 1
   }
 
+  /** As `set` for each: a page is looked for once. */
+  setAll({ indexes, positions, metas }: PositionBatch): void {
+    for (let i = 0; i < indexes.length; ) {
+      const first = indexes[i] as number // i < length, as below.
+      assert(first > 0, 'an index is a positive integer')
+      const page = this.#page(first) ?? this.#addPage(first)
+      const start = first - slotOf(first)
+      const from = i
+      for (; i < indexes.length && (indexes[i] as number) < start + PAGE_SLOTS; i += 1) {
+        const slot = ((indexes[i] as number) - start) | 0
+        assert(page.positions[slot] === EMPTY, 'a message is in a table once, and a batch ascends')
+        page.positions[slot] = positions[i] as number
+        page.metas[slot] = metas[i] as number
+      }
+      page.size += i - from
+      this.#size += i - from
+    }
+  }
+
   /** Removes a message; its facts are in `takenPosition` and `takenMeta`. False when it is not there. */
   take(index: number): boolean {
     const page = this.#page(index)

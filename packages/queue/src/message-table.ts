@@ -15,6 +15,14 @@ export class MessageTable extends PositionTable {
     this.#bytes += metaBytes(meta)
   }
 
+  override setAll(batch: PositionBatch): void {
+    super.setAll(batch)
+    const { metas } = batch
+    let bytes = 0
+    for (let i = 0; i < metas.length; i += 1) bytes += metaBytes(metas[i] as number) // i < length.
+    this.#bytes += bytes
+  }
+
   override take(index: number): boolean {
     const isThere = super.take(index)
     if (isThere) this.#bytes -= metaBytes(this.takenMeta)

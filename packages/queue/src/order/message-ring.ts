@@ -2,6 +2,7 @@
  * Messages in ascending order of their indexes, first in, first out: a ring of typed arrays, 20 bytes each, and 8 more for those with a
  * deadline. Those whose time has come leave holes; the first one is never a hole.
  */
+import type { PositionBatch } from '@warren/kernel'
 import { metaBytes } from '../message-meta.ts'
 
 const SLOTS_INITIAL = 16
@@ -162,6 +163,17 @@ export class MessageRing {
     this.#skipHoles()
     this.#fillHoles()
     return bytes
+  }
+
+  /** All of them, valid until the ring changes. O(1) of one from which nothing was taken. */
+  inOrder(): PositionBatch {
+    if (this.#head > 0 || this.#holes > 0) this.#resize(this.#indexes.length)
+    const span = this.#span
+    return {
+      indexes: this.#indexes.subarray(0, span),
+      positions: this.#positions.subarray(0, span),
+      metas: this.#metas.subarray(0, span),
+    }
   }
 
   /** Where the first one is, for `read`. */

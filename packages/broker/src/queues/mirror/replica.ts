@@ -135,8 +135,8 @@ export class Replica implements TurnMember {
   recover(recovered: RecoveredQueue): void {
     this.notes.recover(recovered.notes)
     this.notes.set(DELIVERED_NOTE, '') // It led then.
-    for (const batch of recoveredBatches(recovered)) this.#holdAll(batch)
-    this.#lastIndex = Math.max(this.#lastIndex, recovered.lastIndex)
+    for (const batch of recoveredBatches(recovered)) this.#messages.setAll(batch)
+    this.#lastIndex = Math.max(this.#lastIndex, recovered.lastIndex, recovered.indexes.at(-1) ?? 0)
   }
 
   /** Of a queue that led here until now, whose messages follow; that with `lastIndex` may have gone. */
@@ -311,12 +311,6 @@ export class Replica implements TurnMember {
   #arriveByOwnClock(buffer: Buffer, at: number): void {
     const arrivalMs = Math.max(0, headArrival(buffer, at) + this.#aheadMs)
     writeArrival(buffer, at, headFlags(buffer, at), arrivalMs)
-  }
-
-  #holdAll({ indexes, positions, metas }: PositionBatch): void {
-    // i < length.
-    for (let i = 0; i < indexes.length; i += 1)
-      this.hold(indexes[i] as number, positions[i] as Position, metas[i] as number)
   }
 
   #runs(): IndexRuns {
