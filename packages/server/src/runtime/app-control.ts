@@ -232,15 +232,14 @@ export class RunningApp implements AppControl {
     const queue = directory.localQueue(uid)
     const syncing = queue?.mirrors?.syncedCount
     const recent = directory.counts.trends.recent(uid)
-    return {
-      ...statistics.value,
-      ...queue?.pump.waits.facts(),
-      ...queue?.admission.seen,
-      ...(contents ? queue?.contents() : {}),
-      ...(syncing === undefined ? {} : { syncing }),
-      ...(recent === undefined ? {} : { recent }),
-      ...(record.settings.type === 'quorum' && queue !== undefined ? { replication: replicationOf(queue) } : {}),
-    }
+    // Of ten thousand queues for one list: a spread costs several times as much.
+    return Object.assign(
+      Object.assign({}, statistics.value, queue?.pump.waits.facts(), queue?.admission.seen),
+      contents ? queue?.contents() : undefined,
+      syncing === undefined ? undefined : { syncing },
+      recent === undefined ? undefined : { recent },
+      record.settings.type === 'quorum' && queue !== undefined ? { replication: replicationOf(queue) } : undefined,
+    )
   }
 
   ledQueue(uid: QueueUid): QueueSight | undefined {

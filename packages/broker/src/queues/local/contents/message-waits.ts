@@ -45,13 +45,17 @@ export class MessageWaits {
     this.#around.counts.waits.add(waitedMs)
   }
 
+  /** Asked of ten thousand queues for one list: spreads would cost more than all the rest. */
   facts(): QueueWaits {
-    const [oldestWaitMs, messagesPagedOut] = [this.oldestMs(), this.#pagedOut()]
-    return {
-      ...{ waitedCount: this.#waitedCount, waitedMs: this.#waitedMs },
-      ...(oldestWaitMs === undefined ? {} : { oldestWaitMs }),
-      ...(messagesPagedOut === 0 ? {} : { messagesPagedOut }),
+    const facts: { -readonly [Name in keyof QueueWaits]: QueueWaits[Name] } = {
+      waitedCount: this.#waitedCount,
+      waitedMs: this.#waitedMs,
     }
+    const oldestWaitMs = this.oldestMs()
+    if (oldestWaitMs !== undefined) facts.oldestWaitMs = oldestWaitMs
+    const messagesPagedOut = this.#pagedOut()
+    if (messagesPagedOut > 0) facts.messagesPagedOut = messagesPagedOut
+    return facts
   }
 
   /** Undefined when no message waits. */
