@@ -26,6 +26,12 @@ export class TurnTime {
     return this.#wallMs
   }
 
+  /** How far the clock has come since `wallMs`. */
+  get passedMs(): number {
+    const { wallMs } = this
+    return Math.max(0, this.#clock.wallMs() - wallMs)
+  }
+
   #look(): void {
     this.#round = this.#turn.round
     this.#nowMs = this.#clock.nowMs()

@@ -9,7 +9,7 @@ import type { FlowGate } from '../queues/flow-gate.ts'
 import type { MessageDispatcher } from '../queues/message-dispatcher.ts'
 import type { QueueHandle } from '../queues/queue-handle.ts'
 
-/** Whether `delayOf` its headers has to be found for `publishDelayed`. */
+/** Whether the `delayFor` its headers has to be found for `publishDelayed`. */
 export function isAnyDelaying(targets: readonly QueueHandle[]): boolean {
   return targets.some(isDelaying)
 }

@@ -5,7 +5,7 @@
 import type { MetadataAccess } from '@warren/cluster'
 import type { FieldTable } from '@warren/codec'
 import { type Clock, type ExchangeName, MessageInHand, type QueueUid, type VhostName } from '@warren/kernel'
-import { delayOf, type HeadersSource, isDelayQueue, type QueueRecord } from '@warren/model'
+import { type HeadersSource, isDelayQueue, type QueueRecord } from '@warren/model'
 import { takeContent } from '../message/take-content.ts'
 import type { ConfirmParts } from '../queues/confirm-parts.ts'
 import type { FlowGate, GateWaiter } from '../queues/flow-gate.ts'
@@ -141,7 +141,7 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
     this.#pendingBytes += bytes
     this.#targets[0] = this.#options.handleOf(record)
     takeContent(this.#inHand, source, start, end)
-    if (isDelayQueue(record.name)) this.#inHand.limitTo(delayOf(publish.message.headers, this.#options.clock.wallMs()))
+    if (isDelayQueue(record.name)) this.#inHand.limitTo(this.#options.dispatcher.delayFor(publish.message.headers))
     if (publish.message.ttlMs !== undefined) this.#inHand.limitTo(publish.message.ttlMs)
     if (publish.message.isLetter) this.#inHand.markAsLetter()
     if (publish.message.hiddenKeys.length > 0) this.#inHand.hideKeys(publish.message.hiddenKeys)

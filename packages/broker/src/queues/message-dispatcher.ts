@@ -1,5 +1,7 @@
 /** Takes a routed message to the queues it was routed to, and sees to it that the publisher's tracker hears of each part. */
+import type { FieldTable } from '@warren/codec'
 import type { MessageInHand } from '@warren/kernel'
+import { delayOf } from '@warren/model'
 import type { ConfirmParts } from './confirm-parts.ts'
 import type { FlowGate } from './flow-gate.ts'
 import type { Link } from './link/link.ts'
@@ -29,6 +31,16 @@ export class MessageDispatcher {
   /** Messages not taken to a queue because its owner is away, once for each such queue. */
   get refused(): number {
     return this.#refused
+  }
+
+  /**
+   * The time to live of a message with these headers in the queue of an exchange that delays it. It counts as having come when the turn
+   * began: what has passed since is added, or it would be due before its time.
+   */
+  delayFor(headers: FieldTable): number {
+    const { wallMs, passedMs } = this.#publisher.time
+    const delayMs = delayOf(headers, wallMs + passedMs)
+    return delayMs === 0 ? 0 : delayMs + Math.ceil(passedMs)
   }
 
   /**

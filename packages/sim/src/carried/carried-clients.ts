@@ -11,7 +11,7 @@ import {
 } from '@warren/broker'
 import { ByteWriter, copyBody, EMPTY_TABLE, encodeContent, plainToTable } from '@warren/codec'
 import { type ExchangeName, type LogIndex, MessageInHand, NO_TTL, type QueueName, type VhostName } from '@warren/kernel'
-import { delayOf, delayQueueName, type QueueRecord } from '@warren/model'
+import { delayQueueName, type QueueRecord } from '@warren/model'
 import { bodyOf, idOf } from '../mirror/checks/message-copy.ts'
 import type { Application, MirrorNode } from '../mirror/mirror-node.ts'
 import type { World } from '../world.ts'
@@ -91,7 +91,7 @@ export class CarriedClients implements ConfirmParts {
     const message = new MessageInHand()
     takeContent(message, writer.buffer, 0, writer.length)
     const { directory } = this.#application
-    const keptMs = delayMs === undefined ? NO_TTL : delayOf(headers, this.#node.process.wallMs())
+    const keptMs = delayMs === undefined ? NO_TTL : directory.dispatcher.delayFor(headers)
     publishDelayed(directory.dispatcher, [directory.get(record)], message, keptMs, this, this.#sequence)
   }
 

@@ -56,6 +56,19 @@ test('a message comes when its time has come, and not before', async () => {
   expect(tableToPlain(message?.properties?.headers ?? [])).toEqual({ 'x-delay': -1000 })
 })
 
+test('nor does one come early that is published late in a long turn', async () => {
+  const { cluster, client, consumer } = await open()
+  const { dispatcher } = cluster.node('a').broker.directory
+  dispatcher.delayFor([]) // The turn looks at the clock.
+  cluster.time.skip(300)
+  expect([dispatcher.delayFor([]), dispatcher.delayFor(delay(MS))]).toEqual([0, 1_300])
+  publish(client, 'later', delay(MS))
+  await cluster.pass(999)
+  expect(await bodies(consumer)).toEqual([])
+  await cluster.pass(1)
+  expect(await bodies(consumer)).toEqual(['later'])
+})
+
 test.each<[string, FieldTable, number]>([
   ['text', delay(longstr('700')), 700],
   ['a fraction', delay({ type: 'double', value: 699.5 }), 700],

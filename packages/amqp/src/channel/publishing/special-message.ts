@@ -23,7 +23,7 @@ import {
   rewriteContent,
 } from '@warren/codec'
 import { NO_TTL } from '@warren/kernel'
-import { delayOf, type HeadersSource } from '@warren/model'
+import type { HeadersSource } from '@warren/model'
 import type { ChannelScope } from '../channel-scope.ts'
 import { noReplyConsumer } from '../delivering/reply-consumer.ts'
 import { findSenderSelected, HEADERS_MALFORMED, SENDER_SELECTED_NONE, SENDER_SELECTED_SOME } from './header-names.ts'
@@ -89,9 +89,7 @@ export function examineMessage(
     targets = host.routes.routeMessage(route, partsOf, undefined)
   }
   const delayMs =
-    targets !== route.targets && isAnyDelaying(targets)
-      ? delayOf(headersOf(source, start), broker.clock.wallMs())
-      : NO_TTL
+    targets !== route.targets && isAnyDelaying(targets) ? broker.dispatcher.delayFor(headersOf(source, start)) : NO_TTL
   const { tracer } = broker
   const isTraced = tracer !== undefined && (targets === route.targets ? route.isTraced : isAnyTraced(targets))
   const trace = isTraced
