@@ -13,7 +13,12 @@ const USAGE = 'Usage: npm run installed -- [--only file|git]'
 const ROOT = resolve(import.meta.dirname, '../..')
 const EMBEDDED = `
 import { startBroker } from 'warren'
-const broker = await startBroker({ nodes: 2 })
+const broker = await startBroker({ nodes: 2, http: true })
+const login = { authorization: 'Basic ' + btoa('guest:guest') }
+for (const path of ['exchanges?columns=name', 'applications', 'limits/vhosts']) {
+  const { status } = await fetch(new URL('/api/' + path, broker.httpUrl).href, { headers: login })
+  if (status !== 200) throw new Error(path + ': ' + status)
+}
 console.log(process.version + ': ' + broker.nodes.length + ' nodes in this process')
 await broker.stop()
 `

@@ -1,4 +1,5 @@
 /** What a request wants of a list: columns, order, one page, names that match. */
+import { grouped } from '@warren/kernel'
 import { compilePattern, type Json } from '@warren/model'
 import { type Answer, list } from '../http/answer.ts'
 import { badRequest } from '../http/refusal.ts'
@@ -75,7 +76,7 @@ export function withColumns(query: URLSearchParams): (item: JsonObject) => JsonO
 }
 
 function columnsOf(paths: readonly (readonly string[])[]): Columns {
-  const inner = Map.groupBy(paths, ([name]) => name ?? '')
+  const inner = grouped(paths, ([name]) => name ?? '')
   const rests = [...inner].map(([name, own]) => [name, own.map((path) => path.slice(1))] as const)
   return new Map(rests.map(([name, own]) => [name, own.some((rest) => rest.length === 0) ? undefined : columnsOf(own)]))
 }

@@ -1,4 +1,5 @@
 /** Connections by what their clients call themselves: `orders-worker-1` and `orders-worker-2` are one application. */
+import { grouped } from '@warren/kernel'
 import type { Row } from './columns.ts'
 
 /** What tells one instance from the next: a number, what follows `#`, or the end that Kubernetes gives the names of pods. */
@@ -47,9 +48,7 @@ export function applicationFacts({ name, user, connections }: Application): Appl
 
 /** Those with most connections first. */
 export function applicationsOf(rows: readonly Row[]): readonly Application[] {
-  const groups = Map.groupBy(rows, (row) =>
-    JSON.stringify([applicationOf(String(row['user_provided_name'])), row['user']]),
-  )
+  const groups = grouped(rows, (row) => JSON.stringify([applicationOf(String(row['user_provided_name'])), row['user']]))
   const applications = Array.from(groups, ([key, connections]) => {
     const [name, user] = JSON.parse(key) as [string, string] // As above.
     return { name, user, connections }

@@ -1,5 +1,5 @@
 /** How full the limits of vhosts and users are, over all nodes. */
-import type { VhostName } from '@warren/kernel'
+import { grouped, type VhostName } from '@warren/kernel'
 import { type Json, type Metadata, USER_LIMITS, VHOST_LIMITS } from '@warren/model'
 import type { JsonObject } from '../definitions/definition-document.ts'
 import type { Row } from '../lists/columns.ts'
@@ -30,7 +30,7 @@ export async function limitUsages(
   const { metadata } = place.app
   const query = { kind: 'list', what: 'usage', columns: Object.keys(USAGE_COLUMNS) } as const
   const { rows, warnings } = await gatherRows(place, query)
-  const byName = Map.groupBy(
+  const byName = grouped(
     rows.filter((row) => row['kind'] === kind),
     ({ name }) => name,
   )

@@ -1,6 +1,6 @@
 /** What a policy would do, queue by queue, before anybody sets it. */
 import { isDeepStrictEqual } from 'node:util'
-import { ok, type Result } from '@warren/kernel'
+import { grouped, ok, type Result } from '@warren/kernel'
 import type { Command, DomainError, Json, PolicyDefinition, PolicyPreview, PreviewedQueue } from '@warren/model'
 import type { Place } from '../peers/gather.ts'
 import type { StatisticsJson } from '../peers/peer-answers.ts'
@@ -50,9 +50,8 @@ export async function policyEffects(
     const old = policy === undefined ? undefined : metadata.policy(vhost, policy)
     return policy !== one.policyAfter?.name || !isDeepStrictEqual(old?.definition, one.policyAfter?.definition)
   }
-  const { changed = [], same = [] } = Object.groupBy([...queues, ...exchanges], (one) =>
-    isChanged(one) ? 'changed' : 'same',
-  )
+  const groups = grouped([...queues, ...exchanges], isChanged)
+  const [changed = [], same = []] = [groups.get(true), groups.get(false)]
   const shown = [...changed, ...same].slice(0, ITEMS_MAX)
   const up = shown
     .flatMap((one) => ('after' in one ? [one.before] : []))
