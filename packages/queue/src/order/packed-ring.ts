@@ -27,7 +27,7 @@ export class PackedRing {
   readonly takenDeadlineMs = NO_DEADLINE
   counted: CountedRing | undefined = undefined
 
-  /** Undefined where messages expire, or where they lie too far apart. There must be one. O(n), some 5 ns each. */
+  /** Undefined where messages expire, or where they lie too far apart. There must be one. O(n). */
   static of(ring: MessageRing): PackedRing | undefined {
     if (ring.nextDeadlineMs !== NO_DEADLINE) return undefined
     const batch = ring.inOrder()
