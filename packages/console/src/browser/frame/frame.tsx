@@ -35,7 +35,6 @@ const isLost = computed(() => lastAnswer.value.isLost)
 
 export function Frame({ children }: { readonly children: ComponentChildren }): JSX.Element {
   useSurroundings()
-  useVhostRights()
   const [isOpen, setOpen] = useState(false)
   useEffect(() => setOpen(false), [address.value.path.join('/')])
   return (
@@ -193,7 +192,7 @@ const NODE_FIELDS = 'name,type,running,mem_alarm,disk_free_alarm,partitions'
 
 function useSurroundings(): void {
   const named = useLive<{ readonly name: string; readonly colour?: string }>('api/cluster-name', false).value
-  const seen = useLive<readonly { readonly name: string }[]>('api/vhosts?columns=name', false).value
+  const seen = useVhostRights()
   const members = useLive<readonly Node[]>(isMonitor.value ? `api/nodes?columns=${NODE_FIELDS}` : undefined).value
   useEffect(() => {
     if (named === undefined) return
@@ -202,9 +201,9 @@ function useSurroundings(): void {
   }, [named])
   useEffect(() => {
     if (seen === undefined) return
-    if (vhosts.value.length === 0 && seen.some(({ name }) => name === '/')) void checkProxy()
+    if (vhosts.value.length === 0 && seen.some(({ vhost }) => vhost === '/')) void checkProxy()
     hasNoVhost.value = seen.length === 0
-    vhosts.value = seen.map(({ name }) => name)
+    vhosts.value = seen.map(({ vhost }) => vhost)
   }, [seen])
   useEffect(() => {
     nodes.value = members ?? []

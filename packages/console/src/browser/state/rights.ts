@@ -23,22 +23,23 @@ export function useRights(what: 'queues' | 'exchanges', vhost: string, name: str
 }
 
 export type Access = 'configure' | 'write' | 'read'
-type VhostRights = { readonly vhost: string } & Readonly<Record<Access, boolean>>
+type VhostRights = { readonly vhost: string; readonly look: boolean } & Readonly<Record<Access, boolean>>
 
 /** Undefined while the node has not said it: then all is offered, and the node decides. */
 const vhostRights = signal<readonly VhostRights[] | undefined>(undefined)
 
-/** Once, around all pages. */
-export function useVhostRights(): void {
+/** Once, around all pages. Undefined until the node has said which vhosts the user knows of. */
+export function useVhostRights(): readonly VhostRights[] | undefined {
   const { value } = useLive<readonly VhostRights[]>('api/rights', false)
   useEffect(() => {
     vhostRights.value = value
   }, [value])
+  return value
 }
 
 /** Those that the user may enter; with `access`, those in which it is allowed for some name. */
 export function usableVhosts(access?: Access): readonly string[] {
-  const usable = vhostRights.value?.filter((rights) => access === undefined || rights[access])
+  const usable = vhostRights.value?.filter((rights) => rights[access ?? 'look'])
   return usable?.map(({ vhost }) => vhost) ?? vhosts.value
 }
 

@@ -2,14 +2,13 @@
 import { mayAccess, mayEnter, type ResourceKind } from '@warren/broker'
 import type { VhostName } from '@warren/kernel'
 import type { Access } from '@warren/model'
-import { json } from '../../http/answer.ts'
+import { has } from '../../access/visitor.ts'
+import { type Answer, json } from '../../http/answer.ts'
 import { type Call, endpoint, parameter, type Resources } from '../../http/call.ts'
 import { exchangeName, vhostsOf } from '../queue-lookup.ts'
 
 export const RIGHTS_ROUTES: Resources = {
-  '/rights': {
-    GET: endpoint('management', (call) => json(vhostsOf(call).map((vhost) => ({ vhost, ...rightsIn(call, vhost) })))),
-  },
+  '/rights': { GET: endpoint('management', vhostRights) },
   '/queues/:vhost/:name/rights': {
     GET: endpoint('management', async (call) => {
       const own = await rightsTo(call, 'queue', parameter(call, 'name'))
@@ -23,6 +22,13 @@ export const RIGHTS_ROUTES: Resources = {
       return json({ ...own, publish: own.write })
     }),
   },
+}
+
+/** Of the vhosts that `/vhosts` lists: who monitors knows of all, also of those whose queues it may not `look` at. */
+function vhostRights(call: Call): Answer {
+  const open = new Set(vhostsOf(call))
+  const known = has(call.visitor, 'monitoring') ? Array.from(call.app.metadata.vhosts(), ({ name }) => name) : [...open]
+  return json(known.map((vhost) => ({ vhost, look: open.has(vhost), ...rightsIn(call, vhost) })))
 }
 
 /** The two ways to write that nothing is allowed (RabbitMQ: Access Control). */
