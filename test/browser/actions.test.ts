@@ -22,7 +22,9 @@ describe.runIf(hasBrowser)('in a browser', () => {
     await visited?.close()
     await console?.cluster.close()
   })
-  beforeEach(() => {
+  beforeEach(async () => {
+    // Behind a question that the test before has just answered, what is typed goes nowhere.
+    await visited.page.getByRole('dialog').waitFor({ state: 'hidden' })
     visited.complaints.length = 0
   })
 
