@@ -1,5 +1,5 @@
 /** First-in-first-out numbers (positions, tags) in one typed array. `push` and `shift` are amortised O(1). */
-import { assert } from './assert.ts'
+import { assert } from '../assert.ts'
 
 const SLOTS_INITIAL = 16
 

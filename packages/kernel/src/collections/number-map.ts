@@ -2,7 +2,7 @@
  * Positive safe integers to numbers in two typed arrays (open addressing, linear probing, backward-shift deletion).
  * No object per entry; `get`, `set` and `delete` are amortised O(1). Key 0 marks an empty slot and is not allowed.
  */
-import { assert } from './assert.ts'
+import { assert } from '../assert.ts'
 
 const SLOTS_INITIAL = 16
 

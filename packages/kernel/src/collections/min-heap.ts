@@ -1,5 +1,5 @@
 /** Numbers with the smallest on top; for what comes back out of order, such as requeued positions. O(log n). */
-import { assert } from './assert.ts'
+import { assert } from '../assert.ts'
 
 export class MinHeap {
   readonly #values: number[] = []

@@ -3,7 +3,7 @@
  * is done with one is found beside the one before, and a table of millions grows and shrinks a page at a time, without a pause. No
  * object per message; `set` and `take` are O(1).
  */
-import { assert } from './assert.ts'
+import { assert } from '../assert.ts'
 import { NumberMap } from './number-map.ts'
 
 const PAGE_SLOTS = 128
