@@ -64,6 +64,13 @@ test('what has expired is there after a restart, and goes with its queue', async
   expect((await cluster.ask(3, '/queues/%2F/short', 'PUT', { durable: true, arguments: table })).status).toBe(201)
   await publish('short', 20, 3)
   await until('all are kept', async () => (await messages('amq.dropped.short', 2)) === 20)
+  // Until the log has that they have left their queue, they would be kept twice. It has, once something later is confirmed.
+  await until('they have left', async () => {
+    const { value } = await cluster.ask(3, '/queues/%2F/short/messages')
+    return (value as { readonly items: readonly unknown[] }).items.length === 0
+  })
+  await cluster.ask(3, '/queues/%2F/later', 'PUT', { durable: true })
+  await publish('later', 1, 3)
   await node.kill()
   node.start()
   await node.ready()
