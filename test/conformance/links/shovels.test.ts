@@ -175,8 +175,8 @@ test('what is on its way when a shovel changes is not carried again', async () =
   await withChannel(there, async (channel) => {
     await channel.assertQueue('turned')
     const count = async (): Promise<number> => (await channel.checkQueue('turned')).messageCount
-    for (let prefetch = 10; (await count()) < messages; prefetch += 1) {
-      const before = await count()
+    // Counted once a round: between two counts the last ones may arrive, and then no more would come to wait for.
+    for (let prefetch = 10, before = 0; before < messages; prefetch += 1, before = await count()) {
       await define('turning', { ...ends, 'src-prefetch-count': prefetch }).catch(() => undefined)
       await until('it carries', async () => (await count()) > before)
     }
