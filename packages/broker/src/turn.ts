@@ -80,6 +80,11 @@ export class Turn {
     this.request()
   }
 
+  /** Calls `slice` now, and once in each turn for as long as it says that there is more to do. */
+  inSlices(slice: () => boolean): void {
+    if (slice()) this.queueDirty({ marked: false, flush: () => this.inSlices(slice) })
+  }
+
   /** What was appended to the log may wait a moment, for more to be written with it. */
   logLater(): void {
     if (this.#isLogDirty || this.#logLater !== 'no') return

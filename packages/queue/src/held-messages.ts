@@ -149,10 +149,10 @@ export class HeldMessages {
     return first === Number.POSITIVE_INFINITY ? undefined : (first as LogIndex)
   }
 
-  /** The queue is closed: takes everything out, what is leaving only if that is wished. O(n). */
-  clear(isLeavingToo: boolean, take: (index: LogIndex, position: Position) => void): void {
+  /** The queue is closed: takes everything out, what is leaving only if that is wished. True when more than `readyMax` were ready, and some are left. O(n). */
+  clear(isLeavingToo: boolean, readyMax: number, take: (index: LogIndex, position: Position) => void): boolean {
     const ready = this.ready
-    for (let left = ready.size; left > 0; left -= 1) {
+    for (let left = Math.min(ready.size, readyMax); left > 0; left -= 1) {
       ready.take()
       take(ready.takenIndex as LogIndex, ready.takenPosition as Position)
     }
@@ -163,6 +163,7 @@ export class HeldMessages {
         take(index as LogIndex, table.takenPosition as Position)
       }
     }
+    return ready.size > 0
   }
 
   /** Ascending, with what `find` tells of each. `take` must leave the queue as it is. O(n + m log m), m as above. */

@@ -333,14 +333,14 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     if (this.pull(index) && this.#unacked.take(index)) this.resting.add(index, this.#unacked, untilMs, group)
   }
 
-  /** Drops what is ready or rests, not what is unacknowledged; the number dropped. O(n). */
-  purge(): number {
-    return this.#drops.purge()
+  /** Drops what rests, and what is ready up to index `last`, but not more than `max`; not what is unacknowledged. The number dropped. O(n). */
+  purge(last = this.lastIndex, max = Number.POSITIVE_INFINITY): number {
+    return this.#drops.purge(last, max)
   }
 
-  /** The queue is closed: everything goes, and no settle record is owed for it; what is leaving only if that is wished. O(n). */
-  clear(isLeavingToo: boolean): void {
-    this.held.clear(isLeavingToo, (index, position) => this.#host.gone(index, position, false, 'deleted'))
+  /** The queue is closed: everything goes as `HeldMessages.clear` says, and no settle record is owed for it. */
+  clear(isLeavingToo: boolean, readyMax = Number.POSITIVE_INFINITY): boolean {
+    return this.held.clear(isLeavingToo, readyMax, (index, at) => this.#host.gone(index, at, false, 'deleted'))
   }
 
   /** Whether there may be messages that nobody has seen, and that others will have: with `isMirrored` any, else those in the log. */

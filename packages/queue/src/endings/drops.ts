@@ -49,20 +49,23 @@ export class Drops {
 
   /** What is too much goes, as far as that is possible in one go. */
   dropFirst(): void {
-    for (let left = DROPS_MAX; left > 0 && this.isOverfull; left -= 1) this.#endFirst('overflow')
+    for (let left = DROPS_MAX; left > 0 && this.isOverfull; left -= 1) {
+      if (this.#resting.endFirst('overflow')) continue
+      this.ready.take()
+      this.#endTaken('overflow')
+    }
   }
 
-  /** The number dropped. O(n). */
-  purge(): number {
-    const count = this.ready.size + this.#resting.size
-    for (let left = count; left > 0; left -= 1) this.#endFirst('purged')
+  /** As `QueueMachine.purge`. */
+  purge(last: number, max: number): number {
+    let count = 0
+    while (count < max && this.#resting.endFirst('purged')) count += 1
+    for (; count < max && this.ready.takeUpTo(last); count += 1) this.#endTaken('purged')
     return count
   }
 
-  #endFirst(ending: 'overflow' | 'purged'): void {
-    if (this.#resting.endFirst(ending)) return
+  #endTaken(ending: 'overflow' | 'purged'): void {
     const ready = this.ready
-    ready.take()
     this.#endings.end(ready.takenIndex, ready.takenPosition, ready.takenMeta, ending)
   }
 }

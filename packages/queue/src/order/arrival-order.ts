@@ -109,6 +109,12 @@ export class ArrivalOrder implements ReadyOrder {
     }
   }
 
+  takeUpTo(last: number): boolean {
+    if (this.firstIndex > last) return false
+    this.take()
+    return true
+  }
+
   takeOpen(): boolean {
     this.take()
     return true

@@ -77,9 +77,18 @@ export class PriorityOrder implements ReadyOrder {
   take(): void {
     const level = this.#first()
     level.take()
-    this.#copyFacts(this.#top, level)
-    this.#size -= 1
-    this.#bytes -= metaBytes(this.takenMeta)
+    this.#took(this.#top, level)
+  }
+
+  takeUpTo(last: number): boolean {
+    if (this.#size > 0) this.#first()
+    for (let priority = this.#top; priority >= 0; priority -= 1) {
+      const level = this.#levels[priority]
+      if (level === undefined || !level.takeUpTo(last)) continue
+      this.#took(priority, level)
+      return true
+    }
+    return false
   }
 
   takeOpen(): boolean {
@@ -91,9 +100,7 @@ export class PriorityOrder implements ReadyOrder {
     const priority = this.#levels.findIndex((level) => level?.pull(index))
     const level = this.#levels[priority]
     if (level === undefined) return false
-    this.#copyFacts(priority, level)
-    this.#size -= 1
-    this.#bytes -= metaBytes(this.takenMeta)
+    this.#took(priority, level)
     return true
   }
 
@@ -172,6 +179,12 @@ export class PriorityOrder implements ReadyOrder {
     this.#size += 1
     this.#bytes += metaBytes(meta)
     return level
+  }
+
+  #took(priority: number, level: ArrivalOrder): void {
+    this.#copyFacts(priority, level)
+    this.#size -= 1
+    this.#bytes -= metaBytes(this.takenMeta)
   }
 
   #copyFacts(priority: number, level: ArrivalOrder): void {

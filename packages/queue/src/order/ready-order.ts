@@ -38,6 +38,8 @@ export interface ReadyOrder {
   ): QueueConsumer<Request> | undefined
   /** Takes the first one, for nobody in particular. There must be one. */
   take(): void
+  /** Takes the first one of those up to index `last`; false when there is none. */
+  takeUpTo(last: number): boolean
   /** Takes the next one for whoever asks; false when each is for somebody else, or has to wait. There must be one. */
   takeOpen(): boolean
   /** Takes the one with that index, wherever it stands; false when it is not here. O(log n). */

@@ -1,7 +1,7 @@
 /** Settlements of a peer, as `OutgoingSettles` has written them. What the peer does not hold is ignored. */
 import { readU32, readU64 } from '@warren/codec'
 import type { LogIndex } from '@warren/kernel'
-import { RETURNED_MAX } from '../local/contents/mass-return.ts'
+import { RETURNED_MAX } from '../local/contents/sliced-work.ts'
 import type { HeldMessages } from './held-messages.ts'
 import { outcomeOf, RANGE_BYTES, RANGES_HEADER_BYTES } from './link-codec.ts'
 

@@ -291,10 +291,9 @@ export class LocalQueue implements QueueHandle {
 
   purge(done: (result: Result<number, QueueError>) => void): void {
     this.#pump.afterDeliveries(() => {
-      const result = this.#isClosed ? fail(this.#gone) : ok(this.#machine.purge())
       this.admission.purged()
-      this.#pump.markIfBusy()
-      done(result)
+      if (this.#isClosed) done(fail(this.#gone))
+      else this.#pump.purge((count) => done(this.#isClosed ? fail(this.#gone) : ok(count)))
     })
   }
 

@@ -20,9 +20,9 @@ import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { ConsumeOptions, ConsumerSink } from '../queue-handle.ts'
 import { rulesOf } from './admission.ts'
 import { ContentFetcher } from './contents/content-fetcher.ts'
-import { MassReturn, RETURNED_MAX } from './contents/mass-return.ts'
 import { orderOf, priorityIn, whenOrderIsKnown } from './contents/message-order.ts'
 import { MessageWaits } from './contents/message-waits.ts'
+import { DROPPED_MAX, RETURNED_MAX, SlicedWork } from './contents/sliced-work.ts'
 import { DeliveryNotes, type NotedSurroundings } from './delivery-notes.ts'
 import { returnsNote, returnsText } from './inherited/adopt-messages.ts'
 import type { QueueTimes } from './queue-times.ts'
@@ -83,7 +83,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   readonly #queue: PumpedQueue
   readonly #around: PumpSurroundings
   readonly #settled: SettleJournal
-  readonly returning = new MassReturn((index) => this.settle(index, 'requeue'))
+  readonly sliced = new SlicedWork()
   #watchEndings: WatchEndings | undefined
   /** While the queue is traced. */
   #traces: QueueTraces | undefined = undefined
@@ -150,12 +150,12 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   reorder(): void {
     const { messageLog } = this.#around
     this.deliverNow()
-    this.returning.holdUp()
+    this.sliced.holdUp()
     whenOrderIsKnown(this.machine, messageLog, () => {
       if (this.#end !== undefined) return
       this.machine.reorder(orderOf(this.record.settings, messageLog), priorityIn(messageLog))
       this.notes.reordered()
-      this.returning.goOn()
+      this.sliced.goOn()
       this.mark()
     })
   }
@@ -164,11 +164,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   deliverNow(): void {
     const { machine } = this
     const hasDeadlines = machine.nextDeadlineMs !== Number.POSITIVE_INFINITY
-    if (
-      this.#end !== undefined ||
-      this.returning.isUnderWay ||
-      !(machine.canPump || machine.isOverfull || hasDeadlines)
-    )
+    if (this.#end !== undefined || this.sliced.isUnderWay || !(machine.canPump || machine.isOverfull || hasDeadlines))
       return
     const nowMs = this.#around.clock.nowMs()
     do {
@@ -183,8 +179,8 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
    * the first that waits for its contents.
    */
   afterDeliveries(act: () => void): void {
-    if (this.returning.isUnderWay) {
-      this.returning.whenDone(() => this.afterDeliveries(act))
+    if (this.sliced.isUnderWay) {
+      this.sliced.whenDone(() => this.afterDeliveries(act))
       return
     }
     this.deliverNow()
@@ -197,16 +193,31 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
       this.deliverNow()
       act()
     }
-    if (this.#end !== undefined || !this.contents.isBehind) this.returning.whenDone(act)
-    else this.contents.whenHere(() => this.returning.whenDone(look))
+    if (this.#end !== undefined || !this.contents.isBehind) this.sliced.whenDone(act)
+    else this.contents.whenHere(() => this.sliced.whenDone(look))
   }
 
   /** As `QueueHandle.takeBack`. */
   takeBack(indexes: Float64Array): void {
     if (this.#end !== undefined) return
-    this.returning.begin(indexes)
-    if (indexes.length <= RETURNED_MAX) this.returning.step()
+    this.sliced.beginReturn(indexes, (index) => this.settle(index, 'requeue'))
+    if (indexes.length <= RETURNED_MAX) this.sliced.step()
     this.mark()
+  }
+
+  /** Drops what waits now, not what comes meanwhile. `done` hears how many those were: also if the queue was closed before the last. */
+  purge(done: (count: number) => void): void {
+    const { machine, sliced } = this
+    const last = machine.lastIndex
+    let count = 0
+    sliced.beginPurge((max) => {
+      const dropped = machine.purge(last, max)
+      count += dropped
+      return dropped
+    })
+    sliced.step()
+    this.mark()
+    sliced.whenDone(() => done(count))
   }
 
   nowMs(): number {
@@ -228,9 +239,9 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   flush(): void {
     const { machine, notes } = this
     const nowMs = this.#around.clock.nowMs()
-    if (this.returning.hasMore) this.returning.step()
-    const isHandingOut = this.#end === undefined && !this.returning.isUnderWay
-    const hasMore = this.returning.hasMore || (isHandingOut && machine.pump(PUMP_BUDGET, nowMs))
+    if (this.sliced.hasMore) this.sliced.step()
+    const isHandingOut = this.#end === undefined && !this.sliced.isUnderWay
+    const hasMore = this.sliced.hasMore || (isHandingOut && machine.pump(PUMP_BUDGET, nowMs))
     if (isHandingOut && !hasMore && notes.pumped(nowMs)) this.mark()
     if (isHandingOut) this.contents.pumped()
     if (machine.endings.waitingCount > 0) this.#writeLetters()
@@ -261,7 +272,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   /** Messages are let go. */
   close(end: PumpEnd): void {
     const { machine } = this
-    const { messageLog } = this.#around
+    const { messageLog, turn } = this.#around
     // The queue may come back to this node: nothing of now may come back from the log then.
     if (end === 'moved') machine.held.tellAll((index) => this.#settled.add(index))
     if (end !== 'deleted') this.#settled.write()
@@ -270,8 +281,9 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
     this.notes.close()
     this.#mover?.close()
     this.contents.close()
-    this.returning.close()
-    machine.clear(end !== 'deleted')
+    this.sliced.close()
+    if (end === 'deleted') turn.inSlices(() => machine.clear(false, DROPPED_MAX))
+    else machine.clear(true)
     if (end !== 'deleted') this.#letters?.close()
     if (end !== 'demoted') messageLog.releaseQueue(this.#queue.uid)
   }

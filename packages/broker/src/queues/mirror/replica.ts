@@ -26,6 +26,7 @@ import type { QueueRecord } from '@warren/model'
 import { DurableMarks, IndexRuns, MESSAGE_LOGGED, MessageTable, ProducerTable, SettleRanges } from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
+import { DROPPED_MAX } from '../local/contents/sliced-work.ts'
 import { DELIVERED_NOTE, type Note, QueueNotes, takeProducer } from '../queue-notes.ts'
 import { metaOf, recoveredBatches } from '../resend/recover-messages.ts'
 import type { MirrorOpen } from './mirror-codec.ts'
@@ -302,7 +303,8 @@ export class Replica implements TurnMember {
   /** This node is no mirror of the queue any more, or the queue is deleted: nothing of it may come back from the log. */
   discard(isDeleted: boolean): void {
     this.notes.close(isDeleted)
-    this.settle(this.#runs())
+    if (isDeleted) this.#letGoInSlices()
+    else this.settle(this.#runs())
     this.#close()
     this.#host.messageLog.releaseQueue(this.uid)
   }
@@ -311,6 +313,23 @@ export class Replica implements TurnMember {
   #arriveByOwnClock(buffer: Buffer, at: number): void {
     const arrivalMs = Math.max(0, headArrival(buffer, at) + this.#aheadMs)
     writeArrival(buffer, at, headFlags(buffer, at), arrivalMs)
+  }
+
+  /** Only for a queue that is deleted: what the log moves before its slice has come lies behind the settle. */
+  #letGoInSlices(): void {
+    const { messageLog, turn } = this.#host
+    this.#logSettled()
+    if (this.#isDurable) this.#messages.forEachRun((first, count) => this.#settled.addRun(first, count))
+    const batches = this.#messages.takeAll()
+    turn.inSlices(() => {
+      for (let released = 0; released < DROPPED_MAX; ) {
+        const positions = batches.next().value?.positions
+        if (positions === undefined) return false
+        for (const position of positions) messageLog.release(position as Position)
+        released += positions.length
+      }
+      return true
+    })
   }
 
   #runs(): IndexRuns {

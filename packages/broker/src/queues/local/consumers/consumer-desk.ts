@@ -70,8 +70,8 @@ export class ConsumerDesk {
   #take(noAck: boolean, done: GetDone, isWanted: () => boolean): void {
     const queue = this.#queue
     const pump = this.#pump
-    if (pump.returning.isUnderWay) {
-      pump.returning.whenDone(() => this.#take(noAck, done, isWanted)) // They have begun to come back while it waited.
+    if (pump.sliced.isUnderWay) {
+      pump.sliced.whenDone(() => this.#take(noAck, done, isWanted)) // That has begun while it waited.
       return
     }
     const { machine } = pump

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
 import { consume, QueueCluster, TestSink } from '../../../../test-support/queue-cluster.ts'
 import type { LocalQueue } from '../local-queue.ts'
-import { RETURNED_MAX } from './mass-return.ts'
+import { DROPPED_MAX, RETURNED_MAX } from './sliced-work.ts'
 
 test('what comes back by the thousand comes a part in each turn, and whole and in order for everybody', async () => {
   const cluster = await QueueCluster.open('a')
@@ -59,9 +59,48 @@ test('so does what a consumer of another node had', async () => {
   await cluster.quiet()
 
   const local = cluster.node('a').directory.localQueue(uid) as LocalQueue
-  const step = vi.spyOn(local.pump.returning, 'step')
+  const step = vi.spyOn(local.pump.sliced, 'step')
   queue.takeBack(Float64Array.from(gone.indexes))
   await cluster.quiet()
   expect(step).toHaveBeenCalledTimes(3)
   expect(next.seen).toEqual(gone.seen.map((text) => `${text}*`))
+})
+
+/** Queue `q` on node `a`, with a message more than is let go of in two turns. */
+async function withBacklog(facts: Parameters<QueueCluster['declare']>[2] = {}) {
+  const cluster = await QueueCluster.open('a')
+  const uid = await cluster.declare('q', 'a', facts)
+  const queue = cluster.handle('a', uid)
+  const count = 2 * DROPPED_MAX + 1
+  for (let i = 0; i < count; i += 1) cluster.publish('a', [queue], 'old', { persistent: false })
+  await cluster.quiet()
+  return { cluster, uid, queue, count, node: cluster.node('a') }
+}
+
+test.for([{}, { 'x-max-priority': 5 }, { 'x-message-group-key': 'key' }])(
+  'a purge takes a part in each turn, hands none of it out, and spares what comes meanwhile: %j',
+  async (queueArguments) => {
+    const { cluster, queue, count, node } = await withBacklog({ arguments: queueArguments })
+    const answers: unknown[] = []
+    queue.purge((result) => answers.push(result))
+    expect([answers, node.messageLog.liveMessages]).toEqual([[], count - DROPPED_MAX])
+
+    const sink = new TestSink()
+    consume(queue, sink)
+    cluster.publish('a', [queue], 'new', { properties: { priority: 5 } })
+    queue.statistics((result) => answers.push(result.ok && result.value.messagesUnacknowledged))
+    await cluster.quiet()
+    expect([answers, sink.seen]).toEqual([[{ ok: true, value: count }, 1], ['new']])
+    expect(node.messageLog.liveMessages).toBe(1)
+  },
+)
+
+test('a queue that is deleted while it is purged says so, and lets go of the rest a part in each turn', async () => {
+  const { cluster, uid, queue, node } = await withBacklog()
+  const answers: unknown[] = []
+  queue.purge((result) => answers.push(result))
+  node.directory.localQueue(uid)?.close('queueDeleted')
+  expect([answers, node.messageLog.liveMessages]).toEqual([[{ ok: false, error: { kind: 'notFound' } }], 1])
+  await cluster.quiet()
+  expect(node.messageLog.liveMessages).toBe(0)
 })
