@@ -4,6 +4,7 @@ import type { Incarnation, NodeId, PolicyName, QueueName, QueueUid, VhostName } 
 import { describe, expect, test } from 'vitest'
 import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
 import { consumeOf, queueDeclare, type Received, type TestClient } from '../../../../amqp/test-support/test-client.ts'
+import { DROPPED_MAX } from '../local/contents/sliced-work.ts'
 
 const vhost = '/' as VhostName
 const PERSISTENT = { properties: { deliveryMode: 2 } } as const
@@ -76,6 +77,19 @@ describe('a mirrored queue', () => {
     const other = await clientOf(cluster, 'a')
     await other.call(1, { kind: 'queue.delete', queue: 'q', ifUnused: false, ifEmpty: false, noWait: false })
     expect(shown(await client.all())).toEqual(['ack 1'])
+  })
+
+  test('leaves nothing at its mirror when it is deleted with more than goes in one turn', async () => {
+    const cluster = await open(['a', 'b'], ['b'])
+    const client = await cluster.open('a')
+    await client.channel(1)
+    for (let i = 0; i <= DROPPED_MAX; i += 1) client.publish(1, 'q', 'm', i % 1000 === 0 ? PERSISTENT : {})
+    await client.all()
+    const live = (): number[] => ['a', 'b'].map((node) => cluster.node(node).messageLog.liveMessages)
+    expect(live()).toEqual([DROPPED_MAX + 1, DROPPED_MAX + 1])
+    await client.call(1, { kind: 'queue.delete', queue: 'q', ifUnused: false, ifEmpty: false, noWait: false })
+    await cluster.quiet()
+    expect(live()).toEqual([0, 0])
   })
 
   test('loses its leader and nothing else: order, transient ones, what was acknowledged', async () => {
