@@ -16,6 +16,8 @@ import { runPerf } from './perf-run.ts'
 const HELD = 1_000_000
 const MIRRORED = 2_000_000
 const STOPPED_MS = 8_000
+/** A deletion is answered before its messages have been let go of. */
+const LET_GO_MS = 3_000
 const PHASE_MS_MAX = 300_000
 const BESIDE = ['--queue', 'beside', '--durable', '--persistent', '--confirm', '200', '--rate', '2000']
 
@@ -82,6 +84,12 @@ async function replicas(): Promise<void> {
     publisher.stop()
     await publisher.done
   })
+  await untilInStep(other, queue, 1)
+  const deleted = `it is deleted with ${await count(queue, 'messages')}`
+  await phase(deleted, home, async () => {
+    await other.control('delete_queue', [queue], PHASE_MS_MAX)
+    await sleep(LET_GO_MS)
+  })
 }
 
 /** `beside`: the node that has the other queue meanwhile. */
@@ -128,15 +136,19 @@ async function consumeWithoutLimit({ options }: LocalNode, queue: string): Promi
 
 async function killAndStart(node: LocalNode, queue: string): Promise<void> {
   const survivor = node === home ? other : home
-  const inStep = async (): Promise<number | undefined> => {
-    const mirrors = (await queueFacts(survivor, queue, 'synchronised_mirrors'))?.synchronised_mirrors
-    return Array.isArray(mirrors) ? mirrors.length : undefined
-  }
   await node.kill()
-  await until('the other goes on alone', async () => (await inStep()) === 0, PHASE_MS_MAX)
+  await untilInStep(survivor, queue, 0)
   node.start()
   await node.ready(PHASE_MS_MAX)
-  await until('it is in step again', async () => (await inStep()) === 1, PHASE_MS_MAX)
+  await untilInStep(survivor, queue, 1)
+}
+
+async function untilInStep(asked: LocalNode, queue: string, mirrors: number): Promise<void> {
+  const areInStep = async (): Promise<boolean> => {
+    const inStep = (await queueFacts(asked, queue, 'synchronised_mirrors'))?.synchronised_mirrors
+    return Array.isArray(inStep) && inStep.length === mirrors
+  }
+  await until(`${mirrors} mirrors are in step`, areInStep, PHASE_MS_MAX)
 }
 
 async function count(queue: string, column: string): Promise<number> {
