@@ -119,7 +119,7 @@ class MemoryFile implements DiskFile {
 
   async read(target: Uint8Array, offset: number): Promise<number> {
     if (this.#disk.isUnreadable(this.name, offset, offset + target.length)) throw new UnreadableError(this.name)
-    return this.#bytes.copy(target, 0, offset)
+    return this.#bytes.subarray(offset).copy(target)
   }
 
   async size(): Promise<number> {

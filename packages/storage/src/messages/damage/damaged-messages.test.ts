@@ -21,11 +21,11 @@ function bodyOf(i: number): Buffer {
   return Buffer.from(`message ${i} `.padEnd(BODY_BYTES, '.'))
 }
 
-async function fill(log: MessageLog): Promise<Position[]> {
+async function fill(log: MessageLog, inBlock = 7): Promise<Position[]> {
   const positions: Position[] = []
   for (let i = 1; i <= COUNT; i += 1) {
     positions.push(writeMessage(log, bodyOf(i), [[QUEUE, i]]).position)
-    if (i % 7 === 0 || i === COUNT) {
+    if (i % inBlock === 0 || i === COUNT) {
       log.flush()
       await vi.waitFor(() => expect(log.durableSequence).toBe(log.appendedSequence), { interval: 1 })
     }
@@ -192,3 +192,34 @@ test('a lost sector costs the messages that had something in it', async () => {
   expect(start.whole).toEqual(allBut(...hit))
   expect(start.lastIndex).toBe(COUNT)
 })
+
+test.for([7, COUNT])(
+  'what a file that was cut short lacks is damaged, never another message: %i a block',
+  async (inBlock) => {
+    const disk = new MemoryDisk()
+    const { log } = await open(disk, 0)
+    const positions = await fill(log, inBlock)
+    await vi.waitFor(() => {
+      log.maintain()
+      expect(log.isHere(positions[49] as Position)).toBe(false)
+    })
+    const { name, bytes, at } = placeOf(disk, 20)
+    disk.files.set(name, bytes.subarray(0, at))
+
+    const damaged: number[] = []
+    for (const [i, position] of positions.entries()) {
+      if (!log.isHere(position) && !log.damage.has(position))
+        await new Promise<void>((resolve) => log.fetch(position, resolve))
+      if (log.damage.has(position)) {
+        damaged.push(i + 1)
+        continue
+      }
+      log.locate(position)
+      const { buffer, contentStart, contentEnd } = log.located
+      expect(buffer.toString('latin1', contentStart, contentEnd)).toBe(bodyOf(i + 1).toString())
+      log.release(position)
+    }
+    expect(damaged[0]).toBe(20)
+    expect(damaged).toContain(49)
+  },
+)

@@ -200,8 +200,10 @@ export class ChunkReader {
     const isLastTry = away.failedReads === FAILED_READS_MAX
     try {
       const handle = await open.handle
-      const read: Read = (target, offset) =>
-        isLastTry ? readAround(handle, target, offset, tellGap) : handle.read(target, offset)
+      const read: Read = async (target, offset) => {
+        const bytes = await (isLastTry ? readAround(handle, target, offset, tellGap) : handle.read(target, offset))
+        target.fill(0, bytes) // Of a file that was cut short. What lay there before may be whole messages, but other ones.
+      }
       const { starts } = away.place
       for (let from = 0; from < starts.length && (starts[from] as number) < away.used; ) {
         const to = stretchFrom(away, from)
@@ -248,7 +250,8 @@ function stretchFrom({ place: { starts, offsets }, used }: AwayChunk, from: numb
   return to
 }
 
-type Read = DiskFile['read']
+/** Fills all of `target`. */
+type Read = (target: Uint8Array, offset: number) => Promise<void>
 
 /** Reads the runs from `from` to `to`, in one go. What is missing between them in the file is so in the chunk, too: `mend` sees to it. */
 async function readRuns(read: Read, away: AwayChunk, chunk: Chunk, from: number, to: number): Promise<void> {
