@@ -15,11 +15,10 @@ import type { MessageMemory } from '../memory/message-memory.ts'
 import type { SegmentFile, SegmentFiles } from '../segments/segment-files.ts'
 import type { AwayChunk } from './away-chunk.ts'
 import { AWAITED_CALLS } from './memory-budget.ts'
+import { type Read, RunReader } from './run-reader.ts'
 
 /** At once: the others of libuv's four threads are for the log's own writes. */
 const READS_MAX = 2
-/** Read over, rather than begun anew behind it. */
-const GAP_BYTES_MAX = 65536
 /** Of a chunk, before what cannot be read is given up. */
 const FAILED_READS_MAX = 5
 
@@ -46,6 +45,7 @@ export class ChunkReader {
   /** The disk has failed to give them back, and is to be asked again. */
   #failed: AwayChunk[] = []
   readonly #files = new Map<SegmentFile, OpenFile>()
+  readonly #runs = new RunReader()
   #reads = 0
   /** By `use`. */
   #uses = 0
@@ -80,6 +80,7 @@ export class ChunkReader {
 
   /** To be called each second or so: closes files that nobody has read since, and asks again for what could not be read. */
   rest(): void {
+    this.#runs.rest()
     for (const away of this.#failed.splice(0)) {
       away.isReading = false
       this.#awaited.push(away)
@@ -204,12 +205,7 @@ export class ChunkReader {
         const bytes = await (isLastTry ? readAround(handle, target, offset, tellGap) : handle.read(target, offset))
         target.fill(0, bytes) // Of a file that was cut short. What lay there before may be whole messages, but other ones.
       }
-      const { starts } = away.place
-      for (let from = 0; from < starts.length && (starts[from] as number) < away.used; ) {
-        const to = stretchFrom(away, from)
-        await readRuns(read, away, chunk, from, to)
-        from = to
-      }
+      await this.#runs.read(read, away, chunk)
     } catch (error) {
       if (!isLastTry || !(error instanceof UnreadableError)) throw error
       tellGap(away.place.offsetOf(0), away.used, error) // Not even the file can be opened.
@@ -235,40 +231,6 @@ export class ChunkReader {
       .catch((error: unknown) => {
         this.#options.onFailure(new Error('closing a log segment failed', { cause: error }))
       })
-  }
-}
-
-/** Behind the last run that is read together with the one at `from`. */
-function stretchFrom({ place: { starts, offsets }, used }: AwayChunk, from: number): number {
-  let to = from + 1
-  for (; to < starts.length && (starts[to] as number) < used; to += 1) {
-    const before = offsets[to - 1] as number // Within bounds, as all here.
-    const end = before + (starts[to] as number) - (starts[to - 1] as number)
-    const offset = offsets[to] as number
-    if (offset <= before || offset - end > GAP_BYTES_MAX) break
-  }
-  return to
-}
-
-/** Fills all of `target`. */
-type Read = (target: Uint8Array, offset: number) => Promise<void>
-
-/** Reads the runs from `from` to `to`, in one go. What is missing between them in the file is so in the chunk, too: `mend` sees to it. */
-async function readRuns(read: Read, away: AwayChunk, chunk: Chunk, from: number, to: number): Promise<void> {
-  const { starts, offsets } = away.place
-  const endOf = (run: number): number => Math.min(starts[run + 1] ?? away.used, away.used)
-  const start = starts[from] as number // from < to <= length, as below.
-  const offset = offsets[from] as number
-  if (to === from + 1) {
-    await read(chunk.buffer.subarray(start, endOf(from)), offset)
-    return
-  }
-  const last = to - 1
-  const stretch = Buffer.allocUnsafeSlow((offsets[last] as number) + endOf(last) - (starts[last] as number) - offset)
-  await read(stretch, offset)
-  for (let run = from; run < to; run += 1) {
-    const at = (offsets[run] as number) - offset
-    stretch.copy(chunk.buffer, starts[run] as number, at, at + endOf(run) - (starts[run] as number))
   }
 }
 
