@@ -61,9 +61,9 @@ async function measure({ name, uri, folder, processId, killAndStart }: Measured)
   const before = await confirmsBeside(uri)
   const load = ['--uri', uri, '--queue', QUEUE, '--no-declare', '--no-delete', '--messages', flags.messages]
   const publishing = [...load, '--consumers', '0', '--size', flags.size, '--persistent', '--confirm', '2000']
-  const filledMs = await took(() => runPerf(publishing).done)
+  const { confirmRate } = await runPerf(publishing).done
   print(`${name}: ${messages} messages of ${flags.size} bytes`, '')
-  print('taken in, confirmed', rate(filledMs))
+  print('taken in, confirmed', `${confirmRate} msg/s`)
   const highestMib = residentMib(processId() ?? 0)
   await sleep(REST_MS)
   print('memory, at the end of that and at rest', `${mib(highestMib)}, ${mib(residentMib(processId() ?? 0))}`)
@@ -77,10 +77,8 @@ async function measure({ name, uri, folder, processId, killAndStart }: Measured)
   const startedMib = residentMib(processId() ?? 0)
   await sleep(REST_MS)
   print('memory after the start, and at rest', `${mib(startedMib)}, ${mib(residentMib(processId() ?? 0))}`)
-  const drainedMs = await took(
-    () => runPerf([...load, '--publishers', '0', '--consumers', '1', '--multiple-ack', '50']).done,
-  )
-  print('consumed and acknowledged', rate(drainedMs))
+  const { deliverRate } = await runPerf([...load, '--publishers', '0', '--consumers', '1', '--multiple-ack', '50']).done
+  print('consumed and acknowledged', `${deliverRate} msg/s`)
   await sleep(REST_MS)
   print('memory at rest', mib(residentMib(processId() ?? 0)))
 }
@@ -144,10 +142,6 @@ async function took(act: () => Promise<unknown>): Promise<number> {
   const startedMs = performance.now()
   await act()
   return performance.now() - startedMs
-}
-
-function rate(ms: number): string {
-  return `${Math.round((messages * 1000) / ms)} msg/s`
 }
 
 function mib(amount: number): string {
