@@ -223,3 +223,22 @@ test.for([7, COUNT])(
     expect(damaged).toContain(49)
   },
 )
+
+test.for(['cut', 'zeroes', 'sector'] as const)('a start is silent about nothing that it misses: %s', async (harm) => {
+  const disk = new MemoryDisk()
+  const { log } = await open(disk)
+  await fill(log)
+  await log.close()
+  const { name, bytes } = placeOf(disk, 60)
+  const places = Array.from({ length: 100 }, (_, i) => 600 + i * 61)
+  for (let at = bytes.indexOf('WBLK', 600); at >= 0; at = bytes.indexOf('WBLK', at + 1)) places.push(at)
+  for (const at of places) {
+    const damaged = copyOf(disk)
+    if (harm === 'cut') damaged.files.set(name, Buffer.from(bytes.subarray(0, at)))
+    else damaged.files.get(name)?.fill(0, at, harm === 'sector' ? Math.min(at + 512, bytes.length) : undefined)
+    const start = await found(damaged)
+    const unnamed = COUNT - start.whole.length - start.damaged.length
+    const told = start.lines.reduce((sum, line) => sum + Number(/"bytes":(\d+)/.exec(line)?.[1]), 0)
+    expect(told, `${unnamed} are missing, from ${at} on`).toBeGreaterThanOrEqual(unnamed * BODY_BYTES)
+  }
+})

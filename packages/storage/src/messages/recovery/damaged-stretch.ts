@@ -48,6 +48,12 @@ export function readStretch(
   }
 }
 
+/** Of the entry with which the damage from `at` to `end` begins: what lies behind it there were other ones. */
+export function endOfDamaged(view: DataView, at: number, end: number, seed: number): number {
+  const isOnlyItsLength = isEntryIntact(view, at, end, seed)
+  return isOnlyItsLength ? end : Math.min(end, at + view.getUint32(at))
+}
+
 /** Behind the entry at `at`, or 0 when it is not whole. */
 function endOfIntact(view: DataView, at: number, to: number, seed: number): number {
   if (at + ENTRY_PREFIX_BYTES > to) return 0

@@ -193,8 +193,12 @@ class LogRecovery {
     if (!isBlockHeader(header, 0, next.owner)) return
     if (segment.durableBlocks > 0 && blockSequenceAt(header, 0) <= this.#scan.blockSequence + 1) return
     const read = await this.#reader.read(segment)
-    const end = endOfClaimed(read, segment.end)
+    const { end, blocks } = claimedBlocks(read, segment.end)
+    const isAll = blockSequenceAt(header, 0) === this.#scan.blockSequence + blocks + 1
     this.#scan.scanDamaged(read, segment.end, end)
+    // Nothing is left of the others, not even how long they were: the file was cut short, or has zeroes there.
+    const bytes = this.#files.segmentBytes - end
+    if (!isAll && bytes > 0) this.#scan.unreadable.push({ file: read.fileName, offset: end, bytes })
     segment.end = end
     segment.durableBlocks += 1
   }
@@ -261,9 +265,10 @@ class LogRecovery {
   }
 }
 
-/** Where blocks end by their own word; where even that is lost, they may go as far as there is anything. */
-function endOfClaimed({ bytes, usedBytes, owner }: SegmentBytes, from: number): number {
+/** Where blocks end by their own word, and how many they are; where even that is lost, they may go as far as there is anything. */
+function claimedBlocks({ bytes, usedBytes, owner }: SegmentBytes, from: number): { end: number; blocks: number } {
   let end = from
-  while (isBlockHeader(bytes, end, owner)) end += Math.max(BLOCK_HEADER_BYTES, bytes.readUInt32BE(end + 4))
-  return end > from && end <= usedBytes ? end : usedBytes
+  let blocks = 0
+  for (; isBlockHeader(bytes, end, owner); blocks += 1) end += Math.max(BLOCK_HEADER_BYTES, bytes.readUInt32BE(end + 4))
+  return end > from && end <= usedBytes ? { end, blocks } : { end: Math.max(from, usedBytes), blocks: 0 }
 }

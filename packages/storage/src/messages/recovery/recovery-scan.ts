@@ -24,7 +24,7 @@ import {
 import { NoteTable } from '../note-table.ts'
 import { QueueTable } from '../queue-table.ts'
 import { forEachRecord, type SummarizedBlocks } from '../summaries/segment-summary.ts'
-import { readStretch } from './damaged-stretch.ts'
+import { endOfDamaged, readStretch } from './damaged-stretch.ts'
 
 /** The uid, epoch and operation index of a settle or note. */
 const QUEUE_BYTES = 20
@@ -130,8 +130,8 @@ export class RecoveryScan {
       (at) => this.#scanEntry(view, at, ENTRY_LAYOUT, at),
       (at, end) => {
         const targets = targetsAt(view, at, end).filter((target) => this.#isLikely(target))
-        if (!this.#scanDamagedMessage(at, targets))
-          this.unreadable.push({ file: fileName, offset: at, bytes: end - at })
+        const offset = this.#scanDamagedMessage(at, targets) ? endOfDamaged(view, at, end, owner.seed) : at
+        if (offset < end) this.unreadable.push({ file: fileName, offset, bytes: end - offset })
       },
     )
   }
