@@ -22,6 +22,8 @@ const MAGIC_BYTES = Buffer.from('WBLK', 'latin1')
 const CRC_OFFSET = 8
 const CHECKED_OFFSET = 12
 const TWO_32 = 4294967296
+/** A file's present life comes first; a few more are for what a damaged block says. */
+const OWNERS_MAX = 4
 
 /** Which blocks are valid in a file. */
 export interface BlockOwner {
@@ -106,6 +108,16 @@ export function isCutOff(bytes: Buffer): boolean {
     if (at + BLOCK_HEADER_BYTES > bytes.length || at + bytes.readUInt32BE(at + 4) > bytes.length) return true
   }
   return false
+}
+
+/** The owners of what looks like blocks, in the order in which they come: the first `OWNERS_MAX`, for a message may be full of such. */
+export function ownersNamedIn(bytes: Buffer): ReadonlySet<number> {
+  const ids = new Set<number>()
+  const isLeft = (at: number): boolean => at >= 0 && at + BLOCK_HEADER_BYTES <= bytes.length && ids.size < OWNERS_MAX
+  for (let at = bytes.indexOf(MAGIC_BYTES); isLeft(at); at = bytes.indexOf(MAGIC_BYTES, at + 1)) {
+    ids.add(bytes.readUInt32BE(at + 12))
+  }
+  return ids
 }
 
 export function blockSequenceAt(bytes: Buffer, offset: number): number {

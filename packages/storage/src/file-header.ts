@@ -87,6 +87,11 @@ export function parseFileHeader(kind: FileKind, bytes: Buffer, crc32: Crc32): Pa
   return { kind: 'valid', header: { id, nodeId, salt, version, isPassing } }
 }
 
+/** Of a header that is not valid: this part of it may be right all the same. */
+export function claimedSalt(bytes: Buffer): number {
+  return bytes.readUInt32BE(SALT_OFFSET)
+}
+
 function isZero(bytes: Buffer): boolean {
   for (let i = 0; i < ENCODED_BYTES; i += 1) if (bytes[i] !== 0) return false
   return true

@@ -9,10 +9,10 @@ import {
   SILENT_LOG,
 } from '@warren/kernel'
 import { expect, test, vi } from 'vitest'
-import { sealBlock } from '../block.ts'
 import { ownerOf } from '../file-header.ts'
 import { MemoryDisk } from '../testing/memory-disk.ts'
 import { writeMessage } from '../testing/write-message.ts'
+import { NO_ENTRIES, sealEntryBlock } from './entries/entry-block.ts'
 import { MessageLog } from './message-log.ts'
 import type { MessageLogOptions } from './message-log-options.ts'
 import type { RecoveredQueues } from './recovery/recovered-queues.ts'
@@ -548,7 +548,7 @@ test('a segment that is missing between others is refused', async () => {
   for (let at = 1; at <= 200; at += 1) append(log, `message ${at}`, [FIRST, at])
   await log.close()
   const [, second = ''] = [...disk.files.keys()]
-  disk.files.get(second)?.fill(0, 0, 512)
+  disk.files.delete(second)
   await expect(open(disk)).rejects.toThrow(/the one before it is 1/)
 })
 
@@ -556,7 +556,7 @@ test('a block inside a message body is not taken for one of the log', async () =
   const disk = new MemoryDisk()
   const { log } = await open(disk, { salt: 5 })
   const forged = Buffer.alloc(24)
-  sealBlock(forged, [], 24, 2, ownerOf('segment', { id: 1, nodeId: 'hare', salt: 0 }, crc32))
+  sealEntryBlock(forged, 24, 2, NO_ENTRIES, ownerOf('segment', { id: 1, nodeId: 'hare', salt: 0 }, crc32))
   const content = Buffer.concat([Buffer.alloc(32), forged])
   writeMessage(log, content, [[FIRST, 1]])
   await log.close()

@@ -2,8 +2,7 @@
 import type { Log, NumberMap, QueueUid } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES, blockSequenceAt, isBlockHeader, validBlockBytes } from '../../block.ts'
 import { CorruptLogError } from '../../corrupt-log-error.ts'
-import type { Crc32 } from '../../crc32.ts'
-import { FILE_HEADER_BYTES, type FileHeader, parseFileHeader } from '../../file-header.ts'
+import { FILE_HEADER_BYTES } from '../../file-header.ts'
 import { NO_PAUSE, type Pause } from '../../pause.ts'
 import type { DamagedOffsets } from '../damage/damaged-messages.ts'
 import { readAround } from '../damage/failing-medium.ts'
@@ -13,8 +12,9 @@ import type { MessageLogOptions } from '../message-log-options.ts'
 import type { NoteTable } from '../note-table.ts'
 import type { AwayChunk } from '../paging/away-chunk.ts'
 import type { QueueTable } from '../queue-table.ts'
-import { type Segment, segmentOf } from '../segments/segment.ts'
-import { type SegmentFile, SegmentFiles, sync, write } from '../segments/segment-files.ts'
+import { findSegments } from '../segments/found-segments.ts'
+import type { Segment } from '../segments/segment.ts'
+import { SegmentFiles, sync, write } from '../segments/segment-files.ts'
 import { Format1Messages } from './format-1-messages.ts'
 import type { RecoveredQueues } from './recovered-queues.ts'
 import { loadMessages } from './recovery-load.ts'
@@ -72,8 +72,6 @@ class LogRecovery {
   readonly #files: SegmentFiles
   readonly #chunks: ChunkStore
   readonly #log: Log
-  readonly #crc32: Crc32
-  readonly #nodeId: string
   readonly #pause: Pause
   readonly #options: MessageLogOptions
   readonly #scan = new RecoveryScan()
@@ -88,14 +86,13 @@ class LogRecovery {
     this.#log = log
     this.#reader = new SegmentReader(log)
     this.#summaries = new SummaryReader(files)
-    this.#crc32 = options.crc32
-    this.#nodeId = options.nodeId ?? ''
     this.#pause = options.pause ?? NO_PAUSE
     this.#options = options
   }
 
   async run(): Promise<OpenedLog> {
-    const segments = await this.#openSegments()
+    const { nodeId = '', crc32 } = this.#options
+    const segments = await findSegments({ files: this.#files, nodeId, crc32, log: this.#log })
     await this.#scanSegments(segments)
     const used = await this.#dropUnwritten(segments)
     const newest = used[used.length - 1]
@@ -129,47 +126,6 @@ class LogRecovery {
     const { queues, notes, blockSequence } = this.#scan
     const opened = { files, chunks, queues, notes, blockSequence, segments: used, appendSegment }
     return { ...loaded, ...opened, newNotes: isNew ? [[READ_FORMAT_1, String(readFormat1AtMs)]] : [] }
-  }
-
-  /** The segments found, oldest first. Their ids have no gap: they are retired from the oldest on. */
-  async #openSegments(): Promise<Segment[]> {
-    const segments: Segment[] = []
-    const unused: SegmentFile[] = []
-    for (const name of await this.#files.list()) {
-      const file = await this.#files.openFile(name)
-      const header = await this.#headerOf(file)
-      if (header === undefined) {
-        unused.push(file)
-        continue
-      }
-      this.#files.adopt(file)
-      const segment = segmentOf(header, file.bytes, this.#crc32)
-      segment.file = file
-      segments.push(segment)
-    }
-    segments.sort((a, b) => a.id - b.id)
-    for (const [i, segment] of segments.entries()) {
-      const before = segments[i - 1]
-      if (before === undefined || before.id + 1 === segment.id) continue
-      const reason = `holds segment ${segment.id}, but the one before it is ${before.id}`
-      throw new CorruptLogError(segment.file?.name ?? '', 0, reason)
-    }
-    for (const file of unused) {
-      // Without any segment the ids begin again at 1, and with them the seeds: old blocks might look valid.
-      if (segments.length === 0) file.bytes = 0
-      await this.#files.adoptUnused(file)
-    }
-    return segments
-  }
-
-  async #headerOf(file: SegmentFile): Promise<FileHeader | undefined> {
-    const sector = Buffer.alloc(FILE_HEADER_BYTES)
-    const bytes = (await file.handle?.read(sector, 0)) ?? 0
-    const parsed = parseFileHeader('segment', sector.subarray(0, bytes), this.#crc32)
-    if (parsed.kind === 'unused' || (parsed.kind === 'valid' && parsed.header.isPassing)) return undefined
-    if (parsed.kind === 'invalid') throw new CorruptLogError(file.name, 0, parsed.reason)
-    if (parsed.header.nodeId === this.#nodeId) return parsed.header
-    throw new CorruptLogError(file.name, 0, `belongs to node ${parsed.header.nodeId}, not to ${this.#nodeId}`)
   }
 
   async #scanSegments(segments: readonly Segment[]): Promise<void> {

@@ -123,6 +123,17 @@ export class SegmentFiles {
     await this.#disk.syncDirectory()
   }
 
+  /** Whether the start has found one beside the file. */
+  hasSummary(file: SegmentFile): boolean {
+    return this.#summaries.has(summaryName(file))
+  }
+
+  /** The names of all other files of which the start has found a summary. A segment that is given up loses its summary first. */
+  summarizedBut(files: readonly SegmentFile[]): readonly string[] {
+    const known = new Set(files.map(summaryName))
+    return [...this.#summaries].filter((name) => !known.has(name)).map((name) => name.replace(/summary$/, 'segment'))
+  }
+
   /** Those found that belong to none of these files. */
   async removeOtherSummaries(files: readonly SegmentFile[]): Promise<void> {
     const needed = new Set(this.#hasSummaries ? files.map(summaryName) : [])
