@@ -22,14 +22,11 @@ import { rulesOf } from './admission.ts'
 import { ContentFetcher } from './contents/content-fetcher.ts'
 import { orderOf, priorityIn, whenOrderIsKnown } from './contents/message-order.ts'
 import { MessageWaits } from './contents/message-waits.ts'
-import { DROPPED_MAX, RETURNED_MAX, SlicedWork } from './contents/sliced-work.ts'
+import { DROPPED_MAX, PUMP_BUDGET, RETURNED_MAX, SlicedWork } from './contents/sliced-work.ts'
 import { DeliveryNotes, type NotedSurroundings } from './delivery-notes.ts'
 import { returnsNote, returnsText } from './inherited/adopt-messages.ts'
 import type { QueueTimes } from './queue-times.ts'
 import { SettleJournal } from './settle-journal.ts'
-
-/** Deliveries per queue and turn: enough to fill an outbox, few enough that a full queue does not stall its neighbours. */
-const PUMP_BUDGET = 4096
 
 /** A consumer as the machine knows it. */
 export interface LocalRequest {
@@ -83,7 +80,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   readonly #queue: PumpedQueue
   readonly #around: PumpSurroundings
   readonly #settled: SettleJournal
-  readonly sliced = new SlicedWork()
+  readonly sliced: SlicedWork
   #watchEndings: WatchEndings | undefined
   /** While the queue is traced. */
   #traces: QueueTraces | undefined = undefined
@@ -101,6 +98,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
     const contents = around.messageLog
     this.machine = new QueueMachine<LocalRequest>({ host: this, contents, ...orderOf(queue.record.settings, contents) })
     this.contents = new ContentFetcher(this.machine, around.messageLog, () => this.mark())
+    this.sliced = new SlicedWork(this.machine, around.clock)
     this.waits = new MessageWaits(this.machine, around)
     this.notes = new DeliveryNotes(queue, this.machine, around)
   }
@@ -168,7 +166,10 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
       return
     const nowMs = this.#around.clock.nowMs()
     do {
-      for (let hasMore = true; hasMore; ) hasMore = machine.pump(PUMP_BUDGET, nowMs)
+      if (!this.sliced.pumpAll(nowMs)) {
+        this.mark()
+        return
+      }
     } while (this.notes.pumped(nowMs))
     this.contents.pumped()
     this.markIfBusy()
@@ -205,19 +206,10 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
     this.mark()
   }
 
-  /** Drops what waits now, not what comes meanwhile. `done` hears how many those were: also if the queue was closed before the last. */
+  /** As `SlicedWork.purge`. */
   purge(done: (count: number) => void): void {
-    const { machine, sliced } = this
-    const last = machine.lastIndex
-    let count = 0
-    sliced.beginPurge((max) => {
-      const dropped = machine.purge(last, max)
-      count += dropped
-      return dropped
-    })
-    sliced.step()
+    this.sliced.purge(done)
     this.mark()
-    sliced.whenDone(() => done(count))
   }
 
   nowMs(): number {

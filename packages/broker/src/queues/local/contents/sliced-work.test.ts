@@ -104,3 +104,13 @@ test('a queue that is deleted while it is purged says so, and lets go of the res
   await cluster.quiet()
   expect(node.messageLog.liveMessages).toBe(0)
 })
+
+test('who asks while a backlog expires holds nobody up, and hears when it has', async () => {
+  const { cluster, queue, count, node } = await withBacklog({ arguments: { 'x-message-ttl': 60_000 } })
+  cluster.time.skip(60_000)
+  const answers: unknown[] = []
+  queue.statistics((result) => answers.push(result.ok && result.value.messagesReady))
+  expect([answers, node.messageLog.liveMessages]).toEqual([[], count - DROPPED_MAX])
+  await cluster.quiet()
+  expect([answers, node.messageLog.liveMessages]).toEqual([[0], 0])
+})

@@ -1,10 +1,13 @@
 /**
- * What a queue has to do for millions of messages: those of a consumer that has died come back, or it is purged. A slice of that is done in each
- * turn, so that nobody waits long for the event loop. Until all is done the queue hands nothing out, nor tells how much it has: so it is for
- * everybody as if it took no time. The same holds while it gets another order.
+ * What a queue has to do for millions of messages: those of a consumer that has died come back, it is purged, or they are too many or too old. A
+ * slice of that is done in each turn, so that nobody waits long for the event loop. Until all is done the queue does nothing else, nor tells how
+ * much it has: so it is for everybody as if it took no time. The same holds while it gets another order.
  */
-import type { LogIndex } from '@warren/kernel'
+import type { Clock, LogIndex } from '@warren/kernel'
+import type { ConsumerRequest, CreditSource, QueueMachine } from '@warren/queue'
 
+/** Deliveries per queue and turn: enough to fill an outbox, few enough that a full queue does not stall its neighbours. */
+export const PUMP_BUDGET = 4096
 /** Let go of in a slice: some milliseconds. */
 export const DROPPED_MAX = 65_536
 /** To put a message back in its place takes as long as to let go of so many. */
@@ -19,10 +22,22 @@ interface Job {
   work(max: number): number
 }
 
+type SlicedMachine = Pick<
+  QueueMachine<ConsumerRequest<CreditSource>>,
+  'isOverfull' | 'lastIndex' | 'nextDeadlineMs' | 'pump' | 'purge'
+>
+
 export class SlicedWork {
+  readonly #machine: SlicedMachine
+  readonly #clock: Clock
   #jobs: Job[] = []
   #isHeldUp = false
   #waiting: (() => void)[] = []
+
+  constructor(machine: SlicedMachine, clock: Clock) {
+    this.#machine = machine
+    this.#clock = clock
+  }
 
   get isUnderWay(): boolean {
     return this.#isHeldUp || this.hasMore
@@ -53,9 +68,25 @@ export class SlicedWork {
     this.#jobs.push({ cost: RETURN_COST, work })
   }
 
-  /** `drop` as `Job.work`. */
-  beginPurge(drop: (max: number) => number): void {
-    this.#jobs.push({ cost: 1, work: drop })
+  /** Drops what waits now, not what comes meanwhile. `done` hears how many those were: also if the queue was closed before the last. */
+  purge(done: (count: number) => void): void {
+    const last = this.#machine.lastIndex
+    let count = 0
+    const work = (max: number): number => {
+      const dropped = this.#machine.purge(last, max)
+      count += dropped
+      return dropped
+    }
+    this.#jobs.push({ cost: 1, work })
+    this.step()
+    this.whenDone(() => done(count))
+  }
+
+  /** Pumps until there is nothing left to do. False when a slice was not enough: the rest is under way. */
+  pumpAll(nowMs: number): boolean {
+    if (this.#pump(DROPPED_MAX, nowMs) < DROPPED_MAX) return true
+    this.#jobs.push({ cost: 1, work: (max) => this.#dropMore(max) })
+    return false
   }
 
   /** Once a turn, while it is under way. */
@@ -81,6 +112,20 @@ export class SlicedWork {
     this.#jobs = []
     this.#isHeldUp = false
     this.#tell()
+  }
+
+  /** As `Job.work`. Nobody waits for mere deliveries: fast consumers might want a slice in each turn for long. */
+  #dropMore(max: number): number {
+    const nowMs = this.#clock.nowMs()
+    const hasDrops = this.#machine.isOverfull || this.#machine.nextDeadlineMs <= nowMs
+    return hasDrops && !this.#isHeldUp ? this.#pump(max, nowMs) : 0
+  }
+
+  /** As `Job.work`; it may be a few more. */
+  #pump(max: number, nowMs: number): number {
+    let messages = 0
+    while (messages < max && this.#machine.pump(PUMP_BUDGET, nowMs)) messages += PUMP_BUDGET
+    return messages
   }
 
   /** One of them may begin something new: the others wait for that, too. */
