@@ -34,8 +34,8 @@ const DROP_PORTIONS = 5
 /** Of resident memory, from before the storm to after the quiet time: 40 MiB more, or 30 % where that is more. */
 const DROP_KEPT_MIB_MAX = 40
 const DROP_KEPT_SHARE_MAX = 0.3
-/** Sockets that end after their client, and V8's collections, take a while. */
-const DROP_QUIET_MS = 15_000
+/** A node collects its heap after 10 to 15 s of rest, and V8 keeps the pages for 8 s more; the rest is for a slow machine. */
+const DROP_QUIET_MS = 45_000
 const usage =
   'Usage: npm run soak -- kill [ROUNDS] [SEED] | drop [CONNECTIONS] | chaos|mirrored [ROUNDS] [SEED] | moves [MOVES] [SEED] | paged [ROUNDS] [SEED] | steady [MINUTES] [SEED] [RATE]'
 if (!Number.isInteger(count) || count < 1 || !Number.isInteger(seed) || !Number.isInteger(rate) || rate < 1)
