@@ -164,7 +164,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.resting.isOver = rules.pauses === undefined
   }
 
-  /** What is here stands in another order from now on; who has been handed a message keeps it. O(n), and log n more with deadlines. */
+  /** What is here stands in another order from now on; who has been handed a message keeps it. Costs as `passOn`. */
   reorder(options: OrderOptions, priorityOf: PriorityOf): void {
     const { groups, levels, ready } = chooseOrder(options, this.#contents)
     passOn(this.#ready, ready, priorityOf)
@@ -272,6 +272,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
    */
   get(nowMs: number): boolean {
     const ready = this.#ready
+    this.groups?.lookOn(Number.POSITIVE_INFINITY) // "Empty" is to be true.
     while (ready.size > 0 && !this.isFirstWithheld && !this.isFirstAway && ready.takeOpen()) {
       const { takenIndex: index, takenPosition: position, takenMeta: meta } = ready
       if (ready.takenDeadlineMs <= nowMs) {
@@ -361,6 +362,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     const { hasAway } = this.#contents // Nothing leaves meanwhile.
     if (this.#isSettling && this.#unacked.table.size > 0) return true
     this.#isSettling = false
+    this.groups?.lookOn()
     for (let left = budget; left > 0; left -= 1) {
       if (ready.size === 0) return true
       if (reach.isLimited && !reach.allows(ready.nextIndex, ready.nextPriority)) {
@@ -369,7 +371,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
       }
       if (hasAway && this.isFirstAway) return true
       const consumer = ready.next(groups)
-      if (consumer === undefined) return true
+      if (consumer === undefined) return this.groups?.isBehind !== true
       const { takenIndex: index, takenPosition: position, takenMeta: meta } = ready
       const isRedelivered = (meta & MESSAGE_REDELIVERED) !== 0
       reach.advance(index, ready.takenPriority)

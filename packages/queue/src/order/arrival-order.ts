@@ -14,6 +14,9 @@ import { PackedRing } from './packed-ring.ts'
 import type { ReadyOrder } from './ready-order.ts'
 import { type Ring, RingsCursor } from './rings-cursor.ts'
 
+/** Of those that came back, for `takeOver`: an order by group would look through all of them at each step. */
+const RETURNED_MAX = 4096
+
 export class ArrivalOrder implements ReadyOrder {
   #first = new MessageRing()
   #last = this.#first
@@ -25,7 +28,7 @@ export class ArrivalOrder implements ReadyOrder {
   /** May have some more below its top that have expired. */
   #returnedOrder = new MinHeap()
   /** Of those that came back and expire. */
-  readonly #returnedDeadlines = new NumberMap()
+  #returnedDeadlines = new NumberMap()
   #nextDeadlineMs = NO_DEADLINE
   takenIndex = 0
   takenPosition = 0
@@ -72,6 +75,21 @@ export class ArrivalOrder implements ReadyOrder {
     this.#freshCount += 1
     this.#freshBytes += metaBytes(meta)
     if (deadlineMs < this.#nextDeadlineMs) this.#nextDeadlineMs = deadlineMs
+  }
+
+  /** Has what `from` has, which is not to be used any more; this one is empty. False, and no effect, when too many have come back. O(1). */
+  takeOver(from: ArrivalOrder): boolean {
+    if (from.#returned.size > RETURNED_MAX) return false
+    this.#first = from.#first
+    this.#last = from.#last
+    this.#rings = from.#rings
+    this.#freshCount = from.#freshCount
+    this.#freshBytes = from.#freshBytes
+    this.#returned = from.#returned
+    this.#returnedOrder = from.#returnedOrder
+    this.#returnedDeadlines = from.#returnedDeadlines
+    this.#nextDeadlineMs = from.#nextDeadlineMs
+    return true
   }
 
   /** O(log returned). */

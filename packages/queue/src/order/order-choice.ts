@@ -31,8 +31,9 @@ export function chooseOrder({ groupOf, priorityMax }: OrderOptions, contents: Me
   return { ready, groups, levels: (priorityMax ?? 0) + 1 }
 }
 
-/** Gives all that `from` has to `to`, which is empty. `from` is not to be used any more. O(n log n) with deadlines, else O(n). */
+/** Gives all that `from` has to `to`, which is empty. `from` is not to be used any more. O(1) where neither has priorities, as a rule; else O(n), and log n more with deadlines. */
 export function passOn(from: ReadyOrder, to: ReadyOrder, priorityOf: PriorityOf): void {
+  if (from instanceof ArrivalOrder && to instanceof ArrivalOrder && to.takeOver(from)) return
   const hasDeadlines = from.nextDeadlineMs !== NO_DEADLINE
   mergeMessages(from.cursors(), (index, position, meta) => {
     const deadlineMs = hasDeadlines && from.find(index) ? from.takenDeadlineMs : NO_DEADLINE

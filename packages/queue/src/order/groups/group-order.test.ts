@@ -5,6 +5,7 @@ import type { QueueConsumer } from '../../consumers/consumer-groups.ts'
 import type { MachineOutcome } from '../../queue-host.ts'
 import { QueueMachine } from '../../queue-machine.ts'
 import { NO_RULES, type QueueRules } from '../../queue-rules.ts'
+import { SORTED_MAX } from './group-order.ts'
 
 interface Taker {
   readonly name: string
@@ -265,4 +266,36 @@ test('a group is never at two consumers, and nothing waits that somebody may hav
     }),
     { numRuns: Number(process.env['RUNS'] ?? 300) },
   )
+})
+
+test('a backlog that gets groups is looked at a part at a time, as far as somebody might take any', () => {
+  const queue = new GroupedQueue()
+  const { machine } = queue
+  machine.reorder({ singleActiveConsumer: false }, () => 0)
+  const last = 3 * SORTED_MAX + 2
+  for (let i = 1; i < last; i += 1) queue.publish(1)
+  queue.publish(2)
+  const first = queue.consume('a', 2)
+  expect(queue.pump()).toBe('a1 a2')
+  queue.settle(1, 'requeue')
+  first.sink.credit = 0
+
+  let looks = 0
+  const groupOf = (position: number): number => {
+    looks += 1
+    return position
+  }
+  machine.reorder({ singleActiveConsumer: false, groupOf }, () => 0)
+  expect(looks).toBe(SORTED_MAX + 1)
+  queue.consume('b', 1)
+  queue.log.length = 0
+  const goesOn = [1, 2, 3].map(() => machine.pump(1000, 0))
+  expect([goesOn, queue.log, looks]).toEqual([[true, true, false], [`b${last}`], last])
+
+  queue.settle(2)
+  expect(queue.pump()).toBe('a1')
+  machine.reorder({ singleActiveConsumer: false }, () => 0)
+  queue.settle(1)
+  queue.settle(last)
+  expect([queue.pump().replace(/[ab]/g, ''), machine.readyCount]).toEqual(['3 4', last - 5])
 })

@@ -3,7 +3,7 @@
  * settled (`GroupLines`). Other groups do not wait: whose consumer has no room is set aside until that has some.
  *
  * A message's group is in its contents. It is looked at when the message comes; what was in the log before, and is only there, is looked at when
- * all before it have their groups.
+ * all before it have their groups, and somebody might take it. So is most of a backlog that was there before the queue had groups.
  */
 import { assert, MinHeap, type Position } from '@warren/kernel'
 import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../../consumers/consumer-groups.ts'
@@ -13,6 +13,8 @@ import { type Group, GroupLines, type Holder, NO_GROUP } from './group-lines.ts'
 
 /** Looked at together. */
 const SORTED_AT_ONCE = 64
+/** Looked at in one go, when a queue gets groups and whenever it hands out: some milliseconds. */
+export const SORTED_MAX = 4096
 
 /** The group of a message that is here: a positive integer, or 0 for none. */
 export type GroupOf = (position: number) => number
@@ -25,6 +27,8 @@ export class GroupOrder extends ArrivalOrder {
   readonly #setAside = new WeakMap<Holder, MinHeap>()
   /** Up to this index each message has its group; Infinity when all have. */
   #sortedTo = Number.POSITIVE_INFINITY
+  /** So many more may be looked at until `lookOn`. */
+  #sortsLeft = Number.POSITIVE_INFINITY
 
   constructor(groupOf: GroupOf, contents: MessageContents) {
     super()
@@ -35,6 +39,16 @@ export class GroupOrder extends ArrivalOrder {
   /** Groups that have messages in the queue, as far as they have been looked at. */
   get groupCount(): number {
     return this.#lines.count
+  }
+
+  /** It has looked at as many as it may: one of the others might be for somebody. */
+  get isBehind(): boolean {
+    return this.#sortsLeft <= 0 && this.#sortedTo !== Number.POSITIVE_INFINITY
+  }
+
+  /** So many may be looked at from now on. Until the next call, what is next changes only by what is done with the queue. */
+  lookOn(max = SORTED_MAX): void {
+    this.#sortsLeft = max
   }
 
   /** The group of a message that has been looked at, `NO_GROUP` for others. */
@@ -58,6 +72,14 @@ export class GroupOrder extends ArrivalOrder {
     if (this.#sortedTo !== Number.POSITIVE_INFINITY) return
     if (this.#contents.isHere(position as Position)) this.#lines.add(index, this.#groupOf(position))
     else this.#sortedTo = index - 1
+  }
+
+  override takeOver(from: ArrivalOrder): boolean {
+    if (!super.takeOver(from)) return false
+    this.#sortedTo = 0
+    this.lookOn()
+    while (this.#sortMore());
+    return true
   }
 
   override giveBack(index: number, position: number, meta: number, priority: number, deadlineMs: number): void {
@@ -148,15 +170,16 @@ export class GroupOrder extends ArrivalOrder {
     setAside.push(index)
   }
 
-  /** False when there are none, or the contents of the next one are away. */
+  /** False when there are none, no more may be looked at, or the contents of the next one are away. */
   #sortMore(): boolean {
-    if (this.#sortedTo === Number.POSITIVE_INFINITY) return false
+    if (this.#sortedTo === Number.POSITIVE_INFINITY || this.#sortsLeft <= 0) return false
     const before = this.#sortedTo
     const indexes = this.near(before + 1, false, SORTED_AT_ONCE)
     for (const index of indexes) {
       if (!this.find(index) || !this.#contents.isHere(this.takenPosition as Position)) return this.#sortedTo > before
       if (!this.#lines.has(index)) this.#lines.add(index, this.#groupOf(this.takenPosition))
       this.#sortedTo = index
+      this.#sortsLeft -= 1
     }
     if (indexes.length < SORTED_AT_ONCE) this.#sortedTo = Number.POSITIVE_INFINITY
     return indexes.length > 0
