@@ -4,11 +4,20 @@ import { sectionOf } from '../../definitions/definition-document.ts'
 import type { Place } from '../../peers/gather.ts'
 import { ownDefinitions } from '../definitions/new-definitions.ts'
 import type { MigrationRecord } from '../migration-record.ts'
+import { keyOf } from '../name-key.ts'
 import { OldBroker } from '../rabbitmq/old-broker.ts'
 import { clearShovels } from './migration-shovels.ts'
 import { isWay, type NamedQueue, UNROUTED } from './way-exchanges.ts'
 
 const AT_ONCE = 16
+const ROUNDS_MAX = 3
+/**
+ * One after the other. The queue keeps what the exchanges cannot route; and in RabbitMQ 3.10 a queue may crash when it is deleted at the same
+ * time as an exchange that it is bound to.
+ */
+const KINDS = ['exchanges', 'queues'] as const
+
+type Way = NamedQueue & { readonly kind: (typeof KINDS)[number] }
 
 /** Resolves to what stays, which harms nobody. */
 export async function clearWays(place: Place, record: MigrationRecord): Promise<Result<readonly string[], string>> {
@@ -31,24 +40,42 @@ async function clearHere({ app }: Place): Promise<readonly string[]> {
   return kept
 }
 
+/**
+ * What is gone is told by its definitions, not by its answers: RabbitMQ 3.10 says that it has deleted a queue whose process has crashed over
+ * it, and starts that again; and what was deleted may have lost its answer.
+ */
 async function clearThere({ api }: MigrationRecord): Promise<readonly string[]> {
   const found = OldBroker.at(api)
   if (!found.ok) return [found.error]
   const old = found.value
-  const definitions = await old.definitions()
-  if (!definitions.ok) return [`what the migration made there stays there: ${definitions.error}`]
-  const named = (section: string): readonly NamedQueue[] =>
-    sectionOf(definitions.value, section)
-      .filter(isWay)
-      .map(({ vhost, name }) => ({ vhost: String(vhost), name: String(name) }))
-  const kept: string[] = []
-  // The queue last: it keeps what the exchanges cannot route.
-  for (const kind of ['exchanges', 'queues'] as const) {
-    const all = named(kind)
-    for (let at = 0; at < all.length; at += AT_ONCE) {
-      const outcomes = await Promise.all(all.slice(at, at + AT_ONCE).map((one) => old.remove(kind, one)))
-      kept.push(...outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error])))
-    }
+  const refusals = new Map<string, string>()
+  for (let round = 0; ; round += 1) {
+    const definitions = await old.definitions()
+    if (!definitions.ok) return [`what the migration made there may stay there: ${definitions.error}`]
+    const left = KINDS.flatMap((kind) =>
+      sectionOf(definitions.value, kind)
+        .filter(isWay)
+        .map(({ vhost, name }) => ({ kind, vhost: String(vhost), name: String(name) })),
+    )
+    if (left.length === 0 || round === ROUNDS_MAX)
+      return left.map(({ kind, vhost, name }) => {
+        const reason = refusals.get(keyOf(kind, vhost, name)) ?? 'it was deleted, and is still there'
+        return `${kind.slice(0, -1)} "${name}" in vhost "${vhost}" stays there: ${reason}`
+      })
+    for (const kind of KINDS)
+      await removeAll(
+        old,
+        left.filter((way) => way.kind === kind),
+        refusals,
+      )
   }
-  return kept
+}
+
+/** `refusals` gets the last one of each, by `keyOf` kind, vhost and name. */
+async function removeAll(old: OldBroker, ways: readonly Way[], refusals: Map<string, string>): Promise<void> {
+  const remove = async ({ kind, vhost, name }: Way): Promise<void> => {
+    const removed = await old.remove(kind, { vhost, name })
+    if (!removed.ok) refusals.set(keyOf(kind, vhost, name), removed.error)
+  }
+  for (let at = 0; at < ways.length; at += AT_ONCE) await Promise.all(ways.slice(at, at + AT_ONCE).map(remove))
 }

@@ -110,7 +110,7 @@ export class OldBroker {
   async remove(kind: 'queues' | 'exchanges', { vhost, name }: NamedQueue): Promise<Result<void, string>> {
     const path = [vhost, name].map(encodeURIComponent).join('/')
     const answer = await this.#ask(`/${kind}/${path}${kind === 'queues' ? '?if-empty=true' : ''}`, { method: 'DELETE' })
-    return answer.ok ? ok(undefined) : fail(`${kind.slice(0, -1)} "${name}" stays there: ${answer.error}`)
+    return answer.ok ? ok(undefined) : answer
   }
 
   /** Their numbers are up to five seconds old. */
