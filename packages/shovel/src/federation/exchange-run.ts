@@ -4,7 +4,6 @@
  * that nothing is missed.
  */
 import { type FieldTable, longstr, plainToTable, tableToPlain } from '@warren/codec'
-import type { Timer } from '@warren/kernel'
 import type { BindingRecord, ExchangeRecord } from '@warren/model'
 import { consume, isExchange } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
@@ -33,7 +32,6 @@ export class ExchangeRun implements Run {
   readonly #bound = new Map<string, { readonly routingKey: string; readonly arguments: FieldTable }>()
   #inner = ''
   #source: ClientConnection | undefined
-  #nextCheck: Timer | undefined
   #binding: Promise<void> = Promise.resolve()
 
   constructor(subject: LinkSubject, parts: FederationParts, read: ReadExchange, news: RunNews<string>) {
@@ -45,7 +43,6 @@ export class ExchangeRun implements Run {
   }
 
   stop(): void {
-    this.#nextCheck?.cancel()
     this.#link.stop()
   }
 
@@ -192,9 +189,7 @@ export class ExchangeRun implements Run {
 
   async #check(source: ClientConnection): Promise<void> {
     while (!this.#link.isOver) {
-      await new Promise<void>((wake) => {
-        this.#nextCheck = this.#parts.timers.after(CHECK_MS, wake)
-      })
+      await this.#link.rest(CHECK_MS)
       if (!(await isExchange(source, this.#inner))) throw new Error('what it had made upstream was deleted')
     }
   }

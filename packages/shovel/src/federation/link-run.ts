@@ -1,5 +1,6 @@
 /** What a run of a federation link is, of an exchange or of a queue: its connections, what carries between them, and its end. */
 import type { BasicProperties } from '@warren/codec'
+import type { Timer } from '@warren/kernel'
 import { Carrier } from '../carrying/carrier.ts'
 import { Publisher, type PublishRules } from '../carrying/publisher.ts'
 import { askForConfirms } from '../client/channel-calls.ts'
@@ -20,6 +21,7 @@ export class LinkRun {
   readonly #news: RunNews<string>
   readonly #connections: RunConnections
   #carrier: Carrier | undefined
+  #rest: Timer | undefined
   #isOver = false
 
   constructor(subject: LinkSubject, parts: FederationParts, news: RunNews<string>) {
@@ -73,8 +75,16 @@ export class LinkRun {
     work.catch((error: unknown) => this.#end(textOf(error)))
   }
 
+  /** One at a time. Never resolves once the run is over, and leaves no timer that would keep the process. */
+  rest(forMs: number): Promise<void> {
+    return new Promise((wake) => {
+      if (!this.#isOver) this.#rest = this.#parts.timers.after(forMs, wake)
+    })
+  }
+
   stop(): void {
     this.#isOver = true
+    this.#rest?.cancel()
     this.#carrier?.stop()
     this.#connections.close()
   }

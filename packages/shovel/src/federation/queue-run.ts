@@ -66,7 +66,7 @@ export class QueueRun implements Run {
       else if (!isHungry && isConsuming)
         await source.call({ kind: 'basic.cancel', consumerTag, noWait: false }, 'basic.cancel-ok')
       isConsuming = isHungry
-      await new Promise<void>((wake) => this.#parts.timers.after(LOOK_MS, wake))
+      await this.#link.rest(LOOK_MS)
     }
   }
 }
