@@ -19,6 +19,7 @@ export function* troubleTrials(pair: Pair): Iterable<Trial> {
   const inward = (name: string): Way => ({ runner, from: rabbitmq, to: runner, name })
   yield ['from a quorum queue to a full queue', () => refused(inward('refused'))]
   yield ['from a quorum queue to an exchange that is not there yet', () => misdirected(inward('misdirected'))]
+  yield ['from a quorum queue to a broker that closes the channel', () => closedOver(inward('closed-over'))]
   yield ['to a RabbitMQ that blocks its publishers', () => blocked(pair)]
   for (const [from, to] of [[runner, rabbitmq] as const, [rabbitmq, runner] as const])
     for (const victim of [from, to]) {
@@ -51,6 +52,28 @@ async function misdirected(way: Way): Promise<string> {
       await channel.assertExchange(name, 'fanout', { alternateExchange: 'amq.fanout' })
     })
     return `${FEW} came, ${await to.takeAll(name, FEW, { timeoutMs: 10_000 })} twice`
+  })
+}
+
+/** Over the `user_id` of one message, until its user is an impersonator; then over none of those that follow. */
+async function closedOver(way: Way): Promise<string> {
+  const { from, to, name } = way
+  await from.declare(name, ofType('quorum'))
+  await from.work(async (channel) => {
+    channel.sendToQueue(name, Buffer.from(String(FEW)), { userId: 'guest' })
+    await channel.waitForConfirms()
+  })
+  await from.fill(name, FEW)
+  await to.declare(name)
+  await to.ask('PUT', `/users/${name}`, { password: 'p', tags: '' })
+  await to.ask('PUT', `/permissions/%2F/${name}`, { configure: '.*', write: '.*', read: '.*' })
+  const more = { 'dest-uri': to.uri().replace('guest:guest', `${name}:p`), 'reconnect-delay': 0.1 }
+  return withShovel(way, more, async () => {
+    await sleep(TROUBLE_MS)
+    await to.ask('PUT', `/users/${name}`, { password: 'p', tags: 'impersonator' })
+    const twice = await to.takeAll(name, FEW + 1, { timeoutMs: 10_000 })
+    await from.fill(name, LARGE.count)
+    return `${FEW + 1} came, ${twice} twice; then ${LARGE.count}, ${await to.takeAll(name, LARGE.count)} twice`
   })
 }
 

@@ -7,6 +7,9 @@
  * C3 What this process holds is bounded: as long as the one broker does not take what was sent, nothing is read from the other.
  * C4 A message that is refused is given back once at most: its queue may drop what comes back too often, as quorum queues of RabbitMQ 4 do
  *    after 20 times. When it comes again a copy is kept, and that is published until it is taken. These are the exception to C1.
+ * C5 Nor is a message given back again and again over which the destination closes the channel. After that has happened once, the next carrier
+ *    is wary: it is handed one message at a time, so that it is known which one it is, and the source has nothing to get rid of meanwhile.
+ *    That one stays with it, and its copy is published on new connections until one takes it.
  */
 import { NACK_REQUEUE, SETTLEMENT_FRAME_BYTES, SETTLEMENT_MULTIPLE, writeAck, writeNack } from '@warren/codec'
 import type { Clock, Timer, Timers } from '@warren/kernel'
@@ -16,6 +19,14 @@ import { OpenTags } from './open-tags.ts'
 import type { Publisher } from './publisher.ts'
 import { Repeats } from './repeats.ts'
 import { Tally } from './tally.ts'
+
+/** Whoever has a wary carrier (C5); its source has a prefetch count of 1, and confirms are waited for. */
+export interface WaryOwner {
+  /** The destination has closed over a message, which waits for `goOn`. */
+  held(reason: string): void
+  /** Once: a message that came for the first time has arrived, and so have those that were given back. It takes any number now. */
+  passed(): void
+}
 
 export interface CarrierOptions {
   readonly source: ClientConnection
@@ -30,6 +41,8 @@ export interface CarrierOptions {
   readonly clock: Clock
   /** Of earlier runs as well; undefined: nobody asks for it. */
   readonly tally: Tally | undefined
+  /** Undefined: the end of the destination is that of the carrier. */
+  readonly wary: WaryOwner | undefined
   /** Once: the reason, or undefined when the limit has been reached. Both connections are still to be closed. */
   ended(reason: string | undefined): void
 }
@@ -43,12 +56,14 @@ const DRAIN_MS = 1_000
 
 export class Carrier {
   readonly #options: CarrierOptions
+  #destination: ClientConnection
+  #wary: WaryOwner | undefined
   #isOver = false
   #isBlocked = false
   /** Since a refusal. */
   #rest: Timer | undefined
   #lastTag = 0
-  readonly #open = new OpenTags()
+  #open = new OpenTags()
   readonly #repeats = new Repeats()
   #wasRefused = false
   readonly #tally: Tally
@@ -58,6 +73,8 @@ export class Carrier {
 
   constructor(options: CarrierOptions) {
     this.#options = options
+    this.#destination = options.destination
+    this.#wary = options.wary
     this.#tally = options.tally ?? new Tally()
     options.destination.listen(this.#destinationOwner())
     options.source.listen(this.#sourceOwner())
@@ -95,6 +112,17 @@ export class Carrier {
     this.#drainTimer = this.#options.timers.after(DRAIN_MS, () => this.stop())
   }
 
+  /** After `held`: with a new connection that confirms. */
+  goOn(destination: ClientConnection): void {
+    if (destination.frameBytesMax < this.#destination.frameBytesMax)
+      this.#end('the destination: it takes smaller frames than before')
+    if (this.#isOver) return
+    this.#destination = destination
+    this.#repeat()
+    destination.listen(this.#destinationOwner())
+    this.#keepPace()
+  }
+
   /** Deliveries. */
   get #unsettled(): number {
     return this.#open.size + this.#repeats.waiting
@@ -105,7 +133,8 @@ export class Carrier {
       delivered: (tag, buffer, addressStart, addressEnd, header, end) => {
         // What is beyond the limit goes back in the end.
         if (this.#isOver || this.#drained !== undefined || tag > (this.#options.limit ?? tag)) return
-        const { destination, publisher, source } = this.#options
+        const { publisher, source } = this.#options
+        const destination = this.#destination
         const tally = this.#tally
         const start = destination.out.length
         publisher.publish(destination.out, destination.frameBytesMax, buffer, addressStart, addressEnd, header, end)
@@ -118,7 +147,7 @@ export class Carrier {
         if (destination.out.length > UNSENT_BYTES_MAX) destination.flush()
       },
       turnEnded: () => {
-        this.#options.destination.flush()
+        this.#destination.flush()
         if (this.#options.ackMode !== 'on-confirm') this.#settleSent()
         this.#keepPace()
       },
@@ -146,6 +175,7 @@ export class Carrier {
         this.#options.source.flush()
         this.#keepPace()
         this.#checkLimit()
+        if (this.#wary !== undefined) this.#checkPassed(this.#wary)
         if (this.#drained !== undefined && this.#open.size === 0) this.stop()
       },
       blocked: (isBlocked) => {
@@ -153,13 +183,36 @@ export class Carrier {
         this.#keepPace()
       },
       drained: () => this.#keepPace(),
-      lost: (reason) => this.#end(`the destination: ${reason}`),
+      lost: (reason) => this.#destinationLost(`the destination: ${reason}`),
     }
+  }
+
+  /** C5. */
+  #destinationLost(reason: string): void {
+    const wary = this.#isOver || this.#drained !== undefined ? undefined : this.#wary
+    if (wary === undefined || !this.#destination.wasRefused || this.#unsettled !== 1) {
+      this.#end(reason)
+      return
+    }
+    this.#rest?.cancel()
+    this.#rest = undefined
+    this.#isBlocked = false
+    this.#repeats.restart(this.#lastTag)
+    this.#open = new OpenTags()
+    wary.held(reason)
+  }
+
+  /** What was given back is at the head of its queue. */
+  #checkPassed(wary: WaryOwner): void {
+    if (this.#isOver || this.#lastTag === 0 || this.#unsettled > 0 || this.#options.source.isRedelivered) return
+    this.#wary = undefined
+    wary.passed()
   }
 
   /** Of the delivery that is being told (C4). With a limit nothing can be given back, for what is given is counted. */
   #needsCopy(): boolean {
     const { source, limit, ackMode } = this.#options
+    if (this.#wary !== undefined) return true
     return limit === undefined ? this.#wasRefused && source.isRedelivered : ackMode === 'on-confirm'
   }
 
@@ -236,7 +289,7 @@ export class Carrier {
   }
 
   #repeat(): void {
-    const { destination } = this.#options
+    const destination = this.#destination
     for (const frames of this.#repeats.repeat(this.#lastTag)) {
       destination.out.range(frames, 0, frames.length)
       this.#open.open()
@@ -247,8 +300,8 @@ export class Carrier {
   /** C3. */
   #keepPace(): void {
     if (this.#isOver) return
-    const { source, destination } = this.#options
-    const hasRoom = Math.max(destination.unsentBytes, this.#repeats.bytes) <= UNSENT_BYTES_MAX
+    const { source } = this.#options
+    const hasRoom = Math.max(this.#destination.unsentBytes, this.#repeats.bytes) <= UNSENT_BYTES_MAX
     if (hasRoom && !this.#isBlocked && this.#rest === undefined) source.resume()
     else source.pause()
   }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { Repeats } from './repeats.ts'
 
 test('each publish is known by its delivery, however often and in whatever order others are refused', () => {
-  const step = fc.tuple(fc.constantFrom('plain', 'kept', 'confirm', 'refuse', 'repeat'), fc.nat())
+  const step = fc.tuple(fc.constantFrom('plain', 'kept', 'confirm', 'refuse', 'repeat', 'restart'), fc.nat())
   const property = fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
     const repeats = new Repeats()
     const open = new Map<number, number>()
@@ -19,7 +19,11 @@ test('each publish is known by its delivery, however often and in whatever order
         publish(lastTag)
         if (kind === 'kept') repeats.keep(lastTag, Buffer.from(String(lastTag)))
       } else if (kind === 'repeat') for (const frames of repeats.repeat(lastTag)) publish(Number(frames.toString()))
-      else if (number !== undefined) {
+      else if (kind === 'restart') {
+        repeats.restart(lastTag)
+        open.clear()
+        published = 0
+      } else if (number !== undefined) {
         if (kind === 'refuse' && repeats.has(number)) repeats.refuse(number)
         else repeats.confirm(number)
         open.delete(number)

@@ -18,7 +18,7 @@ export class Repeats {
   #count = 0
   #bytes = 0
 
-  /** How many publishes were repeated ones. */
+  /** By how many the numbers of publishes are ahead of the tags: those that were repeated, less those of earlier channels. */
   get count(): number {
     return this.#count
   }
@@ -80,6 +80,13 @@ export class Repeats {
       this.#sent.set(lastTag + this.#count, copy)
     }
     return copies.map(({ frames }) => frames)
+  }
+
+  /** Publishes are counted from 1 again, as on a new channel; all copies wait. `lastTag`: as for `repeat`. */
+  restart(lastTag: number): void {
+    for (const number of [...this.#sent.keys()]) this.refuse(number)
+    this.#numbers = []
+    this.#count = -lastTag
   }
 
   /** No publish up to `number` is open. */

@@ -92,6 +92,11 @@ export class ClientConnection {
     return this.#reader.isRedelivered
   }
 
+  /** The broker has ended it over something that it was sent. */
+  get wasRefused(): boolean {
+    return this.#failure instanceof Refused && !this.#failure.isForced
+  }
+
   /** Octets that this process holds for the broker. */
   get unsentBytes(): number {
     return this.#stream.unsentBytes + this.#out.length

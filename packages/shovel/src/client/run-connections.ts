@@ -9,7 +9,7 @@ type Parts = ConnectionParts & { readonly random: Random }
 export class RunConnections {
   readonly #name: string
   readonly #parts: Parts
-  readonly #all: ClientConnection[] = []
+  readonly #all = new Set<ClientConnection>()
   #isClosed = false
 
   /** `name`: what brokers list them by. */
@@ -29,16 +29,21 @@ export class RunConnections {
         continue
       }
       const connection = new ClientConnection(address.value, this.#name, this.#parts)
-      this.#all.push(connection)
+      this.#all.add(connection)
       try {
         await connection.open()
         return connection
       } catch (error) {
-        connection.close()
+        this.drop(connection)
         refusal = error
       }
     }
     throw refusal
+  }
+
+  drop(connection: ClientConnection): void {
+    connection.close()
+    this.#all.delete(connection)
   }
 
   /** Also what is still being opened. */

@@ -56,7 +56,7 @@ export class LinkRun {
     const trusted = (properties: BasicProperties): BasicProperties =>
       trustsUserId ? properties : { ...properties, userId: undefined }
     this.#carrier = new Carrier({
-      ...{ ...ends, ackMode, prefetch, limit: undefined, tally: undefined },
+      ...{ ...ends, ackMode, prefetch, limit: undefined, tally: undefined, wary: undefined },
       ...{ timers: this.#parts.timers, clock: this.#parts.clock },
       publisher: new Publisher({
         ...rules,

@@ -21,8 +21,8 @@ export interface RecurringOptions<Facts, Begun extends Run> {
   readonly clock: Clock
   /** Before it is tried again; 0: it is not. */
   readonly pauseMs: number
-  /** It tells nothing before it has returned. */
-  begin(news: RunNews<Facts>): Begun
+  /** It tells nothing before it has returned. `waiting`: for a next attempt that the run makes itself. */
+  begin(news: RunNews<Facts> & { waiting(reason: string): void }): Begun
 }
 
 export class RecurringRun<Facts, Begun extends Run> {
@@ -66,6 +66,7 @@ export class RecurringRun<Facts, Begun extends Run> {
     this.#become({ kind: 'starting' })
     this.#run = this.#options.begin({
       running: (facts) => this.#become({ kind: 'running', facts }),
+      waiting: (reason) => this.#become({ kind: 'terminated', reason }),
       interrupted: (reason) => {
         const { pauseMs, timers } = this.#options
         this.#run = undefined

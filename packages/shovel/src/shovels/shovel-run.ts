@@ -1,6 +1,7 @@
 /** One time that a shovel works: from the first connection to the first thing that goes wrong, or until it has done what it was to do. */
 import { plainToTable } from '@warren/codec'
-import { Carrier } from '../carrying/carrier.ts'
+import type { Timer } from '@warren/kernel'
+import { Carrier, type CarrierOptions, type WaryOwner } from '../carrying/carrier.ts'
 import { Publisher } from '../carrying/publisher.ts'
 import type { Tally } from '../carrying/tally.ts'
 import { askForConfirms, consume, ensureQueue, findQueue, isExchange } from '../client/channel-calls.ts'
@@ -19,16 +20,23 @@ export interface ShovelIdentity {
 
 export interface RunOwner {
   running(sourceAddress: string, destinationAddress: string): void
-  /** Once, unless it is stopped. `left`: of a limited number. */
-  ended(end: { readonly reason: string | undefined; readonly left: number | undefined }): void
+  /** It keeps a message for its next attempt at the destination (C5). */
+  waiting(reason: string): void
+  /** Once, unless it is stopped. */
+  ended(end: Omit<Past, 'tally'> & { readonly reason: string | undefined }): void
 }
 
 /** What earlier runs leave behind. */
 export interface Past {
   /** Of a limited number. */
   readonly left: number | undefined
+  /** The destination has closed over a message that may not have arrived yet (C5). */
+  readonly isWary: boolean
   readonly tally: Tally
 }
+
+/** Of the consumer that is handed one message at a time. */
+const WARY_TAG = 'one-at-a-time'
 
 export class ShovelRun {
   readonly #identity: ShovelIdentity
@@ -38,7 +46,10 @@ export class ShovelRun {
   readonly #tally: Tally
   readonly #connections: RunConnections
   #carrier: Carrier | undefined
+  #destination: ClientConnection | undefined
+  #pause: Timer | undefined
   #limit: number | undefined
+  #isWary: boolean
   #isOver = false
 
   constructor(identity: ShovelIdentity, settings: ShovelSettings, past: Past, parts: LinkParts, owner: RunOwner) {
@@ -47,9 +58,10 @@ export class ShovelRun {
     this.#parts = parts
     this.#owner = owner
     this.#limit = past.left
+    this.#isWary = past.isWary
     this.#tally = past.tally
     this.#connections = new RunConnections(`Shovel ${identity.name}`, parts)
-    this.#begin().catch((error: unknown) => this.#end(textOf(error)))
+    this.#watch(this.#begin())
   }
 
   get isBlocked(): boolean {
@@ -59,6 +71,7 @@ export class ShovelRun {
   /** What is under way is settled first, if that does not take long. */
   stop(): void {
     this.#isOver = true
+    this.#pause?.cancel()
     if (this.#carrier === undefined) this.#connections.close()
     else this.#carrier.drain(() => this.#connections.close())
   }
@@ -70,7 +83,6 @@ export class ShovelRun {
       named('destination', this.#connections.connect(to.addresses)),
     ])
     await named('destination', this.#openTarget(destination))
-    await askForConfirms(destination, ackMode)
     const { queue, ready } = await named('source', this.#openOrigin(source))
     this.#setLimit(ready)
     if (this.#isOver) return
@@ -78,15 +90,51 @@ export class ShovelRun {
       this.#end(undefined)
       return
     }
-    this.#carry(source, destination)
-    const consumer = { queue, ackMode, prefetch: from.prefetch, consumerTag: '' }
-    await consume(source, { ...consumer, arguments: plainToTable(from.consumerArguments) })
+    const consumer = { queue, ackMode, consumerTag: '', arguments: plainToTable(from.consumerArguments) }
+    const widen = async (): Promise<void> => {
+      // In this order, for a queue may go with its last consumer.
+      await consume(source, { ...consumer, prefetch: from.prefetch })
+      await source.call({ kind: 'basic.cancel', consumerTag: WARY_TAG, noWait: false }, 'basic.cancel-ok')
+    }
+    this.#carry({ source, destination }, this.#isWary ? this.#waryOwner(source, widen) : undefined)
+    const first = this.#isWary ? { prefetch: 1, consumerTag: WARY_TAG } : { prefetch: from.prefetch }
+    await consume(source, { ...consumer, ...first })
     if (!this.#isOver) this.#owner.running(source.address.shown, destination.address.shown)
+  }
+
+  #waryOwner(source: ClientConnection, widen: () => Promise<void>): WaryOwner {
+    return {
+      held: (reason) => {
+        this.#pause = this.#parts.timers.after(this.#settings.reconnectMs, () => this.#watch(this.#reconnect(source)))
+        this.#owner.waiting(reason)
+      },
+      passed: () => {
+        this.#isWary = false
+        this.#watch(named('source', widen()))
+      },
+    }
+  }
+
+  /** A destination that cannot be worked with at all ends the run: the next one takes nothing until it can. */
+  async #reconnect(source: ClientConnection): Promise<void> {
+    if (this.#destination !== undefined) this.#connections.drop(this.#destination)
+    const destination = await named('destination', this.#connections.connect(this.#settings.destination.addresses))
+    await named('destination', this.#openTarget(destination))
+    if (this.#isOver) return
+    this.#destination = destination
+    this.#owner.running(source.address.shown, destination.address.shown)
+    this.#carrier?.goOn(destination)
+  }
+
+  /** The run ends if `work` fails. */
+  #watch(work: Promise<void>): void {
+    work.catch((error: unknown) => this.#end(textOf(error)))
   }
 
   /** C4: each attempt to publish to an exchange that is not there would give back all that is under way. */
   async #openTarget(destination: ClientConnection): Promise<void> {
-    const { destination: to, reconnectMs } = this.#settings
+    const { destination: to, reconnectMs, ackMode } = this.#settings
+    await askForConfirms(destination, ackMode)
     if (to.queue !== undefined) await openQueue(destination, { ...to, queue: to.queue, arguments: to.queueArguments })
     if (!to.exchange || reconnectMs === 0) return
     const isThere = await isExchange(destination, to.exchange).catch((error: unknown) => {
@@ -117,16 +165,17 @@ export class ShovelRun {
     else this.#limit ??= endsAfter
   }
 
-  #carry(source: ClientConnection, destination: ClientConnection): void {
+  #carry({ source, destination }: Pick<CarrierOptions, 'source' | 'destination'>, wary: WaryOwner | undefined): void {
     const { source: from, destination: to, ackMode } = this.#settings
     const { timers, clock } = this.#parts
     const station = {
       ...{ ...this.#identity, clusterName: this.#parts.clusterName() },
       ...{ sourceAddress: source.address.shown, destinationAddress: destination.address.shown },
     }
+    this.#destination = destination
     this.#carrier = new Carrier({
       ...{ source, destination, ackMode, limit: this.#limit, prefetch: from.prefetch, timers, clock },
-      tally: this.#tally,
+      ...{ tally: this.#tally, wary },
       publisher: new Publisher({
         ...{ exchange: to.exchange, routingKey: to.routingKey, isMandatory: to.queue !== undefined },
         rewrite: propertiesRewriter(this.#settings, station, () => clock.wallMs()),
@@ -138,10 +187,12 @@ export class ShovelRun {
   #end(reason: string | undefined): void {
     if (this.#isOver) return
     const left = this.#limit === undefined ? undefined : this.#limit - (this.#carrier?.arrived ?? 0)
+    const wasClosedOver = this.#settings.ackMode === 'on-confirm' && this.#destination?.wasRefused === true
     this.#isOver = true
+    this.#pause?.cancel()
     this.#carrier?.stop()
     this.#connections.close()
-    this.#owner.ended({ reason, left })
+    this.#owner.ended({ reason, left, isWary: this.#isWary || wasClosedOver })
   }
 }
 

@@ -3,7 +3,7 @@ import type { Tally } from '../carrying/tally.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 import type { LinkParts } from './link-parts.ts'
 import { RecurringRun } from './recurring-run.ts'
-import { type ShovelIdentity, ShovelRun } from './shovel-run.ts'
+import { type Past, type ShovelIdentity, ShovelRun } from './shovel-run.ts'
 import type { ShovelStatus } from './shovel-status.ts'
 
 /** Addresses of those that it runs between. */
@@ -23,23 +23,32 @@ export class Shovel {
   readonly #identity: ShovelIdentity
   readonly #settings: ShovelSettings
   readonly #life: RecurringRun<Ends, ShovelRun>
-  #left: number | undefined
+  #past: Past
 
   constructor(identity: ShovelIdentity, settings: ShovelSettings, parts: LinkParts, { tally, done }: ShovelOwner) {
     this.#identity = identity
     this.#settings = settings
+    this.#past = { left: undefined, isWary: false, tally }
     const { timers, clock, log } = parts
     const { reconnectMs: pauseMs } = settings
     this.#life = new RecurringRun<Ends, ShovelRun>({
       ...{ timers, clock, pauseMs },
-      begin: ({ running, interrupted }) =>
-        new ShovelRun(identity, settings, { left: this.#left, tally }, parts, {
+      begin: ({ running, waiting, interrupted }) =>
+        new ShovelRun(identity, settings, this.#past, parts, {
           running: (source, destination) => {
             log.info('shovel runs', { ...identity, source, destination })
             running({ source, destination })
           },
-          ended: ({ reason, left }) => {
-            this.#left = left
+          waiting: (reason) => {
+            log.warn('shovel keeps a message that its destination does not take', {
+              ...identity,
+              reason,
+              againInMs: pauseMs,
+            })
+            waiting(reason)
+          },
+          ended: ({ reason, left, isWary }) => {
+            this.#past = { left, isWary, tally }
             if (reason === undefined) {
               done()
               return
