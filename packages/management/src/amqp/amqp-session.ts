@@ -19,6 +19,7 @@ import {
   PROTOCOL_HEADER,
   readU64,
 } from '@warren/codec'
+import type { Timers } from '@warren/kernel'
 import type { AppControl, ClientLink } from '@warren/operations'
 import { AmqpRefusal } from './amqp-refusal.ts'
 
@@ -55,11 +56,16 @@ type OpenContent = { readonly method: Method; properties: BasicProperties; bytes
 export class AmqpSession {
   readonly #scanner = new FrameScanner(FRAME_MAX)
   readonly #received: Received[] = []
+  readonly #timers: Timers
   #link: ClientLink | undefined
   #waiting: Waiting | undefined
   #failure: Error | undefined
   #content: OpenContent | undefined
   #frameMax = FRAME_MAX
+
+  private constructor(timers: Timers) {
+    this.#timers = timers
+  }
 
   /** Logs in, runs `work` on an open channel, and closes. Rejects with AmqpRefusal when the broker says no. */
   static async run<Value>(
@@ -77,7 +83,7 @@ export class AmqpSession {
 
   /** For whoever closes it. Rejects as `run`. */
   static async open(app: AppControl, login: AmqpLogin): Promise<AmqpSession> {
-    const session = new AmqpSession()
+    const session = new AmqpSession(app.timers)
     try {
       await session.#open(app, login)
       return session
@@ -118,11 +124,11 @@ export class AmqpSession {
     if (received !== undefined) return Promise.resolve(received)
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
     return new Promise((resolve, reject) => {
-      const late = setTimeout(() => this.#fail(new Error('the broker did not answer in time')), ANSWER_MS)
+      const late = this.#timers.after(ANSWER_MS, () => this.#fail(new Error('the broker did not answer in time')))
       const settled =
         <Value>(settle: (value: Value) => void) =>
         (value: Value): void => {
-          clearTimeout(late)
+          late.cancel()
           settle(value)
         }
       this.#waiting = { resolve: settled(resolve), reject: settled(reject) }
@@ -136,13 +142,13 @@ export class AmqpSession {
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
     return new Promise((resolve, reject) => {
       const end = (settle: () => void): void => {
-        clearTimeout(late)
+        late.cancel()
         unwanted.removeEventListener('abort', giveUp)
         this.#waiting = undefined
         settle()
       }
       const giveUp = (): void => end(() => resolve(undefined))
-      const late = setTimeout(giveUp, waitMs)
+      const late = this.#timers.after(waitMs, giveUp)
       unwanted.addEventListener('abort', giveUp)
       this.#waiting = {
         resolve: (next) => end(() => resolve(next)),

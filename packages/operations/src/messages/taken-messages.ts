@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import type { Unavailable } from '@warren/cluster'
-import { ok, type Result } from '@warren/kernel'
+import { ok, type Result, type Timer, type Timers } from '@warren/kernel'
 import { PEER_TIMEOUT_MS, type Place } from '../peers/gather.ts'
 
 /** By the numbers of the messages in their batch; `all` for those that are left. */
@@ -32,7 +32,12 @@ export type SettledBatch = { readonly left: number } | { readonly refusal: strin
 const BATCHES_MAX = 1_000
 
 export class TakenMessages {
-  readonly #batches = new Map<string, { readonly batch: TakenBatch; readonly timer: NodeJS.Timeout }>()
+  readonly #batches = new Map<string, { readonly batch: TakenBatch; readonly timer: Timer }>()
+  readonly #timers: Timers
+
+  constructor(timers: Timers) {
+    this.#timers = timers
+  }
 
   /** False when too many wait for their answers. */
   get hasRoom(): boolean {
@@ -42,7 +47,7 @@ export class TakenMessages {
   /** The token to answer with, until that time has passed. */
   add(node: string, batch: TakenBatch, timeMs: number): string {
     const token = `${randomUUID()}.${node}`
-    const timer = setTimeout(() => this.#end(token), timeMs).unref()
+    const timer = this.#timers.after(timeMs, () => this.#end(token))
     this.#batches.set(token, { batch, timer })
     return token
   }
@@ -65,7 +70,7 @@ export class TakenMessages {
   #end(token: string): void {
     const known = this.#batches.get(token)
     if (known === undefined) return
-    clearTimeout(known.timer)
+    known.timer.cancel()
     this.#batches.delete(token)
     known.batch.release()
   }

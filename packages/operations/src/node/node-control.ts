@@ -24,7 +24,7 @@ import type {
   SeenFacts,
 } from '@warren/broker'
 import type { ForgetError, Unavailable } from '@warren/cluster'
-import type { Incarnation, NodeId, NodeName, QueueUid, Result } from '@warren/kernel'
+import type { Incarnation, NodeId, NodeName, QueueUid, Result, Timers } from '@warren/kernel'
 import type {
   Command,
   CommandOk,
@@ -224,6 +224,8 @@ export interface AppControl {
   ledQueues(): Iterable<QueueSight>
   /** What this node is about for operators. */
   readonly jobs: Jobs
+  /** For what is done in the name of clients; they keep no process alive. */
+  readonly timers: Timers
   /** Over HTTP, at this node. */
   readonly taken: TakenMessages
   /** Those that run on this node. */

@@ -23,6 +23,7 @@ import { type Command, type CommandOk, type DomainError, Metadata, type QueueRec
 import { type AppControl, Jobs, type LeaderStatistics, type PeerQuery, TakenMessages } from '@warren/operations'
 import type { Json } from '@warren/rpc'
 import type { CarriedReport, ShovelStatus } from '@warren/shovel'
+import { BACKGROUND_TIMERS } from '../platform/node-clock.ts'
 
 export const NAMES = { a: 'rabbit@a' as NodeName, b: 'rabbit@b' as NodeName }
 export const IDS = { a: 'id-a' as NodeId, b: 'id-b' as NodeId }
@@ -175,7 +176,8 @@ export class FakeApp implements AppControl {
     return []
   }
   readonly jobs = new Jobs()
-  readonly taken = new TakenMessages()
+  readonly timers = BACKGROUND_TIMERS
+  readonly taken = new TakenMessages(this.timers)
   shovelStatuses: readonly ShovelStatus[] = []
   carriedReport: CarriedReport = { sinceMs: 0, links: [] }
   readonly restartedShovels: string[] = []

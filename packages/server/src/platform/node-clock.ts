@@ -17,6 +17,15 @@ export const NODE_TIMERS: Timers = {
   },
 }
 
+/** The process may end before they are due. */
+export const BACKGROUND_TIMERS: Timers = {
+  ...NODE_TIMERS,
+  after(delayMs: number, callback: () => void): Timer {
+    const handle = setTimeout(callback, delayMs).unref()
+    return { cancel: () => clearTimeout(handle) }
+  },
+}
+
 export const NODE_RANDOM: Random = {
   next: () => Math.random(),
   below: (below: number) => Math.floor(Math.random() * below),

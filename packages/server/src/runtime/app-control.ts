@@ -38,6 +38,7 @@ import {
   TakenMessages,
 } from '@warren/operations'
 import type { Json } from '@warren/rpc'
+import { BACKGROUND_TIMERS } from '../platform/node-clock.ts'
 import { type Application, awaited } from './application.ts'
 import { connectInside } from './management/inner-transport.ts'
 import { nodeTotals } from './management/node-totals.ts'
@@ -58,7 +59,8 @@ export interface RunningAppOptions {
 export class RunningApp implements AppControl {
   readonly incarnation: Incarnation
   readonly jobs = new Jobs()
-  readonly taken = new TakenMessages()
+  readonly timers = BACKGROUND_TIMERS
+  readonly taken = new TakenMessages(this.timers)
   readonly #application: Application
   readonly #self: NodeId
 
@@ -173,7 +175,7 @@ export class RunningApp implements AppControl {
   }
 
   connect(client: InnerClient): ClientLink | undefined {
-    return this.#application.isPaused ? undefined : connectInside(this.#application.broker, client)
+    return this.#application.isPaused ? undefined : connectInside(this.#application.broker, client, this.timers)
   }
 
   listConnections(serials?: ReadonlySet<number>): Iterable<ConnectionFacts> {

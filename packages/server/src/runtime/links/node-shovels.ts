@@ -32,7 +32,7 @@ export interface NodeShovels {
 export function startShovels({ metadata, broker, self, log }: NodeShovelsOptions): NodeShovels {
   const mayRun = (): boolean => !metadata.status().isPaused
   const connect = (client: Parameters<typeof connectInside>[1]) =>
-    mayRun() ? connectInside(broker, client) : undefined
+    mayRun() ? connectInside(broker, client, NODE_TIMERS) : undefined
   const dialer: Dialer = {
     dial: (address, owner) =>
       address.host === undefined

@@ -1,10 +1,11 @@
 /** Both ends of a connection inside this process: the broker has one as its transport, an inner client the other. */
 import type { Broker, Transport } from '@warren/amqp'
 import type { Principal, TransportFacts } from '@warren/broker'
+import type { Timers } from '@warren/kernel'
 import type { ClientLink, InnerClient } from '@warren/operations'
 
-export function connectInside(broker: Broker, client: InnerClient): ClientLink {
-  const transport = new InnerTransport(client)
+export function connectInside(broker: Broker, client: InnerClient, timers: Timers): ClientLink {
+  const transport = new InnerTransport(client, timers)
   const connection = broker.accept(transport)
   transport.onBytes = (bytes) => connection.receive(bytes, bytes.length)
   transport.onClosed = () => connection.transportClosed(undefined)
@@ -20,6 +21,7 @@ class InnerTransport implements Transport, ClientLink {
   onBytes: (bytes: Buffer) => void = () => undefined
   onClosed: () => void = () => undefined
   readonly #client: InnerClient
+  readonly #timers: Timers
   readonly #toBroker: Buffer[] = []
   readonly #toClient: Written[] = []
   /** In bytes, as below. */
@@ -29,8 +31,9 @@ class InnerTransport implements Transport, ClientLink {
   #isClientPaused = false
   #isClosed = false
 
-  constructor(client: InnerClient) {
+  constructor(client: InnerClient, timers: Timers) {
     this.#client = client
+    this.#timers = timers
     this.vouchedUser = client.vouchedUser
     this.insider = client.insider
     this.facts = { peerHost: client.peerHost, peerPort: 0, host: client.peerHost, port: 0 }
@@ -43,7 +46,7 @@ class InnerTransport implements Transport, ClientLink {
   write(buffer: Buffer, done: () => void): void {
     this.#written += buffer.length
     this.#toClient.push({ buffer, done })
-    setImmediate(() => this.#handOver())
+    this.#timers.soon(() => this.#handOver())
   }
 
   pauseReading(): void {
@@ -52,18 +55,18 @@ class InnerTransport implements Transport, ClientLink {
 
   resumeReading(): void {
     this.#isPaused = false
-    setImmediate(() => this.#deliver())
+    this.#timers.soon(() => this.#deliver())
   }
 
   end(): void {
-    setImmediate(() => this.destroy())
+    this.#timers.soon(() => this.destroy())
   }
 
   destroy(): void {
     if (this.#isClosed) return
     this.#isClosed = true
     this.#toBroker.length = 0
-    setImmediate(() => {
+    this.#timers.soon(() => {
       this.#handOver()
       this.onClosed()
       this.#client.closed()
@@ -77,7 +80,7 @@ class InnerTransport implements Transport, ClientLink {
   send(bytes: Buffer): void {
     this.#unsent += bytes.length
     this.#toBroker.push(bytes)
-    setImmediate(() => this.#deliver())
+    this.#timers.soon(() => this.#deliver())
   }
 
   pause(): void {
@@ -86,7 +89,7 @@ class InnerTransport implements Transport, ClientLink {
 
   resume(): void {
     this.#isClientPaused = false
-    setImmediate(() => this.#handOver())
+    this.#timers.soon(() => this.#handOver())
   }
 
   close(): void {
