@@ -59,6 +59,8 @@ export class HeldBatch implements TakenBatch {
   readonly user: string
   readonly #session: AmqpSession
   readonly #left: Set<number>
+  /** Of the last answer. The session serves one caller at a time, and workers may answer for their parts at once. */
+  #turn: Promise<unknown> = Promise.resolve()
 
   constructor(user: string, session: AmqpSession, messages: readonly Received[]) {
     this.user = user
@@ -66,7 +68,17 @@ export class HeldBatch implements TakenBatch {
     this.#left = new Set(messages.map(tagOf))
   }
 
-  async settle({ ack, requeue, reject }: TakenAnswer): Promise<number | string> {
+  settle(answer: TakenAnswer): Promise<number | string> {
+    const settled = this.#turn.then(() => this.#settle(answer))
+    this.#turn = settled.catch(() => undefined) // Its own caller hears of it.
+    return settled
+  }
+
+  release(): void {
+    this.#session.close()
+  }
+
+  async #settle({ ack, requeue, reject }: TakenAnswer): Promise<number | string> {
     const named = [ack, requeue, reject].flatMap((tags) => (tags === 'all' ? [] : tags))
     const strange = named.find((tag, at) => !this.#left.has(tag) || named.indexOf(tag) !== at)
     if (strange !== undefined) return `there is no message ${strange} left, or it is named twice`
@@ -80,10 +92,6 @@ export class HeldBatch implements TakenBatch {
     // By its answer they have been carried out.
     await this.#session.call({ kind: 'basic.qos', prefetchSize: 0, prefetchCount: 0, global: false })
     return this.#left.size
-  }
-
-  release(): void {
-    this.#session.close()
   }
 
   /** `all`: those that nobody has named. */
