@@ -20,6 +20,8 @@ export class MirrorCluster {
   readonly nodes = new Map<NodeId, MirrorNode>()
   /** Nobody is taken for dead by mistake any more. */
   isHealed = false
+  /** 1 for a workload that goes on by promises. */
+  settleEvents = SETTLE_EVENTS
   /** After each event. */
   check: () => void = () => {}
   readonly #world: World
@@ -97,7 +99,7 @@ export class MirrorCluster {
       events += 1
       this.check()
       isEnded = isDone()
-      return isEnded || events % SETTLE_EVENTS === 0 || this.#isSomeoneStarting() || this.#isSomeoneReading()
+      return isEnded || events % this.settleEvents === 0 || this.#isSomeoneStarting() || this.#isSomeoneReading()
     }
     while (this.#world.run(untilMs, perEvent)) {
       await new Promise((resolve) => setImmediate(resolve))

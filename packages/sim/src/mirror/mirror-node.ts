@@ -36,7 +36,11 @@ export interface MirrorNodeHooks {
   readonly requests?: (node: MirrorNode) => NonNullable<ConsensusReplicaOptions['requests']>
   /** Before the queues open: what they may claim of what was recovered. Absent: all of it. */
   readonly recovered?: (node: MirrorNode, found: FoundAtStart) => Promise<RecoveredQueues>
+  /** Opens the queues, as a part of a whole broker. Absent: they are all that the node has. */
+  readonly open?: (node: MirrorNode, parts: QueueParts) => Pick<Application, 'turn' | 'directory'>
 }
+
+export type QueueParts = Omit<ConstructorParameters<typeof QueueDirectory>[0], 'turn'>
 
 export interface FoundAtStart {
   readonly metadata: Metadata
@@ -247,8 +251,7 @@ export class MirrorNode {
     const found = { metadata: replica.metadata, messageLog: opened.log, recovered: opened.recovered }
     const recovered = (await this.#hooks.recovered?.(this, found)) ?? opened.recovered
     if (process.life !== life) return
-    const turn = new Turn(process)
-    const directory = new QueueDirectory({
+    const parts: QueueParts = {
       ...{
         nodeId: this.id,
         incarnation: this.incarnation,
@@ -258,7 +261,6 @@ export class MirrorNode {
       },
       ...{
         recovered,
-        turn,
         clock: process,
         timers: process,
         random: this.#world.random,
@@ -266,8 +268,8 @@ export class MirrorNode {
       },
       unsyncedBytesMax: UNSYNCED_BYTES_MAX,
       watchEndings: (...gone) => this.#hooks.onGone?.(this, opened.log, ...gone),
-    })
-    directory.open()
+    }
+    const { turn, directory } = this.#hooks.open?.(this, parts) ?? openQueues(parts)
     this.application = { metadata: replica, turn, messageLog: opened.log, directory }
     this.#announce(replica)
   }
@@ -369,4 +371,11 @@ export class MirrorNode {
   #guard(promise: Promise<unknown>): void {
     promise.catch((error: unknown) => this.#failed(error))
   }
+}
+
+function openQueues(parts: QueueParts): Pick<Application, 'turn' | 'directory'> {
+  const turn = new Turn(parts.timers)
+  const directory = new QueueDirectory({ ...parts, turn })
+  directory.open()
+  return { turn, directory }
 }

@@ -1,0 +1,100 @@
+/**
+ * What programs are owed that publish and take messages over HTTP.
+ *
+ * H1 What was confirmed comes until somebody has acknowledged or rejected it, in time and with its token. Nothing comes that was not published,
+ *    or was called unroutable.
+ * H2 A token answers for the deliveries that it was given for: not for a later one of the same message, whoever leads its queue by then.
+ * H3 A token is unknown once its time has passed or its node has started anew, and to another user.
+ * H4 What comes again is marked so.
+ * H5 Where nothing fails, each answer in time is carried out, and a message comes again only when it was given back or its time has passed.
+ */
+import type { World } from '@warren/sim'
+
+/** One time that a program got a message. */
+export interface Delivery {
+  readonly id: string
+  readonly isRedelivered: boolean
+  /** When it was asked for; and the epoch of its queue that the node knew by then. No earlier leader has handed it out. */
+  readonly asked: { readonly atMs: number; readonly epoch: number }
+  /** When it came; and the epoch that its queue had by then. No later leader has handed it out. */
+  readonly came: { readonly atMs: number; readonly epoch: number }
+  /** It is the program's until then at least, if nothing fails. */
+  heldUntilMs: number
+}
+
+interface Entry {
+  fate: string
+  readonly deliveries: Delivery[]
+  /** By an answer that may have been carried out. */
+  mayBeGone: boolean
+  /** By one that was. */
+  isGone: boolean
+}
+
+export class HttpLedger {
+  readonly counts = { published: 0, confirmed: 0, came: 0, cameAgain: 0, answered: 0, lateAnswers: 0, outdated: 0 }
+  readonly #world: World
+  readonly #isFaultless: boolean
+  readonly #entries = new Map<string, Entry>()
+
+  constructor(world: World, isFaultless: boolean) {
+    this.#world = world
+    this.#isFaultless = isFaultless
+  }
+
+  /** Returns its id. */
+  publishing(): string {
+    this.counts.published += 1
+    const id = `m${this.counts.published}`
+    this.#entries.set(id, { fate: 'unknown', deliveries: [], mayBeGone: false, isGone: false })
+    return id
+  }
+
+  published(id: string, fate: string): void {
+    const entry = this.#entry(id)
+    entry.fate = fate
+    if (fate === 'confirmed') this.counts.confirmed += 1
+    if (fate === 'unroutable' && entry.deliveries.length > 0) this.#world.fail(`${id} has come, and is unroutable`)
+  }
+
+  came(delivery: Delivery): void {
+    const { id, isRedelivered, came } = delivery
+    const entry = this.#entry(id)
+    const { deliveries, fate, isGone } = entry
+    this.counts[deliveries.length === 0 ? 'came' : 'cameAgain'] += 1
+    if (fate === 'unroutable') this.#world.fail(`${id} comes, and was unroutable`) // H1
+    if (!isRedelivered && deliveries.some((earlier) => isBefore(earlier, delivery)))
+      this.#world.fail(`${id} comes again, and is not marked`) // H4
+    if (this.#isFaultless && isGone) this.#world.fail(`${id} comes again, and was answered for`) // H5
+    if (this.#isFaultless && deliveries.some(({ heldUntilMs }) => came.atMs < heldUntilMs))
+      this.#world.fail(`${id} comes again, and somebody has it`) // H5
+    deliveries.push(delivery)
+  }
+
+  /** An answer that ends the message is about to be sent with a token that may still be known. */
+  ending(delivery: Delivery): void {
+    const entry = this.#entry(delivery.id)
+    // H2: if this ended it, it would be missing in the end.
+    if (entry.deliveries.some((later) => isBefore(delivery, later))) this.counts.outdated += 1
+    else entry.mayBeGone = true
+  }
+
+  ended({ id }: Delivery): void {
+    this.counts.answered += 1
+    this.#entry(id).isGone = true
+  }
+
+  /** H1 */
+  owed(): readonly string[] {
+    return [...this.#entries].filter(([, { fate, mayBeGone }]) => fate === 'confirmed' && !mayBeGone).map(([id]) => id)
+  }
+
+  #entry(id: string): Entry {
+    return this.#entries.get(id) ?? this.#world.fail(`${id} was never published`) // H1
+  }
+}
+
+/** Beyond doubt: a leader that has yet to hear of the next one may hand a message out later, and yet before. */
+function isBefore(one: Delivery, other: Delivery): boolean {
+  return one.came.atMs < other.asked.atMs && one.came.epoch <= other.asked.epoch
+}

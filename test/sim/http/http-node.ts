@@ -1,0 +1,117 @@
+/**
+ * One start of a node's application as programs meet it over HTTP: the endpoints of the API, their client inside the process, the tokens and the
+ * whole broker are the real ones. What is left out is the HTTP server in front of them, with its logins.
+ */
+import { EventEmitter } from 'node:events'
+import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/amqp'
+import { fail, type NodeId, type NodeName, ok, type Timers } from '@warren/kernel'
+import type { Json } from '@warren/model'
+import { type AppControl, type PeerQuery, TakenMessages } from '@warren/operations'
+import type { MirrorNode, QueueParts } from '@warren/sim'
+import type { Call } from '../../../packages/management/src/http/call.ts'
+import { HttpRefusal } from '../../../packages/management/src/http/refusal.ts'
+import { CLIENT_MESSAGE_ROUTES } from '../../../packages/management/src/routes/messages/client-routes.ts'
+import { connectInside } from '../../../packages/server/src/runtime/management/inner-transport.ts'
+
+export interface Request {
+  readonly method: 'POST' | 'DELETE'
+  readonly path: '/exchanges/:vhost/:name/messages' | '/queues/:vhost/:name/messages/take' | '/taken/:token'
+  readonly parameters: Call['parameters']
+  readonly body: object
+  readonly user: string
+}
+
+export interface Response {
+  readonly status: number
+  readonly value: unknown
+}
+
+/** `hangUp`: the program waits no longer. */
+export interface Served {
+  readonly response: Promise<Response>
+  hangUp(): void
+}
+
+const QUESTION = 'ctl'
+
+export class HttpNode {
+  readonly broker: Broker
+  /** Requests that have no response yet. */
+  serving = 0
+  readonly #name: NodeName
+  readonly #metadata: QueueParts['metadata']
+  readonly #app: Pick<AppControl, 'timers' | 'taken' | 'connect' | 'metadata' | 'askPeer'>
+  #isOver = false
+
+  constructor({ id, incarnation, process }: MirrorNode, parts: QueueParts) {
+    const { metadata, random, unsyncedBytesMax } = parts
+    this.#name = `rabbit@${id}` as NodeName
+    this.#metadata = metadata
+    this.broker = new Broker({
+      ...{ ...parts, incarnation, nodeName: this.#name, config: { ...DEFAULT_BROKER_CONFIG, unsyncedBytesMax } },
+      secrets: { fill: (octets) => octets.set(octets.map(() => random.below(256))) },
+      hash: { verify: () => false },
+    })
+    const timers: Timers = {
+      after: (delayMs, callback) => process.after(delayMs, () => this.#isOver || callback()),
+      soon: (callback) => process.soon(() => this.#isOver || callback()),
+    }
+    const taken = new TakenMessages(timers)
+    this.#app = {
+      ...{ timers, taken },
+      connect: (client) => connectInside(this.broker, client, timers),
+      askPeer: (peer, query, timeoutMs) => this.#askPeer(peer, query, timeoutMs),
+      get metadata() {
+        return metadata.metadata
+      },
+    }
+    metadata.handle(QUESTION, (_from, payload, answer) => {
+      const query = JSON.parse(Buffer.from(payload).toString()) as Extract<PeerQuery, { kind: 'settleTaken' }> // No other is asked.
+      void taken.settle(query.token, query.user, query.answer).then((settled) => {
+        answer(ok(Buffer.from(JSON.stringify(settled))))
+      })
+    })
+  }
+
+  get isOver(): boolean {
+    return this.#isOver
+  }
+
+  /** Its application has ended: nothing that it was about goes on. */
+  end(): void {
+    this.#isOver = true
+  }
+
+  serve({ method, path, parameters, body, user }: Request): Served {
+    const socket = new EventEmitter()
+    const call = {
+      ...{ node: { name: this.#name }, app: this.#app, parameters, vhost: '/', request: { socket } },
+      visitor: { user: { name: user }, password: undefined, peerHost: '127.0.0.1' },
+      body: () => body,
+    } as unknown as Call // All that these endpoints ask of it.
+    const respond = async (): Promise<Response> => {
+      this.serving += 1
+      try {
+        const answer = await CLIENT_MESSAGE_ROUTES[path]?.[method]?.run(call)
+        return { status: 200, value: answer?.kind === 'json' ? answer.value : undefined }
+      } catch (error) {
+        return error instanceof HttpRefusal
+          ? { status: error.status, value: error.body }
+          : { status: 500, value: String(error) }
+      } finally {
+        this.serving -= 1
+      }
+    }
+    return { response: respond(), hangUp: () => void socket.emit('close') }
+  }
+
+  #askPeer(peer: NodeId, query: PeerQuery, timeoutMs: number): ReturnType<AppControl['askPeer']> {
+    return new Promise((resolve) => {
+      const done: Parameters<QueueParts['metadata']['request']>[3] = (response) => {
+        if (response.ok) resolve(ok(JSON.parse(Buffer.from(response.value).toString()) as Json))
+        else resolve(fail({ kind: 'unavailable', text: response.error.text }))
+      }
+      this.#metadata.request(peer, QUESTION, Buffer.from(JSON.stringify(query)), done, timeoutMs)
+    })
+  }
+}

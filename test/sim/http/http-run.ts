@@ -1,0 +1,116 @@
+/**
+ * One seed of publishing and taking over HTTP, on the cluster and under the faults of the simulator's kind `mirror`. One run in five has no
+ * fault. `HttpLedger` has the invariants; besides, in the end no request waits for its response, and no client is left inside a node.
+ */
+import { plainToTable } from '@warren/codec'
+import type { NodeId, PolicyName } from '@warren/kernel'
+import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { MirrorCluster, MirrorFaults, RequestFabric, World } from '@warren/sim'
+import { HttpLedger } from './http-ledger.ts'
+import { HttpNode } from './http-node.ts'
+import { HttpPrograms, QUEUES, RETURN_MS_MAX, VHOST } from './http-programs.ts'
+
+const FAULT_MS = 8_000
+const RECOVERY_MS_MAX = 60_000
+
+export class HttpRun {
+  readonly #world: World
+  readonly #cluster: MirrorCluster
+  readonly #faults: MirrorFaults
+  readonly #isFaultless: boolean
+  readonly #ledger: HttpLedger
+  readonly #https = new Map<NodeId, HttpNode>()
+
+  constructor(seed: number, traceEvents?: number) {
+    const world = new World(seed, traceEvents)
+    this.#world = world
+    this.#cluster = new MirrorCluster(world)
+    this.#cluster.settleEvents = 1
+    const { network, fabric, nodes } = this.#cluster
+    this.#faults = new MirrorFaults(world, network, fabric, () => [...nodes.values()])
+    this.#isFaultless = world.chance(0.2)
+    this.#ledger = new HttpLedger(world, this.#isFaultless)
+  }
+
+  async run(): Promise<Readonly<Record<string, number>>> {
+    const [world, cluster, ledger, isFaultless] = [this.#world, this.#cluster, this.#ledger, this.#isFaultless]
+    this.#found()
+    await cluster.until('the nodes serve', RECOVERY_MS_MAX, () => cluster.areServing())
+    this.#define()
+    await cluster.until('the queues run', RECOVERY_MS_MAX, () => this.#areQueuesKnown())
+    const programs = new HttpPrograms({
+      ...{ world, cluster, ledger, isFaultless },
+      httpOf: (node) => (node.isServing ? this.#https.get(node.id) : undefined),
+    })
+    programs.begin()
+    if (!isFaultless) {
+      this.#faults.begin()
+      cluster.detect(world.between(200, 1_500))
+    }
+    await cluster.pass(FAULT_MS)
+    cluster.isHealed = true
+    this.#faults.heal()
+    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing() && cluster.areInStep())
+    programs.phase = 'draining'
+    await this.#drain()
+    programs.phase = 'over'
+    await cluster.until('each request has its response, and each client inside has gone', RECOVERY_MS_MAX, () =>
+      [...this.#https.values()].every(({ serving, broker }) => serving + broker.connectionCount === 0),
+    )
+    const { crashes, stops, cuts } = this.#faults
+    return { events: world.ran, ...ledger.counts, crashes, stops, cuts }
+  }
+
+  #found(): void {
+    const { network, nodes } = this.#cluster
+    const requests = new RequestFabric(this.#world, network, nodes)
+    this.#cluster.found({
+      ...{ featureFlags: FEATURE_FLAG_NAMES, onServing: () => {} },
+      requests: (node) => requests.port(node),
+      open: (node, parts) => {
+        const http = new HttpNode(node, parts)
+        this.#https.set(node.id, http)
+        return http.broker
+      },
+      onEnded: ({ id }) => {
+        requests.ended(id)
+        this.#https.get(id)?.end()
+        this.#https.delete(id)
+      },
+    })
+  }
+
+  #define(): void {
+    const { consensus, nodes } = this.#cluster
+    const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
+    const policy = { vhost: VHOST, name: 'all' as PolicyName, pattern: '.*', applyTo: 'queues', priority: 0 } as const
+    consensus.decide({ kind: 'setPolicy', ...policy, definition })
+    for (const name of QUEUES) {
+      const table = plainToTable(this.#world.chance(0.5) ? { 'x-queue-type': 'quorum' } : {})
+      const leader = this.#world.pick([...nodes.keys()]) as NodeId // There are two at least.
+      consensus.decide({
+        ...{ kind: 'declareQueue', vhost: VHOST, name, durable: true, autoDelete: false, exclusive: false },
+        ...{ serverNamed: false, arguments: table, leader, mirrors: [] },
+      })
+    }
+  }
+
+  #areQueuesKnown(): boolean {
+    const { nodes, consensus } = this.#cluster
+    return this.#cluster.areInStep() && [...nodes.values()].every((node) => node.appliedIndex === consensus.length)
+  }
+
+  /** Until all has come that is owed, and nothing is left anywhere. */
+  async #drain(): Promise<void> {
+    for (let waitedMs = 0; waitedMs < RECOVERY_MS_MAX; waitedMs += RETURN_MS_MAX) {
+      await this.#cluster.pass(RETURN_MS_MAX)
+      if (this.#ledger.owed().length === 0 && this.#left() === 0) return
+    }
+    this.#world.fail(`${this.#left()} messages are left, and these are owed: ${this.#ledger.owed().slice(0, 20)}`)
+  }
+
+  #left(): number {
+    const queues = [...this.#https.values()].flatMap(({ broker }) => [...broker.directory.localQueues()])
+    return queues.reduce((sum, queue) => sum + queue.heldRuns().total, 0)
+  }
+}
