@@ -42,6 +42,8 @@ export class HttpPrograms {
   /** `draining`: nothing is published, and all is acknowledged. */
   phase: 'working' | 'draining' | 'over' = 'working'
   readonly #around: Surroundings
+  /** By id: deliveries that are answered for only when their message has come again. */
+  readonly #forgotten = new Map<string, { readonly batch: Batch; readonly part: Tagged }>()
 
   constructor(around: Surroundings) {
     this.#around = around
@@ -103,18 +105,35 @@ export class HttpPrograms {
   #answerFor(batch: Batch, tagged: Tagged): void {
     const { world } = this.#around
     const isDraining = this.phase !== 'working'
+    if (!isDraining && this.#answerForgotten(tagged)) {
+      this.#after(CALM_MS, () => this.#answer(batch, { kind: 'requeue', part: tagged, isAll: true }, this.#way()))
+      return
+    }
     const cut = isDraining ? 0 : world.random.below(tagged.length)
     const parts = [tagged.slice(0, cut), tagged.slice(cut)].filter((part) => part.length > 0)
     const pause = (): number => world.between(0, isDraining || world.chance(0.6) ? 30 : 2 * RETURN_MS_MAX)
     // As two workers do that end at the same time.
     const together = world.chance(0.3) ? { way: this.#way(), pauseMs: pause() } : undefined
     for (const part of parts) {
-      if (!isDraining && world.chance(0.1)) continue
+      if (!isDraining && world.chance(0.3)) {
+        for (const one of part) this.#forgotten.set(one[1].id, { batch, part: [one] })
+        continue
+      }
       const { way, pauseMs } = together ?? { way: this.#way(), pauseMs: pause() }
       const kind = isDraining ? 'ack' : (world.pick(['ack', 'ack', 'reject', 'requeue'] as const) ?? 'ack')
       this.#after(pauseMs, () => this.#answer(batch, { kind, part, isAll: parts.length === 1 }, way))
     }
     if (world.chance(0.1)) this.#after(pause(), () => this.#answerAsStranger(batch))
+  }
+
+  /** H2: earlier deliveries of these are acknowledged now that somebody else has them. Whether a token of one may still be known. */
+  #answerForgotten(tagged: Tagged): boolean {
+    const { world } = this.#around
+    const earlier = tagged.flatMap(([, { id }]) => this.#forgotten.get(id) ?? [])
+    for (const [, { id }] of tagged) this.#forgotten.delete(id)
+    for (const { batch, part } of earlier)
+      this.#after(0, () => this.#answer(batch, { kind: 'ack', part, isAll: false }, this.#way()))
+    return earlier.some(({ batch }) => !batch.holder.isOver && world.nowMs < batch.unknownFromMs)
   }
 
   async #answer(
