@@ -51,8 +51,12 @@ export interface CarrierOptions {
 const UNSENT_BYTES_MAX = 1_048_576
 /** A broker that refuses messages is given time: they come again at once. */
 const REFUSED_MS = 100
-/** For the confirms of what is on its way when a link ends: meanwhile nobody else gets what this one was handed. */
-const DRAIN_MS = 1_000
+/**
+ * A second for the confirms of what is on its way when a link ends: meanwhile nobody else gets what this one was handed. In steps, so that a
+ * process that has stood still for so long reads what has come before it gives up.
+ */
+const DRAIN_STEPS = 20
+const DRAIN_STEP_MS = 50
 
 export class Carrier {
   readonly #options: CarrierOptions
@@ -109,7 +113,7 @@ export class Carrier {
       return
     }
     this.#drained = done
-    this.#drainTimer = this.#options.timers.after(DRAIN_MS, () => this.stop())
+    this.#stopAfter(DRAIN_STEPS)
   }
 
   /** After `held`: with a new connection that confirms. */
@@ -126,6 +130,11 @@ export class Carrier {
   /** Deliveries. */
   get #unsettled(): number {
     return this.#open.size + this.#repeats.waiting
+  }
+
+  #stopAfter(steps: number): void {
+    if (steps === 0) this.stop()
+    else this.#drainTimer = this.#options.timers.after(DRAIN_STEP_MS, () => this.#stopAfter(steps - 1))
   }
 
   #sourceOwner(): ConnectionOwner {

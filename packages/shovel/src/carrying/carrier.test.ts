@@ -1,0 +1,44 @@
+import { ByteWriter } from '@warren/codec'
+import { expect, test } from 'vitest'
+import { ManualTime } from '../../../broker/test-support/manual-time.ts'
+import type { ClientConnection, ConnectionOwner } from '../client/client-connection.ts'
+import { Carrier } from './carrier.ts'
+import type { Publisher } from './publisher.ts'
+import { Tally } from './tally.ts'
+
+/** One message is on its way, and the carrier is to end. */
+function draining() {
+  const owners: ConnectionOwner[] = []
+  const nothing = (): void => undefined
+  const connection = () => {
+    const listen = (owner: ConnectionOwner) => owners.push(owner)
+    const parts = { out: new ByteWriter(), unsentBytes: 0, listen, flush: nothing, pause: nothing, resume: nothing }
+    return parts as unknown as ClientConnection // All that a carrier asks of it here.
+  }
+  const [time, tally] = [new ManualTime(), new Tally()]
+  tally.samples.isDue = () => false
+  const carrier = new Carrier({
+    ...{ source: connection(), destination: connection(), publisher: { publish: nothing } as unknown as Publisher },
+    ...{ ackMode: 'on-confirm', limit: undefined, prefetch: 1, wary: undefined },
+    ...{ timers: time, clock: time, tally, ended: nothing },
+  })
+  const [destination, source] = owners
+  source?.delivered(1, Buffer.alloc(0), 0, 0, 0, 0)
+  carrier.drain(nothing)
+  return { time, tally, destination }
+}
+
+test('a confirm that has come while the process stood still is read before the carrier ends', () => {
+  const { time, tally, destination } = draining()
+  time.skip(5_000)
+  time.advance(0)
+  destination?.settled(1, false, true)
+  destination?.turnEnded()
+  expect(tally).toMatchObject({ confirmed: 1, uncertain: 0 })
+})
+
+test('a confirm that does not come is waited for a second', () => {
+  const { time, tally } = draining()
+  time.advance(1_000)
+  expect(tally).toMatchObject({ confirmed: 0, uncertain: 1, open: 0 })
+})
