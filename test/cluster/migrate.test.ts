@@ -33,6 +33,12 @@ async function has(node: LocalNode, queue: string, messages: number): Promise<vo
   await until(`${queue} has ${messages} messages on ${node.uri}`, isThere, STEP_MS)
 }
 
+/** Acknowledgements, and the ends of connections, come after what the test has seen. */
+async function finish(): Promise<unknown> {
+  await until('nothing is left', async () => String(Object(await migrate('status'))['left']) === '', STEP_MS)
+  return migrate('finish')
+}
+
 /** Of the queue `busy`: what has come, as `key body`. */
 async function consumer(node: LocalNode): Promise<{ readonly seen: string[]; readonly client: ChannelModel }> {
   const client = await connect(node.uri)
@@ -70,6 +76,8 @@ test('messages follow their consumers from side to side, keep their keys, and al
 
   expect(await migrate('start', api)).toMatchObject({ queues: 2, plan: { obstacles: [] } })
   await has(here, 'waiting', MESSAGES)
+  // Only then has the shovel had all confirms, and none comes again.
+  await has(old, 'waiting', 0)
   expect(await migrate('verify')).toMatchObject({ missing: [], unknown: [], totals: { carried_here: MESSAGES } })
   // What a node has counted goes with it, which is no loss of messages.
   await here.kill()
@@ -82,12 +90,12 @@ test('messages follow their consumers from side to side, keep their keys, and al
   const moved = await consumer(here)
   await publish(old, 'busy.two', ['published there'])
   await until('the consumer here has it', () => moved.seen.includes('busy.two published there'), STEP_MS)
-  expect(await migrate('finish')).toMatchObject({ goal: 'here', queues: 2, warnings: [] })
+  expect(await finish()).toMatchObject({ goal: 'here', queues: 2, warnings: [] })
   await moved.client.close()
 
   expect(await migrate('back', api)).toMatchObject({ goal: 'there', plan: { obstacles: [] } })
   await has(old, 'waiting', MESSAGES)
-  expect(await migrate('finish')).toMatchObject({ goal: 'there', warnings: [] })
+  expect(await finish()).toMatchObject({ goal: 'there', warnings: [] })
   const client = await connect(old.uri)
   const reader = await client.createChannel()
   const back: string[] = []

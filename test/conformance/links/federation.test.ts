@@ -8,6 +8,12 @@ beforeAll(async () => {
   brokers = await startTwoBrokers()
   const upstream = { uri: brokers.there.url, 'reconnect-delay': 0.2 }
   expect((await brokers.ask('PUT', '/parameters/federation-upstream/%2F/there', { value: upstream })).status).toBe(201)
+  // Before there is a link: one that runs already makes a binding upstream only after a while, and misses what comes until then.
+  await withChannel(brokers.here, async (local) => {
+    await local.assertExchange('fed.x', 'topic')
+    await local.assertQueue('news')
+    await local.bindQueue('news', 'fed.x', 'news.#')
+  })
   const definition = { 'federation-upstream-set': 'all' }
   expect((await brokers.ask('PUT', '/policies/%2F/fed', { pattern: '^fed', definition })).status).toBe(201)
 })
@@ -20,9 +26,6 @@ async function links(): Promise<readonly Facts[]> {
 test('what is published there reaches queues that are bound here, and no others', async () => {
   const { here, there } = brokers
   await withChannel(here, async (local) => {
-    await local.assertExchange('fed.x', 'topic')
-    await local.assertQueue('news')
-    await local.bindQueue('news', 'fed.x', 'news.#')
     await until('the link runs', async () =>
       (await links()).some(({ exchange, status }) => exchange === 'fed.x' && status === 'running'),
     )

@@ -30,6 +30,11 @@ async function ask(method: string, path: string, body?: unknown, user = 'guest:g
   return { status: response.status, value: (text === '' ? {} : JSON.parse(text)) as Facts }
 }
 
+/** A message is counted by its new queue before the shovel has its confirm, and by its old one until that has the acknowledgement. */
+function nothingIsLeft(): Promise<void> {
+  return until('nothing is left', async () => String((await ask('GET', '/migration')).value['left']) === '')
+}
+
 test('only administrators may ask for it, and what is wrong is said', async () => {
   await ask('PUT', '/users/watcher', { password: 'w', tags: 'monitoring' })
   const calls = [
@@ -64,6 +69,7 @@ test('messages are carried, proven to have come, and carried back', async () => 
   const has = (broker: Broker) => async (): Promise<boolean> =>
     withChannel(broker, async (channel) => (await channel.checkQueue('waiting')).messageCount === MESSAGES)
   await until('all are here', has(here))
+  await nothingIsLeft()
   const proof = await ask('GET', '/migration/proof')
   expect(proof).toMatchObject({
     status: 200,
@@ -76,9 +82,15 @@ test('messages are carried, proven to have come, and carried back', async () => 
   const { sought, found } = proof.value['totals'] as { readonly sought: number; readonly found: number }
   expect([sought > 10, found]).toEqual([true, sought])
 
-  expect(await ask('PUT', '/migration', { goal: 'there' })).toMatchObject({ status: 200, value: { goal: 'there' } })
-  expect((await ask('DELETE', '/migration')).status).toBe(409)
+  await withChannel(here, async (channel) => {
+    // One is held, or all might be back before the end is asked for.
+    await channel.get('waiting')
+    expect(await ask('PUT', '/migration', { goal: 'there' })).toMatchObject({ status: 200, value: { goal: 'there' } })
+    const reason = expect.stringContaining('messages are still here')
+    expect(await ask('DELETE', '/migration')).toMatchObject({ status: 409, value: { reason } })
+  })
   await until('all are back', has(old))
+  await nothingIsLeft()
   expect(await ask('GET', '/migration')).toMatchObject({ status: 200, value: { goal: 'there', left: [] } })
   const ended = await ask('DELETE', '/migration')
   expect(ended).toMatchObject({ status: 200, value: { goal: 'there', carried: 2 * MESSAGES, warnings: [] } })

@@ -42,6 +42,14 @@ async function has(broker: Pick<Broker, 'url'>, queue: string, count: number): P
   await until(`${queue} has ${count} messages`, isThere)
 }
 
+/** A message is counted by its new queue before the shovel has its confirm, and by its old one until that has the acknowledgement. */
+async function areGone(side: 'messages_here' | 'messages_there', ...names: readonly string[]): Promise<void> {
+  await until(`${names} have no ${side}`, async () => {
+    const queues = (await migration('GET')).value['queues'] as readonly Facts[]
+    return names.every((name) => queues.find((queue) => queue['name'] === name)?.[side] === 0)
+  })
+}
+
 const BODIES = ['1', '2', '3'].map((text) => Buffer.from(text))
 
 test('queues and messages come from it, and what it refuses to take back is named', async () => {
@@ -49,6 +57,7 @@ test('queues and messages come from it, and what it refuses to take back is name
   const started = await migration('PUT', '', { address: rabbitmq.api })
   expect(started).toMatchObject({ status: 200, value: { queues: 1, plan: { version: '4.3.1', obstacles: [] } } })
   await has(here, 'jobs', 3)
+  await areGone('messages_there', 'jobs')
   await fill(here, 'lazy', { arguments: { 'x-queue-mode': 'lazy' } }, BODIES)
   await fill(here, 'passing', { durable: false }, BODIES)
   const back = await migration('PUT', '', { goal: 'there' })
@@ -59,6 +68,7 @@ test('queues and messages come from it, and what it refuses to take back is name
   expect(back).toMatchObject({ status: 200, value: { queues: 2, plan: { differences } } })
   await has(rabbitmq, 'jobs', 3)
   await has(rabbitmq, 'lazy', 3)
+  await areGone('messages_here', 'jobs', 'lazy')
   expect(await migration('GET', '/proof')).toMatchObject({
     value: { missing: [], totals: { carried_here: 3, carried_there: 6 } },
   })

@@ -22,6 +22,16 @@ async function status(name: string): Promise<Facts | undefined> {
 const runs = (name: string): Promise<void> =>
   until(`shovel ${name} runs`, async () => (await status(name))?.['state'] === 'running')
 
+/** As it is first seen: during each next attempt there is none. */
+async function reasonOf(name: string): Promise<unknown> {
+  let found: Facts | undefined
+  await until(`shovel ${name} says why it does not run`, async () => {
+    found = await status(name)
+    return found?.['state'] === 'terminated'
+  })
+  return found?.['reason']
+}
+
 test('messages of any size arrive as they were sent, in their order', async () => {
   const { here, there } = brokers
   await define('plain', { 'src-uri': 'amqp://', 'src-queue': 'from', 'dest-uri': there.url, 'dest-queue': 'to' })
@@ -125,8 +135,7 @@ test('nothing is taken from its queue as long as the exchange that it is for is 
       'dest-uri': there.url,
       'dest-exchange': 'late',
     })
-    await until('it says why', async () => (await status('early'))?.['state'] === 'terminated')
-    expect((await status('early'))?.['reason']).toBe("the destination: NOT_FOUND - no exchange 'late' in vhost '/'")
+    expect(await reasonOf('early')).toBe("the destination: NOT_FOUND - no exchange 'late' in vhost '/'")
     expect((await take(channel, 'early')).fields.redelivered).toBe(false)
   })
 })
@@ -189,8 +198,6 @@ test('one that cannot work says at which end, and why', async () => {
   const ends = { 'src-uri': 'amqp://', 'src-queue': 'from', 'dest-queue': 'to' }
   await define('stranger', { ...ends, 'dest-uri': brokers.there.url.replace('guest:guest', 'guest:no') })
   await define('nowhere', { ...ends, 'dest-uri': 'amqp://127.0.0.1:1' })
-  const reason = async (name: string): Promise<string> => String((await status(name))?.['reason'] ?? '')
-  await until('both say so', async () => (await reason('stranger')) !== '' && (await reason('nowhere')) !== '')
-  expect(await reason('stranger')).toMatch(/^the destination: ACCESS_REFUSED - Login was refused/)
-  expect(await reason('nowhere')).toBe('the destination: amqp://127.0.0.1:1: nothing listens there')
+  expect(await reasonOf('stranger')).toMatch(/^the destination: ACCESS_REFUSED - Login was refused/)
+  expect(await reasonOf('nowhere')).toBe('the destination: amqp://127.0.0.1:1: nothing listens there')
 })

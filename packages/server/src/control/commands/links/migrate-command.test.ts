@@ -37,15 +37,15 @@ async function rabbitmq(definitions: object, more: Answers = {}, told: string[] 
     const isKnown = request.headers.authorization === `Basic ${Buffer.from('mover:p@ss').toString('base64')}`
     if (request.method !== 'GET') told.push(`${request.method} ${path}`)
     request.on('data', (body: Buffer) => bodies.push(body.toString()))
-    if (isKnown && answers[path] === 400) {
-      response.statusCode = 400
-      response.end('{"error":"bad_request","reason":"Stats in management UI are disabled on this node"}')
-      return
-    }
-    response.statusCode = isKnown ? 200 : 401
-    response.end(
-      JSON.stringify(isKnown ? (answers[path] ?? null) : { error: 'not_authorised', reason: 'Login failed' }),
-    )
+    // Not before: tests read `bodies` once they have their reply.
+    request.on('end', () => {
+      if (!isKnown) response.writeHead(401).end('{"error":"not_authorised","reason":"Login failed"}')
+      else if (answers[path] !== 400) response.end(JSON.stringify(answers[path] ?? null))
+      else
+        response
+          .writeHead(400)
+          .end('{"error":"bad_request","reason":"Stats in management UI are disabled on this node"}')
+    })
   })
   servers.push(server)
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
