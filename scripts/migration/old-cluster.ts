@@ -26,7 +26,7 @@ export async function startOldCluster(): Promise<OldCluster> {
   const apiPort = await freePort()
   const { first, stop } = await startRabbitmqCluster(`old${process.pid}-`, 2, undefined, {
     plugins: ['rabbitmq_management'],
-    settings: [`management.tcp.port = ${apiPort}`],
+    settings: [`management.tcp.port = ${apiPort}`, 'management.tcp.ip = 127.0.0.1'],
   })
   try {
     const definition = '{"ha-mode":"all","ha-sync-mode":"automatic"}'

@@ -29,7 +29,7 @@ export async function startPair(): Promise<Pair> {
   const rabbitmqNode = new RabbitmqNode({
     ...{ name: `interop-${process.pid}@localhost`, folder: mkdtempSync(join(tmpdir(), 'interop-')) },
     ...{ amqpPort: await freePort(), distributionPort: await freePort(), plugins: PLUGINS },
-    settings: [`management.tcp.port = ${theirPort}`],
+    settings: [`management.tcp.port = ${theirPort}`, 'management.tcp.ip = 127.0.0.1'],
   })
   process.once('exit', () => rabbitmqNode.signal('SIGKILL'))
   const stop = async (): Promise<void> => {
