@@ -99,8 +99,7 @@ export class Growth {
   /** Each counter `X` with its `X_details`; `first`: rates before there is a second look. Throws HttpRefusal for a range that is none. */
   details(counters: Counters, group: HistoryGroup, first: Counters = {}): Record<string, Json> {
     const range = rangeOf(this.#facts.query, group)
-    // RabbitMQ says 0 of what it does not know yet, and its clients count on a number.
-    const unknown = this.#facts.query?.get('unknown_rates') === 'null' ? null : 0
+    const unknown = unknownRate(this.#facts.query)
     const fields: Record<string, Json> = {}
     for (const [name, count] of Object.entries(counters)) {
       const rate = this.#facts.rates[name] ?? first[name] ?? unknown
@@ -132,6 +131,11 @@ export class Growth {
       samples,
     }
   }
+}
+
+/** RabbitMQ says 0 of what it does not know yet, and its clients count on a number. */
+export function unknownRate(query: URLSearchParams | undefined): 0 | null {
+  return query?.get('unknown_rates') === 'null' ? null : 0
 }
 
 /** Nobody looked for a while: what came in between came evenly, as far as anybody knows, and not all at once in the end. */

@@ -5,6 +5,8 @@ export interface Rate {
   readonly rate?: number | null
   readonly samples?: readonly { readonly sample: number; readonly timestamp: number }[]
 }
+/** Part of every query for rates: without it the API says 0 of those that it does not know yet, as RabbitMQ does. */
+export const UNKNOWN_RATES = { unknown_rates: 'null' } as const
 export type Table = Readonly<Record<string, unknown>>
 /** Counters with their `X_details`. */
 export type Counted = Readonly<Record<string, number | Rate | undefined>>
@@ -197,15 +199,10 @@ export interface Overview {
   readonly listeners?: readonly Listener[]
 }
 
-/** The rate of a counter; undefined when it is not known. */
-export function rateOf(counted: Counted | undefined, name: string): number | undefined {
-  const details = counted?.[`${name}_details`]
-  return typeof details === 'object' ? (details.rate ?? undefined) : undefined
-}
-
 /** The API leaves out what has never counted anything: that is zero. Undefined before the second look at a counter. */
 export function rateOrZero(counted: Counted | undefined, name: string): number | undefined {
-  return counted?.[`${name}_details`] === undefined ? 0 : rateOf(counted, name)
+  const details = counted?.[`${name}_details`]
+  return typeof details === 'object' ? (details.rate ?? undefined) : 0
 }
 
 export interface Page<Item> {

@@ -5,6 +5,8 @@ export const UNKNOWN = '–'
 /** The node takes a look when somebody asks, every five seconds at most. */
 export const RATES_ARE_MEANS = 'Rates are means over the time between the last two looks, 5 s or more.'
 
+export const NO_RATE_YET = 'Not known yet: a rate takes two looks, 5 s apart.'
+
 const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 })
 const SHORT = new Intl.NumberFormat('en-US', { maximumFractionDigits: 1 })
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const
@@ -44,6 +46,11 @@ export function bytesText(value: unknown): string {
 export function rateText(value: unknown): string {
   if (!isKnown(value)) return UNKNOWN
   return `${Math.abs(value) < 10 ? SHORT.format(value) : WHOLE.format(value)}/s`
+}
+
+/** `2.4 MiB/s` */
+export function trafficText(value: unknown): string {
+  return isKnown(value) ? `${bytesText(value)}/s` : UNKNOWN
 }
 
 /** `1 queue`, `2 queues` */

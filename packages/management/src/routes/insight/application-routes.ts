@@ -1,6 +1,7 @@
 /** Who is connected, by application: what clients call themselves, without what tells one instance from the next. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { APPLICATION_COLUMNS, type Application, applicationFacts, applicationsOf } from '@warren/operations'
+import { unknownRate } from '../../answers/rates.ts'
 import { selected } from '../../answers/selection.ts'
 import type { Answer } from '../../http/answer.ts'
 import { type Call, endpoint, type Resources } from '../../http/call.ts'
@@ -29,14 +30,15 @@ async function listApplications(call: Call): Promise<Answer> {
   return selected(shown, call.query, true)
 }
 
-function traffic({ growthOf }: Call, { connections }: Application): JsonObject {
-  const received = { rate: 0 }
-  const sent = { rate: 0 }
-  for (const row of connections) {
+/** Of those of its connections that have been looked at twice; not known while none has. */
+function traffic({ growthOf, query }: Call, { connections }: Application): JsonObject {
+  const rates = connections.map((row) => {
     const octets = { recv_oct: Number(row['recv_oct']), send_oct: Number(row['send_oct']) }
-    const { rates } = growthOf(`connection ${String(row['pid'])}`, octets)
-    received.rate += rates['recv_oct'] ?? 0
-    sent.rate += rates['send_oct'] ?? 0
+    return growthOf(`connection ${String(row['pid'])}`, octets).rates
+  })
+  const sum = (counter: string): JsonObject => {
+    const known = rates.flatMap((one) => one[counter] ?? [])
+    return { rate: known.length === 0 ? unknownRate(query) : known.reduce((total, rate) => total + rate) }
   }
-  return { recv_oct_details: received, send_oct_details: sent }
+  return { recv_oct_details: sum('recv_oct'), send_oct_details: sum('send_oct') }
 }

@@ -1,5 +1,6 @@
 /** One vhost: who may use it, its limits, its state on each node. */
 import type { JSX } from 'preact'
+import { PerSecond } from '../../parts/amount.tsx'
 import { Facts, Section, Stats } from '../../parts/facts.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { State } from '../../parts/name.tsx'
@@ -9,16 +10,16 @@ import { askFirst } from '../../parts/question.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath, ask, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import { type Page, type Permission, rateOrZero, type Vhost } from '../../state/shapes.ts'
+import { type Page, type Permission, rateOrZero, UNKNOWN_RATES, type Vhost } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
-import { counted, countText, rateText } from '../../text/amounts.ts'
+import { counted, countText } from '../../text/amounts.ts'
 import { Limits } from './limits/limits.tsx'
 import { PermissionTable } from './rights/permission-table.tsx'
 import { VhostForm } from './vhost-form.tsx'
 import { vhostState } from './vhosts-page.tsx'
 
 export function VhostPage({ name }: { readonly name: string }): JSX.Element {
-  const { value: vhost, error } = useLive<Vhost>(withQuery(apiPath('vhosts', name), { unknown_rates: 'null' }))
+  const { value: vhost, error } = useLive<Vhost>(withQuery(apiPath('vhosts', name), UNKNOWN_RATES))
   const permissions = useLive<readonly Permission[]>(apiPath('vhosts', name, 'permissions')).value ?? []
   return (
     <>
@@ -51,8 +52,8 @@ export function VhostPage({ name }: { readonly name: string }): JSX.Element {
             stats={[
               { name: 'Ready', value: countText(vhost.messages_ready ?? 0) },
               { name: 'Unacknowledged', value: countText(vhost.messages_unacknowledged ?? 0) },
-              { name: 'In', value: rateText(rateOrZero(vhost.message_stats, 'publish')) },
-              { name: 'Out', value: rateText(rateOrZero(vhost.message_stats, 'deliver_get')) },
+              { name: 'In', value: <PerSecond of={rateOrZero(vhost.message_stats, 'publish')} /> },
+              { name: 'Out', value: <PerSecond of={rateOrZero(vhost.message_stats, 'deliver_get')} /> },
               { name: 'Users', value: countText(permissions.length) },
             ]}
           />

@@ -7,7 +7,7 @@ import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
 import { useLive } from '../../state/live.ts'
 import { isAdministrator } from '../../state/session.ts'
-import { rateOf, type Vhost } from '../../state/shapes.ts'
+import { rateOrZero, type Vhost } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { LIMITS, type LimitUsage } from './limits/known-limits.ts'
 import { LimitMeter } from './limits/limit-meter.tsx'
@@ -34,9 +34,15 @@ function columns(usages: Usages): readonly Column<Vhost>[] {
     text: ({ [id]: value }) => value,
   })
   const rate = (id: string, title: string): Column<Vhost> => ({
-    ...{ id, title, fields: ['message_stats'], sort: `message_stats.${id}_details.rate`, isNumber: true },
-    cell: ({ message_stats: stats }) => <PerSecond of={rateOf(stats, id) ?? 0} />,
-    text: ({ message_stats: stats }) => rateOf(stats, id),
+    ...{
+      id,
+      title,
+      fields: [`message_stats.${id}_details.rate`],
+      sort: `message_stats.${id}_details.rate`,
+      isNumber: true,
+    },
+    cell: ({ message_stats: stats }) => <PerSecond of={rateOrZero(stats, id)} />,
+    text: ({ message_stats: stats }) => rateOrZero(stats, id),
   })
   const limits = LIMITS.filter(({ of }) => of.includes('vhost')).map(
     (known): Column<Vhost> => ({

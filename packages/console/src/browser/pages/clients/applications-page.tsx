@@ -1,6 +1,6 @@
 /** Who is connected, by application: what clients call themselves, without the number of each instance. */
 import type { JSX } from 'preact'
-import { Count } from '../../parts/amount.tsx'
+import { Count, PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink, Tag } from '../../parts/name.tsx'
@@ -9,7 +9,7 @@ import { apiPath, ask, withQuery } from '../../state/api.ts'
 import { hasVhosts } from '../../state/cluster.ts'
 import type { Application, Connection, Page } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
-import { bytesText, countText } from '../../text/amounts.ts'
+import { countText, trafficText } from '../../text/amounts.ts'
 import { VhostChoice, vhostPath } from '../vhost-choice.tsx'
 import { askToClose, mayClose } from './client-questions.ts'
 
@@ -43,7 +43,7 @@ function connectionsOf({ name, user: of }: Named): string {
 
 const traffic = (id: 'recv_oct' | 'send_oct', title: string): Column<Application> => ({
   ...{ id, title, fields: [`${id}_details.rate`], sort: `${id}_details.rate`, isNumber: true },
-  cell: ({ [`${id}_details` as const]: { rate = 0 } }) => `${bytesText(rate)}/s`,
+  cell: ({ [`${id}_details` as const]: { rate } }) => <PerSecond of={rate} text={trafficText} />,
   text: ({ [`${id}_details` as const]: { rate } }) => rate,
 })
 

@@ -3,7 +3,7 @@ import { Count, PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { Name, ObjectLink, State, Tag } from '../../parts/name.tsx'
 import { hasNodes, hasVhosts } from '../../state/cluster.ts'
-import { type Channel, rateOf } from '../../state/shapes.ts'
+import { type Channel, rateOrZero } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
 
@@ -23,8 +23,8 @@ const number = (id: NumberField, title: string, more: Partial<Column<Channel>> =
 const rate = (field: string, title: string): Column<Channel> => ({
   ...{ id: field, title, fields: [`message_stats.${field}_details.rate`], isNumber: true },
   sort: `message_stats.${field}_details.rate`,
-  cell: ({ message_stats }) => <PerSecond of={rateOf(message_stats, field) ?? 0} />,
-  text: ({ message_stats }) => rateOf(message_stats, field),
+  cell: ({ message_stats }) => <PerSecond of={rateOrZero(message_stats, field)} />,
+  text: ({ message_stats }) => rateOrZero(message_stats, field),
 })
 
 /** Messages for which there was no queue, since the channel was opened. */

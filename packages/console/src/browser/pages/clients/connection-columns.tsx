@@ -1,12 +1,13 @@
 /** What a list says of connections. */
 import type { JSX } from 'preact'
+import { PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
 import { At } from '../../parts/time.tsx'
 import { hasNodes, hasVhosts } from '../../state/cluster.ts'
 import type { Connection } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
-import { bytesText, countText, isKnown } from '../../text/amounts.ts'
+import { countText, trafficText } from '../../text/amounts.ts'
 
 export function connectionKey({ name }: { readonly name: string }): string {
   return hashOf(['connections', name])
@@ -47,7 +48,7 @@ export function libraryOf({ client_properties: properties = {} }: Connection): s
 
 const traffic = (id: 'recv_oct' | 'send_oct', title: string): Column<Connection> => ({
   ...{ id, title, fields: [`${id}_details.rate`], sort: `${id}_details.rate`, isNumber: true },
-  cell: ({ [`${id}_details` as const]: details }) => (isKnown(details?.rate) ? `${bytesText(details.rate)}/s` : '–'),
+  cell: ({ [`${id}_details` as const]: details }) => <PerSecond of={details?.rate} text={trafficText} />,
   text: ({ [`${id}_details` as const]: details }) => details?.rate,
 })
 

@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, rateSeries } from '../../parts/chart/history.ts'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
+import { columnsQuery } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
 import { Name } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
@@ -13,7 +14,7 @@ import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import type { Channel, Connection, Counted } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
-import { bytesText, countText } from '../../text/amounts.ts'
+import { bytesText, countText, trafficText } from '../../text/amounts.ts'
 import { RangeChoice, rangeOf } from '../overview/range.tsx'
 import { channelColumns, channelKey } from './channel-columns.tsx'
 import { askToClose, mayClose } from './client-questions.ts'
@@ -22,7 +23,10 @@ import { ConnectionState, libraryOf } from './connection-columns.tsx'
 export function ConnectionPage({ name }: { readonly name: string }): JSX.Element {
   const path = withQuery(apiPath('connections', name), historyQuery(['data_rates'], rangeOf()))
   const { value: connection, error } = useLive<Connection>(path)
-  const channels = useLive<readonly Channel[]>(apiPath('connections', name, 'channels')).value
+  const columns = channelColumns()
+  const channels = useLive<readonly Channel[]>(
+    withQuery(apiPath('connections', name, 'channels'), columnsQuery(columns)),
+  ).value
   return (
     <>
       <PageHead
@@ -50,7 +54,7 @@ export function ConnectionPage({ name }: { readonly name: string }): JSX.Element
         <>
           <div class="charts">
             <RangeChoice />
-            <Chart title="Bytes per second" series={trafficOf(connection)} text={(value) => `${bytesText(value)}/s`} />
+            <Chart title="Bytes per second" series={trafficOf(connection)} text={trafficText} />
           </div>
           <div class="columns">
             <Section title="Connection">
@@ -64,7 +68,7 @@ export function ConnectionPage({ name }: { readonly name: string }): JSX.Element
             {channels === undefined || channels.length === 0 ? (
               <p class="quiet">There are none.</p>
             ) : (
-              <Table label="Channels" columns={channelColumns()} rows={channels} keyOf={channelKey} />
+              <Table label="Channels" columns={columns} rows={channels} keyOf={channelKey} />
             )}
           </Section>
         </>

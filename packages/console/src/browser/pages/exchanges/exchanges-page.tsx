@@ -8,7 +8,7 @@ import { InVhost, ObjectLink, Tag } from '../../parts/name.tsx'
 import { address } from '../../state/address-bar.ts'
 import { hasVhosts } from '../../state/cluster.ts'
 import { mayAccess } from '../../state/rights.ts'
-import { type Exchange, rateOf } from '../../state/shapes.ts'
+import { type Exchange, rateOrZero } from '../../state/shapes.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { VhostChoice, vhostPath } from '../vhost-choice.tsx'
 import { ExchangeForm } from './exchange-form.tsx'
@@ -20,8 +20,8 @@ export function exchangeKey({ vhost, name }: { readonly vhost: string; readonly 
 const rate = (field: string, title: string): Column<Exchange> => ({
   ...{ id: field, title, fields: [`message_stats.${field}_details.rate`], isNumber: true, isMain: true },
   sort: `message_stats.${field}_details.rate`,
-  cell: ({ message_stats }) => <PerSecond of={rateOf(message_stats, field) ?? 0} />,
-  text: ({ message_stats }) => rateOf(message_stats, field),
+  cell: ({ message_stats }) => <PerSecond of={rateOrZero(message_stats, field)} />,
+  text: ({ message_stats }) => rateOrZero(message_stats, field),
 })
 
 const COLUMNS: readonly Column<Exchange>[] = [

@@ -1,11 +1,12 @@
 /** What one looks up now and then: how often things come and go, and which ports are open. */
 import type { JSX } from 'preact'
+import { PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
 import { ObjectLink } from '../../parts/name.tsx'
 import { type Listener, type Overview, rateOrZero } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
-import { countText, rateText } from '../../text/amounts.ts'
+import { countText } from '../../text/amounts.ts'
 
 type ChurnRow = { readonly title: string; readonly came: string; readonly went: string }
 
@@ -16,15 +17,15 @@ const CHURN: readonly ChurnRow[] = [
 ]
 
 export function Churn({ overview: { churn_rates: churn } }: { readonly overview: Overview }): JSX.Element {
-  const number = (id: string, title: string, text: (row: ChurnRow) => string): Column<ChurnRow> => ({
+  const number = (id: string, title: string, text: Column<ChurnRow>['cell']): Column<ChurnRow> => ({
     ...{ id, title, fields: [], isNumber: true, cell: text },
   })
   const columns: readonly Column<ChurnRow>[] = [
     { id: 'what', title: 'What', fields: [], isHead: true, cell: ({ title }) => title },
     { ...number('came', 'Opened', ({ came }) => countText(churn?.[came])), isMain: true },
-    number('coming', 'a second', ({ came }) => rateText(rateOrZero(churn, came))),
+    number('coming', 'a second', ({ came }) => <PerSecond of={rateOrZero(churn, came)} />),
     { ...number('went', 'Closed', ({ went }) => countText(churn?.[went])), isMain: true },
-    number('going', 'a second', ({ went }) => rateText(rateOrZero(churn, went))),
+    number('going', 'a second', ({ went }) => <PerSecond of={rateOrZero(churn, went)} />),
   ]
   return <Table label="Coming and going" columns={columns} rows={CHURN} keyOf={({ title }) => title} />
 }

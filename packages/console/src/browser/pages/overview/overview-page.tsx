@@ -1,5 +1,6 @@
 /** The whole cluster, or one vhost, at a glance: what needs attention first. */
 import type { JSX } from 'preact'
+import { PerSecond } from '../../parts/amount.tsx'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, lengthSeries, type RateLine, rateSeries } from '../../parts/chart/history.ts'
 import { Section, Stats } from '../../parts/facts.tsx'
@@ -8,7 +9,7 @@ import { address } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { isMonitor } from '../../state/session.ts'
-import { type Overview, rateOrZero } from '../../state/shapes.ts'
+import { type Overview, rateOrZero, UNKNOWN_RATES } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText, rateText } from '../../text/amounts.ts'
 import { NodeTable } from '../cluster/node-table.tsx'
@@ -34,7 +35,7 @@ export function OverviewPage(): JSX.Element {
   const { vhost } = address.value.query
   const path = vhost === undefined ? apiPath('overview') : apiPath('vhosts', vhost, 'overview')
   const { value: overview, error } = useLive<Overview>(
-    withQuery(path, { ...historyQuery(['lengths', 'msg_rates'], rangeOf()), unknown_rates: 'null' }),
+    withQuery(path, { ...historyQuery(['lengths', 'msg_rates'], rangeOf()), ...UNKNOWN_RATES }),
   )
   // The numbers of the vhost before would pass for those of one that is refused.
   if (vhost !== undefined && error !== undefined && error.status >= 400 && error.status < 500)
@@ -95,8 +96,8 @@ function Numbers({ overview }: { readonly overview: Overview }): JSX.Element {
       stats={[
         { name: 'Ready', value: countText(lengths['messages_ready']) },
         { name: 'Unacknowledged', value: countText(lengths['messages_unacknowledged']) },
-        { name: 'Published', value: rateText(rateOrZero(stats, 'publish')) },
-        { name: 'Delivered', value: rateText(rateOrZero(stats, 'deliver_get')) },
+        { name: 'Published', value: <PerSecond of={rateOrZero(stats, 'publish')} /> },
+        { name: 'Delivered', value: <PerSecond of={rateOrZero(stats, 'deliver_get')} /> },
         { name: 'Queues', value: countText(objects['queues']), to: hashOf(['queues'], { vhost }) },
         { name: 'Consumers', value: countText(objects['consumers']), to: hashOf(['consumers'], { vhost }) },
         { name: 'Connections', value: countText(objects['connections']), to: hashOf(['connections'], { vhost }) },

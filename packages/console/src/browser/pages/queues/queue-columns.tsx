@@ -1,14 +1,15 @@
 /** What a list says of queues. */
-import { Count, PerSecond } from '../../parts/amount.tsx'
+import { Count } from '../../parts/amount.tsx'
 import { Sparkline } from '../../parts/chart/sparkline.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { InVhost, ObjectLink, State } from '../../parts/name.tsx'
 import { hasNodes, hasVhosts } from '../../state/cluster.ts'
-import { type Queue, rateOf } from '../../state/shapes.ts'
+import type { Queue } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, isKnown } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { Features } from './queue-features.tsx'
+import { QueueRate, queueRate } from './queue-rate.tsx'
 import { Replicas, replicasOf } from './replicas.tsx'
 
 export function queueKey({ vhost, name }: { readonly vhost: string; readonly name: string }): string {
@@ -23,12 +24,10 @@ const number = (id: keyof Queue & string, title: string, more: Partial<Column<Qu
 })
 
 const rate = (field: string, title: string, more: Partial<Column<Queue>> = {}): Column<Queue> => ({
-  ...{ id: field, title, fields: [`message_stats.${field}_details.rate`], isNumber: true },
+  ...{ id: field, title, fields: ['messages', `message_stats.${field}_details.rate`], isNumber: true },
   sort: `message_stats.${field}_details.rate`,
-  cell: ({ message_stats, state }) => (
-    <PerSecond of={rateOf(message_stats, field) ?? (state === 'down' ? undefined : 0)} />
-  ),
-  text: ({ message_stats }) => rateOf(message_stats, field),
+  cell: (queue) => <QueueRate queue={queue} counter={field} />,
+  text: (queue) => queueRate(queue, field),
   ...more,
 })
 

@@ -8,7 +8,7 @@ import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { type Rights, useRights } from '../../state/rights.ts'
-import type { Queue } from '../../state/shapes.ts'
+import { type Queue, UNKNOWN_RATES } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
 import { QueueDiagnosis } from '../findings/findings.tsx'
@@ -40,7 +40,9 @@ export interface QueueName {
 
 export function QueuePage({ vhost, name }: QueueName): JSX.Element {
   const history = historyQuery(['lengths', 'msg_rates'], rangeOf())
-  const { value: queue, error } = useLive<Queue>(withQuery(apiPath('queues', vhost, name), history))
+  const { value: queue, error } = useLive<Queue>(
+    withQuery(apiPath('queues', vhost, name), { ...history, ...UNKNOWN_RATES }),
+  )
   // The address may have a former name of it.
   const rights = useRights('queues', vhost, queue?.name)
   return (

@@ -9,11 +9,12 @@ import { Name, ObjectLink } from '../../parts/name.tsx'
 import { apiPath, ask, reasonOf } from '../../state/api.ts'
 import { lookAgain } from '../../state/live.ts'
 import { isAdministrator } from '../../state/session.ts'
-import { type Counted, type Queue, rateOf } from '../../state/shapes.ts'
+import type { Counted, Queue } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, counted, countText, isKnown, rateText } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { RangeChoice } from '../overview/range.tsx'
+import { QueueRate } from './queue-rate.tsx'
 import { numberRule } from './queue-rules.ts'
 
 const RATES: readonly RateLine[] = [
@@ -25,7 +26,6 @@ const RATES: readonly RateLine[] = [
 
 export function QueueState({ queue }: { readonly queue: Queue }): JSX.Element {
   const { message_stats: stats, oldest_message_age_seconds: oldest } = queue
-  const known = queue.messages === undefined ? undefined : 0
   return (
     <>
       <Stats
@@ -47,9 +47,9 @@ export function QueueState({ queue }: { readonly queue: Queue }): JSX.Element {
                 },
               ]),
           { name: 'Consumers', value: countText(queue.consumers), tone: isIdle(queue) ? 'fair' : undefined },
-          { name: 'In', value: rateText(rateOf(stats, 'publish') ?? known) },
-          { name: 'Out', value: rateText(rateOf(stats, 'deliver_get') ?? known) },
-          { name: 'Acknowledged', value: rateText(rateOf(stats, 'ack') ?? known) },
+          { name: 'In', value: <QueueRate queue={queue} counter="publish" /> },
+          { name: 'Out', value: <QueueRate queue={queue} counter="deliver_get" /> },
+          { name: 'Acknowledged', value: <QueueRate queue={queue} counter="ack" /> },
           { name: 'Oldest message', value: isKnown(oldest) ? durationText(oldest * 1000) : '–' },
           { name: 'Size', value: bytesText(queue.message_bytes) },
         ]}

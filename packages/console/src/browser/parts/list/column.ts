@@ -1,5 +1,6 @@
 /** One column of a list. */
 import type { ComponentChildren } from 'preact'
+import { UNKNOWN_RATES } from '../../state/shapes.ts'
 import type { Cell } from '../../text/csv.ts'
 
 export interface Column<Row> {
@@ -28,4 +29,14 @@ export function shownColumns<Row>(
   chosen: ReadonlyMap<string, boolean>,
 ): readonly Column<Row>[] {
   return columns.filter(({ id, isExtra, isHead }) => isHead === true || (chosen.get(id) ?? isExtra !== true))
+}
+
+/** What the API is asked for these columns; `more`: what every row needs besides. */
+export function columnsQuery<Row>(
+  columns: readonly Column<Row>[],
+  more: readonly string[] = [],
+): Readonly<Record<string, string>> {
+  const names = [...new Set([...more, ...columns.flatMap(({ fields }) => fields)])]
+  if (names.length === 0) return {}
+  return { columns: names.join(','), ...(names.some((name) => name.endsWith('.rate')) ? UNKNOWN_RATES : {}) }
 }

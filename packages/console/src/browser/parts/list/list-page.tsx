@@ -8,7 +8,7 @@ import { chooseColumns, chosenColumns } from '../../state/settings.ts'
 import type { Page } from '../../state/shapes.ts'
 import { counted } from '../../text/amounts.ts'
 import { Failure, Loading, Notice } from '../notice.tsx'
-import { type Column, shownColumns } from './column.ts'
+import { type Column, columnsQuery, shownColumns } from './column.ts'
 import { useHeldRows } from './held-rows.ts'
 import { ListTools } from './list-tools.tsx'
 import { Pages } from './pages.tsx'
@@ -117,8 +117,7 @@ function pathOf<Row>(
   columns: readonly Column<Row>[],
   wanted: Selection,
 ): string {
-  const names = [...new Set([...fields, ...columns.flatMap((column) => column.fields)])].join(',')
-  return withQuery(path, { ...(isPaged ? selectionQuery(wanted) : {}), columns: names === '' ? undefined : names })
+  return withQuery(path, { ...(isPaged ? selectionQuery(wanted) : {}), ...columnsQuery(columns, fields) })
 }
 
 /** The part of the list that the address names; undefined before it has come. */

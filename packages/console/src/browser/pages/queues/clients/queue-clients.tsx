@@ -7,7 +7,14 @@ import { Table } from '../../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../../parts/name.tsx'
 import { apiPath, withQuery } from '../../../state/api.ts'
 import { useLive } from '../../../state/live.ts'
-import type { Connection, Consumer, Page, Queue, Rate } from '../../../state/shapes.ts'
+import {
+  type Connection,
+  type Consumer,
+  type Page,
+  type Queue,
+  type Rate,
+  UNKNOWN_RATES,
+} from '../../../state/shapes.ts'
 import { hashOf } from '../../../text/address.ts'
 import { durationText } from '../../../text/times.ts'
 import { libraryOf } from '../../clients/connection-columns.tsx'
@@ -146,7 +153,9 @@ function Publishers({
   readonly queue: Queue
   readonly connectionOf: ConnectionOf
 }): JSX.Element | null {
-  const publishers = useLive<readonly Publisher[]>(apiPath('queues', vhost, name, 'publishers')).value
+  const publishers = useLive<readonly Publisher[]>(
+    withQuery(apiPath('queues', vhost, name, 'publishers'), UNKNOWN_RATES),
+  ).value
   if (publishers === undefined) return null
   const ofPublisher = ({ connection }: Publisher) => connectionOf(connection)
   return (
