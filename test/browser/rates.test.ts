@@ -57,4 +57,51 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       if (list === 'exchanges') await lookUntil(row, row.getByText('0/s'))
     },
   )
+
+  test('each consumer of one channel has its own counts and rates', async () => {
+    const { page } = tour
+    const channel = await channelOf('workers')
+    await Promise.all(['jobs', 'others'].map((name) => channel.assertQueue(name)))
+    await channel.prefetch(1)
+    await channel.consume('others', () => undefined, { consumerTag: 'elsewhere' })
+    await channel.consume('jobs', () => undefined, { consumerTag: 'hangs' })
+    await tour.publish('jobs', ['held'])
+    await channel.consume('jobs', (message) => message !== null && channel.ack(message), { consumerTag: 'works' })
+    await tour.publish('jobs', ['1', '2', '3'])
+    await until('all are counted', async () => {
+      const columns = 'consumer_tag,message_stats.deliver,message_stats.ack'
+      expect(await tour.console.api('GET', `consumers/%2F?queue=jobs&sort=consumer_tag&columns=${columns}`)).toEqual([
+        { consumer_tag: 'hangs', message_stats: { deliver: 1, ack: 0 } },
+        { consumer_tag: 'works', message_stats: { deliver: 3, ack: 3 } },
+      ])
+      return true
+    })
+    const listed = await tour.console.cluster
+      .node(2)
+      .mustCtl('list_consumers', 'consumer_tag', 'delivered', 'acknowledged')
+    expect(listed).toMatch(/^hangs\t1\t0$/m)
+
+    await tour.open(['queues', '/', 'jobs'], 'tab=clients')
+    const ratesOf = (name: RegExp) => page.getByRole('row', { name }).getByTitle('Rates are means')
+    const told = page
+      .getByRole('row', { name: /works/ })
+      .getByTitle(/Rates are means|two looks/)
+      .first()
+    await until(
+      'one of them has rates',
+      async () => {
+        await tour.publish('jobs', Array.from({ length: 20 }, String))
+        await page.reload()
+        await told.waitFor()
+        return (
+          (await ratesOf(/works/)
+            .filter({ hasNotText: /^0\/s$/ })
+            .count()) === 2
+        )
+      },
+      60_000,
+    )
+    expect(await ratesOf(/hangs/).allTextContents()).toEqual(['0/s', '0/s'])
+    await tour.inspect('consumers with rates')
+  })
 })

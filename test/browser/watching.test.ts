@@ -84,7 +84,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.goto(`${base}#/queues/%2F/mails?tab=clients`)
     await page.getByRole('row', { name: /^shop slow .* 2 [\d.]+ s amqplib [\d.]+$/ }).waitFor()
     await page.goto(`${base}#/consumers`)
-    await page.getByRole('row', { name: /^mails slow .* guest 2 2 yes running$/ }).waitFor()
+    await page.getByRole('row', { name: /^mails slow .* guest 2 2 \S+ \S+ yes running$/ }).waitFor()
     await channel?.close()
   })
 
@@ -100,7 +100,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByRole('link', { name: 'Who works, and who waits' }).click()
     await page
       .getByRole('table', { name: 'Consumers' })
-      .getByRole('row', { name: /^shop works .* running 1 / })
+      .getByRole('row', { name: /^shop works .* running \S+ \S+ 1 / })
       .waitFor()
     await page
       .getByRole('table', { name: 'Publishers' })

@@ -141,5 +141,8 @@ export interface ChannelConsumerFacts {
   readonly prefetchCount: number
   /** What it has been handed, and has not settled. */
   readonly messagesUnacknowledged: number
+  /** Since it subscribed. */
+  readonly delivered: number
+  readonly acknowledged: number
   readonly arguments: FieldTable
 }

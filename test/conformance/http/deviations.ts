@@ -54,6 +54,12 @@ export const DEVIATIONS: readonly Deviation[] = [
     request: /^GET \/(?:consumers|channels)/,
     at: /(?:^body\[\]|consumer_details\[\])\.messages_unacknowledged$/,
   },
+  { why: "a consumer's rates are shown as well", request: /^GET \/consumers/, at: /^body\[\]\.message_stats$/ },
+  {
+    why: "a consumer's rates are shown as well",
+    request: /^GET \/channels/,
+    at: /consumer_details\[\]\.message_stats$/,
+  },
   { why: 'when a user came last is shown as well', request: /^GET \/users/, at: /\.last_login$/ },
   { why: "exchange types of RabbitMQ's plugins are built in", at: /\.exchange_types\.length$/ },
   { why: 'the web pages have no extensions', request: /^GET \/extensions/, at: /^body\.length$/ },

@@ -36,7 +36,7 @@ export function channelFacts(channel: Channel): ChannelFacts {
 }
 
 export function consumerFacts(channel: Channel): readonly ChannelConsumerFacts[] {
-  return Array.from(channel.consumers.values(), ({ options, source }) => ({
+  return Array.from(channel.consumers.values(), ({ options, source, delivered, acknowledged }) => ({
     vhost: options.record.vhost,
     queue: options.record.name,
     channelSerial: channel.serial,
@@ -46,6 +46,8 @@ export function consumerFacts(channel: Channel): readonly ChannelConsumerFacts[]
     exclusive: options.exclusive,
     prefetchCount: options.prefetch,
     messagesUnacknowledged: source.unacked,
+    delivered,
+    acknowledged,
     arguments: options.arguments,
   }))
 }

@@ -125,7 +125,7 @@ export const LIST_SPECS: readonly CommandSpec[] = [
     usage: `[--vhost <vhost>] ${HEADERS} [<column> ...] ${TIMEOUT}`,
     banner: ({ vhost }) => [`Listing consumers in vhost ${vhost} ...`],
     preset: CONSUMER_PRESET,
-    columns: `${CONSUMER_PRESET} activity_status messages_unacknowledged`,
+    columns: `${CONSUMER_PRESET} activity_status messages_unacknowledged delivered acknowledged`,
     kinds: { channel_pid: 'pid', activity_status: 'atom', arguments: 'table' },
   }),
   list({

@@ -106,7 +106,7 @@ function numberOf(row: Row, name: string): number {
 }
 
 /** `users`: of the channels, by their names. */
-export function consumerJson(row: Row, users: ReadonlyMap<string, Json>): JsonObject {
+export function consumerJson(row: Row, users: ReadonlyMap<string, Json>, growthOf: GrowthOf): JsonObject {
   const channel = String(row['channel_name'])
   return {
     ...pick(row, 'ack_required active activity_status consumer_tag exclusive prefetch_count'),
@@ -114,7 +114,17 @@ export function consumerJson(row: Row, users: ReadonlyMap<string, Json>): JsonOb
     arguments: plainTable(row['arguments']),
     channel_details: channelDetails(channel, nodeOf(row['channel_pid']), users.get(channel) ?? ''),
     queue: { name: row['queue_name'] ?? '', vhost: row['vhost'] ?? '' },
+    ...consumerStatistics(row, growthOf),
   }
+}
+
+/** Not RabbitMQ's. An older node does not tell. */
+function consumerStatistics(row: Row, growthOf: GrowthOf): JsonObject {
+  const { delivered: deliver, acknowledged: ack } = row
+  if (typeof deliver !== 'number' || typeof ack !== 'number') return {}
+  const counters = { ack, deliver }
+  const growth = growthOf(`consumer ${String(row['channel_pid'])} ${String(row['consumer_tag'])}`, counters)
+  return { message_stats: growth.details(counters, 'msg_rates') }
 }
 
 /** As the queue's leader knows it. */

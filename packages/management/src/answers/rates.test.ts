@@ -27,6 +27,16 @@ test('who asks for it gets null, not zero, until there is a second look', () => 
   expect(details()).toEqual({ rate: 0 })
 })
 
+test('a count of messages that has begun anew has no rate below zero', () => {
+  let nowMs = 0
+  const rates = new Rates(() => nowMs)
+  rate(rates, 900)
+  nowMs = 5_000
+  expect(rate(rates, 10)).toEqual({ rate: 0 })
+  nowMs = 10_000
+  expect(rate(rates, 60)).toEqual({ rate: 10 })
+})
+
 test('history has the newest sample first, as far back as somebody has looked', () => {
   let nowMs = 100_000
   const rates = new Rates(() => nowMs)

@@ -102,7 +102,10 @@ export class Growth {
     const unknown = unknownRate(this.#facts.query)
     const fields: Record<string, Json> = {}
     for (const [name, count] of Object.entries(counters)) {
-      const rate = this.#facts.rates[name] ?? first[name] ?? unknown
+      const grown = this.#facts.rates[name]
+      // A count of messages that is lower than before has begun anew: a consumer's tag is used again, a queue has another leader.
+      const isAnew = group === 'msg_rates' && grown !== undefined && grown < 0
+      const rate = (isAnew ? undefined : grown) ?? first[name] ?? unknown
       fields[name] = count
       fields[`${name}_details`] = range === undefined ? { rate } : { rate, ...this.#history(name, range) }
     }

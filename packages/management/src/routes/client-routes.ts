@@ -77,12 +77,7 @@ async function listClients(call: Call, what: What, show: typeof connectionJson):
   const page = pageOf(query)
   const [key, ...inner] = sortPath(query)
   if (page === undefined || inner.length > 0 || (key !== undefined && !PLAIN_KEYS[what].has(key))) {
-    const shown: JsonObject[] = []
-    for (const row of await rowsOf(call, what)) {
-      if (shown.length > 0 && shown.length % MADE_AT_ONCE === 0) await nextTurn()
-      shown.push(show(row, growthOf))
-    }
-    return selected(shown, query, true)
+    return selected(await inTurns(await rowsOf(call, what), (row) => show(row, growthOf)), query, true)
   }
   const isByOwnName = what === 'connections' && ['name', 'application'].some((name) => query.has(name))
   const columns = ['pid', 'name', 'user', 'vhost', ...(isByOwnName ? ['user_provided_name'] : [])]
@@ -97,6 +92,15 @@ async function listClients(call: Call, what: What, show: typeof connectionJson):
     return row === undefined ? [] : [withColumns(query)(show(row, growthOf))]
   })
   return pageAnswer(page, items, { filtered: wanted.length, total: all.length })
+}
+
+async function inTurns(rows: readonly Row[], show: (row: Row) => JsonObject): Promise<JsonObject[]> {
+  const shown: JsonObject[] = []
+  for (const row of rows) {
+    if (shown.length > 0 && shown.length % MADE_AT_ONCE === 0) await nextTurn()
+    shown.push(show(row))
+  }
+  return shown
 }
 
 /** Those that the visitor may see: all with the tag monitoring, else the own ones. */
@@ -144,10 +148,9 @@ async function listConsumers(call: Call): Promise<Answer> {
   const isOwn = (row: Row): boolean => isMonitor || users.get(String(row['channel_name'])) === visitor.user.name
   const isShown = (row: Row): boolean =>
     isOwn(row) && (vhost === '' ? visible.has(row['vhost'] ?? '') : row['vhost'] === vhost)
-  return selected(
-    consumers.rows.filter(isShown).map((row) => consumerJson(row, users)),
-    call.query,
-  )
+  const queue = call.query.get('queue')
+  const rows = consumers.rows.filter((row) => (queue === null || row['queue_name'] === queue) && isShown(row))
+  return selected(await inTurns(rows, (row) => consumerJson(row, users, call.growthOf)), call.query)
 }
 
 /** `seeing`: the tag with which others' are the visitor's business too. */
@@ -171,7 +174,9 @@ async function showChannel(call: Call): Promise<Answer> {
   const row = await named(call, 'channels', 'monitoring')
   const { rows } = await gatherRows(call, { kind: 'list', what: 'consumers', columns: COLUMNS.consumers })
   const users = new Map([[String(row['name']), row['user'] ?? '']])
-  const own = rows.filter((one) => one['channel_name'] === row['name']).map((one) => consumerJson(one, users))
+  const own = rows
+    .filter((one) => one['channel_name'] === row['name'])
+    .map((one) => consumerJson(one, users, call.growthOf))
   const details = { consumer_details: own, deliveries: [], publishes: [] }
   return json(withColumns(call.query)({ ...channelJson(row, call.growthOf), ...details }))
 }

@@ -102,6 +102,8 @@ export const CONSUMER_COLUMNS: Columns<ConsumerItem> = {
   exclusive: ({ facts }) => facts.exclusive,
   messages_unacknowledged: ({ facts }) => facts.messagesUnacknowledged,
   channel_name: ({ facts }) => facts.channelName,
+  delivered: ({ facts }) => facts.delivered,
+  acknowledged: ({ facts }) => facts.acknowledged,
 }
 
 export const EXCHANGE_COLUMNS: Columns<ExchangeCount> = {

@@ -21,6 +21,9 @@ export interface ConsumerOptions {
 export class Consumer implements ConsumerSink {
   readonly options: ConsumerOptions
   source: DeliverySource
+  /** Since it subscribed, whichever leaders its queue has had. */
+  delivered = 0
+  acknowledged = 0
   readonly #deliveries: Deliveries
   readonly #prefix: Buffer
   readonly #onCancelled: (consumer: Consumer, reason: CancelReason) => void
@@ -75,6 +78,7 @@ export class Consumer implements ConsumerSink {
     }
     const tag = this.#deliveries.nextTag(this.options.noAck ? undefined : this.source, index)
     this.#deliveries.write(this.#prefix, tag, redelivered, source, contentStart, contentEnd)
+    this.delivered += 1
     this.source.typeCounts?.consumed(this.options.noAck, redelivered)
     const { tap } = this.#deliveries
     if (tap.isOn) tap.delivered(this.source.queue, redelivered, source, contentStart, contentEnd)

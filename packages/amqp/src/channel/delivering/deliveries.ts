@@ -291,12 +291,13 @@ export class Deliveries {
     const source = present(this.#sources[slot], 'an unacknowledged delivery has a source')
     source.unacked -= 1
     assert(source.unacked >= 0, 'a source has as many unacknowledged as were delivered')
+    const consumer = source.consumer
     if (outcome === 'ack') {
       this.acknowledged += 1
+      if (consumer !== undefined) consumer.acknowledged += 1
       if (source.typeCounts !== undefined) source.typeCounts.acknowledged += 1
     } else this.#givenBack += 1
     if (!source.isMoved || outcome === 'ack' || outcome === 'discard') source.queue.settle(index, outcome)
-    const consumer = source.consumer
     if (consumer !== undefined) {
       this.#consumed -= 1
       if (!this.#isHeldBack) consumer.creditReturned()

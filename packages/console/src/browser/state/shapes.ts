@@ -62,6 +62,8 @@ export interface Consumer {
   readonly queue?: { readonly name: string; readonly vhost: string }
   readonly channel_details?: { readonly name?: string; readonly connection_name?: string; readonly user?: string }
   readonly arguments?: Table
+  /** Not among the details of a queue, and not from an older node. */
+  readonly message_stats?: Counted
 }
 
 export interface Exchange {

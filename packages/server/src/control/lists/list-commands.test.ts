@@ -77,6 +77,8 @@ const CONSUMER: ChannelConsumerFacts = {
   exclusive: false,
   prefetchCount: 7,
   messagesUnacknowledged: 4,
+  delivered: 9,
+  acknowledged: 5,
   arguments: [{ name: 'x-priority', value: { type: 'byte', value: 3 } }],
 }
 

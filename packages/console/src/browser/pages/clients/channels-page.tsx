@@ -12,7 +12,7 @@ import { PageHead } from '../../parts/page-head.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import type { Channel } from '../../state/shapes.ts'
+import { type Channel, UNKNOWN_RATES } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText, rateText } from '../../text/amounts.ts'
 import { RangeChoice, rangeOf } from '../overview/range.tsx'
@@ -45,7 +45,7 @@ export function ChannelsPage(): JSX.Element {
 
 export function ChannelPage({ name }: { readonly name: string }): JSX.Element {
   const { value: channel, error } = useLive<Channel>(
-    withQuery(apiPath('channels', name), historyQuery(['msg_rates'], rangeOf())),
+    withQuery(apiPath('channels', name), { ...historyQuery(['msg_rates'], rangeOf()), ...UNKNOWN_RATES }),
   )
   const consumers = channel?.consumer_details ?? []
   return (
@@ -67,23 +67,21 @@ export function ChannelPage({ name }: { readonly name: string }): JSX.Element {
             <RangeChoice />
             <Chart title="Messages per second" series={rateSeries(channel.message_stats, LINES)} text={rateText} />
           </div>
-          <div class="columns">
-            <Section title="Channel">
-              <ChannelFacts channel={channel} />
-            </Section>
-            <Section title="Consumers">
-              {consumers.length === 0 ? (
-                <p class="quiet">There are none.</p>
-              ) : (
-                <Table
-                  label="Consumers"
-                  columns={CONSUMER_COLUMNS.filter(({ id }) => id !== 'channel' && id !== 'user')}
-                  rows={consumers}
-                  keyOf={consumerKey}
-                />
-              )}
-            </Section>
-          </div>
+          <Section title="Channel">
+            <ChannelFacts channel={channel} />
+          </Section>
+          <Section title="Consumers">
+            {consumers.length === 0 ? (
+              <p class="quiet">There are none.</p>
+            ) : (
+              <Table
+                label="Consumers"
+                columns={CONSUMER_COLUMNS.filter(({ id }) => id !== 'channel' && id !== 'user')}
+                rows={consumers}
+                keyOf={consumerKey}
+              />
+            )}
+          </Section>
         </>
       )}
     </>

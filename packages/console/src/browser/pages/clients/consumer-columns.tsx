@@ -1,16 +1,37 @@
 /** What a list says of consumers. */
-import { Count } from '../../parts/amount.tsx'
+import { Count, PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
-import type { Consumer } from '../../state/shapes.ts'
+import { type Consumer, rateOrZero } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
 
 /** Messages that it has been handed, and has not settled. */
 const HELD = 'messages_unacknowledged'
+const NOT_TOLD = 'Not known: its node has not told yet, or it is another user’s and you do not monitor.'
 
 export function consumerKey({ consumer_tag: tag, channel_details: channel }: Consumer): string {
   return JSON.stringify([channel?.name, tag])
+}
+
+/** `countedOf`: the consumer with its counters, where the row has none. */
+export function consumerRates(
+  countedOf: (row: Consumer) => Consumer | undefined = (row) => row,
+): readonly Column<Consumer>[] {
+  return [['deliver', 'Delivered'] as const, ['ack', 'Acked'] as const].map(([counter, title]) => {
+    const field = `message_stats.${counter}_details.rate`
+    const rateOf = (row: Consumer): number | undefined => {
+      const stats = countedOf(row)?.message_stats
+      return stats === undefined ? undefined : rateOrZero(stats, counter)
+    }
+    return {
+      ...{ id: `${counter}-rate`, title, fields: [field], sort: field, isNumber: true },
+      cell: (row) => (
+        <PerSecond of={rateOf(row)} whyUnknown={countedOf(row)?.message_stats === undefined ? NOT_TOLD : undefined} />
+      ),
+      text: rateOf,
+    }
+  })
 }
 
 export const CONSUMER_COLUMNS: readonly Column<Consumer>[] = [
@@ -46,6 +67,7 @@ export const CONSUMER_COLUMNS: readonly Column<Consumer>[] = [
     cell: ({ messages_unacknowledged: count }) => <Count of={count} />,
     text: ({ messages_unacknowledged: count }) => count,
   },
+  ...consumerRates(),
   {
     ...{ id: 'ack', title: 'Acknowledges', fields: ['ack_required'] },
     cell: ({ ack_required: isManual }) => (isManual === false ? 'no' : 'yes'),

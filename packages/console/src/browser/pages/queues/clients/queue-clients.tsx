@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { Count, PerSecond } from '../../../parts/amount.tsx'
 import { Section } from '../../../parts/facts.tsx'
-import type { Column } from '../../../parts/list/column.ts'
+import { type Column, columnsQuery } from '../../../parts/list/column.ts'
 import { Table } from '../../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../../parts/name.tsx'
 import { apiPath, withQuery } from '../../../state/api.ts'
@@ -18,13 +18,14 @@ import {
 import { hashOf } from '../../../text/address.ts'
 import { durationText } from '../../../text/times.ts'
 import { libraryOf } from '../../clients/connection-columns.tsx'
-import { CONSUMER_COLUMNS, consumerKey } from '../../clients/consumer-columns.tsx'
+import { CONSUMER_COLUMNS, consumerKey, consumerRates } from '../../clients/consumer-columns.tsx'
 
 export function QueueClients({ queue }: { readonly queue: Queue }): JSX.Element {
   const consumers = queue.consumer_details ?? []
   const connectionOf = useConnections(queue.vhost)
   const ofConsumer = ({ channel_details: channel }: Consumer) => connectionOf(channel?.connection_name)
   const heldBy = useHolders(queue)
+  const countedOf = useCounters(queue)
   return (
     <>
       <Section title="Consumers">
@@ -35,7 +36,8 @@ export function QueueClients({ queue }: { readonly queue: Queue }): JSX.Element 
             label="Consumers"
             columns={[
               application(ofConsumer),
-              ...CONSUMER_COLUMNS.filter(({ id }) => id !== 'queue' && id !== 'held'),
+              ...CONSUMER_COLUMNS.filter(({ id }) => id !== 'queue' && id !== 'held' && !id.endsWith('-rate')),
+              ...consumerRates(countedOf),
               ...held(heldBy),
               library(ofConsumer),
             ]}
@@ -47,6 +49,14 @@ export function QueueClients({ queue }: { readonly queue: Queue }): JSX.Element 
       <Publishers queue={queue} connectionOf={connectionOf} />
     </>
   )
+}
+
+/** The leader of a queue knows its consumers; what each gets is counted where it is connected. */
+function useCounters({ vhost, name }: Queue): (consumer: Consumer) => Consumer | undefined {
+  const query = { queue: name, ...columnsQuery(consumerRates(), ['consumer_tag', 'channel_details.name']) }
+  const found = useLive<readonly Consumer[]>(withQuery(apiPath('consumers', vhost), query)).value ?? []
+  const byKey = new Map(found.map((consumer) => [consumerKey(consumer), consumer]))
+  return (consumer) => byKey.get(consumerKey(consumer))
 }
 
 interface Holder {
