@@ -93,15 +93,30 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
         await tour.publish('jobs', Array.from({ length: 20 }, String))
         await page.reload()
         await told.waitFor()
-        return (
-          (await ratesOf(/works/)
-            .filter({ hasNotText: /^0\/s$/ })
-            .count()) === 2
-        )
+        const working = await ratesOf(/works/).allTextContents()
+        expect(await ratesOf(/hangs/).allTextContents()).toEqual(['0/s', '0/s'])
+        return working.length === 2 && !working.includes('0/s')
       },
       60_000,
     )
-    expect(await ratesOf(/hangs/).allTextContents()).toEqual(['0/s', '0/s'])
     await tour.inspect('consumers with rates')
+  })
+
+  test('a node tells what it writes to its disk, through another one too', async () => {
+    const { page, console } = tour
+    const { name } = console.cluster.node(1)
+    const written = async () => (await console.api('GET', `nodes/${name}`)) as Readonly<Record<string, number>>
+    const before = await written()
+    const channel = await channelOf('writer')
+    await channel.assertQueue('kept', { durable: true })
+    channel.sendToQueue('kept', Buffer.alloc(100_000), { persistent: true })
+    await channel.waitForConfirms()
+    const after = await written()
+    expect(Number(after['io_write_bytes']) - Number(before['io_write_bytes'])).toBeGreaterThanOrEqual(100_000)
+    expect(after['io_sync_count']).toBeGreaterThan(Number(before['io_sync_count']))
+
+    await tour.open(['nodes', name])
+    await page.getByRole('row', { name: /^Writes .* [KM]iB [\d.]+ ms$/ }).waitFor()
+    await tour.inspect('node with its disk')
   })
 })

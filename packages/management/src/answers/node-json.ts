@@ -3,6 +3,7 @@ import { AUTH_MECHANISMS } from '@warren/broker'
 import type { Json, MemberRecord } from '@warren/model'
 import type { ListenerSnapshot, NodeSnapshot, NodeTotals } from '@warren/operations'
 import type { JsonObject } from '../http/request-body.ts'
+import { diskJson } from './disk-json.ts'
 import type { Counters, GrowthOf } from './rates.ts'
 
 const PLAIN_TYPES = ['direct', 'fanout', 'headers', 'topic'].map((name) => ({
@@ -56,7 +57,7 @@ export interface NodeFacts {
 export function nodeJson({ member, snapshot, totals, partitions }: NodeFacts, growthOf: GrowthOf): JsonObject {
   const known = { name: member.name, type: member.role }
   if (snapshot === undefined) return { ...known, running: false }
-  const { fileDescriptors, memory } = snapshot
+  const { disk, fileDescriptors, memory } = snapshot
   const gauges = {
     disk_free: snapshot.diskFreeBytes,
     fd_used: fileDescriptors.total,
@@ -94,6 +95,7 @@ export function nodeJson({ member, snapshot, totals, partitions }: NodeFacts, gr
     sockets_total: fileDescriptors.socketsLimit,
     uptime: snapshot.uptimeSeconds * 1000,
     ...growthOf(`node ${member.id}`, counters).details(counters, 'node_stats'),
+    ...(disk === undefined ? {} : diskJson(disk, `${member.id} ${member.incarnation}`, growthOf)),
   }
 }
 

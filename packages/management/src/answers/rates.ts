@@ -96,16 +96,20 @@ export class Growth {
     return this.#facts.rates
   }
 
+  /** What stands for a rate before there is one. */
+  get unknown(): 0 | null {
+    return unknownRate(this.#facts.query)
+  }
+
   /** Each counter `X` with its `X_details`; `first`: rates before there is a second look. Throws HttpRefusal for a range that is none. */
   details(counters: Counters, group: HistoryGroup, first: Counters = {}): Record<string, Json> {
     const range = rangeOf(this.#facts.query, group)
-    const unknown = unknownRate(this.#facts.query)
     const fields: Record<string, Json> = {}
     for (const [name, count] of Object.entries(counters)) {
       const grown = this.#facts.rates[name]
       // A count of messages that is lower than before has begun anew: a consumer's tag is used again, a queue has another leader.
       const isAnew = group === 'msg_rates' && grown !== undefined && grown < 0
-      const rate = (isAnew ? undefined : grown) ?? first[name] ?? unknown
+      const rate = (isAnew ? undefined : grown) ?? first[name] ?? this.unknown
       fields[name] = count
       fields[`${name}_details`] = range === undefined ? { rate } : { rate, ...this.#history(name, range) }
     }

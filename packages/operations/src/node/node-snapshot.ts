@@ -24,6 +24,12 @@ export type KeptAside = {
   readonly published: number
 }
 
+/** Of one sort, since the process began; `tookMs` is the sum of all. */
+export type DiskWork = { readonly count: number; readonly bytes: number; readonly tookMs: number }
+
+/** A write that is durable when it is done counts as a sync, too. */
+export type DiskSnapshot = { readonly reads: DiskWork; readonly writes: DiskWork; readonly syncs: DiskWork }
+
 export type LocalAlarm = 'memory' | 'disk' | 'file_descriptor_limit'
 
 export type NodeSnapshot = {
@@ -52,6 +58,8 @@ export type NodeSnapshot = {
   readonly diskFreeBytes: number
   /** 0: no limit. */
   readonly diskFreeLimitBytes: number
+  /** Absent from older nodes, and from one that has its files in memory. */
+  readonly disk?: DiskSnapshot
   readonly fileDescriptors: {
     readonly total: number
     readonly totalLimit: number

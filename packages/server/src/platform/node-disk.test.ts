@@ -35,6 +35,30 @@ test('several buffers go to one place and are read back', async () => {
   expect(await disk.list()).toEqual(['a'])
 })
 
+test('reads, writes and syncs are counted for the whole disk, and a sync that has nothing to do is not', async () => {
+  const disk = await NodeDisk.open(path)
+  const file = await (await disk.subdirectory('inner')).open('a', 'create')
+  await sync(file)
+  const { syncs } = disk.counts.snapshot()
+  await write(file, ['one ', 'two'], 0)
+  await sync(file)
+  await sync(file)
+  await file.read(Buffer.alloc(100), 2)
+  await file.close()
+  expect(disk.counts.snapshot()).toMatchObject({
+    reads: { count: 1, bytes: 5 },
+    writes: { count: 1, bytes: 7 },
+    syncs: { count: syncs.count + 1 },
+  })
+  await disk.replaceFile('b', Buffer.from('abc'))
+  await disk.readFile('b')
+  expect(disk.counts.snapshot()).toMatchObject({
+    reads: { count: 2, bytes: 8 },
+    writes: { count: 2, bytes: 10 },
+    syncs: { count: syncs.count + 3 }, // The file, and its name.
+  })
+})
+
 test('preallocation fills with zeroes, keeps what is there and takes real blocks', async () => {
   const disk = await NodeDisk.open(path)
   const file = await disk.open('a', 'create')

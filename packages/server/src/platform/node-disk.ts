@@ -2,10 +2,11 @@
  * The Disk port over node:fs. A write with its sync is one callback from the thread pool, without a promise per batch; the rest is
  * rare and uses promises. A disk is one directory; its files have plain names.
  */
-import { constants, fdatasync, fsync, writev } from 'node:fs'
+import { constants, fdatasync, writev } from 'node:fs'
 import { type FileHandle, mkdir, open, readdir, readFile, rename, rm, statfs } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { assert, type Disk, type DiskDone, type DiskFile, DiskFullError, type Log } from '@warren/kernel'
+import { DiskCounts } from './disk-counts.ts'
 import { fileError, RoomWaiter, readError } from './disk-trouble.ts'
 
 /** Zeroes go to the disk in pieces of this size, each synced: a sync of messages waits behind one of them, not behind a segment. */
@@ -16,6 +17,8 @@ const ZERO_HURRY_BYTES = 4 * 1024 * 1024
 const TEMPORARY = '.tmp'
 
 export class NodeDisk implements Disk {
+  /** Of it and of all directories below it. */
+  readonly counts: DiskCounts
   readonly #path: string
   readonly #room: RoomWaiter
 
@@ -24,18 +27,19 @@ export class NodeDisk implements Disk {
    * then: the process before may have ended between a rename and its sync. `log` is told when there is no room.
    */
   static open(path: string, log?: Log): Promise<NodeDisk> {
-    return NodeDisk.#open(path, new RoomWaiter(log))
+    return NodeDisk.#open(path, new RoomWaiter(log), new DiskCounts())
   }
 
-  static async #open(path: string, room: RoomWaiter): Promise<NodeDisk> {
+  static async #open(path: string, room: RoomWaiter, counts: DiskCounts): Promise<NodeDisk> {
     await mkdir(path, { recursive: true, mode: 0o700 })
     for (const name of await readdir(path)) if (name.endsWith(TEMPORARY)) await rm(join(path, name), { force: true })
-    await syncDirectoryAt(path)
-    await syncDirectoryAt(join(path, '..'))
-    return new NodeDisk(path, room)
+    await syncDirectoryAt(path, counts)
+    await syncDirectoryAt(join(path, '..'), counts)
+    return new NodeDisk(path, room, counts)
   }
 
-  private constructor(path: string, room: RoomWaiter) {
+  private constructor(path: string, room: RoomWaiter, counts: DiskCounts) {
+    this.counts = counts
     this.#path = path
     this.#room = room
   }
@@ -52,7 +56,8 @@ export class NodeDisk implements Disk {
       throw readError(path, error)
     })
     try {
-      return new NodeDiskFile(path, handle, await open(path, constants.O_WRONLY | SYNCED_WRITES))
+      const writing = await open(path, constants.O_WRONLY | SYNCED_WRITES)
+      return new NodeDiskFile({ path, handle, writing, counts: this.counts })
     } catch (error) {
       await handle.close()
       throw error
@@ -61,7 +66,10 @@ export class NodeDisk implements Disk {
 
   async readFile(name: string): Promise<Uint8Array | undefined> {
     try {
-      return await readFile(this.#pathOf(name))
+      const startedMs = performance.now()
+      const content = await readFile(this.#pathOf(name))
+      this.counts.reads.add(startedMs, content.length)
+      return content
     } catch (error) {
       if (hasCode(error, 'ENOENT')) return undefined
       throw readError(this.#pathOf(name), error)
@@ -74,8 +82,10 @@ export class NodeDisk implements Disk {
     try {
       const handle = await open(temporary, 'w', 0o600)
       try {
+        const startedMs = performance.now()
         await handle.writeFile(parts)
-        await handle.sync()
+        this.counts.writes.add(startedMs, lengthOf(parts))
+        await syncWhole(handle, this.counts)
       } finally {
         await handle.close()
       }
@@ -92,11 +102,11 @@ export class NodeDisk implements Disk {
   }
 
   async syncDirectory(): Promise<void> {
-    await syncDirectoryAt(this.#path)
+    await syncDirectoryAt(this.#path, this.counts)
   }
 
   async subdirectory(name: string): Promise<Disk> {
-    return NodeDisk.#open(this.#pathOf(name), this.#room)
+    return NodeDisk.#open(this.#pathOf(name), this.#room, this.counts)
   }
 
   roomLater(missing: DiskFullError): Promise<void> {
@@ -112,6 +122,13 @@ export class NodeDisk implements Disk {
 /** Elsewhere it is not all that `fdatasync` does there: on macOS the drive's cache would not be flushed. */
 const SYNCED_WRITES = process.platform === 'linux' ? constants.O_DSYNC : 0
 
+interface OpenFile {
+  readonly path: string
+  readonly handle: FileHandle
+  readonly writing: FileHandle
+  readonly counts: DiskCounts
+}
+
 /**
  * Writes go through a second descriptor, with O_DSYNC: each is durable when it is done, by the same steps of the file system as
  * write and fdatasync, for one hop to the thread pool instead of two. Each of ours is synced anyway.
@@ -121,27 +138,30 @@ class NodeDiskFile implements DiskFile {
   readonly #path: string
   readonly #handle: FileHandle
   readonly #writing: FileHandle
+  readonly #counts: DiskCounts
   /** Counts what may have left something that is not durable: at first, what a process before this one wrote. */
   #soiled = 1
   /** Up to here of these has been synced. */
   #cleaned = 0
   #writesUnderWay = 0
 
-  constructor(path: string, handle: FileHandle, writing: FileHandle) {
+  constructor({ path, handle, writing, counts }: OpenFile) {
     this.name = basename(path)
     this.#path = path
     this.#handle = handle
     this.#writing = writing
+    this.#counts = counts
   }
 
   write(buffers: readonly Uint8Array[], offset: number, done: DiskDone): void {
-    let total = 0
-    for (const buffer of buffers) total += buffer.length
+    const total = lengthOf(buffers)
+    const startedMs = performance.now()
     this.#writesUnderWay += 1
     writev(this.#writing.fd, buffers, offset, (error, written) => {
       this.#writesUnderWay -= 1
       if (error !== null || written < total || SYNCED_WRITES === 0) this.#soiled += 1
       if (error !== null) return done(fileError(this.#path, error))
+      this.#wrote(startedMs, written)
       if (written === total) return done(undefined)
       if (written === 0) return done(new Error(`${this.name}: nothing of ${total} bytes was written`))
       // A short write: beyond 2 GiB, or interrupted. The rest follows; the last part to fail says so.
@@ -155,13 +175,17 @@ class NodeDiskFile implements DiskFile {
       done(undefined)
       return
     }
+    const startedMs = performance.now()
     fdatasync(this.#handle.fd, (error) => {
-      if (error === null) this.#cleaned = Math.max(this.#cleaned, soiled)
-      done(error === null ? undefined : fileError(this.#path, error))
+      if (error !== null) return done(fileError(this.#path, error))
+      this.#cleaned = Math.max(this.#cleaned, soiled)
+      this.#counts.syncs.add(startedMs)
+      done(undefined)
     })
   }
 
   async read(target: Uint8Array, offset: number): Promise<number> {
+    const startedMs = performance.now()
     let filled = 0
     while (filled < target.length) {
       const reading = this.#handle.read(target, filled, target.length - filled, offset + filled)
@@ -171,6 +195,7 @@ class NodeDiskFile implements DiskFile {
       if (bytesRead === 0) break
       filled += bytesRead
     }
+    this.#counts.reads.add(startedMs, filled)
     return filled
   }
 
@@ -198,18 +223,23 @@ class NodeDiskFile implements DiskFile {
     await this.#handle.close()
   }
 
+  #wrote(startedMs: number, bytes: number): void {
+    this.#counts.writes.add(startedMs, bytes)
+    if (SYNCED_WRITES !== 0) this.#counts.syncs.add(startedMs)
+  }
+
   async #fillWithZeroes(from: number, bytes: number): Promise<void> {
     let zeroes = Buffer.alloc(Math.min(ZERO_BYTES, bytes))
     const hurriesAtMs = performance.now() + ZERO_HURRY_MS
     for (let at = from; at < bytes; ) {
       if (zeroes.length === ZERO_BYTES && performance.now() > hurriesAtMs) zeroes = Buffer.alloc(ZERO_HURRY_BYTES)
+      const startedMs = performance.now()
       const { bytesWritten } = await this.#writing.write(zeroes, 0, Math.min(zeroes.length, bytes - at), at)
+      this.#wrote(startedMs, bytesWritten)
       at += bytesWritten
     }
     // fsync, not fdatasync: later data syncs must find no metadata of the file dirty.
-    await new Promise<void>((resolve, reject) => {
-      fsync(this.#handle.fd, (error) => (error === null ? resolve() : reject(error)))
-    })
+    await syncWhole(this.#handle, this.#counts)
   }
 }
 
@@ -221,6 +251,19 @@ async function freeBytes(path: string): Promise<number> {
   const { blocks, bfree, bavail, bsize } = await statfs(path)
   if (blocks === 0) return Number.POSITIVE_INFINITY // Some do not tell.
   return (process.getuid?.() === 0 ? bfree : bavail) * bsize
+}
+
+function lengthOf(buffers: readonly Uint8Array[]): number {
+  let bytes = 0
+  for (const buffer of buffers) bytes += buffer.length
+  return bytes
+}
+
+/** With its metadata. */
+async function syncWhole(handle: FileHandle, counts: DiskCounts): Promise<void> {
+  const startedMs = performance.now()
+  await handle.sync()
+  counts.syncs.add(startedMs)
 }
 
 /** What remains of `buffers` behind the first `written` bytes. */
@@ -238,7 +281,7 @@ function rest(buffers: readonly Uint8Array[], written: number): Uint8Array[] {
 }
 
 /** Where a directory cannot be read (one above ours), or the file system knows no sync of one (EINVAL), nothing more can be done. */
-async function syncDirectoryAt(path: string): Promise<void> {
+async function syncDirectoryAt(path: string, counts: DiskCounts): Promise<void> {
   let handle: FileHandle
   try {
     handle = await open(path, 'r')
@@ -247,7 +290,7 @@ async function syncDirectoryAt(path: string): Promise<void> {
     throw error
   }
   try {
-    await handle.sync()
+    await syncWhole(handle, counts)
   } catch (error) {
     if (!hasCode(error, 'EINVAL')) throw error
   } finally {

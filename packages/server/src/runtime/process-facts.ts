@@ -1,9 +1,11 @@
 /** What `status` shows of this process and its machine. Read on demand; what a system does not tell is 0. */
 import { availableParallelism, release, type } from 'node:os'
+import type { Disk } from '@warren/kernel'
 import type { ListenerSnapshot, NodeSnapshot } from '@warren/operations'
 import type { Config } from '../config/load-config.ts'
 import { clientSocketsMax, descriptorLimit, openDescriptors } from '../platform/file-descriptors.ts'
 import type { LoopMonitor } from '../platform/loop-monitor.ts'
+import { NodeDisk } from '../platform/node-disk.ts'
 import { RABBITMQ_VERSION, VERSION } from '../version.ts'
 import type { Application } from './application.ts'
 import { diskFreeLimitBytes, memoryLimitBytes, type ResourceLimits } from './resource-monitor.ts'
@@ -11,6 +13,7 @@ import { shownKeptAside } from './reunion/kept-aside.ts'
 
 export interface SnapshotSources {
   readonly config: Config
+  readonly disk: Disk
   /** Undefined while it is stopped. */
   readonly application: Application | undefined
   readonly interNode: { readonly port: number }
@@ -21,7 +24,7 @@ export interface SnapshotSources {
 }
 
 export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
-  const { config, application, interNode, loopMonitor, otherListeners, settings } = sources
+  const { config, disk, application, interNode, loopMonitor, otherListeners, settings } = sources
   const connections = application?.broker.connectionCount ?? 0
   const loopDelays = loopMonitor.read()
   return {
@@ -41,6 +44,7 @@ export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
     memoryLimitBytes: memoryLimitBytes(settings),
     diskFreeBytes: application?.resources.diskFreeBytes ?? 0,
     diskFreeLimitBytes: diskFreeLimitBytes(settings),
+    ...(disk instanceof NodeDisk ? { disk: disk.counts.snapshot() } : {}),
     fileDescriptors: {
       total: openDescriptors(),
       totalLimit: descriptorLimit(),

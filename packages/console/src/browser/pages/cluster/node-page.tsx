@@ -9,16 +9,17 @@ import { Failure, Loading, Notice } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import type { Node, Overview } from '../../state/shapes.ts'
+import { type Counted, type Node, type Overview, UNKNOWN_RATES } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, countText, isKnown } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { PortList } from '../overview/background.tsx'
 import { RangeChoice, rangeOf } from '../overview/range.tsx'
+import { DiskWork } from './disk-work.tsx'
 import { DiskMeter, stateOf } from './node-table.tsx'
 
 export function NodePage({ name }: { readonly name: string }): JSX.Element {
-  const query = { ...historyQuery(['node_stats'], rangeOf()), memory: 'true' }
+  const query = { ...historyQuery(['node_stats'], rangeOf()), ...UNKNOWN_RATES, memory: 'true' }
   const { value: node, error } = useLive<Node>(withQuery(apiPath('nodes', name), query))
   return (
     <>
@@ -86,6 +87,7 @@ function Running({ node }: { readonly node: Node }): JSX.Element {
           text={countText}
         />
       </div>
+      <DiskWork node={node as unknown as Counted} />
       <div class="columns">
         <Section title="Where its memory goes">
           <MemoryParts memory={node.memory} />
