@@ -129,25 +129,11 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(String(await closed)).toContain('it hangs')
   })
 
-  test('a node says where it listens, and who does not reach whom is said in words', async () => {
+  test('a node says where it listens', async () => {
     const { page } = visited
-    const [first, second] = [console.cluster.node(1), console.cluster.node(2)]
+    const second = console.cluster.node(2)
     await page.goto(`${base}#/nodes/${encodeURIComponent(second.name)}`)
     await page.locator('.ports').getByText(new URL(second.uri).port).waitFor()
-    await page.route('**/api/cluster', async (route) => {
-      const answer = await route.fetch()
-      const facts = (await answer.json()) as {
-        readonly members: readonly { readonly name: string; readonly view: { readonly reaches: readonly string[] } }[]
-      }
-      const members = facts.members.map(({ view, ...member }) => ({
-        ...member,
-        view: { ...view, reaches: view.reaches.filter((name) => member.name !== first.name || name !== second.name) },
-      }))
-      await route.fulfill({ response: answer, json: { ...facts, members } })
-    })
-    await page.goto(`${base}#/cluster`)
-    await page.getByText(`${first.name} does not reach ${second.name}.`).waitFor()
-    await page.unroute('**/api/cluster')
     await page.goto(`${base}#/`)
   })
 

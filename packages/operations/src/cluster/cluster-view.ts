@@ -13,6 +13,8 @@ export type NodeView = {
   readonly leader: string | null
   /** Names of those that it hears. */
   readonly reaches: readonly string[]
+  /** Of those that it does not hear: when it noticed, in milliseconds since 1970, if it did. Absent from older nodes. */
+  readonly misses_since?: Readonly<Record<string, number>>
   /** `alone`: it serves clients without the others. */
   readonly partition: 'paused' | 'alone' | null
   /** What helps where nothing is decided any more. */
@@ -74,7 +76,9 @@ export async function clusterFacts(place: Place): Promise<ClusterFacts> {
     disc_nodes: { total: disc.length, running: discRunning, majority },
     members: members.map((member) => {
       const { led = 0, mirrors = 0, inStep = 0, stopping = 0 } = counts.get(member.id) ?? {}
-      const isNeeded = member.role === 'disc' && member.running && discRunning - 1 < majority
+      // Without a majority nobody is declared down: only one that answers is sure to go on.
+      const goingOn = disc.filter(({ id }) => id !== member.id && views.has(id)).length
+      const isNeeded = member.role === 'disc' && member.running && goingOn < majority
       return {
         ...{ name: member.name, type: member.role, running: member.running, maintenance: member.isDraining },
         ...{ queues_led: led, mirrors, mirrors_in_step: inStep, queues_stopping: stopping },

@@ -123,6 +123,11 @@ async function ofCluster(place: Place): Promise<readonly Finding[]> {
   const alarms = alarmsOf(snapshots)
   const blocked = alarms.length === 0 ? 0 : await blockedConnections(place)
   const { wayOut } = app
+  const missed = new Map(Object.entries(app.view().misses_since ?? {}))
+  const firstMissed = (names: readonly string[]): number | null => {
+    const times = names.flatMap((name) => missed.get(name) ?? [])
+    return times.length === 0 ? null : Math.min(...times)
+  }
   const undecided: readonly Finding[] =
     wayOut === undefined
       ? []
@@ -142,10 +147,14 @@ async function ofCluster(place: Place): Promise<readonly Finding[]> {
     ),
     ...app
       .partitions()
-      .map(({ node: name, cannotReach }) => node('partition', name, 'error', { cannot_reach: cannotReach })),
+      .map(({ node: name, cannotReach }) =>
+        node('partition', name, 'error', { cannot_reach: cannotReach }, firstMissed(cannotReach)),
+      ),
     ...members
       .filter((member) => !member.running)
-      .map(({ name, isDraining }) => node('node_down', name, 'warning', { maintenance: isDraining })),
+      .map(({ name, isDraining }) =>
+        node('node_down', name, 'warning', { maintenance: isDraining }, firstMissed([name])),
+      ),
   ]
 }
 

@@ -42,6 +42,7 @@ import { BACKGROUND_TIMERS } from '../platform/node-clock.ts'
 import { type Application, awaited } from './application.ts'
 import { connectInside } from './management/inner-transport.ts'
 import { nodeTotals } from './management/node-totals.ts'
+import { PeerSilences } from './management/peer-silences.ts'
 import { sightOf } from './management/queue-sight.ts'
 import { scrapedFacts } from './management/scraped-facts.ts'
 
@@ -63,11 +64,13 @@ export class RunningApp implements AppControl {
   readonly taken = new TakenMessages(this.timers)
   readonly #application: Application
   readonly #self: NodeId
+  readonly #silences: PeerSilences
 
   constructor({ application, incarnation, self, answerPeer }: RunningAppOptions) {
     this.incarnation = incarnation
     this.#application = application
     this.#self = self
+    this.#silences = new PeerSilences(application.metadata, Date.now)
     application.metadata.handle(CTL_REQUEST, (_from, payload, answer) => {
       const asked = async () => answerPeer(JSON.parse(Buffer.from(payload).toString()) as Json) // Which may throw.
       asked().then(
@@ -110,9 +113,14 @@ export class RunningApp implements AppControl {
 
   view(): NodeView {
     const { leader, members, isPaused, servesAlone, wayOut } = this.#application.metadata.status()
+    const missed = members.flatMap(({ record, reachable }) => {
+      const sinceMs = reachable ? undefined : this.#silences.sinceMs(record.id)
+      return sinceMs === undefined ? [] : [[record.name, sinceMs] as const]
+    })
     return {
       leader: members.find(({ record }) => record.id === leader)?.record.name ?? null,
       reaches: members.filter(({ reachable }) => reachable).map(({ record }) => record.name),
+      misses_since: Object.fromEntries(missed),
       partition: isPaused ? 'paused' : servesAlone ? 'alone' : null,
       way_out: wayOut ?? null,
     }

@@ -7,10 +7,11 @@ import { Form } from '../../parts/form/form.tsx'
 import { closeForm, FormLink, openForm, Panel } from '../../parts/form/panel.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { Failure, Loading, Notice } from '../../parts/notice.tsx'
+import { At } from '../../parts/time.tsx'
 import { COLOURS, type Colour, clusterColour, clusterName, hasNodes } from '../../state/cluster.ts'
 import { useLive } from '../../state/live.ts'
 import { isAdministrator } from '../../state/session.ts'
-import { type ClusterFacts, clusterWord } from './cluster-text.ts'
+import { type ClusterFacts, clusterWord, separations } from './cluster-text.ts'
 import { KeptAside } from './kept-aside.tsx'
 import { memberColumns } from './member-columns.tsx'
 import { NodeTable } from './node-table.tsx'
@@ -122,17 +123,23 @@ export function ClusterPage(): JSX.Element {
 
 function Members({ facts }: { readonly facts: ClusterFacts }): JSX.Element {
   const { tone, text } = clusterWord(facts)
-  const running = facts.members.filter((member) => member.running)
-  const apart = running.flatMap(({ name, view }) => {
-    const missing =
-      view === null ? [] : running.filter((other) => other.name !== name && !view.reaches.includes(other.name))
-    return missing.length === 0 ? [] : [`${name} does not reach ${missing.map((other) => other.name).join(', ')}.`]
-  })
   return (
     <>
       <Notice tone={tone} title={text} />
-      {apart.map((word) => (
-        <Notice key={word} tone="bad" title={word} />
+      {separations(facts).map(({ text: apart, sinceMs }) => (
+        <Notice
+          key={apart}
+          tone="bad"
+          title={
+            sinceMs === undefined ? (
+              `${apart}.`
+            ) : (
+              <>
+                {apart}, since <At ms={sinceMs} />.
+              </>
+            )
+          }
+        />
       ))}
       <Section title="Members">
         <Table label="Members" columns={memberColumns(facts)} rows={facts.members} keyOf={({ name }) => name} />

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest'
-import { type ClusterFacts, type ClusterMember, clusterWord, stayReason } from './cluster-text.ts'
+import { type ClusterFacts, type ClusterMember, clusterWord, separations, stayReason } from './cluster-text.ts'
 
+const VIEW = { leader: null, reaches: ['a', 'b', 'c'], partition: null }
 const member = (name: string, changes: Partial<ClusterMember> = {}): ClusterMember => ({
   ...{ name, type: 'disc', running: true, maintenance: false, queues_led: 0, mirrors: 0, mirrors_in_step: 0 },
-  ...{ queues_stopping: 0, may_be_stopped: true, view: null, state: null },
+  ...{ queues_stopping: 0, may_be_stopped: true, view: VIEW, state: null },
   ...changes,
 })
 const cluster = (running: number, members: readonly ClusterMember[]): ClusterFacts => ({
@@ -26,4 +27,16 @@ test('a majority that is lost, or nearly, is said first', () => {
   expect(clusterWord(cluster(1, [last, member('b', down), member('c', down)])).tone).toBe('bad')
   expect(clusterWord(cluster(2, [last, last, member('c', down)])).text).toContain('takes the majority')
   expect(stayReason(last)).toBe('the majority needs it')
+})
+
+test('a node that is cut off does not call the majority safe, and says since when it misses the others', () => {
+  const view = { ...VIEW, reaches: ['a'], misses_since: { b: 7_000, c: 5_000 } }
+  const facts = cluster(3, [member('a', { view }), member('b', { view: null }), member('c', { view: null })])
+  expect(clusterWord(facts)).toMatchObject({ tone: 'bad', text: expect.stringContaining('1 of 3 disc nodes answers') })
+  expect(separations(facts)).toEqual([{ text: 'a does not reach b, c', sinceMs: 5_000 }])
+})
+
+test('of a node that does not tell since when, no time is made up', () => {
+  const facts = cluster(3, [member('a', { view: { ...VIEW, reaches: ['a', 'c'] } }), member('b'), member('c')])
+  expect(separations(facts)).toEqual([{ text: 'a does not reach b', sinceMs: undefined }])
 })

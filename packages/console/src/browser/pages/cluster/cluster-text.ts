@@ -25,6 +25,8 @@ export interface ClusterMember {
   readonly view: {
     readonly leader: string | null
     readonly reaches: readonly string[]
+    /** Milliseconds since 1970, by the name of one that it does not reach. */
+    readonly misses_since?: Readonly<Record<string, number>>
     readonly partition: 'paused' | 'alone' | null
   } | null
   readonly state: {
@@ -56,6 +58,13 @@ export function clusterWord({ disc_nodes: disc, members }: ClusterFacts): Cluste
   const begin = `${disc.running} of ${counted(disc.total, 'disc node')} ${disc.running === 1 ? 'runs' : 'run'}`
   if (disc.running < disc.majority)
     return { tone: 'bad', text: `${begin}: no majority, so nothing can be declared or changed.` }
+  // Without a majority nobody is declared down: those on the other side of a partition count as running.
+  const answering =
+    disc.running - members.filter(({ type, running, view }) => type === 'disc' && running && view === null).length
+  if (answering < disc.majority) {
+    const reached = `${answering} of ${counted(disc.total, 'disc node')} ${answering === 1 ? 'answers' : 'answer'}`
+    return { tone: 'bad', text: `${reached}: no majority, so nothing can be declared or changed here.` }
+  }
   const free = members.filter((member) => member.running && member.may_be_stopped).map(({ name }) => name)
   const safe = `${begin}, majority safe`
   if (free.length > 0) return { tone: 'good', text: `${safe}; ${oneOf(free)} may be stopped now.` }
@@ -63,6 +72,24 @@ export function clusterWord({ disc_nodes: disc, members }: ClusterFacts): Cluste
   if (disc.running === disc.majority)
     return { tone: 'fair', text: `${begin}: the next that stops takes the majority with it.` }
   return { tone: 'fair', text: `${safe}; queues would stop with any node.` }
+}
+
+export interface Separation {
+  readonly text: string
+  /** When the first of them was missed. */
+  readonly sinceMs: number | undefined
+}
+
+/** Who does not reach whom, of those that count as running. */
+export function separations({ members }: ClusterFacts): readonly Separation[] {
+  const running = members.filter((member) => member.running).map(({ name }) => name)
+  return members.flatMap(({ name, view }) => {
+    const missing = view === null ? [] : running.filter((other) => other !== name && !view.reaches.includes(other))
+    if (missing.length === 0) return []
+    const times = missing.flatMap((other) => view?.misses_since?.[other] ?? [])
+    const sinceMs = times.length === 0 ? undefined : Math.min(...times)
+    return [{ text: `${name} does not reach ${missing.join(', ')}`, sinceMs }]
+  })
 }
 
 function oneOf(names: readonly string[]): string {

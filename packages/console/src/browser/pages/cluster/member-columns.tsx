@@ -8,8 +8,9 @@ import { type ClusterFacts, type ClusterMember, stayReason } from './cluster-tex
 
 function stateWord({ running, maintenance, view }: ClusterMember): string {
   if (!running) return 'down'
-  if (view?.partition === 'paused') return 'paused'
-  if (view?.partition === 'alone') return 'on its own'
+  if (view === null) return 'no answer'
+  if (view.partition === 'paused') return 'paused'
+  if (view.partition === 'alone') return 'on its own'
   return maintenance ? 'in maintenance' : 'running'
 }
 

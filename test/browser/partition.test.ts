@@ -1,0 +1,50 @@
+// A node is cut off from the others while somebody looks through it. They are frozen: to it that is a network that loses all.
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { chromiumPath } from '../../scripts/console/chromium.ts'
+import { ConsoleTour } from './support/console-tour.ts'
+
+/** The others have to be missed first, and a question to them has to time out. */
+const LATE = { timeout: 90_000 }
+
+describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
+  const tour = new ConsoleTour(3)
+
+  test('a node that is cut off says whom it does not reach and since when, until they are back', async () => {
+    const { page, console } = tour
+    const others = [console.cluster.node(1), console.cluster.node(2)]
+    const thaw = (): void => {
+      for (const node of others) node.signal('SIGCONT')
+    }
+    onTestFinished(thaw)
+    await tour.open(['cluster'])
+    await page.getByText('3 of 3 disc nodes run, majority safe').waitFor()
+    const cutAtMs = Date.now()
+    for (const node of others) node.signal('SIGSTOP')
+
+    const missed = `does not reach ${others.map(({ name }) => name).join(', ')}`
+    const since = page.getByRole('alert').filter({ hasText: missed }).locator('time')
+    await since.waitFor(LATE)
+    const exact = await since.getAttribute('datetime')
+    expect(Date.parse(exact ?? '')).toBeGreaterThanOrEqual(cutAtMs)
+    await page.getByText('1 of 3 disc nodes answers: no majority').waitFor(LATE)
+    const members = page.getByRole('table', { name: 'Members' })
+    await members.getByRole('row', { name: /paused .* no: the majority needs it/ }).waitFor(LATE)
+    expect(await members.getByText('no answer').count()).toBe(2)
+    await tour.inspect('cluster cut off')
+
+    await tour.open([])
+    await page.getByText(`it ${missed}`).locator(`time[datetime="${exact}"]`).waitFor(LATE)
+    await tour.inspect('overview cut off')
+
+    thaw()
+    await tour.open(['cluster'])
+    await page.getByText('3 of 3 disc nodes run, majority safe').waitFor(LATE)
+    await page
+      .getByText('does not reach')
+      .first()
+      .waitFor({ state: 'detached', ...LATE })
+    // A node whose application starts again, for the others had declared it down, refuses meanwhile.
+    await page.goto('about:blank')
+    expect(tour.complaints.splice(0).filter((complaint) => !complaint.includes('503'))).toEqual([])
+  })
+})
