@@ -58,7 +58,7 @@ export { DirectorySalvagePort, type SalvagePort } from './salvage/salvage-port.t
 export { type SalvageFacts, Salvager, type SalvagerOptions } from './salvage/salvager.ts'
 export { Histogram } from './statistics/histogram.ts'
 export type { DeadByType } from './statistics/node-counts.ts'
-export type { QueueTrend, RecentRates } from './statistics/queue-trends.ts'
+export { BURST_FACTOR, type QueueTrend, type RecentRates } from './statistics/queue-trends.ts'
 export type { Attributes, AttributeValue, Span, SpanSink } from './tracing/span.ts'
 export { isAnyTraced, type TracedPublish, tracePublish } from './tracing/traced-publish.ts'
 export { Tracer } from './tracing/tracer.ts'

@@ -45,6 +45,14 @@ test('a queue is stuck for as long as nothing comes back that is out', () => {
   expect(watched(() => ({ consumers: 1 }), 400)?.stuckMs).toBe(0)
 })
 
+test('a burst lasts from the last look before it until the mean of a minute is down again', () => {
+  const published = (second: number): number => second + 100 * Math.min(Math.max(0, second - 7_200), 120)
+  expect(watched((second) => ({ published: published(second) }), 7_200)?.burstMs).toBeUndefined()
+  const during = watched((second) => ({ published: published(second) }), 7_340)
+  expect(Math.abs((during?.burstMs ?? 0) - 144_000)).toBeLessThanOrEqual(5_000)
+  expect(watched((second) => ({ published: published(second) }), 7_800)?.burstMs).toBeUndefined()
+})
+
 test('who consumed last is remembered', () => {
   const trend = watched((second) => ({ consumers: second < 100 ? 1 : 0, messagesReady: 1 }), 200)
   expect(trend?.deserted).toMatchObject({ channelName: 'c (1)', user: 'anna' })

@@ -14,6 +14,8 @@ export interface QueueTrend {
   /** Of messages in the queue; below 0 while it shrinks. */
   readonly growth: number
   readonly publishedHourly: number
+  /** For how long `BURST_FACTOR` times the hourly mean has been published; undefined while it is less. */
+  readonly burstMs: number | undefined
   /** For how long it has been watched. */
   readonly watchedMs: number
   /** For how long no message was acknowledged while some were out; 0 when none is. */
@@ -37,17 +39,21 @@ export type RecentRates = {
   readonly redeliver: number
 }
 
+/** So many times the hourly mean is more than comes and goes by chance. */
+export const BURST_FACTOR = 3
 /** Between two looks at a queue; each second it is the turn of a part of them. */
 const ROUNDS = 10
 const MINUTE_MS = 60_000
 const HOUR_MS = 3_600_000
 
 interface Entry {
-  trend: Omit<QueueTrend, 'watchedMs' | 'stuckMs' | 'deserted'>
+  trend: Omit<QueueTrend, 'burstMs' | 'watchedMs' | 'stuckMs' | 'deserted'>
   numbers: QueueStatistics
   readonly sinceMs: number
   atMs: number
   ackedMs: number
+  /** Of the last look before a burst. */
+  calmMs: number | undefined
   lastConsumer: { readonly seenMs: number; readonly channelName: string; readonly user: string } | undefined
 }
 
@@ -73,6 +79,7 @@ export class QueueTrends {
     const nowMs = this.#nowMs
     return {
       ...trend,
+      burstMs: entry.calmMs === undefined ? undefined : nowMs - entry.calmMs,
       watchedMs: nowMs - entry.sinceMs,
       stuckMs: numbers.messagesUnacknowledged > 0 ? nowMs - entry.ackedMs : 0,
       deserted:
@@ -102,7 +109,15 @@ export class QueueTrends {
     const entry = this.#entries.get(queue.uid)
     if (entry === undefined) {
       if (numbers.published + numbers.consumers + numbers.messagesReady === 0) return
-      const begun = { trend: STILL, numbers, sinceMs: nowMs, atMs: nowMs, ackedMs: nowMs, lastConsumer: undefined }
+      const begun = {
+        trend: STILL,
+        numbers,
+        sinceMs: nowMs,
+        atMs: nowMs,
+        ackedMs: nowMs,
+        calmMs: undefined,
+        lastConsumer: undefined,
+      }
       this.#entries.set(queue.uid, begun)
       this.#seeConsumer(begun, queue, nowMs)
       return
@@ -120,6 +135,10 @@ export class QueueTrends {
       growth: mean(trend.growth, lengthOf(numbers) - lengthOf(before), MINUTE_MS),
       publishedHourly: mean(trend.publishedHourly, numbers.published - before.published, HOUR_MS),
     }
+    // It begins with the first look that is high, which the mean of a minute follows later; a pause shorter than that does not end it.
+    const highest = Math.max(entry.trend.published, ((numbers.published - before.published) * 1000) / elapsedMs)
+    const isBurst = highest > 0 && highest >= entry.trend.publishedHourly * BURST_FACTOR
+    entry.calmMs = isBurst ? (entry.calmMs ?? entry.atMs) : undefined
     const isMoving = numbers.acknowledged > before.acknowledged || before.messagesUnacknowledged === 0
     if (isMoving) entry.ackedMs = nowMs
     entry.numbers = numbers

@@ -6,7 +6,7 @@ import { flowFindings } from './queue-findings.ts'
 
 const TREND: QueueTrend = {
   ...{ published: 0, acknowledged: 0, delivered: 0, redelivered: 0, growth: 0, publishedHourly: 0 },
-  ...{ watchedMs: 3_600_000, stuckMs: 0, deserted: undefined },
+  ...{ burstMs: undefined, watchedMs: 3_600_000, stuckMs: 0, deserted: undefined },
 }
 
 function findings(
@@ -66,6 +66,12 @@ test('consumers that acknowledge nothing for a minute are stuck', () => {
 test('messages that come back as often as they go out run in circles', () => {
   expect(findings({ consumers: 1 }, { delivered: 10, redelivered: 5 })).toMatchObject([{ code: 'in_circles' }])
   expect(findings({ consumers: 1 }, { delivered: 10, redelivered: 4 })).toMatchObject([{ code: 'steady' }])
+})
+
+test('a burst says since when', () => {
+  const trend = { published: 30, publishedHourly: 5, growth: 10 }
+  const sinceOf = (burstMs: number) => Number(findings({ consumers: 1 }, { ...trend, burstMs })[0]?.since)
+  expect(sinceOf(0) - sinceOf(40_000)).toBe(40_000)
 })
 
 test('consumers with full hands that acknowledge less than comes are too slow, and it is told how many would do', () => {

@@ -1,5 +1,5 @@
 /** Why a queue grows, or does not: what its numbers of the last minutes say. The first finding is the answer. */
-import type { LostMessages, QueueStatistics, QueueTrend } from '@warren/broker'
+import { BURST_FACTOR, type LostMessages, type QueueStatistics, type QueueTrend } from '@warren/broker'
 import { isBelowMinimum, isOwnQueue, type QueueRecord, replicasMin } from '@warren/model'
 import { type Members, messagesIn, synchronisedMirrors } from '../queues/queue-view.ts'
 import type { Finding, QueueFindingCode, Severity } from './finding.ts'
@@ -20,7 +20,6 @@ export interface QueueSight {
 const STUCK_MS = 60_000
 /** Looks that a mean needs before it says anything. */
 const WATCHED_MS = 30_000
-const BURST_FACTOR = 3
 const SLOW_GROWTH = 0.1
 
 /** From the metadata: why it serves nobody, or lacks a spare. */
@@ -90,12 +89,18 @@ const CHECKS: readonly Check[] = [
       messages_ready: numbers.messagesReady,
     })
   },
-  ({ record, trend }) => {
+  ({ record, trend }, wallMs) => {
     if (!isGrowing(trend) || trend.published < Math.max(1, trend.publishedHourly * BURST_FACTOR)) return undefined
     // Within the first hour there is nothing to compare with but a quieter beginning.
     if (trend.watchedMs < 10 * STUCK_MS) return undefined
     const facts = { published_per_second: rate(trend.published), usual_per_second: rate(trend.publishedHourly) }
-    return finding(record, 'burst', 'info', facts)
+    return finding(
+      record,
+      'burst',
+      'info',
+      facts,
+      trend.burstMs === undefined ? null : Math.round(wallMs - trend.burstMs),
+    )
   },
   ({ record, numbers, trend, isHeldUp, isOneServed }) => {
     if (!isGrowing(trend) || !isHeldUp || numbers.consumers === 0) return undefined
