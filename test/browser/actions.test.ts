@@ -82,6 +82,23 @@ describe.runIf(hasBrowser)('in a browser', () => {
     await console.api('DELETE', 'queues/%2F/empty')
   })
 
+  test('an exchange that was bound since it was asked about is not deleted as an unused one', async () => {
+    const { page } = visited
+    await console.api('PUT', 'exchanges/%2F/unused', { type: 'fanout' })
+    await page.goto(`${base}#/exchanges/%2F/unused`)
+    await page.getByRole('button', { name: 'Delete' }).click()
+    const question = page.getByRole('dialog')
+    await question.getByText('Nothing is bound to it').waitFor()
+    await console.api('POST', 'bindings/%2F/e/unused/e/amq.fanout', {})
+    await question.getByRole('button', { name: 'Delete exchange' }).click()
+    await question.getByRole('alert').getByText('in use').waitFor()
+    await question.getByText('1 binding will go').waitFor() // It is asked anew.
+    await question.getByRole('textbox').fill('unused')
+    await question.getByRole('button', { name: 'Delete exchange' }).click()
+    await page.getByRole('heading', { name: 'Exchanges' }).waitFor()
+    await expect(console.api('GET', 'exchanges/%2F/unused')).rejects.toThrow('404')
+  })
+
   test('several queues are deleted by one question that lists them', async () => {
     const { page } = visited
     for (const name of ['a1', 'a2', 'b1']) await console.api('PUT', `queues/%2F/${name}`, { durable: true })

@@ -41,9 +41,13 @@ export function ExchangeActions({ exchange, rights, waiting }: ActionsProps): JS
   )
 }
 
-async function askToDelete({ vhost, name }: Exchange, waiting: number): Promise<void> {
+/** Looks first, so that the question names what is there now. */
+async function askToDelete(exchange: Exchange, waiting: number): Promise<void> {
+  const { vhost, name } = exchange
   const [outgoing, incoming] = await Promise.all(
-    ['source', 'destination'].map((end) => ask<readonly Binding[]>(apiPath('exchanges', vhost, name, 'bindings', end))),
+    ['source', 'destination'].map((end) =>
+      ask<readonly unknown[]>(apiPath('exchanges', vhost, name, 'bindings', end), { query: { columns: 'source' } }),
+    ),
   )
   const count = (outgoing?.length ?? 0) + (incoming?.length ?? 0)
   askFirst({
@@ -67,6 +71,8 @@ async function askToDelete({ vhost, name }: Exchange, waiting: number): Promise<
     ],
     onDone: (failed) => {
       if (failed.length === 0) go(hashOf(['exchanges']))
+      // It may be unused no more. If that cannot be seen, the question stays as it is.
+      else askToDelete(exchange, waiting).catch(() => undefined)
     },
   })
 }
