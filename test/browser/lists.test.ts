@@ -1,25 +1,13 @@
 // Long lists, and what happens to them while somebody types, points and reads.
 import { readFileSync } from 'node:fs'
-import { beforeAll, describe, expect, test } from 'vitest'
+import { connect } from 'amqplib'
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { chromiumPath } from '../../scripts/console/chromium.ts'
 import { until } from '../support/process-cluster.ts'
-import { ConsoleTour } from './support/console-tour.ts'
+import { ConsoleTour, LISTS } from './support/console-tour.ts'
 
 const COUNT = 210
 const NAMES = Array.from({ length: COUNT }, (_, number) => `q${String(number).padStart(3, '0')}`)
-const LISTS = [
-  'queues',
-  'exchanges',
-  'connections',
-  'applications',
-  'channels',
-  'consumers',
-  'policies',
-  'users',
-  'vhosts',
-  'jobs',
-  'feature-flags',
-]
 
 describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   const tour = new ConsoleTour(3)
@@ -149,11 +137,32 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(await page.locator('tbody tr').count()).toBe(200)
   })
 
-  test.each(LISTS)('the list of %s asks for its columns only', async (list) => {
+  test.each([...LISTS, 'jobs', 'feature-flags'])('the list of %s asks for its columns only', async (list) => {
     await tour.open(['nowhere'])
     const asked = tour.page.waitForRequest((request) => new URL(request.url()).pathname === `/api/${list}`)
     await tour.open([list])
     expect(new URL((await asked).url()).searchParams.get('columns')).toMatch(/\w/)
+  })
+
+  test('the tables in the pages of a connection, a queue and a node ask for their columns only', async () => {
+    const { page, console } = tour
+    const client = await connect(console.cluster.node(1).uri)
+    onTestFinished(async () => {
+      await tour.open(['nowhere']) // Else it goes on asking for what is gone.
+      await client.close()
+    })
+    const { name } = ((await console.api('GET', 'connections')) as readonly { readonly name: string }[])[0] ?? {
+      name: '',
+    }
+    const places = [
+      [['connections', name], '', /\/channels\?/],
+      [['queues', '/', 'q000'], 'tab=clients', /\/api\/consumers\//],
+      [['nodes', console.cluster.node(1).name], '', /\/api\/overview\?/],
+    ] as const
+    for (const [parts, query, path] of places) {
+      const [asked] = await Promise.all([page.waitForRequest(path), tour.open(parts, query)])
+      expect(new URL(asked.url()).searchParams.get('columns')).toMatch(/\w/)
+    }
   })
 
   test('the first page takes ten requests and 200 kB at most', async () => {
@@ -169,6 +178,32 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const bytes = loaded.reduce((sum, size) => sum + size, 0)
     expect(bytes).toBeGreaterThan(20_000)
     expect(bytes).toBeLessThan(200_000)
+  })
+
+  test('a list that waits for its answer does not ask again, and does once it has come', async () => {
+    const { page } = tour
+    await page.clock.install()
+    await page.goto('about:blank')
+    await tour.open(['queues'], 'name=q04')
+    await firstIs('q040')
+    await page.evaluate(`{
+      const own = fetch
+      window.held = []
+      window.fetch = (path, options) => !path.startsWith('api/queues?') ? own(path, options)
+        : new Promise((release) => held.push(release)).then(() => own(path, { ...options, signal: undefined }))
+    }`)
+    const holds = (count: number) =>
+      until(`${count} are held`, async () => (await page.evaluate('held.length')) === count)
+    await holds(1)
+    // Each of these has it look, when it is not waiting.
+    await page.clock.runFor(30_000)
+    await page.evaluate(`document.dispatchEvent(new Event('visibilitychange'))`)
+    await choose('Look again', '5')
+    await choose('Look again', '2')
+    expect(await page.evaluate('held.length')).toBe(1)
+    await page.evaluate('held[0]()')
+    await holds(2)
+    await page.goto('about:blank')
   })
 
   test('a hidden tab asks nothing, and looks at once when it is seen again', async () => {

@@ -9,7 +9,7 @@ import { chromiumPath, signIn, visit } from '../../scripts/console/chromium.ts'
 import { freePort } from '../../scripts/local-node.ts'
 import { startCluster, until } from '../support/process-cluster.ts'
 import { startConsole } from './support/console-cluster.ts'
-import { AWKWARD, ConsoleTour } from './support/console-tour.ts'
+import { AWKWARD, ConsoleTour, LISTS } from './support/console-tour.ts'
 
 /** It would turn what follows it round. */
 const TURNED = `${AWKWARD}\u202e`
@@ -55,18 +55,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     channel.publish(TURNED, TURNED, Buffer.from(TURNED), { headers: { [TURNED]: TURNED }, messageId: TURNED })
     const own = `${part}/${part}`
     const places = [
-      ...[
-        'queues',
-        'exchanges',
-        'connections',
-        'applications',
-        'channels',
-        'consumers',
-        'policies',
-        'users',
-        'rights',
-        'vhosts',
-      ],
+      ...[...LISTS, 'rights'],
       ...['', '?tab=messages', '?tab=clients', '?tab=routes', '?form=bind'].map((query) => `queues/${own}${query}`),
       ...[`exchanges/${own}`, `policies/${own}`, `users/${part}`, `vhosts/${part}`],
     ]

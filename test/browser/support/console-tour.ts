@@ -10,6 +10,9 @@ import { faultsOf } from './inspection.ts'
 /** Markup, quotes, slashes, an escape, and other scripts. */
 export const AWKWARD = `<b>x</b> "ünï"/%2F 'q' ب🐇`
 
+/** Addresses of the lists that have names of users' choosing. */
+export const LISTS = 'queues exchanges connections applications channels consumers policies users vhosts'.split(' ')
+
 export class ConsoleTour {
   #started: { readonly console: ConsoleCluster; readonly visited: Visit } | undefined = undefined
   readonly #faults: string[] = []

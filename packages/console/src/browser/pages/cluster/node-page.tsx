@@ -111,7 +111,7 @@ function Running({ node }: { readonly node: Node }): JSX.Element {
 }
 
 function NodePorts({ name }: { readonly name: string }): JSX.Element {
-  const listeners = useLive<Overview>('api/overview', false).value?.listeners ?? []
+  const listeners = useLive<Overview>('api/overview?columns=listeners', false).value?.listeners ?? []
   return <PortList listeners={listeners.filter(({ node }) => node === name)} />
 }
 
