@@ -121,6 +121,23 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.holds(name, ['third', 'second', 'first'])
   })
 
+  test('an empty queue that keeps dropped messages is not deleted without a word of them', async () => {
+    const { page, console } = tour
+    await console.api('PUT', 'policies/%2F/none-fits', {
+      ...{ pattern: '^none-fits$', definition: { 'max-length': 0, 'retain-dropped': 86_400_000 } },
+    })
+    await tour.declare('none-fits')
+    await tour.publish('none-fits', ['dropped'])
+    await tour.holds('amq.dropped.none-fits', ['dropped'])
+    await tour.open(['queues', '/', 'none-fits'])
+    await page.getByRole('button', { name: 'Delete', exact: true }).click()
+    const question = page.getByRole('dialog')
+    await question.getByText('1 message that it has dropped and keeps will be lost').waitFor()
+    expect(await question.getByRole('button', { name: 'Delete queue' }).isDisabled()).toBe(true)
+    await question.getByRole('button', { name: 'Cancel' }).click()
+    await question.waitFor({ state: 'hidden' })
+  })
+
   test('what is found by a header is saved, copied and deleted, and the rest is moved by the command that is shown', async () => {
     const { page, form } = tour
     const [name, other] = [`mixed ${AWKWARD}`, `aside ${AWKWARD}`]

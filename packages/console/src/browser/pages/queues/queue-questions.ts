@@ -2,9 +2,10 @@
 import { askFirst } from '../../parts/question.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath, ask, withQuery } from '../../state/api.ts'
-import type { Binding, Queue } from '../../state/shapes.ts'
+import type { Queue } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
+import { countKept } from './kept/use-kept.ts'
 
 type Asked = Pick<Queue, 'name' | 'vhost' | 'messages' | 'messages_unacknowledged' | 'consumers'>
 
@@ -25,9 +26,10 @@ function purging({ vhost, name }: Asked): () => Promise<unknown> {
 
 /** Looks first, so that the question names what is there now. */
 export async function askToDelete({ vhost, name }: Asked): Promise<void> {
-  const [queue, bindings] = await Promise.all([
+  const [queue, bindings, kept] = await Promise.all([
     ask<Queue>(apiPath('queues', vhost, name)),
-    ask<readonly Binding[]>(apiPath('queues', vhost, name, 'bindings')),
+    ask<readonly unknown[]>(apiPath('queues', vhost, name, 'bindings'), { query: { columns: 'source' } }),
+    countKept(vhost, { kind: 'dropped', owner: name }),
   ])
   const { messages = 0, consumers = 0 } = queue
   askFirst({
@@ -35,10 +37,11 @@ export async function askToDelete({ vhost, name }: Asked): Promise<void> {
     vhost,
     lines: [
       ...(messages > 0 ? [`${counted(messages, 'message')} will be lost`] : ['It is empty']),
+      ...(kept > 0 ? [`${counted(kept, 'message')} that it has dropped and keeps will be lost`] : []),
       ...(consumers > 0 ? [`${counted(consumers, 'consumer')} will be cancelled`] : ['Nobody consumes from it']),
       ...(bindings.length > 1 ? [`${counted(bindings.length - 1, 'binding')} will go`] : []),
     ],
-    typed: messages > 0 || consumers > 0 ? name : undefined,
+    typed: messages + kept + consumers > 0 ? name : undefined,
     button: `Delete queue ${name}`,
     steps: [{ name, run: deletion(queue) }],
     onDone: (failed) => {
