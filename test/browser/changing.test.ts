@@ -67,6 +67,24 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.locator('.meter', { hasText: '1 of 1' }).waitFor()
   })
 
+  test('a new name under a policy that drops messages is asked about first', async () => {
+    const { page, form } = tour
+    await tour.console.api('PUT', 'policies/%2F/tight', { pattern: '^tight$', definition: { 'max-length': 1 } })
+    await tour.declare('loose')
+    await tour.publish('loose', ['1', '2', '3'])
+    await tour.open(['queues', '/', 'loose'], 'form=change')
+    await form.getByRole('heading', { name: 'Change loose' }).waitFor()
+    await form.getByLabel('Name', { exact: true }).fill('tight')
+    await form.getByText('2 messages will be dropped if it comes under the policy tight').waitFor()
+    await form.getByRole('button', { name: 'Change queue' }).click()
+    const question = page.getByRole('dialog')
+    await question.getByRole('textbox').fill('loose')
+    await question.getByRole('button', { name: 'Change queue' }).click()
+    await page.getByRole('heading', { level: 1, name: 'tight' }).waitFor()
+    await question.waitFor({ state: 'hidden' })
+    await tour.holds('tight', ['3'])
+  })
+
   test('a queue is spread by a header, counts its groups, and is joined again by the command that is shown', async () => {
     const { page, form } = tour
     const name = `line ${AWKWARD}`

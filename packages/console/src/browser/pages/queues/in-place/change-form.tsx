@@ -9,7 +9,8 @@ import { Panel } from '../../../parts/form/panel.tsx'
 import { Notice } from '../../../parts/notice.tsx'
 import { go } from '../../../state/address-bar.ts'
 import { apiPath } from '../../../state/api.ts'
-import type { Queue } from '../../../state/shapes.ts'
+import { useLive } from '../../../state/live.ts'
+import type { Policy, Queue } from '../../../state/shapes.ts'
 import { hashOf } from '../../../text/address.ts'
 import { QUEUE_ARGUMENTS, QUEUE_TYPES } from '../../rules/known-arguments.ts'
 import { type Draft, queueChange } from './queue-change.ts'
@@ -19,7 +20,11 @@ export function ChangeForm({ queue }: { readonly queue: Queue }): JSX.Element {
   const [before] = useState(() => draftOf(queue))
   const [draft, setDraft] = useState(before)
   const set = (part: Partial<Draft>): void => setDraft((last) => ({ ...last, ...part }))
-  const { body, ctl, problem, losses } = queueChange(queue, before, draft)
+  const policies = [
+    ...(useLive<readonly Policy[]>(apiPath('policies', vhost), false).value ?? []),
+    ...(useLive<readonly Policy[]>(apiPath('operator-policies', vhost), false).value ?? []),
+  ]
+  const { body, ctl, problem, losses } = queueChange(queue, { before, draft, policies })
   const question = { title: `Change queue ${name}?`, vhost, lines: losses, typed: name, button: 'Change queue' }
   return (
     <Panel title={`Change ${name}`}>
@@ -33,7 +38,7 @@ export function ChangeForm({ queue }: { readonly queue: Queue }): JSX.Element {
         <p class="quiet">Messages, bindings and consumers stay with it, and no client has to be restarted.</p>
         <TextField
           label="Name"
-          help="the present one goes on to work; policies are those of the new one"
+          help="the old name still works; policies follow the new one"
           value={draft.name}
           onChange={(text) => set({ name: text })}
           isRequired

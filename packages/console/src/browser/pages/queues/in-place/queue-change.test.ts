@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import type { Policy, Queue } from '../../../state/shapes.ts'
 import { type Draft, queueChange } from './queue-change.ts'
 
 const queue = { vhost: '/', name: 'orders', durable: true, messages_ready: 10, arguments: { 'x-max-priority': 5 } }
@@ -6,24 +7,41 @@ const priorities = { id: 0, name: 'x-max-priority', kind: 'count', text: '5' } a
 const limit = { id: 1, name: 'x-max-length', kind: 'count', text: '4' } as const
 const before: Draft = { name: 'orders', type: 'classic', rows: [priorities], forgets: false }
 
+const change = (of: Queue, from: Draft, draft: Draft) => queueChange(of, { before: from, draft })
+
 test('only what differs is sent, and what is taken away as null', () => {
-  expect(queueChange(queue, before, { ...before, name: 'new' }).body).toEqual({ name: 'new' })
-  const { body, ctl } = queueChange(queue, before, { ...before, type: 'quorum', rows: [] })
+  expect(change(queue, before, { ...before, name: 'new' }).body).toEqual({ name: 'new' })
+  const { body, ctl } = change(queue, before, { ...before, type: 'quorum', rows: [] })
   expect(body).toEqual({ type: 'quorum', arguments: { 'x-max-priority': null } })
   expect(ctl.join(' ')).toBe('change_queue -p / orders --type quorum --arguments {"x-max-priority":null}')
 })
 
 test('what cannot go together is a problem, and so is no change at all', () => {
-  expect(queueChange(queue, before, { ...before, type: 'quorum' }).problem).toContain('no priorities')
-  expect(queueChange({ ...queue, durable: false }, before, { ...before, type: 'quorum', rows: [] }).problem).toContain(
+  expect(change(queue, before, { ...before, type: 'quorum' }).problem).toContain('no priorities')
+  expect(change({ ...queue, durable: false }, before, { ...before, type: 'quorum', rows: [] }).problem).toContain(
     'transient',
   )
-  expect(queueChange(queue, before, before).problem).toBe('Nothing is changed.')
+  expect(change(queue, before, before).problem).toBe('Nothing is changed.')
 })
 
 test('a limit below what waits is a loss, unless the queue refuses instead', () => {
   const draft = { ...before, rows: [priorities, limit] }
-  expect(queueChange(queue, before, draft).losses).toEqual(['6 messages will be dropped, the oldest first'])
+  expect(change(queue, before, draft).losses).toEqual(['6 messages will be dropped, the oldest first'])
   const refusing = { ...queue, effective_policy_definition: { overflow: 'reject-publish' } }
-  expect(queueChange(refusing, before, draft).losses).toEqual([])
+  expect(change(refusing, before, draft).losses).toEqual([])
+})
+
+test('a policy with a limit that the new name or type may come under is a loss', () => {
+  const policy = (pattern: string, takes: Policy['apply-to']): Policy => ({
+    ...{ vhost: '/', name: 'short', pattern, 'apply-to': takes, priority: 0, definition: { 'max-length': 4 } },
+  })
+  const losses = (changes: Partial<Draft>, ...policies: readonly Policy[]) =>
+    queueChange(queue, { before, draft: { ...before, ...changes }, policies }).losses
+  expect(losses({ name: 'new' }, policy('^new$', 'queues'))).toEqual([
+    '6 messages will be dropped if it comes under the policy short',
+  ])
+  expect(losses({ name: 'new' }, policy('^other$', 'all'), policy('.*', 'exchanges'))).toEqual([])
+  expect(losses({ name: 'new' }, policy('(?i)NEW', 'all'))).toHaveLength(1)
+  expect(losses({ type: 'quorum' }, policy('.*', 'quorum_queues'), policy('.*', 'classic_queues'))).toHaveLength(1)
+  expect(losses({ forgets: true }, policy('.*', 'all'))).toEqual([])
 })

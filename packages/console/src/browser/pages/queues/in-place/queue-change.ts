@@ -1,6 +1,6 @@
 /** What a change in place comes to: only what differs is sent, so that what others change meanwhile stays. */
 import { type ArgumentRow, argumentTable } from '../../../parts/form/argument-values.ts'
-import type { Queue, Table } from '../../../state/shapes.ts'
+import type { Policy, Queue, Table } from '../../../state/shapes.ts'
 import { bytesText, counted, isKnown } from '../../../text/amounts.ts'
 import { exactText } from '../../../text/exact-json.ts'
 
@@ -21,8 +21,15 @@ export interface QueueChange {
   readonly losses: readonly string[]
 }
 
-/** `before`: as the form began. */
-export function queueChange(queue: Queue, before: Draft, draft: Draft): QueueChange {
+/** `before`: as the form began; `policies`: of the vhost, the operator's too. */
+export function queueChange(
+  queue: Queue,
+  {
+    before,
+    draft,
+    policies = [],
+  }: { readonly before: Draft; readonly draft: Draft; readonly policies?: readonly Policy[] },
+): QueueChange {
   const changed = argumentTable(draft.rows.filter((row) => !before.rows.some((old) => isSame(old, row))))
   const gone = before.rows.filter(({ name }) => !draft.rows.some((row) => row.name === name))
   const table = { ...Object.fromEntries(gone.map(({ name }) => [name, null])), ...(changed.ok ? changed.table : {}) }
@@ -41,7 +48,11 @@ export function queueChange(queue: Queue, before: Draft, draft: Draft): QueueCha
   ]
   const nothing = Object.keys(body).length === 0 ? 'Nothing is changed.' : undefined
   const problem = changed.ok ? (conflictOf(queue, draft) ?? nothing) : changed.problem
-  return { body, ctl, problem, losses: lossesOf(queue, table) }
+  const rules = { ...queue.arguments, ...table }
+  const isOther = body.name !== undefined || body.type !== undefined
+  const coming = isOther ? policies.filter((policy) => mayTake(policy, draft)) : []
+  const losses = [...lossesOf(queue, rules), ...coming.flatMap((policy) => lossesBy(policy, queue, rules))]
+  return { body, ctl, problem, losses }
 }
 
 function isSame(left: ArgumentRow, right: ArgumentRow): boolean {
@@ -63,14 +74,38 @@ export function conflictOf(
   return auto_delete === true ? 'A queue that goes with its last consumer cannot become a quorum queue.' : undefined
 }
 
-function lossesOf(queue: Queue, table: Table): readonly string[] {
-  const rules = { ...queue.arguments, ...table }
-  const overflow = rules['x-overflow'] ?? queue.effective_policy_definition?.['overflow'] ?? 'drop-head'
-  if (overflow !== 'drop-head') return []
-  const { messages_ready: ready = 0, message_bytes_ready: bytes = 0 } = queue
-  const [countMax, bytesMax] = [rules['x-max-length'], rules['x-max-length-bytes']]
+function lossesOf(queue: Queue, rules: Table): readonly string[] {
+  const limits = {
+    overflow: rules['x-overflow'] ?? queue.effective_policy_definition?.['overflow'],
+    ...{ 'max-length': rules['x-max-length'], 'max-length-bytes': rules['x-max-length-bytes'] },
+  }
+  return excessOf(queue, limits).map((what) => `${what} will be dropped, the oldest first`)
+}
+
+function lossesBy({ name, definition }: Policy, queue: Queue, rules: Table): readonly string[] {
+  const limits = { ...definition, overflow: rules['x-overflow'] ?? definition['overflow'] }
+  return excessOf(queue, limits).map((what) => `${what} will be dropped if it comes under the policy ${name}`)
+}
+
+/** Only the broker can tell: one of higher priority may win, and its patterns are not quite a browser's. In doubt it is named. */
+function mayTake({ pattern, 'apply-to': takes }: Policy, { name, type }: Draft): boolean {
+  if (!['all', 'queues', `${type}_queues`].includes(takes)) return false
+  try {
+    return new RegExp(pattern).test(name)
+  } catch {
+    return true
+  }
+}
+
+/** `limits` by their names in a policy. */
+function excessOf(
+  { messages_ready: ready = 0, message_bytes_ready: bytes = 0 }: Queue,
+  limits: Table,
+): readonly string[] {
+  if ((limits['overflow'] ?? 'drop-head') !== 'drop-head') return []
+  const [countMax, bytesMax] = [limits['max-length'], limits['max-length-bytes']]
   return [
     ...(isKnown(countMax) && ready > countMax ? [counted(ready - countMax, 'message')] : []),
     ...(isKnown(bytesMax) && bytes > bytesMax ? [`${bytesText(bytes - bytesMax)} of messages`] : []),
-  ].map((what) => `${what} will be dropped, the oldest first`)
+  ]
 }
