@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { chromiumPath } from '../../scripts/console/chromium.ts'
+import { until } from '../support/process-cluster.ts'
 import { AWKWARD, ConsoleTour } from './support/console-tour.ts'
 
 const HOUR_MS = 3_600_000
@@ -204,6 +205,37 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await form.getByRole('link', { name: 'All jobs' }).click()
     await page.getByRole('row', { name: /dead .* where they died stopped 1 of 2 guest/ }).waitFor()
     await tour.inspect('jobs')
+  })
+
+  test('what comes late for an earlier search is not shown as found by the next', async () => {
+    const { page } = tour
+    await tour.declare('late')
+    await tour.publish('late', [...Array.from({ length: 60 }, String), 'needle'])
+    await tour.open(['queues', '/', 'late'], 'tab=messages')
+    await page.getByText('50 of 61 messages').waitFor()
+    // The next answer is held back; `release()` resolves once the page has had it, and has drawn.
+    await page.evaluate(`{
+      const own = fetch
+      window.fetch = async (path, options) => {
+        if (!path.includes('/messages?')) return own(path, options)
+        window.fetch = own
+        const text = await (await own(path, options)).text()
+        return new Promise((answer) => {
+          window.release = () => new Promise((drawn) => answer({
+            ok: true,
+            headers: new Headers(),
+            text: async () => (requestAnimationFrame(() => requestAnimationFrame(drawn)), text),
+          }))
+        })
+      }
+    }`)
+    await page.getByRole('button', { name: 'Go on' }).click()
+    await until('the answer is held', async () => (await page.evaluate('typeof release')) === 'function')
+    await page.getByLabel('Contains').fill('needle')
+    await page.getByLabel('Contains').press('Enter')
+    await page.getByText(', 1 found').waitFor()
+    await page.evaluate('release()')
+    expect(await page.locator('tbody tr').count()).toBe(1)
   })
 
   test('who goes on through a long queue has no more than 200 rows', async () => {

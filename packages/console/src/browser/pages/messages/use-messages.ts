@@ -1,6 +1,6 @@
 /** Messages of a queue, piece by piece: the broker looks through so many, and goes on when asked. */
 
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { ROWS_MAX } from '../../parts/list/selection.ts'
 import { ApiError, apiPath, ask } from '../../state/api.ts'
 import type { MessageItem, MessagePage } from './message-shape.ts'
@@ -37,11 +37,11 @@ const NOTHING = {
 export function useMessages({ vhost, name }: { vhost: string; name: string }, wanted: Wanted): Found {
   const [found, setFound] = useState<Omit<Found, 'more' | 'again'>>(NOTHING)
   const [turn, setTurn] = useState(0)
-  const look = async (
-    from: string,
-    before: Pick<Found, 'items' | 'count' | 'scanned'>,
-    isGone: () => boolean,
-  ): Promise<void> => {
+  // Counts searches: the answer to an earlier one, also to its “Go on”, must not pass for what this one has found.
+  const search = useRef(0)
+  const look = async (from: string, before: Pick<Found, 'items' | 'count' | 'scanned'>): Promise<void> => {
+    const own = search.current
+    const isGone = (): boolean => search.current !== own
     const query = {
       ...{ from: from === '' ? undefined : from, order: wanted.order, count: COUNT, truncate: SHOWN_BYTES },
       ...searchQuery(wanted),
@@ -61,18 +61,17 @@ export function useMessages({ vhost, name }: { vhost: string; name: string }, wa
     }
   }
   useEffect(() => {
-    let isGone = false
     setFound((last) => ({ ...last, isBusy: true }))
-    void look(wanted.from, NOTHING, () => isGone)
+    void look(wanted.from, NOTHING)
     return () => {
-      isGone = true
+      search.current += 1
     }
   }, [vhost, name, JSON.stringify(wanted), turn])
   return {
     ...found,
     more: () => {
       setFound((last) => ({ ...last, isBusy: true }))
-      void look(String(found.next ?? ''), found, () => false)
+      void look(String(found.next ?? ''), found)
     },
     again: () => setTurn((count) => count + 1),
   }
