@@ -12,6 +12,7 @@ import { usePreview } from '../../../state/preview.ts'
 import type { Queue } from '../../../state/shapes.ts'
 import { hashOf } from '../../../text/address.ts'
 import { counted, countText } from '../../../text/amounts.ts'
+import { keeperOf } from '../../queues/kept/keeper.ts'
 import { isSearch } from '../wanted.ts'
 import { JobProgress } from './job-progress.tsx'
 import { type MoveDraft, type MoveSource, moveOrder } from './move-order.ts'
@@ -33,6 +34,7 @@ const TARGETS = [
 
 const LEADS = {
   move: 'Each leaves this queue when its new place has confirmed it.',
+  copy: 'Their new place gets a copy of each.',
   delete: 'They are gone for good. Those that consumers hold stay with them.',
   restore:
     'They come to the end of the queue. Raise its limit first: one that is still full drops its oldest for them.',
@@ -54,7 +56,9 @@ export function MoveForm(props: MoveProps): JSX.Element {
     dry_run: true,
   })
   const action = `${draft.isCopy ? 'Copy' : purpose.verb} messages${purpose.kind === 'send' ? ' now' : ''}`
-  const title = `${purpose.verb} messages of ${purpose.owner}`
+  // Beside a queue's own messages, those that are kept for it must not be taken for them.
+  const kept = keeperOf(queue.name)?.kind
+  const title = `${purpose.verb} ${kept === 'dropped' || kept === 'delayed' ? `${kept} ` : ''}messages of ${purpose.owner}`
   if (job !== undefined)
     return (
       <Panel title={title}>
@@ -75,7 +79,7 @@ export function MoveForm(props: MoveProps): JSX.Element {
         question={isLoss ? question : undefined}
         onDone={(answer) => setJob(answer as Job)}
       >
-        <p class="quiet">{LEADS[purpose.kind]}</p>
+        <p class="quiet">{LEADS[draft.isCopy ? 'copy' : purpose.kind]}</p>
         <ChoiceField
           label="Which"
           value={draft.which}
@@ -101,10 +105,15 @@ export function MoveForm(props: MoveProps): JSX.Element {
 /** What is chosen stays among them, also when the selection or the search is cleared meanwhile. */
 function choicesOf({ queue, selected, wanted }: MoveProps, { which }: MoveDraft) {
   const picked = `the ${counted(selected.length, 'message')} that ${selected.length === 1 ? 'is' : 'are'} selected`
+  // A move knows no beginning but that of the queue.
+  const found = wanted.from === '' ? 'all that the search finds' : 'all that match, whatever “From” says'
   return [
     ...(selected.length > 0 || which === 'selected' ? [['selected', picked] as const] : []),
-    ...(isSearch(wanted) || which === 'found' ? [['found', 'all that the search finds'] as const] : []),
-    ['first', 'the first ones'] as const,
+    ...(isSearch(wanted) || which === 'found' ? [['found', found] as const] : []),
+    [
+      'first',
+      wanted.order === 'desc' || wanted.from !== '' ? 'the first ones of the queue' : 'the first ones',
+    ] as const,
     ['all', `all ${countText(queue.messages)}`] as const,
   ]
 }
