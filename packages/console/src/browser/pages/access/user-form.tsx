@@ -70,7 +70,7 @@ export function UserForm({ user }: { readonly user: UserRecord | undefined }): J
         ) : null}
         {vhost === '' ? null : <ChoiceField label="And there" value={rights} values={RIGHTS} onChange={setRights} />}
         <fieldset class="form">
-          <legend class="quiet">What the user may see besides sending and receiving</legend>
+          <legend>What the user may see and manage</legend>
           {TAGS.map(([tag, gives]) => (
             <CheckField
               key={tag}

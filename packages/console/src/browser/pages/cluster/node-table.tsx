@@ -9,7 +9,7 @@ import { withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import type { Node } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
-import { bytesText, countText } from '../../text/amounts.ts'
+import { bytesText, countText, UNKNOWN } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 
 export function stateOf({ running, being_drained: isDrained }: Node): string {
@@ -19,7 +19,14 @@ export function stateOf({ running, being_drained: isDrained }: Node): string {
 /** Free space counts against what has to stay free. */
 export function DiskMeter({ node }: { readonly node: Node }): JSX.Element {
   const { disk_free: free, disk_free_limit: limit, disk_free_alarm: isLow } = node
-  return <Meter used={limit} limit={free} text={`${bytesText(free)} free`} isLow={isLow === true} />
+  return (
+    <Meter
+      used={limit}
+      limit={free}
+      text={free === undefined ? UNKNOWN : `${bytesText(free)} free`}
+      isLow={isLow === true}
+    />
+  )
 }
 
 const COLUMNS: readonly Column<Node>[] = [
@@ -42,7 +49,12 @@ const COLUMNS: readonly Column<Node>[] = [
   {
     ...{ id: 'memory', title: 'Memory', fields: ['mem_used', 'mem_limit', 'mem_alarm'], isMain: true },
     cell: ({ mem_used: used, mem_limit: limit, mem_alarm: isLow }) => (
-      <Meter used={used} limit={limit} text={`${bytesText(used)} of ${bytesText(limit)}`} isLow={isLow === true} />
+      <Meter
+        used={used}
+        limit={limit}
+        text={used === undefined ? UNKNOWN : `${bytesText(used)} of ${bytesText(limit)}`}
+        isLow={isLow === true}
+      />
     ),
   },
   {
