@@ -1,6 +1,6 @@
 /** What is in a queue. Nothing is taken, marked or delayed by looking. */
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { Failure, Loading, Notice } from '../../parts/notice.tsx'
@@ -100,7 +100,7 @@ function List({ queue, found, wanted, picked, select }: ListProps): JSX.Element 
         {found.isEnd ? (
           <span class="quiet">That is all.</span>
         ) : (
-          <button type="button" disabled={found.isBusy} onClick={found.more}>
+          <button type="button" aria-disabled={found.isBusy} onClick={found.isBusy ? undefined : found.more}>
             {found.isBusy ? 'Looking …' : 'Go on'}
           </button>
         )}
@@ -146,10 +146,7 @@ function Search({ wanted, onAgain }: { readonly wanted: Wanted; readonly onAgain
     else changeQuery(changes, true)
   }
   const field = (name: string, label: string, value: string, placeholder: string): JSX.Element => (
-    <label class="field">
-      {label}
-      <input key={value} name={`look-${name}`} defaultValue={value} placeholder={placeholder} autocomplete="off" />
-    </label>
+    <SearchField {...{ name, label, value, placeholder }} />
   )
   return (
     <form class="search" onSubmit={submit}>
@@ -170,5 +167,21 @@ function Search({ wanted, onAgain }: { readonly wanted: Wanted; readonly onAgain
         Look
       </button>
     </form>
+  )
+}
+
+type SearchFieldProps = { readonly [Name in 'name' | 'label' | 'value' | 'placeholder']: string }
+
+/** It follows the address, and stays the same element: so the focus stays in it after Enter. */
+function SearchField({ name, label, value, placeholder }: SearchFieldProps): JSX.Element {
+  const input = useRef<HTMLInputElement>(null)
+  useLayoutEffect(() => {
+    if (input.current !== null) input.current.value = value
+  }, [value])
+  return (
+    <label class="field">
+      {label}
+      <input ref={input} name={`look-${name}`} placeholder={placeholder} autocomplete="off" />
+    </label>
   )
 }

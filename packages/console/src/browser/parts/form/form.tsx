@@ -46,6 +46,7 @@ export function Form({
   }
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
+    if (isBusy) return
     if (problem !== undefined) {
       setError(problem)
       return
@@ -69,7 +70,8 @@ export function Form({
       {children}
       {error === '' ? null : <Notice tone="bad" title={error} />}
       <div class="actions">
-        <button type="submit" class="main-action" disabled={isBusy}>
+        {/* One that is disabled would lose the focus. */}
+        <button type="submit" class="main-action" aria-disabled={isBusy}>
           {action}
         </button>
       </div>

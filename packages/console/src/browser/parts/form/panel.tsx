@@ -48,11 +48,22 @@ export function Panel({ title, children, parameter }: PanelProps): JSX.Element {
   // At once: a frame later somebody may be in another field, and what is typed would go to the first.
   useLayoutEffect(() => {
     const before = document.activeElement
-    panel.current?.querySelector<HTMLElement>('input:not([type="hidden"]), select, textarea')?.focus()
+    const field = panel.current?.querySelector<HTMLElement>('input:not([type="hidden"]), select, textarea')
+    // Where there is no field, it is on “Close”: Esc works, and a second Enter sets nothing off.
+    const first = field ?? panel.current?.querySelector('button')
+    first?.focus()
     return () => {
       if (before instanceof HTMLElement && before.isConnected) before.focus()
     }
   }, [])
+  useLayoutEffect(() => {
+    // What had the focus may have gone: a form has given way to its result.
+    const press = ({ key, target }: KeyboardEvent): void => {
+      if (key === 'Escape' && target === document.body && document.querySelector('dialog[open]') === null) close()
+    }
+    document.addEventListener('keydown', press)
+    return () => document.removeEventListener('keydown', press)
+  }, [parameter])
   return (
     <aside
       ref={panel}
