@@ -12,6 +12,14 @@ const CALL_MS = 5_000
 const CTL_MS = 90_000
 const STOP_MS = 60_000
 const COOKIE = 'COMPARISONCOOKIE'
+const DISTRIBUTION_ON_LOOPBACK = '-kernel inet_dist_use_interface {127,0,0,1}'
+/** Its cookie is no secret, and whoever has that can run anything in it. */
+const ON_LOOPBACK = {
+  ERL_EPMD_ADDRESS: '127.0.0.1',
+  RABBITMQ_NODE_IP_ADDRESS: '127.0.0.1',
+  RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: DISTRIBUTION_ON_LOOPBACK,
+  RABBITMQ_CTL_ERL_ARGS: DISTRIBUTION_ON_LOOPBACK,
+}
 
 /** Whether the one that is to be compared is there. */
 export function rabbitmqInstalled(): boolean {
@@ -205,7 +213,7 @@ export class RabbitmqNode {
       RABBITMQ_PID_FILE: join(this.folder, 'pid'),
       ERL_CRASH_DUMP: join(this.folder, 'erl_crash.dump'),
       RABBITMQ_CONFIG_FILE: join(this.folder, settings === undefined ? 'none' : 'rabbitmq.conf'),
-      ...(launcher === undefined ? { ERL_EPMD_ADDRESS: '127.0.0.1' } : {}),
+      ...(launcher === undefined ? ON_LOOPBACK : {}),
     }
   }
 }
