@@ -114,6 +114,17 @@ test('a group whose message rests waits for it', () => {
   expect(queue.pump()).toBe('a1 a3')
 })
 
+test('the room that a resting message leaves is for another group of that consumer', () => {
+  const queue = new GroupedQueue()
+  const pauses = { type: 'all', firstMs: 10, longestMs: 10, multiplier: undefined } as const
+  queue.machine.obey({ ...NO_RULES, returnsMax: 5, pauses })
+  queue.consume('a', 2)
+  queue.publish(7, 8, 7, 8)
+  expect(queue.pump()).toBe('a1 a2')
+  queue.settle(1, 'requeue')
+  expect(queue.pump()).toBe('a4')
+})
+
 test('a consumer that goes leaves its groups to others once what it has is back', () => {
   const queue = new GroupedQueue()
   const first = queue.consume('a', 1)
