@@ -4,10 +4,12 @@ import {
   closeSync,
   mkdtempSync,
   openSync,
+  readdirSync,
   readFileSync,
   rmdirSync,
   rmSync,
   statfsSync,
+  statSync,
   writeFileSync,
   writeSync,
 } from 'node:fs'
@@ -20,6 +22,7 @@ import { open } from '../support/confirmed-load.ts'
 import { until } from '../support/process-cluster.ts'
 
 const MESSAGES = 3000
+const SEGMENT_BYTES = 64 * 1024 * 1024
 const mounted = mkdtempSync(join(tmpdir(), 'warren-full-'))
 const isMounted = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=200m', 'tmpfs', mounted]).status === 0
 const others = join(mounted, 'others')
@@ -38,6 +41,11 @@ async function startNode(): Promise<LocalNode> {
   node.start()
   await node.ready()
   return node
+}
+
+function wholeSegments(): number {
+  const names = readdirSync(mounted, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.segment'))
+  return names.filter((name) => statSync(join(mounted, name)).size === SEGMENT_BYTES).length
 }
 
 /** To the last block. */
@@ -89,6 +97,8 @@ test.runIf(isMounted)(
       for (const queue of ['drained', 'kept']) publisher.sendToQueue(queue, Buffer.alloc(500, i), { persistent: true })
     }
     await publisher.waitForConfirms()
+    // While it makes its next segment it would give that up, and so make room again.
+    await until('the node has its next segment', async () => wholeSegments() === 2)
     fillDisk()
     await until('the node has noticed', async () => {
       const text = await refusal(connection, (channel) => channel.assertQueue(`new ${performance.now()}`))
