@@ -5,7 +5,7 @@ const root = resolve(import.meta.dirname, '..')
 /** Real processes that take minutes: `npm run slow-tests`. */
 const SLOW = [
   ...['docs', 'partition', 'jepsen', 'chaos', 'recovery', 'rabbitmq-links', 'migrate', 'commands'],
-  ...['changed', 'slow-peer', 'federation'],
+  ...['changed', 'slow-peer', 'federation', 'start', 'formation', 'maintenance', 'salvage', 'sides', 'resend'],
 ].map((name) => `test/cluster/${name}.test.ts`)
 
 const isSlow = process.env['WARREN_TESTS'] === 'slow'
@@ -41,6 +41,7 @@ function project(
       environment: 'node' as const,
       testTimeout: timeoutMs,
       hookTimeout: timeoutMs,
+      setupFiles: name === 'unit' ? ['test/property-seed.ts'] : [],
     },
   }
 }
