@@ -33,7 +33,8 @@ test('rates are those of the last minutes', () => {
   expect(trend?.published).toBeCloseTo(50, 1)
   expect(trend?.acknowledged).toBeCloseTo(20, 1)
   expect(trend?.growth).toBeCloseTo(30, 1)
-  expect(trend?.publishedHourly).toBeLessThan(10)
+  expect(trend?.publishedHourly).toBeCloseTo(50, 1)
+  expect(trend?.burstMs).toBeUndefined()
 })
 
 test('a queue is stuck for as long as nothing comes back that is out', () => {

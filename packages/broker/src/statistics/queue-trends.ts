@@ -129,11 +129,13 @@ export class QueueTrends {
     const of = (name: 'published' | 'acknowledged' | 'redelivered'): number =>
       mean(trend[name], numbers[name] - before[name], MINUTE_MS)
     const delivered = numbers.delivered + numbers.got - before.delivered - before.got
+    // In the first hour, of what has been seen: else an even rate would pass for a burst after the silence that nobody saw.
+    const usualOverMs = Math.min(HOUR_MS, entry.atMs - entry.sinceMs)
     entry.trend = {
       ...{ published: of('published'), acknowledged: of('acknowledged'), redelivered: of('redelivered') },
       delivered: mean(trend.delivered, delivered, MINUTE_MS),
       growth: mean(trend.growth, lengthOf(numbers) - lengthOf(before), MINUTE_MS),
-      publishedHourly: mean(trend.publishedHourly, numbers.published - before.published, HOUR_MS),
+      publishedHourly: mean(trend.publishedHourly, numbers.published - before.published, usualOverMs),
     }
     // It begins with the first look that is high, which the mean of a minute follows later; a pause shorter than that does not end it.
     const highest = Math.max(entry.trend.published, ((numbers.published - before.published) * 1000) / elapsedMs)
