@@ -50,7 +50,7 @@ function essence(lines: readonly string[]): string {
     .map((line) =>
       cells(line.replace(VALIDATION, '$1$2'))
         .replaceAll(/\b\d+(?:\.\d+)+\b/g, 'VERSION')
-        .replaceAll(/\b\d{4,}\b/g, 'NUMBER'),
+        .replaceAll(/\b\d{4,}\b|(?<=\bPID:? )\d+/g, 'NUMBER'),
     )
     .sort()
     .join('\n')
