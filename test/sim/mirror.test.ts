@@ -58,7 +58,7 @@ test('a disk that rots costs what no other has, and tells of it', async () => {
  * 1003: a queue that got groups handed out by arrival still, while it read what was out back from its disk.
  * 135: a basic.get that had waited for contents was answered before the queue had its new order.
  */
-const CHANGED_REGRESSIONS = [135, 204, 1_003]
+const CHANGED_REGRESSIONS = [135, 152, 204, 1_003]
 
 test('queues that change in place keep their promises with every seed that once failed', async () => {
   await holdSeeds(CHANGED_REGRESSIONS, (seed) => new MirrorRun(seed, { isChanging: true }).run())

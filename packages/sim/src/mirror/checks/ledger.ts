@@ -141,7 +141,10 @@ export class Ledger {
       this.#world.fail(`queue ${queue.name}: index ${index} names ${known} and ${copy}`)
     }
     queue.byIndex.set(index, copy)
-    if (!entry.indexes.includes(index)) entry.indexes.push(index)
+    if (entry.indexes.includes(index)) return entry
+    entry.indexes.push(index)
+    // It came to a quorum queue first, and is taken anew by the classic one that this has become: that is what will be confirmed.
+    if (entry.indexes.length > 1 && !entry.isConfirmed && !queue.keepsAll) entry.isPersistent &&= entry.isSentPersistent
     return entry
   }
 

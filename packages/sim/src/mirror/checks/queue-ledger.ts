@@ -15,6 +15,7 @@ export interface MessageFacts {
 /** One copy of a message (message-copy.ts) in one queue. */
 export interface Entry extends MessageFacts {
   readonly copy: string
+  isPersistent: boolean
   /** As it was sent; in a transient queue it is not persistent. */
   readonly isSentPersistent: boolean
   /** It cannot have arrived before. */
