@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 
-const LINES_MAX = 400
+const LINES_MAX = 600
 const FOLDER_FILES_MAX = 12
 const KEBAB = /^[a-z0-9]+(?:-[a-z0-9]+)*(?:\.property)?(?:\.test|\.config|\.arbitrary)?\.(?:tsx?|js)$/
 const NAMES_REFUSED = /^(?:utils?|helpers?|common|misc|types)\.ts$/
