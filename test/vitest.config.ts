@@ -8,21 +8,25 @@ const SLOW = [
   ...['changed', 'slow-peer', 'federation', 'start', 'formation', 'maintenance', 'salvage', 'sides', 'resend'],
 ].map((name) => `test/cluster/${name}.test.ts`)
 
-const isSlow = process.env['WARREN_TESTS'] === 'slow'
+const FAST_PROJECTS = [
+  project('unit', ['packages/*/src/**/*.test.ts', 'scripts/**/*.test.ts'], 30_000),
+  project('sim', ['test/sim/**/*.test.ts'], 120_000),
+  project('conformance', ['test/conformance/**/*.test.ts'], 60_000),
+  project('cluster', ['test/cluster/**/*.test.ts'], 180_000, SLOW),
+]
+const SLOW_PROJECTS = [
+  project('browser', ['test/browser/**/*.test.ts'], 180_000),
+  project('slow-cluster', SLOW, 180_000),
+]
+
+/** `WARREN_TESTS` selects the suite: `slow`, `all`, or the fast tests when it is unset. */
+const suite = process.env['WARREN_TESTS']
 
 export default defineConfig({
   root,
   test: {
     maxWorkers: 2,
-    projects: isSlow
-      ? [project('browser', ['test/browser/**/*.test.ts'], 180_000), project('cluster', SLOW, 180_000)]
-      : [
-          project('unit', ['packages/*/src/**/*.test.ts', 'scripts/**/*.test.ts'], 30_000),
-          project('sim', ['test/sim/**/*.test.ts'], 120_000),
-          // Real processes and sockets, most of which wait: two files at a time take two thirds of the time.
-          project('conformance', ['test/conformance/**/*.test.ts'], 60_000),
-          project('cluster', ['test/cluster/**/*.test.ts'], 180_000, SLOW),
-        ],
+    projects: [...(suite === 'slow' ? [] : FAST_PROJECTS), ...(suite === undefined ? [] : SLOW_PROJECTS)],
   },
 })
 
