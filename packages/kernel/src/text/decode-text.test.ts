@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest'
+import { decodeText } from './decode-text.ts'
+
+const TEXT = '{"name":\r\n"grüße \u{1F407} \uFFFD"}'
+
+test.each(['', '\uFEFF'])('UTF-8 and both byte orders of UTF-16 give the same text (mark: %j)', (mark) => {
+  const text = mark + TEXT
+  for (const bytes of [Buffer.from(text), Buffer.from(text, 'utf16le'), Buffer.from(text, 'utf16le').swap16()])
+    expect(decodeText(bytes)).toEqual({ ok: true, value: TEXT })
+})
+
+test('empty input is empty text', () => {
+  expect(decodeText(new Uint8Array(0))).toEqual({ ok: true, value: '' })
+})
+
+test('Latin-1 is refused with its line, also after a genuine replacement character', () => {
+  const bytes = Buffer.concat([Buffer.from('\uFEFFa\uFFFD\r\nb\n'), Buffer.from('gr\xfc\xdfe\nc', 'latin1')])
+  expect(decodeText(bytes)).toEqual({
+    ok: false,
+    error: { line: 3, message: 'invalid UTF-8 at line 3: save the text as UTF-8' },
+  })
+})
+
+test('UTF-16 with an unpaired surrogate or half a character is refused with its line', () => {
+  expect(decodeText(Buffer.from('\uFEFFa\nb\ud800c\n', 'utf16le').swap16())).toMatchObject({ error: { line: 2 } })
+  expect(decodeText(Buffer.from('\uFEFFa\n\nb', 'utf16le').subarray(0, -1))).toMatchObject({ error: { line: 3 } })
+})

@@ -1,0 +1,64 @@
+import { expect, test } from 'vitest'
+import { parseJson, parseTrustedJson, stringifyJson } from './exact-json.ts'
+
+test('64-bit integers keep their digits in both directions', () => {
+  const text =
+    '[9007199254740991,9007199254740993,-9223372036854775808,9223372036854775807,100000000000000000000,1.5,1e+30]'
+  const value = [9007199254740991, 9007199254740993n, -(2n ** 63n), 2n ** 63n - 1n, 1e20, 1.5, 1e30]
+  expect(parseJson(text)).toEqual({ ok: true, value })
+  expect(parseTrustedJson(text)).toEqual(value)
+  expect(stringifyJson(value)).toBe(text)
+})
+
+test.each(['9223372036854775809', '1e400', '-1e400', '7'.repeat(100_000)])(
+  'a number too large is refused (%#)',
+  (text) => {
+    expect(parseJson(`[${text}]`)).toMatchObject({ error: { kind: 'badNumber', column: 2 } })
+  },
+)
+
+test.each(['"\\ud800"', '"\\udc00\\ud800"', '{"a\\uD83Dx":1}', '"\ud800"'])('%j is not valid Unicode', (text) => {
+  expect(parseJson(text)).toMatchObject({ error: { kind: 'badText' } })
+})
+
+test('a syntax error names its line and column', () => {
+  expect(parseJson('{\r\n  "a": 1,\r\n  }')).toMatchObject({
+    error: { kind: 'syntax', message: 'invalid JSON: expected a key in double quotes at line 3, column 3' },
+  })
+  expect(parseJson('[1')).toMatchObject({
+    error: { message: "invalid JSON: expected ',' or ']' but the text ends at line 1, column 3" },
+  })
+})
+
+test('the limits hold exactly, and the scan stops where one is exceeded', () => {
+  expect(parseJson('[[1]]', { depthMax: 2, valuesMax: 3 }).ok).toBe(true)
+  expect(parseJson('[[[1]]]', { depthMax: 2 })).toMatchObject({ error: { kind: 'tooDeep', column: 3 } })
+  expect(parseJson('[1,2,3]', { valuesMax: 3 })).toMatchObject({ error: { kind: 'tooManyValues', column: 6 } })
+  expect(parseJson('['.repeat(5_000_000))).toMatchObject({ error: { kind: 'tooDeep', column: 129 } })
+})
+
+test('long strings do not exhaust the stack', () => {
+  const value = ['x'.repeat(20_000_000), '\n\u{1F407}'.repeat(500_000)]
+  expect(parseJson(JSON.stringify(value)).ok).toBe(true)
+})
+
+test.each(['1', '9007199254740993'])('__proto__ is an ordinary key (beside %s)', (number) => {
+  const text = `{"__proto__":{"admin":${number}}}`
+  const parsed = parseJson(text)
+  expect(parsed.ok && Object.getPrototypeOf(parsed.value)).toBe(Object.prototype)
+  expect(parsed.ok && stringifyJson(parsed.value)).toBe(text)
+})
+
+test('after any one edit of a document, the scan and JSON.parse agree on its syntax', () => {
+  const document = '{"a": [1, -0.5e+3, true, null, {}], "b\\n\\u00e9é": {"c": "", "d": [false]}}'
+  for (let at = 0; at <= document.length; at += 1) {
+    for (const inserted of ['', ...'{}[]",:\\0-.eu \n\0\u00a0']) {
+      for (const removed of [0, 1]) {
+        const text = document.slice(0, at) + inserted + document.slice(at + removed)
+        const parsed = parseJson(text)
+        if (parsed.ok) expect(parsed.value).toEqual(JSON.parse(text))
+        else expect(() => JSON.parse(text), text).toThrow(SyntaxError)
+      }
+    }
+  }
+})
