@@ -6,7 +6,7 @@ import { type Facts, startTwoBrokers, type TwoBrokers, take, withChannel } from 
 let brokers: TwoBrokers
 beforeAll(async () => {
   brokers = await startTwoBrokers()
-  const upstream = { uri: brokers.there.url, 'reconnect-delay': 0.2 }
+  const upstream = { uri: brokers.there.url, 'reconnect-delay': 0.2, 'trust-user-id': true }
   expect((await brokers.ask('PUT', '/parameters/federation-upstream/%2F/there', { value: upstream })).status).toBe(201)
   // Before there is a link: one that runs already makes a binding upstream only after a while, and misses what comes until then.
   await withChannel(brokers.here, async (local) => {
@@ -38,6 +38,7 @@ test('what is published there reaches queues that are bound here, and no others'
       await send('news.one')
       const { fields, content, properties } = await take(local, 'news')
       expect([fields.exchange, fields.routingKey, content.toString()]).toEqual(['fed.x', 'news.one', 'news.one'])
+      expect(properties.userId).toBe('guest')
       const station = { exchange: 'fed.x', redelivered: false, vhost: '/', uri: expect.stringMatching(/^amqp:\/\/127/) }
       expect(properties.headers).toMatchObject({ mine: 1, 'x-received-from': [station] })
       // A binding that comes later is made there, too.

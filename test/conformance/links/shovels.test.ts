@@ -51,6 +51,17 @@ test('messages of any size arrive as they were sent, in their order', async () =
   })
 })
 
+test('a shovel into this cluster keeps the user_id of a message', async () => {
+  const { here, there } = brokers
+  await define('signed', { 'src-uri': there.url, 'src-queue': 'signed', 'dest-uri': 'amqp://', 'dest-queue': 'signed' })
+  await runs('signed')
+  await withChannel(there, async (channel) => {
+    channel.sendToQueue('signed', Buffer.from('signed'), { userId: 'guest' })
+    await channel.waitForConfirms()
+  })
+  expect((await withChannel(here, (channel) => take(channel, 'signed'))).properties.userId).toBe('guest')
+})
+
 test('what is published to an exchange is carried, with its key, and tells its way if it is asked to', async () => {
   const { here, there } = brokers
   await define('marked', {

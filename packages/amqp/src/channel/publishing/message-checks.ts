@@ -1,14 +1,13 @@
 /** What a publish is checked for beyond its address (RabbitMQ 3.10's texts). Called only when the property is there. */
 import { AmqpError, erlangBinary, type FieldTable, type FieldValue, ReplyCode, tableLookup } from '@warren/codec'
 import type { UserName } from '@warren/kernel'
-import type { UserRecord } from '@warren/model'
 
 const TTL_MS_MAX = 315_360_000_000 // RabbitMQ's ?MAX_EXPIRY_TIMER: ten years.
 const LEADING_INTEGER = /^[+-]?\d+/
 
 /** The property user_id names who publishes, unless the user may impersonate others. */
-export function checkUserId(userId: string, user: UserName, record: UserRecord | undefined): void {
-  if (userId === user || record?.tags.includes('impersonator') === true) return
+export function checkUserId(userId: string, user: UserName, tags: readonly string[] | undefined): void {
+  if (userId === user || tags?.includes('impersonator') === true) return
   throw new AmqpError(
     ReplyCode.preconditionFailed,
     `user_id property set to '${userId}' but authenticated user was '${user}'`,

@@ -59,7 +59,10 @@ export function examineMessage(
   const { host, broker } = scope
   const replyTo = scan.replyToStart >= 0 ? replyToOf(scope, source, scan.replyToStart) : undefined
   if (scan.userIdStart >= 0) {
-    checkUserId(shortstrAt(source, scan.userIdStart), host.user, broker.metadata.metadata.user(host.user))
+    // Shovels, federation links and users of an authentication backend have no user record: their login has the tags.
+    const { tags } =
+      (host.principal.rights === undefined ? broker.metadata.metadata.user(host.user) : host.principal) ?? {}
+    checkUserId(shortstrAt(source, scan.userIdStart), host.user, tags)
   }
   if (scan.expirationStart >= 0) checkExpiration(shortstrAt(source, scan.expirationStart))
   const selection = scan.headersStart < 0 ? SENDER_SELECTED_NONE : findSenderSelected(source, scan.headersStart)
