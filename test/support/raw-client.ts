@@ -73,6 +73,8 @@ export class RawClient {
   readonly #contents = new Map<number, OpenContent>()
   #start = Buffer.alloc(0)
   #isPastStart = false
+  /** RabbitMQ 4 accepts an AMQP 1.0 header and continues with frames that this client cannot read. */
+  #isAmqp10 = false
   #wake: () => void = () => {}
 
   /** Use `open`. */
@@ -176,7 +178,7 @@ export class RawClient {
       this.#start = Buffer.concat([this.#start, chunk])
       frames = this.#readStart()
     }
-    if (frames.length > 0) {
+    if (frames.length > 0 && !this.#isAmqp10) {
       this.#scanner.feed(frames, frames.length)
       while (this.#scanner.next() !== 0) this.#frame(this.#scanner)
       if (this.#scanner.error !== undefined) throw this.#scanner.error.amqpError
@@ -193,6 +195,7 @@ export class RawClient {
     }
     if (start.length < PROTOCOL_HEADER_BYTES) return Buffer.alloc(0)
     this.#isPastStart = true
+    this.#isAmqp10 = start[5] === 1 && start[6] === 0
     this.#received.push({ kind: 'header', octets: start.subarray(0, PROTOCOL_HEADER_BYTES) })
     return start.subarray(PROTOCOL_HEADER_BYTES)
   }
