@@ -66,8 +66,8 @@ spec:
       labels: { app.kubernetes.io/name: warren }
       annotations: { prometheus.io/scrape: 'true', prometheus.io/port: '15692' }
     spec:
-      # Time for mirrors to get in step before the node goes.
-      terminationGracePeriodSeconds: 600
+      # Covers the two waits of preStop, in which replicas on the other nodes catch up.
+      terminationGracePeriodSeconds: 1080
       securityContext:
         runAsNonRoot: true
         runAsUser: 999
@@ -124,7 +124,13 @@ spec:
           lifecycle:
             preStop:
               exec:
-                command: [sh, -c, 'ctl --silent --timeout 480 await_online_synchronized_mirror; ctl --silent drain']
+                command:
+                  - sh
+                  - -c
+                  - >-
+                    ctl --silent --timeout 480 await_online_quorum_plus_one;
+                    ctl --silent --timeout 480 await_online_synchronized_mirror;
+                    ctl --silent drain
           volumeMounts:
             - { name: data, mountPath: /var/lib/rabbitmq }
             - { name: configuration, mountPath: /etc/rabbitmq/rabbitmq.conf, subPath: rabbitmq.conf }
