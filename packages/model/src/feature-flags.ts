@@ -190,6 +190,14 @@ export const NEWER_POLICIES: FeatureFlag = {
   commands: [],
 }
 
+/** Older members would refuse these policy values and the exchange type, and would not create the event exchange. */
+export const RABBITMQ_4_DEFINITIONS: FeatureFlag = {
+  name: 'rabbitmq_4_definitions',
+  description: 'Policy values of RabbitMQ 4, exchanges of type x-local-random, and the event exchange',
+  stability: 'stable',
+  commands: [],
+}
+
 /** All that this software supports. A flag is never removed or renamed: clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   {
@@ -237,6 +245,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   CHANGED_QUEUES,
   RESCUED_MESSAGES,
   NEWER_POLICIES,
+  RABBITMQ_4_DEFINITIONS,
   {
     name: 'parameters',
     description: 'Runtime parameters and limits of vhosts and users',

@@ -351,3 +351,40 @@ function winner(policies: readonly PolicyRecord[], target: string, name: string)
     .filter(({ definition }) => target === 'exchanges' || definition['dead-letter-strategy'] === undefined)
     .sort((left, right) => right.priority - left.priority || (left.name < right.name ? -1 : 1))[0]?.name
 }
+
+describe('policy values of RabbitMQ 4', () => {
+  const flag = 'rabbitmq_4_definitions'
+
+  test('need their feature flag, because older members refuse them', () => {
+    const replica = mirroredCluster()
+    for (const command of [
+      setPolicy('p', '', { 'delivery-limit': -1 }),
+      setPolicy('p', '', { 'stream-filter-size-bytes': 32 }),
+      ofOperator(setPolicy('p', '', { overflow: 'reject-publish' })),
+    ])
+      expect(replica.refuse(command)).toEqual({ kind: 'featureFlagDisabled', flag })
+  })
+
+  test.each([
+    [-1, -1, undefined],
+    [-1, 5, 5],
+    [5, -1, 5],
+    [3, 5, 3],
+  ])('delivery-limit %i with an operator limit of %i is %s', (own, operator, expected) => {
+    const replica = mirroredCluster()
+    replica.do({ kind: 'enableFeatureFlag', name: flag })
+    replica.declareQueue('q')
+    replica.do(setPolicy('p', '', { 'delivery-limit': own }))
+    replica.do(ofOperator(setPolicy('o', '', { 'delivery-limit': operator })))
+    expect(replica.queue('q')?.settings.deliveryLimit).toBe(expected)
+  })
+
+  test("an operator's overflow replaces that of the policy", () => {
+    const replica = mirroredCluster()
+    replica.do({ kind: 'enableFeatureFlag', name: flag })
+    replica.declareQueue('q')
+    replica.do(setPolicy('p', '', { overflow: 'drop-head' }))
+    replica.do(ofOperator(setPolicy('o', '', { overflow: 'reject-publish' })))
+    expect(replica.queue('q')?.settings.overflow).toBe('reject-publish')
+  })
+})

@@ -18,12 +18,14 @@ import {
   MESSAGE_TRACES,
   MIRRORED_QUEUES,
   NEWER_POLICIES,
+  RABBITMQ_4_DEFINITIONS,
 } from '../feature-flags.ts'
 import { place, withoutMirrors } from '../mirroring/placement.ts'
 import { DEFAULT_EXCHANGE } from '../names.ts'
 import { alternateExchange, exchangeDeduplication, queueSettings } from '../policies/effective-settings.ts'
 import {
   hasNewerKey,
+  hasRabbitmq4Value,
   parseOperatorPolicyDefinition,
   parsePolicyDefinition,
   policyDefinitionText,
@@ -88,6 +90,10 @@ export function checkedPolicy(
   const isNewer = NEWER_TARGETS.includes(applyTo) || hasNewerKey(definition.value)
   if (isNewer && !state.featureFlags.has(NEWER_POLICIES.name)) {
     return fail({ kind: 'featureFlagDisabled', flag: NEWER_POLICIES.name })
+  }
+  const isRabbitmq4 = hasRabbitmq4Value(definition.value, command.kind === 'setOperatorPolicy')
+  if (isRabbitmq4 && !state.featureFlags.has(RABBITMQ_4_DEFINITIONS.name)) {
+    return fail({ kind: 'featureFlagDisabled', flag: RABBITMQ_4_DEFINITIONS.name })
   }
   return ok({ vhost, name, pattern, applyTo, definition: definition.value, priority })
 }

@@ -20,8 +20,13 @@ import type {
 /** RabbitMQ's. */
 const SYNC_BATCH_SIZE = 4096
 
-/** Of this one an operator limits how little it may be. */
-const LEAST_KEYS: ReadonlySet<string> = new Set(['delayed-retry-min'])
+/** Keys whose numbers are not merged by taking the smaller one. */
+const NUMBER_MERGES = new Map<string, (own: number, operator: number) => number>([
+  ['delayed-retry-min', Math.max],
+  // A negative limit means no limit, so the other value is the stricter one.
+  ['delivery-limit', (own, operator) => (own < 0 || operator < 0 ? Math.max(own, operator) : Math.min(own, operator))],
+  ['queue-version', (_own, operator) => operator],
+])
 
 /** What a policy and an operator policy make together: of numbers the smaller one holds, of everything else the operator's. */
 export function mergedDefinition(
@@ -32,7 +37,7 @@ export function mergedDefinition(
   const merged: Record<string, unknown> = { ...own }
   for (const [key, value] of Object.entries(operator)) {
     const other = own[key]
-    const limit = LEAST_KEYS.has(key) ? Math.max : Math.min
+    const limit = NUMBER_MERGES.get(key) ?? Math.min
     merged[key] = typeof other === 'number' && typeof value === 'number' ? limit(other, value) : value
   }
   return Object.fromEntries(Object.entries(merged).sort(([left], [right]) => (left < right ? -1 : 1)))
@@ -69,7 +74,7 @@ function mergedSettings(declared: FieldTable, definition: PolicyDefinition, isEx
     deadLetterExchange: own.deadLetterExchange ?? (policy['dead-letter-exchange'] as ExchangeName | undefined), // Need not exist.
     deadLetterRoutingKey: own.deadLetterRoutingKey ?? (policy['dead-letter-routing-key'] as RoutingKey | undefined),
     priorityMax: own.priorityMax,
-    deliveryLimit: smaller(own.deliveryLimit, policy['delivery-limit']),
+    deliveryLimit: smaller(own.deliveryLimit, unlessNegative(policy['delivery-limit'])),
     retry: retrySettings(declared, policy),
     retention: retentionSettings(declared, policy),
     consumerTimeoutMs: smaller(own.consumerTimeoutMs, policy['consumer-timeout']),
@@ -140,6 +145,10 @@ function mirrorPlaces(policy: PolicyDefinition): MirrorPlaces | undefined {
 function smaller(own: number | undefined, policy: number | undefined): number | undefined {
   if (own === undefined || policy === undefined) return own ?? policy
   return Math.min(own, policy)
+}
+
+function unlessNegative(limit: number | undefined): number | undefined {
+  return limit !== undefined && limit < 0 ? undefined : limit
 }
 
 /** RabbitMQ checks the bound in arguments, but not in policies. */

@@ -33,7 +33,7 @@ describe('a definition that is refused', () => {
     ['overflow', ['x', 1], 'overflow value'],
     ['queue-mode', ['x', 1], 'queue-mode value'],
     ['queue-version', [3, 'x'], 'queue-version value'],
-    ['delivery-limit', [-1, 'x'], 'delivery limit'],
+    ['delivery-limit', [1.5, 'x'], 'delivery limit'],
     ['dead-letter-strategy', ['x', 1], 'dead letter strategy'],
     ['dead-letter-exchange', [1], 'dead letter exchange name'],
     ['dead-letter-routing-key', [1], 'dead letter routing key'],

@@ -20,6 +20,10 @@ type Check = (value: JsonValue) => boolean
 
 /** RabbitMQ's bound for a segment of a stream. */
 const SEGMENT_BYTES_MAX = 3_000_000_000
+/** Applies to streams only. The bounds are RabbitMQ's. */
+const FILTER_SIZE = 'stream-filter-size-bytes'
+const FILTER_BYTES_MIN = 16
+const FILTER_BYTES_MAX = 255
 const MAX_AGE = /^[1-9]\d*[YMDhms]$/
 const MODE = 'ha-mode'
 const PARAMS = 'ha-params'
@@ -45,7 +49,7 @@ const PLAIN_KEYS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['delayed-retry-min', isPositive],
   ['delayed-retry-multiplier', isPositive],
   ['delayed-retry-type', oneOf(RETRY_TYPES)],
-  ['delivery-limit', isCount],
+  ['delivery-limit', Number.isInteger], // A negative limit means no limit (RabbitMQ 4).
   ['expires', isPositive],
   [UPSTREAM, isText],
   [UPSTREAM_PATTERN, (value) => isText(value) && compilePattern(value).ok],
@@ -63,6 +67,7 @@ const PLAIN_KEYS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['queue-version', oneOf([1, 2])],
   [RETAIN_DROPPED, isPositive],
   [RETAIN_DROPPED_BYTES, isPositive],
+  [FILTER_SIZE, (value) => isCount(value) && value >= FILTER_BYTES_MIN && value <= FILTER_BYTES_MAX],
   ['stream-max-segment-size-bytes', (value) => isCount(value) && value <= SEGMENT_BYTES_MAX],
   [GROUP_SIZE, isPositive],
   [TRACE_KEY, isTraceRate],
@@ -83,6 +88,7 @@ const MIRRORING_KEYS: ReadonlyMap<string, Check> = new Map<string, Check>([
 const FOREIGN_KEYS: Readonly<Record<QueueType, readonly string[]>> = {
   classic: [
     'max-age',
+    FILTER_SIZE,
     'stream-max-segment-size-bytes',
     'queue-leader-locator',
     'initial-cluster-size',
@@ -94,13 +100,16 @@ const FOREIGN_KEYS: Readonly<Record<QueueType, readonly string[]>> = {
     'ha-mode',
     'queue-master-locator',
     'max-age',
+    FILTER_SIZE,
     'stream-max-segment-size-bytes',
     'initial-cluster-size',
   ],
 }
 
+const RABBITMQ_4_OPERATOR_KEYS = ['overflow', 'queue-master-locator', 'queue-version']
 /** All that an operator policy may set (RabbitMQ). */
 const OPERATOR_KEYS: ReadonlySet<string> = new Set([
+  ...RABBITMQ_4_OPERATOR_KEYS,
   'delayed-retry-max',
   'delayed-retry-min',
   'delayed-retry-multiplier',
@@ -160,6 +169,12 @@ export function isForQueueType(type: QueueType, definition: PolicyDefinition): b
 /** One that takes the feature flag `newer_policies`. */
 export function hasNewerKey(definition: PolicyDefinition): boolean {
   return definition[GROUP_SIZE] !== undefined || definition[UPSTREAM_PATTERN] !== undefined
+}
+
+/** True if the definition needs the feature flag `rabbitmq_4_definitions`. */
+export function hasRabbitmq4Value(definition: PolicyDefinition, isOperatorPolicy: boolean): boolean {
+  if ((definition['delivery-limit'] ?? 0) < 0 || definition[FILTER_SIZE] !== undefined) return true
+  return isOperatorPolicy && RABBITMQ_4_OPERATOR_KEYS.some((key) => definition[key] !== undefined)
 }
 
 function parseJson(text: string): JsonValue | undefined {

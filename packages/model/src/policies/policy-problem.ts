@@ -53,6 +53,7 @@ const VALUE_NAMES: Readonly<Record<string, string>> = {
   'queue-version': 'queue-version value',
   'retain-dropped': 'time to keep dropped messages for. Must be a positive integer',
   'retain-dropped-bytes': 'size of dropped messages to keep. Must be a positive integer',
+  'stream-filter-size-bytes': 'filter size. Valid range is 16-255',
   'stream-max-segment-size-bytes': 'segment size',
   'target-group-size': "size of a quorum queue's group",
   'trace-sampling-rate': 'trace sampling rate. Must be a number from 0 to 1',
