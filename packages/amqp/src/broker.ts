@@ -157,9 +157,20 @@ export class Broker {
       releaseOwner: (ownerId, done) => this.#releaseOwner(ownerId, done),
     }
     this.directory.open()
-    this.#unsubscribe = metadata.onEvents((events) => {
+    this.#unsubscribe = this.#follow(metadata, nodeId)
+  }
+
+  /** Subscribes to metadata changes; returns the function that unsubscribes. */
+  #follow(metadata: MetadataAccess, nodeId: NodeId): () => void {
+    metadata.metadata.router.setLocalNode(nodeId)
+    const stopRestores = metadata.onRestored(({ router }) => router.setLocalNode(nodeId))
+    const stopEvents = metadata.onEvents((events) => {
       for (let i = 0; i < events.length; i += 1) this.#onEvent(events[i] as MetadataEvent) // Within bounds.
     })
+    return () => {
+      stopRestores()
+      stopEvents()
+    }
   }
 
   /** A client has connected. The caller feeds the connection that is returned. */

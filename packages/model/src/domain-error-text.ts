@@ -76,9 +76,8 @@ function textOf(error: DomainError): string {
     case 'invalidXMatch':
       return xMatchText(error.value)
     case 'invalidWeight':
-      return error.problem === 'notInteger'
-        ? `The binding key must be an integer: ${erlangBinary(Buffer.from(error.key))}`
-        : 'The binding key must be greater than 0'
+    case 'invalidLocalBinding':
+      return bindingKeyText(error)
     case 'twoHashArguments':
       return 'hash-header and hash-property are mutually exclusive'
     case 'invalidHashProperty':
@@ -106,6 +105,17 @@ function textOf(error: DomainError): string {
     default:
       return operatorText(error)
   }
+}
+
+function bindingKeyText({
+  problem,
+  key,
+}: Extract<DomainError, { kind: 'invalidWeight' | 'invalidLocalBinding' }>): string {
+  if (problem === 'notInteger') return `The binding key must be an integer: ${erlangBinary(Buffer.from(key))}`
+  if (problem === 'notPositive') return 'The binding key must be greater than 0'
+  if (problem === 'nonEmptyKey') return `Non empty binding '${key}' key not permitted`
+  if (problem === 'notQueue') return 'Destination not found'
+  return `Queue type ${MODULE_OF.quorum} not valid for this exchange type`
 }
 
 type OperatorError = Extract<

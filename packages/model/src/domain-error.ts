@@ -1,9 +1,11 @@
 /** Expected refusals: part of the replicated outcome, with every fact that RabbitMQ's text for it names. */
+
 import type { FieldValue } from '@warren/codec'
 import type { NodeName, QueueUid } from '@warren/kernel'
 import type { CacheArgumentProblem } from './arguments/deduplication-arguments.ts'
 import type { PolicyProblem } from './policies/policy-problem.ts'
 import type { QueueType } from './record.ts'
+import type { LocalBindingProblem } from './routing/chosen/local-random-matcher.ts'
 
 type EntityKind = 'exchange' | 'queue'
 
@@ -69,6 +71,7 @@ export type DomainError =
   | { readonly kind: 'serverNamedQueue'; readonly queueType: QueueType }
   | { readonly kind: 'invalidXMatch'; readonly value: FieldValue }
   /** `key` of a binding to an exchange that hashes. */
+  | { readonly kind: 'invalidLocalBinding'; readonly problem: LocalBindingProblem; readonly key: string }
   | { readonly kind: 'invalidWeight'; readonly problem: 'notInteger' | 'notPositive'; readonly key: string }
   | { readonly kind: 'twoHashArguments' }
   | { readonly kind: 'invalidHashProperty'; readonly property: string }

@@ -26,6 +26,7 @@ export {
   USER_LIMITS,
   VHOST_DESCRIPTION,
   VHOST_LIMITS,
+  VHOST_PROTECTION,
   VHOST_TAGS,
 } from './parameters/parameter.ts'
 export * from './patterns/pattern.ts'

@@ -19,7 +19,7 @@ import type { FormerQueue } from './in-place/former-queue.ts'
 export type ExchangeType =
   | ('direct' | 'fanout' | 'topic' | 'headers')
   // Plugins in RabbitMQ.
-  | ('x-consistent-hash' | 'x-modulus-hash' | 'x-random' | 'x-recent-history')
+  | ('x-consistent-hash' | 'x-modulus-hash' | 'x-random' | 'x-local-random' | 'x-recent-history')
   | ('x-delayed-message' | 'x-message-deduplication')
 
 export interface VhostRecord {

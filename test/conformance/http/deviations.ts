@@ -60,6 +60,7 @@ export const DEVIATIONS: readonly Deviation[] = [
     request: /^GET \/channels/,
     at: /consumer_details\[\]\.message_stats$/,
   },
+  { why: 'deletion protection is shown as in RabbitMQ 4', at: /\.protected_from_deletion$/ },
   { why: 'when a user came last is shown as well', request: /^GET \/users/, at: /\.last_login$/ },
   { why: "exchange types of RabbitMQ's plugins are built in", at: /\.exchange_types\.length$/ },
   { why: 'the web pages have no extensions', request: /^GET \/extensions/, at: /^body\.length$/ },

@@ -167,7 +167,7 @@ export const LIST_SPECS: readonly CommandSpec[] = [
     usage: `${HEADERS} [<column> ...] ${TIMEOUT}`,
     banner: () => ['Listing vhosts ...'],
     preset: 'name',
-    columns: 'name description tags default_queue_type tracing cluster_state',
+    columns: 'name description tags default_queue_type protected_from_deletion tracing cluster_state',
     kinds: { tags: 'words', cluster_state: 'states' },
   }),
   list({

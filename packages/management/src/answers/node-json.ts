@@ -15,6 +15,7 @@ const PLAIN_TYPES = ['direct', 'fanout', 'headers', 'topic'].map((name) => ({
 export const EXCHANGE_TYPES: Json = [
   ...PLAIN_TYPES,
   { name: 'x-consistent-hash', description: 'Consistent Hashing Exchange', enabled: true },
+  { name: 'x-local-random', description: 'Picks one random local binding (queue) to route via (to).', enabled: true },
   { name: 'x-modulus-hash', description: 'Modulus Hashing Exchange', enabled: true },
   { name: 'x-recent-history', description: 'Recent History Exchange.', enabled: true },
   { name: 'x-delayed-message', description: 'Delayed Message Exchange.', enabled: true },

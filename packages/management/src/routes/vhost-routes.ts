@@ -6,12 +6,14 @@ import {
   defaultQueueTypeCommand,
   isQueueDown,
   isQueueType,
+  isVhostProtected,
   messagesIn,
   queueNumbers,
   tracingCommand,
   vhostDescriptionCommand,
   vhostFacts,
   vhostLimitReached,
+  vhostProtectionCommand,
   vhostTagsCommand,
 } from '@warren/operations'
 import { has } from '../access/visitor.ts'
@@ -20,7 +22,7 @@ import type { Counters } from '../answers/rates.ts'
 import { selected, withColumns } from '../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../http/answer.ts'
 import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
-import { badRequest, notFound } from '../http/refusal.ts'
+import { badRequest, HttpRefusal, notFound } from '../http/refusal.ts'
 import type { JsonObject } from '../http/request-body.ts'
 import { change } from './change.ts'
 import { membersOf, vhostsOf } from './queue-lookup.ts'
@@ -33,6 +35,10 @@ export const VHOST_ROUTES: Resources = {
     GET: endpoint('administrator', showVhost),
     PUT: endpoint('administrator', putVhost),
     DELETE: endpoint('administrator', deleteVhost),
+  },
+  '/vhosts/:name/deletion/protection': {
+    POST: endpoint('administrator', (call) => protectVhost(call, true)),
+    DELETE: endpoint('administrator', (call) => protectVhost(call, false)),
   },
   '/vhosts/:vhost/start/:node': { POST: endpoint('administrator', startVhost) },
 }
@@ -64,12 +70,18 @@ async function vhostsJson(call: Call, names: readonly VhostName[]): Promise<Json
   )
   const records = names.flatMap((name) => app.metadata.vhost(name) ?? [])
   const counted = query.get('disable_stats') === 'true' ? undefined : await messageCounts(call, names)
-  return vhostFacts(app.metadata, records).map(({ name, description, tags, isTraced }) => ({
+  return vhostFacts(app.metadata, records).map(({ name, description, tags, isTraced, isProtected }) => ({
     cluster_state,
     default_queue_type: app.metadata.defaultQueueType(name) ?? 'undefined',
     description,
-    metadata: { ...typeField(app.metadata.defaultQueueType(name)), description, tags },
+    metadata: {
+      ...typeField(app.metadata.defaultQueueType(name)),
+      description,
+      tags,
+      ...(isProtected ? { protected_from_deletion: true } : {}),
+    },
     name,
+    protected_from_deletion: isProtected,
     tags,
     tracing: isTraced,
     ...(counted?.get(name) ?? {}),
@@ -172,6 +184,16 @@ function startVhost(call: Call): Answer {
 }
 
 async function deleteVhost(call: Call): Promise<Answer> {
-  await change(call, { kind: 'deleteVhost', name: vhostOf(call).name })
+  const { name } = vhostOf(call)
+  if (isVhostProtected(call.app.metadata, name)) {
+    const reason = `Refusing to delete virtual host '${name}' because it is protected from deletion`
+    throw new HttpRefusal(412, { error: 'precondition_failed', reason })
+  }
+  await change(call, { kind: 'deleteVhost', name })
+  return DONE
+}
+
+async function protectVhost(call: Call, isProtected: boolean): Promise<Answer> {
+  await change(call, vhostProtectionCommand(vhostOf(call).name, isProtected))
   return DONE
 }

@@ -8,6 +8,7 @@ import { DEFAULT_EXCHANGE } from '../names.ts'
 import type { BindingRecord, ExchangeRecord } from '../record.ts'
 import { bindingIdentity } from '../routing/binding-identity.ts'
 import { invalidWeight } from '../routing/chosen/consistent-hash-matcher.ts'
+import { invalidLocalBinding } from '../routing/chosen/local-random-matcher.ts'
 import { invalidXMatch } from '../routing/headers-matcher.ts'
 import { ownQueueName } from '../routing/kept/own-queue.ts'
 import type { BindingNode, ExchangeNode, QueueNode } from '../routing/node.ts'
@@ -33,6 +34,10 @@ export function decideBind(state: MetadataState, command: Bind, toDown = false):
   if (type === 'x-consistent-hash') {
     const problem = invalidWeight(command.routingKey)
     if (problem !== undefined) return refuse({ kind: 'invalidWeight', problem, key: command.routingKey })
+  }
+  if (type === 'x-local-random') {
+    const problem = invalidLocalBinding(command.routingKey, target.kind === 'queue' ? target.record : undefined)
+    if (problem !== undefined) return refuse({ kind: 'invalidLocalBinding', problem, key: command.routingKey })
   }
   if (target.kind === 'queue' && isOthers(target.record, command.connection)) return refuse(locked(target.record))
   if (target.inbound.has(bindingIdentity(command))) return keep()

@@ -16,6 +16,7 @@ import {
   EXCHANGE_TYPES,
   type FeatureFlag,
   QUORUM_QUEUES,
+  RABBITMQ_4_DEFINITIONS,
 } from '../feature-flags.ts'
 import { DEFAULT_EXCHANGE, isReservedName } from '../names.ts'
 import { alternateExchange, exchangeDeduplication } from '../policies/effective-settings.ts'
@@ -77,6 +78,7 @@ function flagsOf(exchange: DeclareExchange): readonly FeatureFlag[] {
   const ofOwnQueue = ownQueueName({ type: type as ExchangeType, name }) === undefined ? [] : [QUORUM_QUEUES]
   const ofType = type === 'x-delayed-message' ? [DELAYED_EXCHANGE] : []
   if (type === 'x-message-deduplication') ofType.push(DEDUPLICATION_EXCHANGE)
+  if (type === 'x-local-random') ofType.push(RABBITMQ_4_DEFINITIONS)
   return [EXCHANGE_TYPES, ...ofType, ...ofOwnQueue]
 }
 

@@ -11,12 +11,20 @@ const FURTHER_TYPES: ReadonlySet<string> = new Set<ExchangeType>([
   'x-consistent-hash',
   'x-modulus-hash',
   'x-random',
+  'x-local-random',
   'x-recent-history',
   'x-delayed-message',
   MESSAGE_DEDUPLICATION,
 ])
 /** The type of an exchange of type `x-delayed-message` otherwise. */
 const DELAYED_TYPE = 'x-delayed-type'
+/** The first two have an internal queue already. The others route by the original publish, which a delay hides. */
+const UNDELAYABLE_TYPES: ReadonlySet<string> = new Set<ExchangeType>([
+  'x-delayed-message',
+  'x-recent-history',
+  'x-local-random',
+  MESSAGE_DEDUPLICATION,
+])
 const HASH_PROPERTIES: readonly string[] = ['correlation_id', 'message_id', 'timestamp'] satisfies MessageProperty[]
 
 /** Those that choose bindings. */
@@ -79,9 +87,7 @@ function checkDelayedType(declared: FieldTable): ExchangeArgumentProblem | undef
   if (value?.type !== 'longstr') return { kind: 'invalidDelayedType', type: undefined }
   const type = value.value
   if (!isExchangeType(type)) return { kind: 'unknownExchangeType', type }
-  // Two have a queue of their own; the third looks at what is published to it, not at what has waited.
-  const isFit = type !== 'x-delayed-message' && type !== 'x-recent-history' && type !== MESSAGE_DEDUPLICATION
-  if (!isFit) return { kind: 'invalidDelayedType', type }
+  if (UNDELAYABLE_TYPES.has(type)) return { kind: 'invalidDelayedType', type }
   return checkTypeArguments(type, declared)
 }
 

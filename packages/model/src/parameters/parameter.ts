@@ -19,6 +19,8 @@ export const TRACING = 'tracing'
 export const VHOST_TAGS = 'vhost-tags'
 /** Likewise: its description. */
 export const VHOST_DESCRIPTION = 'vhost-description'
+/** Present in a vhost, under the component's own name, while the vhost is protected from deletion. */
+export const VHOST_PROTECTION = 'vhost-protection'
 
 /** Of a vhost, under the name of the component itself: the type of queues that are declared without one. */
 export const DEFAULT_QUEUE_TYPE = 'default-queue-type'

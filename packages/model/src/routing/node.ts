@@ -1,5 +1,6 @@
 /** The nodes and edges of a vhost's routing graph, and what an exchange type has to do in it. */
 import type { FieldValue } from '@warren/codec'
+import type { NodeId } from '@warren/kernel'
 import type { NodeLife } from '../history/node-life.ts'
 import type { BindingDestination, BindingRecord, ExchangeRecord, QueueRecord } from '../record.ts'
 import type { SlotList } from './slot-list.ts'
@@ -123,6 +124,8 @@ export interface Matcher {
 export type MessageProperty = 'correlation_id' | 'message_id' | 'timestamp'
 
 export interface RouteVisitor {
+  /** The node that routes the message. */
+  readonly localNode: NodeId | undefined
   reach(target: RouteTarget): void
   reachAll(bindings: SlotList<BindingNode>): void
   /** The queue gets the message too, and counts as no match. */

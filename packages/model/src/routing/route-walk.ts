@@ -1,5 +1,6 @@
 /** One walk from an exchange to a set of queues; a single object, used again for each message. */
 import { type FieldTable, type FieldValue, tableLookup } from '@warren/codec'
+import type { NodeId } from '@warren/kernel'
 import type { QueueRecord } from '../record.ts'
 import type { BindingNode, ExchangeNode, MessageProperty, QueueNode, RouteTarget, RouteVisitor } from './node.ts'
 import type { SlotList } from './slot-list.ts'
@@ -14,6 +15,7 @@ const NO_KEYS: readonly string[] = []
 const NO_FIELDS: FieldTable = []
 
 export class RouteWalk implements RouteVisitor {
+  localNode: NodeId | undefined = undefined
   #stamp = 0
   #matched = 0
   readonly #pending: ExchangeNode[] = []

@@ -3,7 +3,7 @@
  * exchanges, sender-selected distribution). A lone direct, fanout, headers or default exchange is one look-up and is
  * not cached; a topic exchange, or one that leads to exchanges, is cached by its routing key until a binding of the vhost changes.
  */
-import type { ExchangeName, QueueName, VhostName } from '@warren/kernel'
+import type { ExchangeName, NodeId, QueueName, VhostName } from '@warren/kernel'
 import { LRUCache } from 'lru-cache'
 import type { ExchangeRecord, QueueRecord } from '../record.ts'
 import { type ExplainedMessage, type ExplainedRoute, explainRoute } from './explained/explain-route.ts'
@@ -31,6 +31,11 @@ export class Router {
 
   constructor(vhosts: ReadonlyMap<VhostName, VhostTopology>) {
     this.#vhosts = vhosts
+  }
+
+  /** Names the node that this router runs on. Until then, `x-local-random` exchanges route nothing. */
+  setLocalNode(node: NodeId): void {
+    this.#walk.localNode = node
   }
 
   /**
@@ -74,7 +79,8 @@ export class Router {
   explain(vhost: VhostName, exchange: ExchangeName, message: ExplainedMessage): ExplainedRoute | undefined {
     const topology = this.#vhosts.get(vhost)
     const start = topology?.exchanges.get(exchange)
-    return topology === undefined || start === undefined ? undefined : explainRoute(topology, start, message)
+    if (topology === undefined || start === undefined) return undefined
+    return explainRoute(topology, start, { ...message, localNode: this.#walk.localNode })
   }
 
   /** Exchanges from which some message may reach the queue, whatever its key and headers. O(those and their bindings). */

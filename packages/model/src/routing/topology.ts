@@ -8,6 +8,7 @@ import { routingType } from '../arguments/exchange-arguments.ts'
 import type { BindingDestination, BindingRecord, ExchangeRecord, QueueRecord, VhostRecord } from '../record.ts'
 import { bindingIdentity } from './binding-identity.ts'
 import { ConsistentHashMatcher } from './chosen/consistent-hash-matcher.ts'
+import { LocalRandomMatcher } from './chosen/local-random-matcher.ts'
 import { ModulusHashMatcher } from './chosen/modulus-hash-matcher.ts'
 import { RandomMatcher } from './chosen/random-matcher.ts'
 import { DefaultMatcher } from './default-matcher.ts'
@@ -182,6 +183,8 @@ export class VhostTopology {
         return new ModulusHashMatcher()
       case 'x-random':
         return new RandomMatcher()
+      case 'x-local-random':
+        return new LocalRandomMatcher()
       case 'x-recent-history':
         return new RecentHistoryMatcher(this.queues, historyQueueName(record.name))
       default:

@@ -7,6 +7,7 @@ import {
   type QueueType,
   TRACING,
   VHOST_DESCRIPTION,
+  VHOST_PROTECTION,
   VHOST_TAGS,
   type VhostRecord,
 } from '@warren/model'
@@ -18,16 +19,19 @@ export interface VhostFacts {
   readonly description: string
   readonly tags: readonly string[]
   readonly isTraced: boolean
+  readonly isProtected: boolean
   readonly defaultQueueType: QueueType | undefined
 }
 
 /** In the order of `records`. */
 export function vhostFacts(metadata: Metadata, records: Iterable<VhostRecord>): readonly VhostFacts[] {
   const traced = new Set<string>()
+  const guarded = new Set<string>()
   const tags = new Map<string, readonly string[]>()
   const descriptions = new Map<string, string>()
   for (const { component, vhost, value } of metadata.parameters()) {
     if (component === TRACING) traced.add(vhost)
+    else if (component === VHOST_PROTECTION) guarded.add(vhost)
     else if (component === VHOST_TAGS)
       tags.set(vhost, JSON.parse(value) as string[]) // As vhostTagsCommand writes it.
     else if (component === VHOST_DESCRIPTION) descriptions.set(vhost, String(JSON.parse(value)))
@@ -37,6 +41,7 @@ export function vhostFacts(metadata: Metadata, records: Iterable<VhostRecord>): 
     description: descriptions.get(record.name) ?? record.description,
     tags: tags.get(record.name) ?? record.tags,
     isTraced: traced.has(record.name),
+    isProtected: guarded.has(record.name),
     defaultQueueType: metadata.defaultQueueType(record.name),
   }))
 }
@@ -75,4 +80,14 @@ export function vhostTagsCommand(vhost: VhostName, tags: readonly string[]): Com
 export function vhostDescriptionCommand(vhost: VhostName, description: string): Command {
   const value = JSON.stringify(description)
   return { kind: 'setParameter', component: VHOST_DESCRIPTION, vhost, name: VHOST_DESCRIPTION, value }
+}
+
+/** Every entry point refuses to delete a protected vhost. */
+export function isVhostProtected(metadata: Metadata, vhost: VhostName): boolean {
+  return [...metadata.parameters()].some((one) => one.component === VHOST_PROTECTION && one.vhost === vhost)
+}
+
+export function vhostProtectionCommand(vhost: VhostName, isProtected: boolean): Command {
+  const place = { component: VHOST_PROTECTION, vhost, name: VHOST_PROTECTION }
+  return isProtected ? { kind: 'setParameter', ...place, value: 'true' } : { kind: 'clearParameter', ...place }
 }

@@ -1,16 +1,21 @@
 import { type FieldTable, longstr } from '@warren/codec'
 import { beforeEach, describe, expect, test } from 'vitest'
+import type { Command } from '../../command.ts'
+import { domainErrorText } from '../../domain-error-text.ts'
 import { EXCHANGE_TYPES } from '../../feature-flags.ts'
 import {
   declareExchange,
   exchangeName,
   hare,
   mirroredCluster,
+  mole,
   queueName,
   Replica,
   table,
+  toExchange,
   toQueue,
   vhost,
+  vole,
 } from '../../metadata.arbitrary.ts'
 import { Metadata } from '../../metadata.ts'
 import type { QueueRecord } from '../../record.ts'
@@ -128,4 +133,53 @@ test('these types need their feature flag', () => {
   const old = new Replica()
   old.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash' })
   expect(old.refuse(declareExchange('x', { type: 'x-random' }))).toMatchObject({ kind: 'featureFlagDisabled' })
+})
+
+describe('x-local-random', () => {
+  const bind = (name: string, key = '') =>
+    ({
+      kind: 'bind',
+      vhost,
+      source: exchangeName('x'),
+      destination: toQueue(name),
+      routingKey: key as never,
+      arguments: [],
+    }) as Command
+
+  beforeEach(() => {
+    replica = mirroredCluster()
+    const declare = declareExchange('x', { type: 'x-local-random' })
+    expect(replica.refuse(declare)).toEqual({ kind: 'featureFlagDisabled', flag: 'rabbitmq_4_definitions' })
+    replica.do({ kind: 'enableFeatureFlag', name: 'rabbitmq_4_definitions' })
+    replica.do(declare)
+  })
+
+  test('spreads messages over the queues of the publishing node, and routes nothing where it has none', () => {
+    for (const [name, leader] of [
+      ['a', hare],
+      ['b', hare],
+      ['c', mole],
+    ] as const) {
+      replica.declareQueue(name, { leader })
+      replica.do(bind(name))
+    }
+    const reached = () => KEYS.map((key) => destination(key))
+    replica.metadata.router.setLocalNode(hare)
+    const onHare = reached()
+    expect(new Set(onHare)).toEqual(new Set(['a', 'b']))
+    expect(onHare.filter((name) => name === 'a').length / KEYS.length).toBeCloseTo(0.5, 1)
+    replica.metadata.router.setLocalNode(mole)
+    expect(new Set(reached())).toEqual(new Set(['c']))
+    replica.metadata.router.setLocalNode(vole)
+    expect(new Set(reached())).toEqual(new Set(['']))
+  })
+
+  test('binds classic queues with an empty key only', () => {
+    replica.declareQueue('a')
+    replica.declareQueue('q', { arguments: table({ 'x-queue-type': longstr('quorum') }) })
+    const refusal = (command: Command) => domainErrorText(replica.refuse(command)).text
+    expect(refusal(bind('a', 'k'))).toBe("Non empty binding 'k' key not permitted")
+    expect(refusal(bind('q'))).toBe('Queue type rabbit_quorum_queue not valid for this exchange type')
+    expect(refusal({ ...bind('a'), destination: toExchange('amq.direct') } as Command)).toBe('Destination not found')
+  })
 })

@@ -1,6 +1,6 @@
 /** The way of a message from exchange to exchange, with the bindings that it takes and those that it only just misses. */
 import { type FieldTable, type FieldValue, tableLookup } from '@warren/codec'
-import type { ExchangeName } from '@warren/kernel'
+import type { ExchangeName, NodeId } from '@warren/kernel'
 import { routingType } from '../../arguments/exchange-arguments.ts'
 import type { BindingRecord, QueueRecord } from '../../record.ts'
 import { isDelayed, keptHeaders, routedHeaders } from '../kept/delay-headers.ts'
@@ -11,6 +11,8 @@ import type { VhostTopology } from '../topology.ts'
 import { type Misfit, misfitOf } from './misfit.ts'
 
 export interface ExplainedMessage {
+  /** The node that would receive the message. */
+  readonly localNode?: NodeId | undefined
   readonly routingKey: string
   /** Of the headers CC and BCC. */
   readonly extraKeys: readonly string[]
@@ -112,6 +114,7 @@ const TAKEN: { readonly [type: string]: string } = {
   'x-consistent-hash': 'chosen by hash',
   'x-modulus-hash': 'chosen by hash',
   'x-random': 'drawn now; the next message may go elsewhere',
+  'x-local-random': 'chosen at random among the queues on this node',
   'x-recent-history': 'it takes every message',
 }
 
@@ -123,6 +126,10 @@ class Reached implements RouteVisitor {
 
   constructor(message: ExplainedMessage) {
     this.#message = message
+  }
+
+  get localNode(): NodeId | undefined {
+    return this.#message.localNode
   }
 
   /** As for `RouteWalk`: a queue that is down is no match. */

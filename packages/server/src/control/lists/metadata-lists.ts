@@ -15,6 +15,7 @@ import {
   TRACING,
   VHOST_DESCRIPTION,
   VHOST_LIMITS,
+  VHOST_PROTECTION,
   VHOST_TAGS,
 } from '@warren/model'
 import { ABSENT, type Columns, type Row, toRow, typedTable, type VhostFacts, vhostFacts } from '@warren/operations'
@@ -55,6 +56,7 @@ const VHOST_COLUMNS: Columns<VhostItem> = {
   description: ({ vhost }) => vhost.description,
   tags: ({ vhost }) => vhost.tags,
   default_queue_type: ({ vhost }) => vhost.defaultQueueType ?? ABSENT,
+  protected_from_deletion: ({ vhost }) => vhost.isProtected,
   tracing: ({ vhost }) => vhost.isTraced,
   cluster_state: ({ members }) => members.map((member) => [member.name, member.running ? 'running' : 'stopped']),
 }
@@ -111,7 +113,14 @@ function policyRows(records: Iterable<PolicyRecord>): Listed {
 }
 
 /** What other commands show. */
-const INNER: ReadonlySet<string> = new Set([DEFAULT_QUEUE_TYPE, VHOST_LIMITS, TRACING, VHOST_TAGS, VHOST_DESCRIPTION])
+const INNER: ReadonlySet<string> = new Set([
+  DEFAULT_QUEUE_TYPE,
+  VHOST_LIMITS,
+  TRACING,
+  VHOST_TAGS,
+  VHOST_DESCRIPTION,
+  VHOST_PROTECTION,
+])
 
 /** Of components that have no commands of their own: there are none. */
 export function listParameters({ app, request }: AppContext): Listed {

@@ -18,6 +18,7 @@ const TYPES = [
   ['fanout', 'fanout: to all bindings'],
   ['headers', 'headers: to bindings whose headers match'],
   ['x-consistent-hash', 'x-consistent-hash: to one, by the key'],
+  ['x-local-random', 'x-local-random: to one random queue on the same node'],
   ['x-modulus-hash', 'x-modulus-hash: to one, by the key'],
   ['x-random', 'x-random: to any one'],
   ['x-delayed-message', 'x-delayed-message: later, after the time in a header'],

@@ -3,8 +3,10 @@ import type { VhostName } from '@warren/kernel'
 import {
   defaultQueueTypeCommand,
   isQueueType,
+  isVhostProtected,
   tracingCommand,
   vhostLimitReached,
+  vhostProtectionCommand,
   vhostTagsCommand,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
@@ -23,6 +25,8 @@ import { badArgument, changeRefused, noSuchVhost, refused } from '../../failures
 export const VHOST_COMMANDS: ControlCommandTable = {
   add_vhost: { needs: 'running', run: addVhost },
   delete_vhost: { needs: 'running', run: deleteVhost },
+  enable_vhost_deletion_protection: { needs: 'running', run: (context) => protect(context, true) },
+  disable_vhost_deletion_protection: { needs: 'running', run: (context) => protect(context, false) },
   set_vhost_tags: { needs: 'running', run: setTags },
   restart_vhost: { needs: 'running', run: restartVhost },
   trace_on: { needs: 'running', run: (context) => trace(context, true) },
@@ -31,6 +35,8 @@ export const VHOST_COMMANDS: ControlCommandTable = {
 
 const EXIT_BAD_DATA = 65
 const EXIT_SOFTWARE = 70
+const PROTECTED_TEXT =
+  'Cannot delete this virtual host: it is protected from deletion. To lift the protection, inspect and update its metadata'
 
 async function addVhost(context: AppContext): Promise<ControlReply> {
   const { app, request } = context
@@ -59,7 +65,17 @@ async function addVhost(context: AppContext): Promise<ControlReply> {
 
 async function deleteVhost({ app, request }: AppContext): Promise<ControlReply> {
   exactArguments(request, 1)
-  const outcome = await app.propose({ kind: 'deleteVhost', name: argument(request, 0) as VhostName }) // Looked up only.
+  const name = argument(request, 0) as VhostName // Looked up only.
+  if (isVhostProtected(app.metadata, name)) return refused(PROTECTED_TEXT, EXIT_BAD_DATA)
+  const outcome = await app.propose({ kind: 'deleteVhost', name })
+  return outcome.ok ? DONE : changeRefused(outcome.error)
+}
+
+async function protect({ app, request }: AppContext, isProtected: boolean): Promise<ControlReply> {
+  exactArguments(request, 1)
+  const name = argument(request, 0) as VhostName // Looked up.
+  if (app.metadata.vhost(name) === undefined) return noSuchVhost(name)
+  const outcome = await app.propose(vhostProtectionCommand(name, isProtected))
   return outcome.ok ? DONE : changeRefused(outcome.error)
 }
 
