@@ -16,7 +16,7 @@ import { type Answer, send } from './http/answer.ts'
 import type { Call, Endpoint, HttpMethod, Resource, Resources } from './http/call.ts'
 import { type CorsOptions, corsHeaders } from './http/cors.ts'
 import { badRequest, HttpRefusal, missing, notFound, unavailable } from './http/refusal.ts'
-import { isObject, jsonObject, readBody } from './http/request-body.ts'
+import { isObject, jsonObject, LOGIN_BODY_BYTES_MAX, readBody, textOf } from './http/request-body.ts'
 import { type RequestFact, requestFact } from './http/request-fact.ts'
 import { consoleFile } from './pages/console-file.ts'
 import { firstAdministrator } from './pages/first-administrator.ts'
@@ -138,7 +138,7 @@ export class Api {
       await this.#send(await this.#answer(request), request, response)
     } catch (error) {
       if (response.headersSent) {
-        this.#log.warn('an answer was broken off', { url: request.url, error })
+        this.#log.warn('HTTP response aborted', { url: request.url, error })
         response.destroy()
         return
       }
@@ -168,7 +168,7 @@ export class Api {
     } else if (app !== undefined) {
       sampleOverview({ node: this.#node, app }, (key, counters) => this.#rates.of(key, counters)).catch(
         (error: unknown) => {
-          this.#log.warn('the overview was not sampled', { error })
+          this.#log.warn('overview statistics could not be sampled', { error })
         },
       )
     }
@@ -176,8 +176,8 @@ export class Api {
 
   #failure(error: unknown, { method, url, headers: asked }: IncomingMessage): Answer {
     if (!(error instanceof HttpRefusal)) {
-      this.#log.error('a request failed', { method, url, error })
-      return { kind: 'json', status: 500, value: { error: 'internal_error', reason: 'the log of the node says why' } }
+      this.#log.error('HTTP request failed', { method, url, error })
+      return { kind: 'json', status: 500, value: { error: 'internal_error', reason: 'see the log of the node' } }
     }
     const { status, body: value } = error
     // With a challenge the browser would ask for a password in a window of its own, before the console hears of it.
@@ -204,7 +204,7 @@ export class Api {
     if (page !== undefined) return page
     if (!whole.startsWith(`${PREFIX}/`)) throw notFound()
     const path = whole.slice(PREFIX.length)
-    for (const [name, value] of Object.entries(presets))
+    for (const [name, value] of Object.entries(request.method === 'GET' ? presets : {}))
       if (!url.searchParams.has(name)) url.searchParams.set(name, value)
     if (/^\/auth\/?$/.test(path)) return { kind: 'json', value: { ...LOGIN_FACTS, ...this.#options.provider?.facts } }
     if (/^\/login\/?$/.test(path)) return this.#login(request)
@@ -247,18 +247,16 @@ export class Api {
     demand(visitor, endpoint.needs)
     const raw = await readBody(request, this.#options.bodyBytesMax)
     const call: Call = {
-      ...{
-        node: this.#node,
-        app,
-        growthOf: (key: string, counters: Counters) => this.#rates.of(key, counters, query),
-        log: this.#log,
-        visitor,
-        parameters,
-        vhost,
-        query,
-        request,
-        raw,
-      },
+      node: this.#node,
+      app,
+      growthOf: (key: string, counters: Counters) => this.#rates.of(key, counters, query),
+      log: this.#log,
+      visitor,
+      parameters,
+      vhost,
+      query,
+      request,
+      raw,
       body: () => jsonObject(raw),
       forgetGrowth: () => this.#rates.clear(),
     }
@@ -285,7 +283,7 @@ export class Api {
     if (request.method !== 'POST' && request.method !== 'DELETE')
       throw new HttpRefusal(405, undefined, { allow: 'POST, OPTIONS' })
     demandConsole(request)
-    return String(jsonObject(await readBody(request, this.#options.bodyBytesMax))['page'] ?? '')
+    return textOf(jsonObject(await readBody(request, LOGIN_BODY_BYTES_MAX))['page'], 'page')
   }
 
   /** Whom the provider had signed in is sent there once more: the next at this machine is somebody else. */
@@ -307,8 +305,8 @@ export class Api {
       return { kind: 'json', value: user === undefined ? null : { name: user.name, tags: user.tags } }
     }
     if (request.method !== 'POST') throw new HttpRefusal(405, undefined, { allow: 'GET, POST, DELETE, OPTIONS' })
-    const { username, password } = jsonObject(await readBody(request, this.#options.bodyBytesMax))
-    const credentials = { user: String(username ?? ''), password: String(password ?? '') }
+    const { username, password } = jsonObject(await readBody(request, LOGIN_BODY_BYTES_MAX))
+    const credentials = { user: textOf(username, 'username'), password: textOf(password, 'password') }
     const visitor = await visitorOf(app, request, credentials)
     demand(visitor, 'management')
     const { name, tags } = visitor.user
@@ -325,7 +323,7 @@ export class Api {
   async #login(request: IncomingMessage): Promise<Answer> {
     if (request.method !== 'POST') throw new HttpRefusal(405, undefined, { allow: 'POST, OPTIONS' })
     const app = this.#app()
-    const form = new URLSearchParams((await readBody(request, this.#options.bodyBytesMax)).toString())
+    const form = new URLSearchParams((await readBody(request, LOGIN_BODY_BYTES_MAX)).toString())
     const credentials = { user: form.get('username') ?? '', password: form.get('password') ?? '' }
     const visitor: Visitor = await visitorOf(app, request, credentials)
     if (!has(visitor, 'management'))

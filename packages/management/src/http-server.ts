@@ -10,6 +10,7 @@ import type { Log } from '@warren/kernel'
 import type { NodeControl } from '@warren/operations'
 import type { ApiOptions } from './api.ts'
 import { accessLine } from './http/access-line.ts'
+import { ConnectionCap } from './http/connection-cap.ts'
 
 /** Neither may reject. */
 interface RequestHandler {
@@ -21,6 +22,7 @@ interface PortOptions {
   readonly log: Log
   readonly host: string | undefined
   readonly port: number
+  readonly connectionsMax: number
   /** A client that takes nothing of its answer, or says nothing on an open connection, for this long is let go. */
   readonly idleMs: number
   /** Told of each answer that has been sent, in a line. */
@@ -38,34 +40,39 @@ export interface TlsSide {
 /** For the headers of a request, and for all of it. */
 const HEADERS_MS = 10_000
 const REQUEST_MS = 300_000
-const CONNECTIONS_MAX = 1_000
 
 export class HttpServer {
   readonly #server: Server
 
-  private constructor(load: () => Promise<RequestHandler>, { log, idleMs, tls, noted }: PortOptions) {
+  private constructor(load: () => Promise<RequestHandler>, options: PortOptions) {
+    const { log, idleMs, tls, noted } = options
+    const cap = new ConnectionCap(options.connectionsMax)
     let handler: Promise<RequestHandler> | undefined
     // Node would close what is quiet for five seconds, just when a monitor asks again on the same connection.
     const limits = { headersTimeout: HEADERS_MS, requestTimeout: REQUEST_MS, keepAliveTimeout: idleMs }
     /** Answers that a socket is yet to get, in order: a client may ask for several at once. */
     const underWay = new WeakMap<Socket, Set<ServerResponse>>()
     const answer = (request: IncomingMessage, response: ServerResponse): void => {
+      cap.requested(request, response)
       const owed = underWay.get(request.socket) ?? new Set()
       underWay.set(request.socket, owed.add(response))
       response.once('close', () => owed.delete(response))
       if (noted !== undefined) response.once('finish', () => noted(accessLine(request, response, new Date())))
-      handler ??= load()
+      handler ??= load().catch((error: unknown) => {
+        handler = undefined // Loading opens files, which may succeed next time.
+        throw error
+      })
       handler
         .then((loaded) => loaded.handle(request, response))
         .catch((error: unknown) => {
-          log.error('a request could not be answered', { error })
+          log.error('HTTP request could not be handled', { error })
           response.destroy()
         })
     }
     this.#server =
       tls === undefined ? createServer(limits, answer) : createTlsServer({ ...limits, ...tls.options }, answer)
     if (this.#server instanceof TlsServer) tls?.guard(this.#server)
-    this.#server.maxConnections = CONNECTIONS_MAX
+    this.#server.on('connection', (socket: Socket) => cap.accepted(socket))
     this.#server.setTimeout(idleMs, (socket: Socket) => {
       const [first] = underWay.get(socket) ?? []
       // The client has said all, and waits for us: an import takes as long as it takes. The answer starts the time anew.

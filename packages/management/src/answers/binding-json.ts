@@ -1,6 +1,6 @@
 /** A binding as the HTTP API shows it, with the key that names it in paths. */
 import { createHash } from 'node:crypto'
-import { tableToPlain } from '@warren/codec'
+import { exactInteger, tableToPlain } from '@warren/codec'
 import type { BindingRecord, Json, QueueRecord } from '@warren/model'
 import type { JsonObject } from '../http/request-body.ts'
 
@@ -12,7 +12,7 @@ export function propertiesKey({
   arguments: table,
 }: Pick<BindingRecord, 'routingKey' | 'arguments'>): string {
   if (table.length === 0) return routingKey === '' ? '~' : quoted(routingKey)
-  const json = JSON.stringify(tableToPlain(table))
+  const json = JSON.stringify(tableToPlain(table, exactInteger))
   const hash = createHash('sha256').update(json).digest().subarray(0, HASH_BYTES).toString('base64url')
   return `${quoted(routingKey)}~${hash}`
 }
@@ -50,7 +50,7 @@ export function bindingJson(binding: BindingRecord): JsonObject {
     destination: binding.destination.name,
     destination_type: binding.destination.kind,
     routing_key: binding.routingKey,
-    arguments: tableToPlain(binding.arguments) as Json, // Without bigints.
+    arguments: tableToPlain(binding.arguments, exactInteger) as Json,
     properties_key: propertiesKey(binding),
   }
 }

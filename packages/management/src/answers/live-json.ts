@@ -1,7 +1,7 @@
 /** Connections, channels and consumers as the HTTP API shows them, out of the rows that all nodes give. */
 
 import type { QueueConsumerFacts } from '@warren/broker'
-import { tableToPlain } from '@warren/codec'
+import { exactInteger, tableToPlain } from '@warren/codec'
 import type { Json, QueueRecord } from '@warren/model'
 import { type Members, parseProcessId, type Row } from '@warren/operations'
 import type { JsonObject } from '../http/request-body.ts'
@@ -135,7 +135,7 @@ export function queueConsumerJson(consumer: QueueConsumerFacts, queue: QueueReco
     ack_required: !consumer.noAck,
     active: consumer.active,
     activity_status: consumer.active ? 'up' : 'waiting',
-    arguments: tableToPlain(consumer.arguments) as Json, // Without bigints.
+    arguments: tableToPlain(consumer.arguments, exactInteger) as Json,
     channel_details: channelDetails(consumer.channelName, node, consumer.user),
     consumer_tag: consumer.consumerTag,
     exclusive: consumer.exclusive,

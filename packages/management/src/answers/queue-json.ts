@@ -1,5 +1,5 @@
 /** A queue as the HTTP API shows it. */
-import { tableToPlain } from '@warren/codec'
+import { exactInteger, tableToPlain } from '@warren/codec'
 import type { Json, QueueRecord } from '@warren/model'
 import {
   consumerCapacity,
@@ -19,7 +19,7 @@ import type { Counters, GrowthOf } from './rates.ts'
 /** What the metadata tells. */
 export function queueBasics({ record, members }: Pick<QueueView, 'record' | 'members'>): Record<string, Json> {
   return {
-    arguments: tableToPlain(record.arguments) as Json, // Without bigints, as tableToPlain says.
+    arguments: tableToPlain(record.arguments, exactInteger) as Json,
     auto_delete: record.autoDelete,
     durable: record.durable,
     exclusive: record.exclusiveOwner !== undefined,

@@ -1,12 +1,17 @@
 /** What a request wants of a list: columns, order, one page, names that match. */
-import { grouped } from '@warren/kernel'
-import { compilePattern, type Json } from '@warren/model'
+import { grouped, stringifyJson } from '@warren/kernel'
+import type { Json } from '@warren/model'
 import { type Answer, list } from '../http/answer.ts'
 import { badRequest } from '../http/refusal.ts'
 import { isObject, type JsonObject } from '../http/request-body.ts'
+import { nameMatcher } from './name-matcher.ts'
 
 const PAGE_SIZE = 100
 const PAGE_SIZE_MAX = 500
+/** A pattern may list several names of 255 bytes. */
+const NAME_FILTER_LENGTH_MAX = 1_024
+/** Responses are nested less than half as deep. */
+const COLUMN_DEPTH_MAX = 16
 
 interface Page {
   readonly number: number
@@ -35,17 +40,13 @@ function wholeNumber(text: string): number | undefined {
 export function nameFilter(query: URLSearchParams): (name: string) => boolean {
   const wanted = query.get('name') ?? ''
   if (wanted === '' || query.get('page') === null) return () => true
+  if (wanted.length > NAME_FILTER_LENGTH_MAX)
+    throw badRequest(`the name filter exceeds the limit of ${NAME_FILTER_LENGTH_MAX} characters`)
   if (query.get('use_regex') !== 'true') {
     const lower = wanted.toLowerCase()
     return (name) => name.toLowerCase().includes(lower)
   }
-  return matcher(wanted)
-}
-
-function matcher(pattern: string): (name: string) => boolean {
-  const compiled = compilePattern(`(?i)${pattern}`)
-  if (!compiled.ok) throw badRequest('Pagination parameters are invalid')
-  return (name) => compiled.value.matches(name)
+  return nameMatcher(`(?i)${wanted}`, () => badRequest('Pagination parameters are invalid'))
 }
 
 /** By its name, or by the one that a client gave its connection. */
@@ -71,7 +72,10 @@ type Columns = ReadonlyMap<string, Columns | undefined>
 export function withColumns(query: URLSearchParams): (item: JsonObject) => JsonObject {
   const columns = query.get('columns')
   if (columns === null || columns === '') return (item) => item
-  const wanted = columnsOf(columns.split(',').map((column) => column.trim().split('.')))
+  const paths = columns.split(',').map((column) => column.trim().split('.'))
+  if (paths.some((path) => path.length > COLUMN_DEPTH_MAX))
+    throw badRequest(`a column exceeds the nesting limit of ${COLUMN_DEPTH_MAX} levels`)
+  const wanted = columnsOf(paths)
   return (item) => picked(item, wanted) as JsonObject // Of an object comes an object.
 }
 
@@ -104,7 +108,7 @@ function compare(left: Json | undefined, right: Json | undefined): number {
   const difference = rank(left) - rank(right)
   if (difference !== 0) return difference
   if (typeof left === 'number' && typeof right === 'number') return left - right
-  const [a, b] = typeof left === 'string' ? [left, String(right)] : [JSON.stringify(left), JSON.stringify(right)]
+  const [a, b] = typeof left === 'string' ? [left, String(right)] : [stringifyJson(left), stringifyJson(right)]
   return a === b ? 0 : (a ?? '') < (b ?? '') ? -1 : 1
 }
 

@@ -2,7 +2,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { createGzip, gunzipSync, gzipSync } from 'node:zlib'
+import { stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
+import { acceptsGzip } from './accept-encoding.ts'
 
 export type Answer =
   | { readonly kind: 'empty'; readonly status: number; readonly headers?: Headers }
@@ -74,7 +76,7 @@ export async function send(answer: Answer, request: IncomingMessage, response: S
   const pieces = piecesOf(answer)
   const first = pieces.next().value ?? ''
   const second = pieces.next().value
-  const isPacked = first.length >= GZIP_LENGTH_MIN && /\bgzip\b/.test(String(request.headers['accept-encoding'] ?? ''))
+  const isPacked = first.length >= GZIP_LENGTH_MIN && acceptsGzip(request.headers['accept-encoding'])
   if (isPacked) response.setHeader('content-encoding', 'gzip')
   if (second === undefined) {
     const body = isPacked ? gzipSync(first) : Buffer.from(first)
@@ -104,7 +106,7 @@ function sendPacked(
   request: IncomingMessage,
   response: ServerResponse,
 ): void {
-  const takesGzip = /\bgzip\b/.test(String(request.headers['accept-encoding'] ?? ''))
+  const takesGzip = acceptsGzip(request.headers['accept-encoding'])
   const body = takesGzip ? answer.bytes : gunzipSync(answer.bytes)
   if (takesGzip) response.setHeader('content-encoding', 'gzip')
   response.setHeader('content-type', answer.type)
@@ -130,7 +132,7 @@ export function* piecesOf(
   answer: Exclude<Answer, { kind: 'empty' | 'octets' | 'packed' }>,
 ): Generator<string, undefined> {
   if (answer.kind === 'json') {
-    yield JSON.stringify(answer.value)
+    yield stringifyJson(answer.value)
     return
   }
   let piece = ''
@@ -150,7 +152,7 @@ function* partsOf(answer: Extract<Answer, { kind: 'list' | 'text' }>): Generator
   }
   let separator = `${answer.before ?? ''}[`
   for (const item of answer.items) {
-    yield separator + JSON.stringify(item)
+    yield separator + stringifyJson(item)
     separator = ','
   }
   yield `${separator === ',' ? '' : separator}]${answer.after ?? ''}`

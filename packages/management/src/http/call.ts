@@ -30,6 +30,8 @@ export type Run = (call: Call) => Answer | Promise<Answer>
 export interface Endpoint {
   readonly needs: Need
   readonly run: Run
+  /** Made by `strictEndpoint`. */
+  readonly isStrict?: true
 }
 export type HttpMethod = 'GET' | 'PUT' | 'POST' | 'DELETE'
 export type Resource = { readonly [method in HttpMethod]?: Endpoint }

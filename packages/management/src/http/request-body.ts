@@ -1,52 +1,76 @@
-/** The body of a request: no larger than allowed, and JSON. */
+/** Reads a request body within its size limit and parses it as JSON. */
 import type { IncomingMessage } from 'node:http'
+import { decodeText, type ExactJson, JSON_LIMITS, type JsonProblem, parseJson, type Result } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { badRequest, HttpRefusal } from './refusal.ts'
 
 export type JsonObject = { readonly [name: string]: Json }
 
+/** For requests that are read before authentication. It leaves room for a large access token as the password. */
+export const LOGIN_BODY_BYTES_MAX = 64 * 1024
+
+/**
+ * A parsed value takes up to about 70 bytes however short its text is (`{},`). Allowing one value per ten bytes of body
+ * keeps memory within ten times the body. Minified definitions have one value per 12 bytes or more.
+ */
+const BYTES_PER_VALUE = 10
+const VALUES_BASE = 100_000
+
 export async function readBody(request: IncomingMessage, bytesMax: number): Promise<Buffer> {
   const parts: Buffer[] = []
-  let bytes = 0
-  for await (const part of request) {
-    bytes += (part as Buffer).length // Streams without an encoding give buffers.
-    if (bytes > bytesMax) throw new HttpRefusal(413, undefined, { connection: 'close' })
-    parts.push(part as Buffer)
+  let bytes = Number(request.headers['content-length'] ?? 0)
+  if (bytes <= bytesMax) {
+    bytes = 0
+    try {
+      for await (const part of request.iterator({ destroyOnReturn: false })) {
+        bytes += (part as Buffer).length // Streams without an encoding give buffers.
+        if (bytes > bytesMax) break
+        parts.push(part as Buffer)
+      }
+    } catch {
+      throw badRequest('the connection closed before the request body was complete')
+    }
   }
-  return Buffer.concat(parts)
+  if (bytes <= bytesMax) return Buffer.concat(parts)
+  // The rest is discarded. Closing the socket instead would reset it before many clients have read the response.
+  request.resume()
+  const reason = `the request body exceeds the limit of ${bytesMax} bytes`
+  throw new HttpRefusal(413, { error: 'payload_too_large', reason })
 }
 
-type Reviver = (name: string, value: unknown) => unknown
+/** Parses the text of a body within the limits on nesting and on the number of values. */
+export function parseBodyText(text: string): Result<ExactJson, JsonProblem> {
+  return parseJson(text, { ...JSON_LIMITS, valuesMax: VALUES_BASE + Math.floor(text.length / BYTES_PER_VALUE) })
+}
 
-/** An empty body is an empty object (RabbitMQ). */
-export function jsonObject(body: Buffer, reviver?: Reviver): JsonObject {
-  const text = body.toString().trim()
-  if (text === '' || text === 'null' || text === 'undefined') return {}
-  try {
-    const value = JSON.parse(text, reviver) as Json
-    if (isObject(value)) return value
-  } catch {
-    // Answered like any other text that is no object.
+/** An empty body is an empty object, as in RabbitMQ. An integer beyond 2^53 is a `bigint`. */
+export function jsonObject(body: Buffer): JsonObject {
+  const decoded = decodeText(body)
+  if (!decoded.ok) throw badRequest(decoded.error.message)
+  if (/^\s*(?:(?:null|undefined)\s*)?$/.test(decoded.value)) return {}
+  const parsed = parseBodyText(decoded.value)
+  if (!parsed.ok) {
+    const { kind, message } = parsed.error
+    // Clients compare the reason with RabbitMQ's, so the position of a syntax error has a field of its own.
+    if (kind === 'syntax') throw new HttpRefusal(400, { error: 'bad_request', reason: 'not_json', detail: message })
+    throw badRequest(message)
   }
+  const value = parsed.value as Json
+  if (isObject(value)) return value
   throw badRequest('not_json')
-}
-
-/** As `jsonObject`, with a bigint for each integer beyond 2^53 that fits into a field of a table: for `plainToTable`. */
-export function exactJsonObject(body: Buffer): JsonObject {
-  // Its third argument is of this language, and not known to its declarations.
-  return jsonObject(body, ((_name: string, value: unknown, context?: { readonly source?: string }) => {
-    const { source = '' } = context ?? {}
-    if (typeof value !== 'number' || Number.isSafeInteger(value) || !/^-?\d+$/.test(source)) return value
-    const exact = BigInt(source)
-    return BigInt.asIntN(64, exact) === exact ? exact : value
-  }) as Reviver)
 }
 
 export function isObject(value: Json | undefined): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** Refuses a body that lacks one of them, as RabbitMQ does. */
+/** A field of one of RabbitMQ's routes as text. Numbers and booleans are converted; objects and arrays are refused. */
+export function textOf(value: Json | undefined, field: string): string {
+  if (typeof value === 'object' && value !== null) throw badRequest(`"${field}" must be a string`)
+  return String(value ?? '')
+}
+
+/** Refuses a body that lacks one of the keys, with RabbitMQ's text. */
 export function requireKeys(body: JsonObject, keys: readonly string[]): void {
   const absent = keys.filter((key) => body[key] === undefined).map((key) => `{key_missing,${key}}`)
   if (absent.length === 0) return

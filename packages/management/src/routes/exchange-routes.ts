@@ -1,5 +1,5 @@
 /** Exchanges and bindings. */
-import { tableToPlain } from '@warren/codec'
+import { exactInteger, tableToPlain } from '@warren/codec'
 import type { ExchangeName, QueueName } from '@warren/kernel'
 import type { BindingRecord, ExchangeRecord, Json } from '@warren/model'
 import { EXCHANGE_COLUMNS, gatherRows } from '@warren/operations'
@@ -9,7 +9,7 @@ import { selected, withColumns } from '../answers/selection.ts'
 import { type Answer, CREATED, DONE, json, list } from '../http/answer.ts'
 import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
 import { notFound } from '../http/refusal.ts'
-import type { JsonObject } from '../http/request-body.ts'
+import { type JsonObject, textOf } from '../http/request-body.ts'
 import { exchangeName, exchangeOf, vhostsOf } from './queue-lookup.ts'
 import { flag, tableOf } from './queue-routes.ts'
 
@@ -38,7 +38,7 @@ export const EXCHANGE_ROUTES: Resources = {
 
 function exchangeJson(exchange: ExchangeRecord): JsonObject {
   return {
-    arguments: tableToPlain(exchange.arguments) as Json, // Without bigints.
+    arguments: tableToPlain(exchange.arguments, exactInteger) as Json,
     auto_delete: exchange.autoDelete,
     durable: exchange.durable,
     internal: exchange.internal,
@@ -100,7 +100,7 @@ async function declareExchange(call: Call): Promise<Answer> {
     session.call({
       ...{ kind: 'exchange.declare', exchange: name, passive: false, noWait: false, arguments: tableOf(body) },
       ...{ durable: flag(body, 'durable'), autoDelete: flag(body, 'auto_delete'), internal: flag(body, 'internal') },
-      type: String(body['type'] ?? 'direct'),
+      type: textOf(body['type'] ?? 'direct', 'type'),
     }),
   )
   return exists ? DONE : CREATED
@@ -183,7 +183,7 @@ async function bind(call: Call): Promise<Answer> {
   const kind = destinationKind(call)
   const source = exchangeName(parameter(call, 'source'))
   const destination = parameter(call, 'destination')
-  const routingKey = String(body['routing_key'] ?? '')
+  const routingKey = textOf(body['routing_key'], 'routing_key')
   const table = tableOf(body)
   const rest = { routingKey, noWait: false, arguments: table }
   await asUser(call, (session) =>

@@ -1,4 +1,5 @@
 /** Nodes, and the cluster as a whole. */
+
 import type { Json, Metadata } from '@warren/model'
 import {
   clusterTotals,
@@ -32,13 +33,14 @@ import { selected, withColumns } from '../answers/selection.ts'
 import { type Answer, DONE, json } from '../http/answer.ts'
 import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
 import { badRequest, notFound, unavailable } from '../http/refusal.ts'
-import { type JsonObject, requireKeys } from '../http/request-body.ts'
+import { type JsonObject, requireKeys, textOf } from '../http/request-body.ts'
+import { RATES_QUERY, strictEndpoint } from '../http/strict-endpoint.ts'
 import { change } from './change.ts'
 import { membersOf, vhostsOf } from './queue-lookup.ts'
 
 export const NODE_ROUTES: Resources = {
   '/overview': { GET: endpoint('management', overview) },
-  '/vhosts/:vhost/overview': { GET: endpoint('management', overview) },
+  '/vhosts/:vhost/overview': { GET: strictEndpoint('management', { query: RATES_QUERY }, overview) },
   '/cluster-name': {
     GET: endpoint('management', ({ app }) => json({ name: app.metadata.clusterName, ...consoleColour(app.metadata) })),
     PUT: endpoint('administrator', setClusterName),
@@ -208,7 +210,7 @@ async function snapshotsByName(call: Call): Promise<ReadonlyMap<string, NodeSnap
 async function setClusterName(call: Call): Promise<Answer> {
   const body = call.body()
   requireKeys(body, ['name'])
-  await change(call, { kind: 'setClusterName', name: String(body['name']) })
+  await change(call, { kind: 'setClusterName', name: textOf(body['name'], 'name') })
   return DONE
 }
 

@@ -23,7 +23,7 @@ import {
 import { type Answer, CREATED, DONE, json, list } from '../http/answer.ts'
 import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
 import { badRequest, unavailable } from '../http/refusal.ts'
-import { isObject, type JsonObject, requireKeys } from '../http/request-body.ts'
+import { isObject, type JsonObject, requireKeys, textOf } from '../http/request-body.ts'
 import { membersOf, queueOf, queuesOf, queueViews } from './queue-lookup.ts'
 
 /** Some milliseconds. */
@@ -153,7 +153,7 @@ async function declareQueue(call: Call): Promise<Answer> {
     await asUser(call, (session) =>
       session.call({ kind: 'queue.declare', queue: name, passive: false, exclusive: false, noWait: false, ...queue }),
     )
-  } else await declareOn(call, String(node), queue)
+  } else await declareOn(call, textOf(node, 'node'), queue)
   return exists ? DONE : CREATED
 }
 

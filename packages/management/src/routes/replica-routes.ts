@@ -1,10 +1,12 @@
 /** Replicas of quorum queues (RabbitMQ 3.13): one is added or taken out, of one queue or of all. */
+
 import type { NodeId } from '@warren/kernel'
 import { compilePattern, domainErrorText, type Pattern, type QueueRecord } from '@warren/model'
 import { askLeader, growQueues, replicaStatus, shrinkQueues } from '@warren/operations'
 import { type Answer, DONE, json } from '../http/answer.ts'
 import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
 import { badRequest, HttpRefusal, notFound } from '../http/refusal.ts'
+import { textOf } from '../http/request-body.ts'
 import { change } from './change.ts'
 import { membersOf, queueOf } from './queue-lookup.ts'
 
@@ -40,7 +42,7 @@ async function showStatus(call: Call): Promise<Answer> {
 
 async function changeReplica(call: Call, kind: 'addReplica' | 'removeReplica'): Promise<Answer> {
   const { uid } = quorumQueue(call)
-  const node = memberNamed(call, String(call.body()['node'] ?? ''))
+  const node = memberNamed(call, textOf(call.body()['node'], 'node'))
   if (node === undefined)
     throw new HttpRefusal(SERVICE_UNAVAILABLE, { error: 'service_unavailable', reason: 'node_not_running' })
   await change(call, { kind, uid, node }, (error) => {
@@ -52,7 +54,8 @@ async function changeReplica(call: Call, kind: 'addReplica' | 'removeReplica'): 
 
 async function grow(call: Call): Promise<Answer> {
   const { strategy = 'all', vhost_pattern, queue_pattern } = call.body()
-  if (strategy !== 'all' && strategy !== 'even') throw badRequest(`strategy '${String(strategy)}' is not recognised.`)
+  if (strategy !== 'all' && strategy !== 'even')
+    throw badRequest(`strategy '${textOf(strategy, 'strategy')}' is not recognised.`)
   const [vhosts, names] = [patternOf(vhost_pattern), patternOf(queue_pattern)]
   const node = runningNode(call)
   await growQueues(call.app, node, (queue, size) => {

@@ -13,7 +13,7 @@ import { selected } from '../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../http/answer.ts'
 import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
 import { badRequest, type HttpRefusal, notFound } from '../http/refusal.ts'
-import { type JsonObject, requireKeys } from '../http/request-body.ts'
+import { type JsonObject, requireKeys, textOf } from '../http/request-body.ts'
 import { change } from './change.ts'
 
 export const USER_ROUTES: Resources = {
@@ -120,15 +120,16 @@ async function putUser(call: Call): Promise<Answer> {
 /** A list, or names with commas between them. */
 function tagsOf({ tags }: JsonObject): readonly string[] {
   if (tags === undefined) throw badRequest('tags_not_present')
-  const given: readonly Json[] = Array.isArray(tags) ? (tags as readonly Json[]) : String(tags).split(',')
-  return [...new Set(given.map((tag) => String(tag).trim()).filter((tag) => tag !== ''))]
+  const given: readonly Json[] = Array.isArray(tags) ? (tags as readonly Json[]) : textOf(tags, 'tags').split(',')
+  return [...new Set(given.map((tag) => textOf(tag, 'tags').trim()).filter((tag) => tag !== ''))]
 }
 
 /** Without a password nobody logs in as that user. */
 function hashOf({ node }: Call, { password, password_hash: hash }: JsonObject): string {
   if (password !== undefined && hash !== undefined) throw badRequest('both_password_and_password_hash_are_provided')
-  if (password !== undefined) return password === '' ? '' : node.hashPassword(String(password))
-  const text = String(hash ?? '')
+  if (password !== undefined)
+    return password === '' || password === null ? '' : node.hashPassword(textOf(password, 'password'))
+  const text = textOf(hash, 'password_hash')
   if (text !== '' && hashingAlgorithm(text) === undefined) throw badRequest(['not_base64', text])
   return text
 }
@@ -143,8 +144,9 @@ async function deleteUsers(call: Call): Promise<Answer> {
   requireKeys(body, ['users'])
   const { users } = body
   for (const name of Array.isArray(users) ? (users as readonly Json[]) : []) {
-    if (call.app.metadata.user(String(name) as UserName) === undefined) throw badRequest(['no_such_user', name]) // Looked up.
-    await change(call, { kind: 'deleteUser', name: String(name) as UserName })
+    if (call.app.metadata.user(textOf(name, 'users') as UserName) === undefined)
+      throw badRequest(['no_such_user', name]) // Looked up.
+    await change(call, { kind: 'deleteUser', name: textOf(name, 'users') as UserName })
   }
   return DONE
 }
@@ -182,7 +184,11 @@ async function putPermission(call: Call): Promise<Answer> {
   requireKeys(body, ['configure', 'write', 'read'])
   const user = parameter(call, 'user') as UserName // Checked by the metadata.
   const exists = call.app.metadata.permission(user, call.vhost) !== undefined
-  const patterns = { configure: String(body['configure']), write: String(body['write']), read: String(body['read']) }
+  const patterns = {
+    configure: textOf(body['configure'], 'configure'),
+    write: textOf(body['write'], 'write'),
+    read: textOf(body['read'], 'read'),
+  }
   await change(call, { kind: 'setPermissions', user, vhost: call.vhost, ...patterns }, permissionRefused)
   return exists ? DONE : CREATED
 }
@@ -218,11 +224,11 @@ async function putTopicPermission(call: Call): Promise<Answer> {
   requireKeys(body, ['exchange', 'write', 'read'])
   const { app, vhost } = call
   const user = parameter(call, 'user') as UserName // Checked by the metadata.
-  const exchange = String(body['exchange']) as ExchangeName // Need not exist.
+  const exchange = textOf(body['exchange'], 'exchange') as ExchangeName // Need not exist.
   const exists = [...app.metadata.topicPermissions()].some(
     (one) => one.user === user && one.vhost === vhost && one.exchange === exchange,
   )
-  const patterns = { write: String(body['write']), read: String(body['read']) }
+  const patterns = { write: textOf(body['write'], 'write'), read: textOf(body['read'], 'read') }
   await change(call, { kind: 'setTopicPermissions', user, vhost, exchange, ...patterns }, permissionRefused)
   return exists ? DONE : CREATED
 }

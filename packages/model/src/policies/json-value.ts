@@ -7,7 +7,7 @@ export type JsonValue = null | boolean | number | string | readonly JsonValue[] 
 export function jsonTerm(value: JsonValue): string {
   if (typeof value === 'string') return binaryTerm(value)
   if (typeof value === 'number') return numberTerm(value)
-  if (value === null || typeof value === 'boolean') return String(value)
+  if (value === null || typeof value !== 'object') return String(value) // A request body may hold a bigint.
   if (isJsonList(value)) return `[${value.map(jsonTerm).join(',')}]`
   const pairs = Object.entries(value).map(([key, inner]) => `${binaryTerm(key)} => ${jsonTerm(inner)}`)
   return `#{${pairs.sort().join(',')}}`

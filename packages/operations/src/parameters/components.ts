@@ -1,5 +1,5 @@
 /** Parameters of components that RabbitMQ has as plugins: checked in their words before the metadata is told of them. */
-import { fail, ok, type Result, type VhostName } from '@warren/kernel'
+import { fail, ok, type Result, stringifyJson, type VhostName } from '@warren/kernel'
 import { type Command, FEDERATION, type FeatureFlag, type Json, type Metadata, SHOVELS } from '@warren/model'
 import { SHOVEL, shovelFaults, UPSTREAM, UPSTREAM_SET, upstreamFaults, upstreamSetFaults } from '@warren/shovel'
 
@@ -41,7 +41,7 @@ export function componentCommand(
         ? upstreamFaults(name, value, refusal, vhost)
         : upstreamSetFaults(name, value)
   if (faults.length > 0) return invalid(faults)
-  return ok({ kind: 'setParameter', component, vhost, name, value: JSON.stringify(value) })
+  return ok({ kind: 'setParameter', component, vhost, name, value: stringifyJson(value) })
 }
 
 function invalid(faults: readonly string[]): Result<never, string> {

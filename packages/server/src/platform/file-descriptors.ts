@@ -27,3 +27,12 @@ export function descriptorLimit(): number {
 export function clientSocketsMax(limit = descriptorLimit()): number | undefined {
   return limit === 0 ? undefined : Math.trunc((limit - RESERVED) * 0.9 - 2)
 }
+
+/** Far above what monitors, consoles and long polls need. */
+const HTTP_SOCKETS_MAX = 1_000
+
+/** Connections of each of `ports` HTTP ports. Together they take the tenth that `clientSocketsMax` leaves over. */
+export function httpSocketsMax(ports: number, limit = descriptorLimit()): number {
+  if (limit === 0) return HTTP_SOCKETS_MAX
+  return Math.max(1, Math.min(HTTP_SOCKETS_MAX, Math.trunc(((limit - RESERVED) * 0.1) / ports)))
+}

@@ -1,14 +1,17 @@
 /** Who is connected, by application: what clients call themselves, without what tells one instance from the next. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { APPLICATION_COLUMNS, type Application, applicationFacts, applicationsOf } from '@warren/operations'
 import { unknownRate } from '../../answers/rates.ts'
 import { selected } from '../../answers/selection.ts'
 import type { Answer } from '../../http/answer.ts'
-import { type Call, endpoint, type Resources } from '../../http/call.ts'
+import type { Call, Resources } from '../../http/call.ts'
 import type { JsonObject } from '../../http/request-body.ts'
+import { PAGE_QUERY, QUERY_TEXT, RATES_QUERY, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { rowsOf } from '../client-routes.ts'
 
-const LIST = { GET: endpoint('management', listApplications) }
+const QUERY = { ...PAGE_QUERY, ...RATES_QUERY, application: QUERY_TEXT, user: QUERY_TEXT }
+const LIST = { GET: strictEndpoint('management', { query: QUERY }, listApplications) }
 
 export const APPLICATION_ROUTES: Resources = { '/applications': LIST, '/applications/:vhost': LIST }
 

@@ -1,16 +1,18 @@
 /** What needs somebody's attention, and why a queue grows. */
+
 import { clusterAlarms, clusterAttention, diagnoseQueue } from '@warren/operations'
 import { has, maySee } from '../../access/visitor.ts'
 import { type Answer, json, list } from '../../http/answer.ts'
-import { type Call, endpoint, type Resources } from '../../http/call.ts'
+import type { Call, Resources } from '../../http/call.ts'
 import { unavailable } from '../../http/refusal.ts'
+import { strictEndpoint } from '../../http/strict-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
 
 export const FINDING_ROUTES: Resources = {
-  '/alarms': { GET: endpoint('management', alarms) },
-  '/attention': { GET: endpoint('management', attention) },
-  '/attention/:vhost': { GET: endpoint('management', attention) },
-  '/queues/:vhost/:name/diagnosis': { GET: endpoint('management', diagnosis) },
+  '/alarms': { GET: strictEndpoint('management', {}, alarms) },
+  '/attention': { GET: strictEndpoint('management', {}, attention) },
+  '/attention/:vhost': { GET: strictEndpoint('management', {}, attention) },
+  '/queues/:vhost/:name/diagnosis': { GET: strictEndpoint('management', {}, diagnosis) },
 }
 
 /** An alarm blocks the publishers of every user, so that each may know of it; the figures behind it are for those who monitor. */

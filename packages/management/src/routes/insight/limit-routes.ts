@@ -1,15 +1,17 @@
 /** Limits of vhosts and users, with how much of each is used. */
+
 import type { UserName } from '@warren/kernel'
 import { limitUsages } from '@warren/operations'
 import { maySee } from '../../access/visitor.ts'
 import { selected } from '../../answers/selection.ts'
 import type { Answer } from '../../http/answer.ts'
-import { type Call, endpoint, parameter, type Resources } from '../../http/call.ts'
+import { type Call, parameter, type Resources } from '../../http/call.ts'
 import { notFound } from '../../http/refusal.ts'
+import { SORT_QUERY, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { vhostsOf } from '../queue-lookup.ts'
 
-const OF_VHOSTS = { GET: endpoint('management', vhostLimits) }
-const OF_USERS = { GET: endpoint('administrator', userLimits) }
+const OF_VHOSTS = { GET: strictEndpoint('management', { query: SORT_QUERY }, vhostLimits) }
+const OF_USERS = { GET: strictEndpoint('administrator', { query: SORT_QUERY }, userLimits) }
 
 export const LIMIT_ROUTES: Resources = {
   '/limits/vhosts': OF_VHOSTS,

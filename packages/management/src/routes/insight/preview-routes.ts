@@ -1,69 +1,88 @@
 /** What a change would do, before anybody makes it: of policies, permissions and definitions. */
+
 import type { PolicyName, VhostName } from '@warren/kernel'
 import { domainErrorText } from '@warren/model'
 import { checkPermission, compareDefinitions, matchedObjects, policyEffects } from '@warren/operations'
+import { z } from 'zod'
 import { has } from '../../access/visitor.ts'
 import { type Answer, json } from '../../http/answer.ts'
-import { type Call, endpoint, parameter, type Resources } from '../../http/call.ts'
+import { type Call, parameter, type Resources } from '../../http/call.ts'
 import { badRequest, missing, notAuthorised } from '../../http/refusal.ts'
-import { requireKeys } from '../../http/request-body.ts'
+import type { JsonObject } from '../../http/request-body.ts'
+import { FREE_OBJECT, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { documentOf } from '../definition-routes.ts'
 import { policyRule } from '../rules/policy-routes.ts'
 
-const COMPARE = { POST: endpoint('administrator', compare) }
+/** Matching a permission takes time in proportion to the name, and no name or routing key is longer. */
+const NAME_LENGTH_MAX = 255
+
+const POLICY_BODY = z.strictObject({
+  pattern: z.string(),
+  definition: FREE_OBJECT,
+  name: z.string().optional(),
+  operator: z.boolean().optional(),
+  priority: z.union([z.number(), z.string()]).optional(),
+  'apply-to': z.string().optional(),
+  // A policy that was read from the API can be previewed as it is.
+  vhost: z.string().optional(),
+})
+const CHECK_BODY = z.strictObject({
+  vhost: z.string(),
+  action: z.enum(['configure', 'write', 'read']),
+  object: z.string().max(NAME_LENGTH_MAX),
+  user: z.string().optional(),
+  routing_key: z.string().max(NAME_LENGTH_MAX).nullish(),
+})
+const PATTERNS_BODY = z.strictObject({
+  vhost: z.string(),
+  configure: z.string().optional(),
+  write: z.string().optional(),
+  read: z.string().optional(),
+})
+const COMPARE = { POST: strictEndpoint('administrator', { body: 'definitions' }, compare) }
 
 export const PREVIEW_ROUTES: Resources = {
-  '/policy-preview/:vhost': { POST: endpoint('policymaker', previewPolicy) },
-  '/permission-check': { POST: endpoint('management', check) },
-  '/permission-preview': { POST: endpoint('administrator', previewPermissions) },
+  '/policy-preview/:vhost': { POST: strictEndpoint('policymaker', { body: POLICY_BODY }, previewPolicy) },
+  '/permission-check': { POST: strictEndpoint('management', { body: CHECK_BODY }, check) },
+  '/permission-preview': { POST: strictEndpoint('administrator', { body: PATTERNS_BODY }, previewPermissions) },
   '/definitions-compare': COMPARE,
   // Not `:vhost`: one that is missing has an answer of its own here.
   '/definitions-compare/:of': COMPARE,
 }
 
 /** A policy as it is put, and its name; with `operator` one of the operator's. */
-async function previewPolicy(call: Call): Promise<Answer> {
-  const body = call.body()
-  requireKeys(body, ['pattern', 'definition'])
-  const isOperators = body['operator'] === true
+async function previewPolicy(call: Call, body: z.infer<typeof POLICY_BODY>): Promise<Answer> {
+  if ((body.vhost ?? call.vhost) !== call.vhost) throw badRequest('"vhost" differs from the vhost in the path')
+  const isOperators = body.operator === true
   const effects = await policyEffects(call, {
     kind: isOperators ? 'setOperatorPolicy' : 'setPolicy',
-    ...{ vhost: call.vhost, name: String(body['name'] ?? '') as PolicyName }, // Any text will do.
-    ...policyRule(body, isOperators),
+    vhost: call.vhost,
+    name: (body.name ?? '') as PolicyName, // Any text will do.
+    ...policyRule(body as JsonObject, isOperators),
   })
   if (!effects.ok) throw badRequest(domainErrorText(effects.error).text)
   return json(effects.value)
 }
 
 /** Everybody may ask about themselves. */
-function check(call: Call): Answer {
-  const { visitor, app } = call
-  const body = call.body()
-  requireKeys(body, ['vhost', 'action', 'object'])
-  const { action, object, routing_key: routingKey } = body
-  const user = String(body['user'] ?? visitor.user.name)
+function check({ visitor, app }: Call, body: z.infer<typeof CHECK_BODY>): Answer {
+  const { vhost, action, object, user = visitor.user.name } = body
   if (user !== visitor.user.name && !has(visitor, 'administrator')) throw notAuthorised('Not administrator user')
-  if (action !== 'configure' && action !== 'write' && action !== 'read')
-    throw badRequest('action has to be configure, write or read')
+  const resource = object === 'amq.default' ? '' : object
   return json(
-    checkPermission(app.metadata, {
-      ...{ user, vhost: String(body['vhost']), action },
-      object: object === 'amq.default' ? '' : String(object),
-      routingKey: routingKey === undefined || routingKey === null ? undefined : String(routingKey),
-    }),
+    checkPermission(app.metadata, { user, vhost, action, object: resource, routingKey: body.routing_key ?? undefined }),
   )
 }
 
 /** Of each of the three patterns that is given. */
-function previewPermissions(call: Call): Answer {
-  const body = call.body()
-  requireKeys(body, ['vhost'])
-  const vhost = String(body['vhost']) as VhostName // Looked up.
+function previewPermissions(call: Call, body: z.infer<typeof PATTERNS_BODY>): Answer {
+  const vhost = body.vhost as VhostName // Looked up.
   const { metadata } = call.app
   if (metadata.vhost(vhost) === undefined) throw missing('vhost_not_found')
-  const matched = ['configure', 'write', 'read'].flatMap((action) => {
-    if (body[action] === undefined) return []
-    const objects = matchedObjects(metadata, vhost, String(body[action]))
+  const matched = (['configure', 'write', 'read'] as const).flatMap((action) => {
+    const pattern = body[action]
+    if (pattern === undefined) return []
+    const objects = matchedObjects(metadata, vhost, pattern)
     if (!objects.ok) throw badRequest(`${action}: ${objects.error}`)
     return [[action, objects.value] as const]
   })

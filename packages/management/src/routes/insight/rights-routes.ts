@@ -1,23 +1,25 @@
 /** What the one who asks may do with a queue or an exchange, wherever that user is known: the console offers no more than that. */
+
 import { mayAccess, mayEnter, type ResourceKind } from '@warren/broker'
 import type { VhostName } from '@warren/kernel'
 import type { Access } from '@warren/model'
 import { has } from '../../access/visitor.ts'
 import { type Answer, json } from '../../http/answer.ts'
-import { type Call, endpoint, parameter, type Resources } from '../../http/call.ts'
+import { type Call, parameter, type Resources } from '../../http/call.ts'
+import { strictEndpoint } from '../../http/strict-endpoint.ts'
 import { exchangeName, vhostsOf } from '../queue-lookup.ts'
 
 export const RIGHTS_ROUTES: Resources = {
-  '/rights': { GET: endpoint('management', vhostRights) },
+  '/rights': { GET: strictEndpoint('management', {}, vhostRights) },
   '/queues/:vhost/:name/rights': {
-    GET: endpoint('management', async (call) => {
+    GET: strictEndpoint('management', {}, async (call) => {
       const own = await rightsTo(call, 'queue', parameter(call, 'name'))
       // A message for a queue by its name goes through the default exchange.
       return json({ ...own, publish: (await rightsTo(call, 'exchange', '')).write })
     }),
   },
   '/exchanges/:vhost/:name/rights': {
-    GET: endpoint('management', async (call) => {
+    GET: strictEndpoint('management', {}, async (call) => {
       const own = await rightsTo(call, 'exchange', exchangeName(parameter(call, 'name')))
       return json({ ...own, publish: own.write })
     }),

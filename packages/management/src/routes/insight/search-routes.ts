@@ -1,20 +1,24 @@
 /** Objects by a part of their names; who publishes to a queue, whose dead letters come there, and who holds its messages. */
+
 import { deadLetterSources, findObjects, holdersOf, publishersOf } from '@warren/operations'
 import { has, maySee } from '../../access/visitor.ts'
 import { channelEnds, nodeOf } from '../../answers/live-json.ts'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, list } from '../../http/answer.ts'
-import { type Call, endpoint, type Resources } from '../../http/call.ts'
+import type { Call, Resources } from '../../http/call.ts'
 import { badRequest } from '../../http/refusal.ts'
+import { QUERY_TEXT, RATES_QUERY, SORT_QUERY, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
 
 export const SEARCH_ROUTES: Resources = {
-  '/search': { GET: endpoint('management', search) },
-  '/queues/:vhost/:name/publishers': { GET: endpoint('management', listPublishers) },
-  '/queues/:vhost/:name/dead-letter-sources': {
-    GET: endpoint('management', (call) => list(deadLetterSources(call.app.metadata, queueOf(call)))),
+  '/search': { GET: strictEndpoint('management', { query: { q: QUERY_TEXT } }, search) },
+  '/queues/:vhost/:name/publishers': {
+    GET: strictEndpoint('management', { query: { ...SORT_QUERY, ...RATES_QUERY } }, listPublishers),
   },
-  '/queues/:vhost/:name/holders': { GET: endpoint('management', listHolders) },
+  '/queues/:vhost/:name/dead-letter-sources': {
+    GET: strictEndpoint('management', {}, (call) => list(deadLetterSources(call.app.metadata, queueOf(call)))),
+  },
+  '/queues/:vhost/:name/holders': { GET: strictEndpoint('management', { query: SORT_QUERY }, listHolders) },
 }
 
 const QUESTION_LENGTH_MAX = 255
@@ -22,7 +26,8 @@ const QUESTION_LENGTH_MAX = 255
 async function search(call: Call): Promise<Answer> {
   const { app, query, visitor } = call
   const text = query.get('q') ?? ''
-  if (text.length > QUESTION_LENGTH_MAX) throw badRequest(`q has more than ${QUESTION_LENGTH_MAX} characters`)
+  if (text.length > QUESTION_LENGTH_MAX)
+    throw badRequest(`the search text exceeds the limit of ${QUESTION_LENGTH_MAX} characters`)
   const seesNodes = has(visitor, 'monitoring')
   const found = await findObjects(call, text, {
     sees: (vhost) => seesNodes || maySee(app, visitor, vhost),

@@ -1,4 +1,5 @@
 /** The move from a RabbitMQ and back, as `ctl migrate` has it. Its steps take the address and the password of another broker: administrators alone. */
+
 import {
   finishMigration,
   type MigrationAddresses,
@@ -10,20 +11,41 @@ import {
   takeDefinitions,
   verifyMigration,
 } from '@warren/operations'
+import { z } from 'zod'
 import { type Answer, json } from '../../http/answer.ts'
-import { type Call, endpoint, type Resources } from '../../http/call.ts'
+import type { Call, Resources } from '../../http/call.ts'
 import { badRequest, HttpRefusal, missing, unavailable } from '../../http/refusal.ts'
-import { isObject, type JsonObject } from '../../http/request-body.ts'
+import type { JsonObject } from '../../http/request-body.ts'
+import { FREE_OBJECT, QUERY_FLAG, strictEndpoint } from '../../http/strict-endpoint.ts'
+
+const BODY = z
+  .strictObject({
+    address: z.string().optional(),
+    amqp: z.union([z.string(), z.array(z.string())], 'expected an address or an array of addresses').optional(),
+    goal: z.enum(['here', 'there']).optional(),
+    definitions: FREE_OBJECT.optional(),
+    vhost: z.string().optional(),
+  })
+  .refine(
+    ({ definitions, address, amqp, goal }) =>
+      definitions === undefined || (address === undefined && amqp === undefined && goal !== 'there'),
+    '"definitions" cannot be combined with "address", "amqp" or the goal "there"',
+  )
+  .refine(
+    ({ definitions, vhost }) => vhost === undefined || definitions !== undefined,
+    '"vhost" requires "definitions"',
+  )
+type Body = z.infer<typeof BODY>
 
 export const MIGRATION_ROUTES: Resources = {
   '/migration': {
-    GET: endpoint('administrator', status),
-    PUT: endpoint('administrator', start),
-    DELETE: endpoint('administrator', finish),
+    GET: strictEndpoint('administrator', { query: { 'if-any': QUERY_FLAG } }, status),
+    PUT: strictEndpoint('administrator', { body: BODY }, start),
+    DELETE: strictEndpoint('administrator', { query: { force: QUERY_FLAG } }, finish),
   },
-  '/migration/plan': { POST: endpoint('administrator', plan) },
+  '/migration/plan': { POST: strictEndpoint('administrator', { body: BODY }, plan) },
   '/migration/proof': {
-    GET: endpoint('administrator', async (call) => json(known(call, await verifyMigration(call)))),
+    GET: strictEndpoint('administrator', {}, async (call) => json(known(call, await verifyMigration(call)))),
   },
 }
 
@@ -36,26 +58,22 @@ async function status(call: Call): Promise<Answer> {
   return json(known(call, await migrationStatus(call)))
 }
 
-async function plan(call: Call): Promise<Answer> {
-  const body = call.body()
-  const definitions = definitionsIn(body)
+async function plan(call: Call, body: Body): Promise<Answer> {
+  const { definitions, vhost = '/' } = body
   const outcome =
     definitions === undefined
       ? await prepareMigration(call, addressesIn(body))
-      : await takeDefinitions(call, definitions, { vhost: vhostIn(body), isDryRun: true })
+      : await takeDefinitions(call, definitions, { vhost, isDryRun: true })
   if (!outcome.ok) throw badRequest(outcome.error)
   return json(outcome.value.plan)
 }
 
-async function start(call: Call): Promise<Answer> {
-  const body = call.body()
-  const { goal = 'here' } = body
-  if (goal !== 'here' && goal !== 'there') throw badRequest('goal has to be here or there')
-  const definitions = definitionsIn(body)
+async function start(call: Call, body: Body): Promise<Answer> {
+  const { definitions, vhost = '/', goal = 'here' } = body
   const outcome =
     definitions === undefined
       ? await startMigration(call, addressesIn(body), goal)
-      : await takeDefinitions(call, definitions, { vhost: vhostIn(body), isDryRun: false })
+      : await takeDefinitions(call, definitions, { vhost, isDryRun: false })
   if (!outcome.ok) throw badRequest(outcome.error)
   return started(outcome.value)
 }
@@ -82,19 +100,7 @@ function demandMigration({ app }: Call): void {
   if (migrationOf(app.metadata) === undefined) throw missing('no migration is under way')
 }
 
-function addressesIn({ address, amqp }: JsonObject): MigrationAddresses {
-  if (address !== undefined && typeof address !== 'string') throw badRequest('address has to be a text')
-  const given = typeof amqp === 'string' ? amqp.split(',') : (amqp ?? [])
-  if (!Array.isArray(given) || !given.every((one) => typeof one === 'string'))
-    throw badRequest('amqp has to be an address or a list of some')
-  return { api: address, amqp: given.map((one: string) => one.trim()).filter((one: string) => one !== '') }
-}
-
-function definitionsIn({ definitions }: JsonObject): JsonObject | undefined {
-  if (definitions === undefined || isObject(definitions)) return definitions
-  throw badRequest('definitions have to be the object that RabbitMQ exports')
-}
-
-function vhostIn({ vhost }: JsonObject): string {
-  return typeof vhost === 'string' ? vhost : '/'
+function addressesIn({ address, amqp = [] }: Body): MigrationAddresses {
+  const given = typeof amqp === 'string' ? amqp.split(',') : amqp
+  return { api: address, amqp: given.map((one) => one.trim()).filter((one) => one !== '') }
 }

@@ -1,15 +1,20 @@
 /** Messages that were damaged on disk. */
+
 import { forgetDamaged, listDamaged } from '@warren/operations'
 import { has, maySee } from '../../access/visitor.ts'
 import { type Answer, DONE, list } from '../../http/answer.ts'
-import { type Call, endpoint, type Resources } from '../../http/call.ts'
+import type { Call, Resources } from '../../http/call.ts'
 import { unavailable } from '../../http/refusal.ts'
+import { strictEndpoint } from '../../http/strict-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
 import { readableQueue } from './look-routes.ts'
 
 export const DAMAGE_ROUTES: Resources = {
-  '/damaged-messages': { GET: endpoint('management', all) },
-  '/damaged-messages/:vhost/:name': { GET: endpoint('management', ofQueue), DELETE: endpoint('management', forget) },
+  '/damaged-messages': { GET: strictEndpoint('management', {}, all) },
+  '/damaged-messages/:vhost/:name': {
+    GET: strictEndpoint('management', {}, ofQueue),
+    DELETE: strictEndpoint('management', {}, forget),
+  },
 }
 
 async function all(call: Call): Promise<Answer> {

@@ -8,7 +8,7 @@ import { readProperties } from '../../answers/properties-json.ts'
 import { type Answer, json, list } from '../../http/answer.ts'
 import { type Call, endpoint, parameter, type Resources } from '../../http/call.ts'
 import { badRequest, HttpRefusal, missing } from '../../http/refusal.ts'
-import { exactJsonObject, type JsonObject, requireKeys } from '../../http/request-body.ts'
+import { type JsonObject, requireKeys } from '../../http/request-body.ts'
 import { exchangeName } from '../queue-lookup.ts'
 
 export const MESSAGE_ROUTES: Resources = {
@@ -27,7 +27,7 @@ const ACK_MODES: ReadonlySet<Json | undefined> = new Set([
 
 /** With a confirm, and mandatory: the answer tells whether a queue has it. */
 async function publish(call: Call): Promise<Answer> {
-  const body = exactJsonObject(call.raw)
+  const body = call.body()
   requireKeys(body, ['routing_key', 'properties', 'payload', 'payload_encoding'])
   const message: OutgoingMessage = {
     exchange: exchangeName(parameter(call, 'name')),

@@ -1,7 +1,7 @@
 /** Runtime parameters, and the limits that are kept as such. */
 
 import { mayEnter } from '@warren/broker'
-import type { UserName, VhostName } from '@warren/kernel'
+import { parseTrustedJson, stringifyJson, type UserName, type VhostName } from '@warren/kernel'
 import { type DomainError, domainErrorText, type Json, type ParameterRecord, VHOST_LIMITS } from '@warren/model'
 import {
   COMPONENTS,
@@ -61,7 +61,7 @@ function parametersOf(call: Call): readonly JsonObject[] {
   const vhosts = new Set<string>(vhostsOf(call))
   const limits = [...call.app.metadata.parameters()]
     .filter(({ component, vhost }) => LISTED.has(component) && vhosts.has(vhost))
-    .map(({ component, vhost, name, value }) => ({ value: JSON.parse(value) as Json, vhost, component, name }))
+    .map(({ component, vhost, name, value }) => ({ value: parseTrustedJson(value) as Json, vhost, component, name }))
   const policies = vhostsOf(call).flatMap((vhost) => [...call.app.metadata.operatorPolicies(vhost)])
   const operators = policies.map((policy) => {
     const { vhost, name, ...value } = policyJson(policy)
@@ -108,7 +108,7 @@ function globals({ app }: Call): readonly ParameterRecord[] {
 }
 
 function globalJson({ name, value }: ParameterRecord): JsonObject {
-  return { name, value: JSON.parse(value) as Json }
+  return { name, value: parseTrustedJson(value) as Json }
 }
 
 function listGlobal(call: Call): Answer {
@@ -123,7 +123,7 @@ async function putGlobal(call: Call): Promise<Answer> {
   const body = call.body()
   requireKeys(body, ['value'])
   const exists = globalOf(call) !== undefined
-  const value = JSON.stringify(body['value'])
+  const value = stringifyJson(body['value'])
   await change(call, { kind: 'setParameter', component: '', vhost: '', name: parameter(call, 'name'), value })
   return exists ? DONE : CREATED
 }
@@ -180,7 +180,7 @@ async function store(call: Call, owner: LimitOwner, limits: JsonObject): Promise
   const { component, vhost, name } = limitsParameter(owner)
   const place = { component, vhost: vhost as VhostName, name } // It was looked up.
   if (Object.keys(limits).length === 0) await change(call, { kind: 'clearParameter', ...place })
-  else await change(call, { kind: 'setParameter', ...place, value: JSON.stringify(limits) }, refused)
+  else await change(call, { kind: 'setParameter', ...place, value: stringifyJson(limits) }, refused)
 }
 
 function refused(error: DomainError): HttpRefusal {

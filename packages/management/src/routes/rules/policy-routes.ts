@@ -1,11 +1,11 @@
 /** Policies, and the operator's beside them. */
-import type { PolicyName } from '@warren/kernel'
+import { type PolicyName, stringifyJson } from '@warren/kernel'
 import { type DomainError, domainErrorText, type Json, type PolicyRecord } from '@warren/model'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../../http/answer.ts'
 import { type Call, endpoint, parameter, type Resource, type Resources } from '../../http/call.ts'
 import { badRequest, escaped, type HttpRefusal, notFound } from '../../http/refusal.ts'
-import { type JsonObject, requireKeys } from '../../http/request-body.ts'
+import { type JsonObject, requireKeys, textOf } from '../../http/request-body.ts'
 import { change } from '../change.ts'
 import { vhostsOf } from '../queue-lookup.ts'
 
@@ -75,16 +75,16 @@ async function putPolicy(call: Call, table: Table): Promise<Answer> {
 /** The body has a pattern and a definition. */
 export function policyRule(body: JsonObject, isOperators: boolean) {
   return {
-    ...{ pattern: String(body['pattern']), definition: JSON.stringify(body['definition']) },
-    applyTo: String(body['apply-to'] ?? (isOperators ? 'queues' : 'all')),
+    ...{ pattern: textOf(body['pattern'], 'pattern'), definition: stringifyJson(body['definition']) },
+    applyTo: textOf(body['apply-to'] ?? (isOperators ? 'queues' : 'all'), 'apply-to'),
     priority: priorityOf(body),
   }
 }
 
 function priorityOf({ priority }: JsonObject): number {
-  const number = Number(priority ?? 0)
+  const number = typeof priority === 'object' && priority !== null ? Number.NaN : Number(priority ?? 0)
   if (Number.isSafeInteger(number)) return number
-  throw badRequest(`Validation failed\n\npriority should be a number, actually was ${JSON.stringify(priority)}\n`)
+  throw badRequest(`Validation failed\n\npriority should be a number, actually was ${stringifyJson(priority)}\n`)
 }
 
 /** Only the texts of ordinary policies are escaped for HTML (RabbitMQ). */

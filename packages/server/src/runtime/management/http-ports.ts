@@ -5,6 +5,7 @@ import type { ListenerSnapshot, NodeControl } from '@warren/operations'
 import { Oauth2Provider } from '../../backends/oauth2/oauth2-provider.ts'
 import type { Config } from '../../config/load-config.ts'
 import type { TlsPort } from '../../config/tls/tls-ports.ts'
+import { httpSocketsMax } from '../../platform/file-descriptors.ts'
 import { openWhenFree } from '../../platform/ports/free-port.ts'
 import { CertificateKeeper } from '../../platform/tls/certificate-keeper.ts'
 import { guardedOptions, guardTls } from '../../platform/tls/tls-guard.ts'
@@ -47,7 +48,12 @@ interface HttpSurroundings {
   readonly invitation: () => Invitation | undefined
 }
 
-type Place = { readonly host: string | undefined; readonly port: number; readonly tls?: TlsSide }
+interface Place {
+  readonly host: string | undefined
+  readonly port: number
+  readonly connectionsMax: number
+  readonly tls?: TlsSide
+}
 
 /** Adds what it opens to `listeners`. Rejects with a text for the operator when a port that was asked for cannot be opened. */
 export async function openHttpPorts(
@@ -92,8 +98,9 @@ export async function openHttpPorts(
     ...secured(metrics, metricsTls, 'prometheus.ssl.port', log),
   ]
   const closings: (() => void)[] = []
+  const connectionsMax = httpSocketsMax(wishes.filter(({ asked }) => asked !== 'none').length)
   for (const wish of wishes) {
-    const opened = await open(wish, log, config.tlsHandshakeMs)
+    const opened = await open(wish, log, { handshakeMs: config.tlsHandshakeMs, connectionsMax })
     if (opened === undefined) continue
     closings.push(opened.close)
     listeners.push(opened.listener)
@@ -125,11 +132,20 @@ interface Opened {
 }
 
 /** Undefined where there is to be none, or the usual port is in use. */
-async function open(wish: Wish, log: Log, handshakeMs: number): Promise<Opened | undefined> {
+async function open(
+  wish: Wish,
+  log: Log,
+  { handshakeMs, connectionsMax }: { readonly handshakeMs: number; readonly connectionsMax: number },
+): Promise<Opened | undefined> {
   const { purpose, protocol, flag, asked, preset, host, certificates } = wish
   if (asked === 'none') return undefined
   const port = asked ?? preset
-  const place = { host, port, ...(certificates === undefined ? {} : { tls: tlsSide(certificates, handshakeMs, log) }) }
+  const place = {
+    host,
+    port,
+    connectionsMax,
+    ...(certificates === undefined ? {} : { tls: tlsSide(certificates, handshakeMs, log) }),
+  }
   try {
     const server = await openWhenFree({ host, port, log }, () => wish.listen(place))
     const close = () => {

@@ -1,0 +1,98 @@
+// Limits on HTTP input, and validation on Warren's own routes.
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import type { Broker } from '../../../packages/server/src/embedded/api.ts'
+import { startBroker } from '../../../packages/server/src/embedded/start-broker.ts'
+import { type ApiClient, type ApiResponse, apiClient } from './api-client.ts'
+
+let broker: Broker
+let api: ApiClient
+
+beforeAll(async () => {
+  broker = await startBroker({ http: true, settings: { max_message_size: 100_000 } })
+  api = apiClient(broker)
+})
+afterAll(() => broker.stop())
+
+function expectRefusal({ status, json }: ApiResponse, reason: string, wanted = 400): void {
+  expect({ status, json }).toMatchObject({ status: wanted, json: { reason: expect.stringContaining(reason) } })
+}
+
+describe('limits', () => {
+  test.each(['/session', '/login'])('%s refuses a large body before it has arrived', async (path) => {
+    const socket = connect(Number(new URL(broker.httpUrl ?? '').port), '127.0.0.1')
+    socket.write(`POST /api${path} HTTP/1.1\r\nhost: test\r\ncontent-length: 9000000\r\n\r\n{`)
+    const [response] = await once(socket, 'data')
+    socket.destroy()
+    expect(String(response)).toMatch(/^HTTP\/1.1 413/)
+  })
+
+  test('a chunked body is refused with the limit', async () => {
+    const body = new Blob(['x'.repeat(200_000)]).stream()
+    const response = await fetch(`${broker.httpUrl}/api/session`, { method: 'POST', body, duplex: 'half' })
+    expect([response.status, await response.text()]).toEqual([413, expect.stringContaining('limit of 65536 bytes')])
+  })
+
+  test('deep nesting and masses of values are refused with their limits', async () => {
+    const put = (value: string) => api('PUT', '/global-parameters/p', `{"value":${value}}`)
+    expectRefusal(await put('['.repeat(1_000_000)), 'nesting limit of 128 levels')
+    expectRefusal(await put(`[${'{},'.repeat(300_000)}{}]`), 'limit of 190001 values')
+  })
+
+  test('search texts, name filters and columns have limits', async () => {
+    expectRefusal(await api('GET', `/search?q=${'a'.repeat(256)}`), 'limit of 255 characters')
+    expectRefusal(await api('GET', `/exchanges?page=1&name=${'a'.repeat(1025)}`), 'limit of 1024 characters')
+    expectRefusal(await api('GET', `/exchanges?columns=${'a.'.repeat(7000)}`), 'nesting limit of 16 levels')
+  })
+})
+
+describe('values', () => {
+  test('a body with a byte order mark or in UTF-16 is read, Latin-1 is refused', async () => {
+    const text = '\uFEFF{"value":"grüße"}'
+    for (const body of [Buffer.from(text), Buffer.from(text, 'utf16le')]) {
+      await api('PUT', '/global-parameters/text', body)
+      expect((await api('GET', '/global-parameters/text')).json).toEqual({ name: 'text', value: 'grüße' })
+      await api('DELETE', '/global-parameters/text')
+    }
+    expectRefusal(await api('PUT', '/global-parameters/text', Buffer.from(text.slice(1), 'latin1')), 'invalid UTF-8')
+  })
+
+  test.each([
+    ['/global-parameters/exact', '{"value":9007199254740993}'],
+    ['/queues/%2F/exact', '{"arguments":{"id":9007199254740993}}'],
+    ['/exchanges/%2F/exact', '{"arguments":{"id":9007199254740993}}'],
+  ])('%s keeps the digits of a 64-bit integer', async (path, body) => {
+    expect((await api('PUT', path, body)).status).toBe(201)
+    expect((await api('GET', path)).text).toContain(':9007199254740993')
+  })
+
+  test('an object in place of a string is refused', async () => {
+    const name = { toString: 1 }
+    expectRefusal(await api('PUT', '/cluster-name', { name }), '"name" must be a string')
+    expectRefusal(await api('PUT', '/users/u', { password: name, tags: '' }), '"password" must be a string')
+    expectRefusal(await apiClient(broker, null)('POST', '/session', { username: name }), '"username" must be a string')
+  })
+})
+
+describe("Warren's own routes", () => {
+  const check = { vhost: '/', action: 'read', object: 'q' }
+
+  test('refuse unknown, mistyped and contradictory fields', async () => {
+    expect((await api('POST', '/permission-check', check)).status).toBe(200)
+    expectRefusal(await api('POST', '/permission-check', { ...check, usr: 'x' }), 'unknown field "usr"')
+    expectRefusal(await api('POST', '/permission-check', { ...check, user: 1 }), 'invalid field "user"')
+    expectRefusal(await api('PUT', '/migration', { definitions: {}, address: 'x' }), 'cannot be combined')
+  })
+
+  test('refuse unknown, mistyped and repeated query parameters', async () => {
+    expectRefusal(await api('DELETE', '/migration?forse=true'), 'unknown query parameter "forse"')
+    expectRefusal(await api('DELETE', '/migration?force=yes'), 'invalid query parameter "force"')
+    expectRefusal(await api('DELETE', '/migration?force=true&force=false'), 'more than once')
+    expectRefusal(await api('GET', '/search?constructor=1'), 'unknown query parameter')
+  })
+
+  test("RabbitMQ's routes ignore what they do not know", async () => {
+    expect((await api('PUT', '/queues/%2F/lenient?x=1', { name: 'other', unknown: true })).status).toBe(201)
+  })
+})
