@@ -35,7 +35,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'management',
     'rpc',
   ],
-  sim: ['kernel', 'codec', 'raft', 'model', 'queue', 'storage', 'cluster', 'broker'],
+  sim: ['kernel', 'codec', 'raft', 'model', 'queue', 'storage', 'cluster', 'broker', 'amqp'],
 }
 /** Packages that may touch Node's own modules. */
 const WITH_NODE_MODULES = new Set(['rpc', 'ctl', 'console', 'perf', 'server', 'operations', 'management'])

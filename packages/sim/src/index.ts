@@ -1,4 +1,5 @@
 export { CarriedRun } from './carried/carried-run.ts'
+export { CombinedRun } from './combined/combined-run.ts'
 export { MembersRun } from './members/members-run.ts'
 export { MetadataRun, type MetadataRunReport } from './metadata/metadata-run.ts'
 export { MirrorCluster } from './mirror/mirror-cluster.ts'

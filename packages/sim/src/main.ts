@@ -4,6 +4,7 @@
  */
 import { parseArgs } from 'node:util'
 import { CarriedRun } from './carried/carried-run.ts'
+import { CombinedRun } from './combined/combined-run.ts'
 import { MembersRun } from './members/members-run.ts'
 import { MetadataRun } from './metadata/metadata-run.ts'
 import { MirrorRun } from './mirror/mirror-run.ts'
@@ -13,12 +14,21 @@ import { TRACE_EVENTS } from './trace.ts'
 import { SimulationError } from './world.ts'
 
 const USAGE = `Usage: npm run sim -- [--kind KIND] [--seeds N] [--from SEED] [--mode MODE] [--trace N] [--failures N]
-KIND: raft (bare nodes), metadata (the real service), stored (the same on the real RaftLog), mirror (mirrored queues), quorum (quorum queues),
-once (both, of which each takes an id once), damaged (both, on disks that
-rot), changed (both, which change in place), carried (delayed messages, and those that operators move),
-salvage (both sides of a partition go on, and one wins), members (that come and go under every operator's command), or all of them, the
-default. --seeds: default 100, from 1 on.
---mode: only the seeds of metadata and stored with that partition handling. --trace: the last N events of a failure,
+KIND is one of these, or all (the default):
+  raft       bare Raft nodes
+  metadata   the metadata service
+  stored     the metadata service on the real Raft log
+  mirror     mirrored queues
+  quorum     quorum queues
+  once       both queue types with deduplication
+  damaged    both queue types on disks that corrupt data
+  changed    both queue types while they are changed in place
+  carried    delayed messages, and messages that operators move
+  combined   AMQP clients on queues with random combinations of features
+  salvage    both sides of a partition continue, and one wins
+  members    nodes join and leave under operator commands
+--seeds: default 100, starting at 1. --mode: only the seeds with that partition handling (metadata, stored) or those
+faults (combined: none, crashes, all-faults). --trace: the last N events of a failure,
 default ${TRACE_EVENTS}. --failures: goes on until N seeds failed, default 3.`
 
 type Report = { readonly [name: string]: number | string }
@@ -46,6 +56,10 @@ const RUNS: Readonly<Record<string, (seed: number, traceEvents: number) => Run>>
     run: () => new MirrorRun(seed, { traceEvents, isChanging: true }).run(),
   }),
   carried: (seed, traceEvents) => ({ mode: 'carried', run: () => new CarriedRun(seed, traceEvents).run() }),
+  combined: (seed, traceEvents) => {
+    const run = new CombinedRun(seed, traceEvents)
+    return { mode: run.faultMode, run: () => run.run() }
+  },
   members: (seed, traceEvents) => ({ mode: 'members', run: () => new MembersRun(seed, traceEvents).run() }),
   salvage: (seed, traceEvents) => ({ mode: 'salvage', run: () => new SalvageRun(seed, traceEvents).run() }),
 }

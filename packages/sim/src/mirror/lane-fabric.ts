@@ -22,6 +22,8 @@ export class LaneFabric {
   windowBytes = 20_000
   /** At that node's end. */
   onBroken: (node: NodeId) => void = () => {}
+  /** A new session between the two nodes has begun. */
+  onConnected: (a: NodeId, b: NodeId) => void = () => {}
   /** At most, after which two that can reach each other are connected. */
   reconnectMs = RECONNECT_MS
   readonly #world: World
@@ -172,6 +174,7 @@ export class LaneFabric {
     this.#world.note('lane', a.node, b.node)
     a.process.run(() => a.listener?.onUp(b.node))
     b.process.run(() => b.listener?.onUp(a.node))
+    this.onConnected(a.node, b.node)
   }
 }
 

@@ -7,6 +7,10 @@ import type { MirrorNode } from './mirror-node.ts'
 const GAP_MS_MAX = 1_400
 const LENGTH_MS_MAX = 4_000
 const FAILING_MS = 1_000
+/** About a third of all faults are crashes, so this keeps their rate when they are the only kind. */
+const CRASHES_ONLY_GAP_FACTOR = 3
+/** The greeting, the comparison and the first missing messages take about this long on a calm network. */
+const CATCH_UP_MS = 8
 
 export class MirrorFaults {
   readonly #world: World
@@ -31,11 +35,30 @@ export class MirrorFaults {
     this.#gapMsMax = world.between(GAP_MS_MAX / 6, GAP_MS_MAX)
   }
 
-  begin(): void {
-    this.#world.schedule(this.#world.between(0, this.#gapMsMax), () => {
+  begin(kinds: 'all' | 'crashes' = 'all'): void {
+    const gapMsMax = kinds === 'all' ? this.#gapMsMax : this.#gapMsMax * CRASHES_ONLY_GAP_FACTOR
+    this.#world.schedule(this.#world.between(0, gapMsMax), () => {
       if (this.#isOver) return
-      this.#strike()
-      this.begin()
+      this.#strike(kinds)
+      this.begin(kinds)
+    })
+  }
+
+  /**
+   * Adds a fault that random timing rarely produces: a node loses its lanes, and crashes in the few milliseconds after a
+   * reconnect in which its mirrors have compared their contents with it but have not caught up.
+   */
+  crashOnReconnect(): void {
+    this.#world.schedule(this.#world.between(0, LENGTH_MS_MAX), () => {
+      const node = this.#world.pick(this.#nodes())
+      if (this.#isOver || node === undefined) return
+      for (const other of this.#nodes()) if (other !== node) this.#fabric.break(node.id, other.id)
+      this.#fabric.onConnected = (a, b) => {
+        if (a !== node.id && b !== node.id) return
+        this.#fabric.onConnected = () => {}
+        this.#world.schedule(this.#world.between(0, CATCH_UP_MS), () => this.#isOver || this.#crash(node))
+      }
+      this.crashOnReconnect()
     })
   }
 
@@ -57,11 +80,11 @@ export class MirrorFaults {
     })
   }
 
-  #strike(): void {
-    const choice = this.#world.random.below(100)
+  #strike(kinds: 'all' | 'crashes'): void {
+    const choice = this.#world.random.below(kinds === 'all' ? 100 : 27)
     const node = this.#world.pick(this.#nodes())
     if (node === undefined) return
-    if (!this.#areClocksSteady && this.#world.chance(0.2)) this.#jump(node)
+    if (kinds === 'all' && !this.#areClocksSteady && this.#world.chance(0.2)) this.#jump(node)
     if (choice < 24) this.#crash(node)
     else if (choice < 30) for (const each of this.#nodes()) this.#crash(each)
     else if (choice < 44) this.#stop(node)

@@ -1,0 +1,186 @@
+/**
+ * An AMQP 0-9-1 connection to a simulated node. The client runs in the node's process and without network delay, so the checks
+ * see each delivery when the broker sends it, and the client disappears when the node crashes.
+ */
+import type { Broker, Connection, Transport } from '@warren/amqp'
+import {
+  type BasicProperties,
+  ByteWriter,
+  bool,
+  decodeMethod,
+  decodeProperties,
+  encodeBodyFrames,
+  encodeContentHeader,
+  encodeMethodFrame,
+  FRAME_HEARTBEAT,
+  FrameScanner,
+  hasContent,
+  type Method,
+  readU64,
+} from '@warren/codec'
+import { assert, type Timers } from '@warren/kernel'
+
+const FRAME_BYTES_MAX = 131_072
+/** A content header starts with the class (2 bytes), the weight (2) and the body size (8); the properties follow. */
+const BODY_SIZE_OFFSET = 4
+const PROPERTIES_OFFSET = 12
+
+export interface Content {
+  readonly properties: BasicProperties
+  readonly body: Buffer
+}
+
+export interface ClientListener {
+  /** The handshake is complete. */
+  opened(): void
+  received(channel: number, method: Method, content: Content | undefined): void
+  /** The broker closed the connection or one of its channels. The client then drops the whole connection. */
+  closed(reason: string): void
+}
+
+interface PartialContent {
+  readonly channel: number
+  readonly method: Method
+  readonly parts: Buffer[]
+  properties: BasicProperties | undefined
+  missingBytes: number
+}
+
+export class AmqpClient implements Transport {
+  readonly facts = { peerHost: '127.0.0.1', peerPort: 0, host: '127.0.0.1', port: 5672 }
+  readonly vouchedUser = 'guest'
+  writableBytes = 0
+  readonly #timers: Timers
+  readonly #listener: ClientListener
+  readonly #connection: Connection
+  readonly #scanner = new FrameScanner(FRAME_BYTES_MAX)
+  readonly #unsent: Buffer[] = []
+  #content: PartialContent | undefined = undefined
+  #isPaused = false
+  #isFlushScheduled = false
+  #isDestroyed = false
+
+  constructor(broker: Broker, timers: Timers, listener: ClientListener) {
+    this.#timers = timers
+    this.#listener = listener
+    this.#connection = broker.accept(this)
+    this.#enqueue(Buffer.from('AMQP\0\0\x09\x01', 'latin1'))
+  }
+
+  /** True while the broker applies back-pressure. */
+  get isPaused(): boolean {
+    return this.#isPaused
+  }
+
+  send(channel: number, method: Method, content?: Content): void {
+    const writer = new ByteWriter()
+    encodeMethodFrame(method, channel, writer)
+    if (content !== undefined) {
+      encodeContentHeader(content.properties, content.body.length, channel, writer)
+      encodeBodyFrames(content.body, channel, FRAME_BYTES_MAX - 8, writer)
+    }
+    this.#enqueue(writer.toBuffer())
+  }
+
+  write(buffer: Buffer, done: () => void): void {
+    this.writableBytes += buffer.length
+    this.#timers.soon(() => {
+      const bytes = Buffer.from(buffer)
+      this.writableBytes -= buffer.length
+      done()
+      if (this.#isDestroyed) return
+      this.#scanner.feed(bytes, bytes.length)
+      while (!this.#isDestroyed && this.#scanner.next() !== 0) this.#readFrame()
+      assert(this.#scanner.error === undefined, 'the broker sends well-formed frames')
+    })
+  }
+
+  pauseReading(): void {
+    this.#isPaused = true
+  }
+
+  resumeReading(): void {
+    this.#isPaused = false
+    this.#scheduleFlush()
+  }
+
+  end(): void {
+    this.#timers.soon(() => this.destroy())
+  }
+
+  /** Drops the socket. Frames that the broker has not read yet are lost. */
+  destroy(): void {
+    this.#close('socket closed')
+  }
+
+  #close(reason: string): void {
+    if (this.#isDestroyed) return
+    this.#isDestroyed = true
+    this.#listener.closed(reason)
+    this.#timers.soon(() => this.#connection.transportClosed(undefined))
+  }
+
+  #enqueue(bytes: Buffer): void {
+    this.#unsent.push(bytes)
+    this.#scheduleFlush()
+  }
+
+  #scheduleFlush(): void {
+    if (this.#isFlushScheduled) return
+    this.#isFlushScheduled = true
+    this.#timers.soon(() => {
+      this.#isFlushScheduled = false
+      if (this.#isPaused || this.#isDestroyed || this.#unsent.length === 0) return
+      const bytes = Buffer.concat(this.#unsent.splice(0))
+      this.#connection.receive(bytes, bytes.length)
+    })
+  }
+
+  #readFrame(): void {
+    const { type, channel, buffer, payloadStart, payloadEnd } = this.#scanner
+    if (type === FRAME_HEARTBEAT) return
+    const content = this.#content
+    if (content === undefined) {
+      const method = decodeMethod(buffer, payloadStart, payloadEnd)
+      assert(method.ok, 'the broker sends well-formed methods')
+      if (!hasContent(method.value.kind)) this.#handleMethod(channel, method.value)
+      else this.#content = { channel, method: method.value, parts: [], properties: undefined, missingBytes: 0 }
+      return
+    }
+    if (content.properties === undefined) {
+      const properties = decodeProperties(buffer, payloadStart + PROPERTIES_OFFSET, payloadEnd)
+      assert(properties.ok, 'the broker sends well-formed properties')
+      content.properties = properties.value
+      content.missingBytes = readU64(buffer, payloadStart + BODY_SIZE_OFFSET)
+    } else {
+      content.parts.push(Buffer.from(buffer.subarray(payloadStart, payloadEnd)))
+      content.missingBytes -= payloadEnd - payloadStart
+    }
+    if (content.missingBytes > 0) return
+    this.#content = undefined
+    const { method, properties, parts } = content
+    this.#listener.received(content.channel, method, { properties, body: Buffer.concat(parts) })
+  }
+
+  #handleMethod(channel: number, method: Method): void {
+    if (method.kind === 'connection.start') {
+      const capabilities = [{ name: 'consumer_cancel_notify', value: bool(true) }]
+      this.send(0, {
+        kind: 'connection.start-ok',
+        clientProperties: [{ name: 'capabilities', value: { type: 'table', value: capabilities } }],
+        mechanism: 'PLAIN',
+        response: Buffer.from('\0guest\0guest'),
+        locale: 'en_US',
+      })
+    } else if (method.kind === 'connection.tune') {
+      this.send(0, { kind: 'connection.tune-ok', channelMax: 16, frameMax: FRAME_BYTES_MAX, heartbeat: 0 })
+      this.send(0, { kind: 'connection.open', virtualHost: '/' })
+    } else if (method.kind === 'connection.open-ok') {
+      this.#listener.opened()
+    } else if (method.kind === 'connection.close' || method.kind === 'channel.close') {
+      this.#close(`${method.kind} ${method.replyCode} ${method.replyText}`)
+    } else {
+      this.#listener.received(channel, method, undefined)
+    }
+  }
+}

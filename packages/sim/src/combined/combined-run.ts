@@ -1,0 +1,152 @@
+/**
+ * One seed of the combined workload: whole brokers with AMQP clients on the cluster of `mirror`, queues with random combinations
+ * of features, operator actions and faults. After the faults the queues are drained. The invariants are listed in
+ * `message-ledger.ts` (loss, deduplication, timing) and `order-checker.ts`.
+ */
+import type { NodeId, QueueUid } from '@warren/kernel'
+import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { MirrorCluster } from '../mirror/mirror-cluster.ts'
+import { MirrorFaults } from '../mirror/mirror-faults.ts'
+import { World } from '../world.ts'
+import type { ClientContext } from './client-context.ts'
+import { Disturbances, type FaultMode } from './disturbances.ts'
+import { MessageLedger } from './message-ledger.ts'
+import { NodeClients } from './node-clients.ts'
+import { Operator } from './operator.ts'
+import { OrderChecker } from './order-checker.ts'
+import { drawQueuePlans } from './queue-plan.ts'
+
+const FAULT_MS = 4_000
+const RECOVERY_MS_MAX = 60_000
+/** A full target queue accepts a few dead-lettered messages per retry, so a long backlog drains slowly. */
+const DRAIN_MS_MAX = 300_000
+const DRAIN_STEP_MS = 500
+/** Longer than any TTL or delay: if the queues stay empty for this long, nothing is in flight. */
+const EMPTY_MS = 3_000
+
+export class CombinedRun {
+  readonly faultMode: FaultMode
+  readonly #world: World
+  readonly #cluster: MirrorCluster
+  readonly #faults: MirrorFaults
+  readonly #disturbances: Disturbances
+  readonly #context: ClientContext
+  readonly #clients = new Map<NodeId, NodeClients>()
+  readonly #epochs = new Map<QueueUid, number>()
+  #leaderChanges = 0
+  #hasBegun = false
+
+  constructor(seed: number, traceEvents?: number) {
+    const world = new World(seed, traceEvents)
+    this.#world = world
+    this.#cluster = new MirrorCluster(world)
+    const { network, fabric, nodes } = this.#cluster
+    this.#faults = new MirrorFaults(world, network, fabric, () => [...nodes.values()])
+    this.faultMode = world.pick<FaultMode>(['none', 'crashes', 'all-faults']) ?? 'all-faults'
+    this.#disturbances = new Disturbances(world, this.faultMode, () => this.#faults.jumpedMs)
+    this.#context = {
+      world,
+      plans: drawQueuePlans(world),
+      ledger: new MessageLedger(world, this.#disturbances),
+      order: new OrderChecker(world, this.#disturbances),
+      isDraining: false,
+    }
+  }
+
+  async run(): Promise<Readonly<Record<string, number>>> {
+    const [world, cluster, { ledger, order }] = [this.#world, this.#cluster, this.#context]
+    const operator = new Operator(cluster, this.#context)
+    this.#found()
+    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing())
+    operator.declare()
+    await cluster.until('all nodes know the queues', RECOVERY_MS_MAX, () => this.#isSettled())
+    this.#hasBegun = true
+    for (const clients of this.#clients.values()) clients.begin()
+    operator.begin()
+    this.#beginFaults()
+    await cluster.pass(FAULT_MS)
+    const healedMs = world.nowMs
+    operator.stop()
+    cluster.isHealed = true
+    this.#faults.heal()
+    await cluster.until('the cluster has recovered', RECOVERY_MS_MAX, () => cluster.areServing() && this.#isSettled())
+    const recoveryMs = world.nowMs - healedMs
+    await this.#drain()
+    const { crashes, stops, cuts } = this.#faults
+    const faults = { leaderChanges: this.#leaderChanges, crashes, stops, cuts }
+    return { seed: world.seed, events: world.ran, ...ledger.counts, ...order.counts, ...faults, recoveryMs }
+  }
+
+  #found(): void {
+    this.#cluster.consensus.onCommitted = () => this.#noteLeaderChanges()
+    this.#cluster.found({
+      featureFlags: FEATURE_FLAG_NAMES,
+      open: (node, parts) => {
+        const clients = new NodeClients(node, parts, this.#context)
+        this.#clients.set(node.id, clients)
+        return clients.broker
+      },
+      onServing: ({ id }) => this.#hasBegun && this.#clients.get(id)?.begin(),
+      onEnded: ({ id }) => {
+        this.#disturbances.nodeEnded()
+        this.#clients.get(id)?.end()
+        this.#clients.delete(id)
+      },
+    })
+  }
+
+  #beginFaults(): void {
+    if (this.faultMode === 'none') return
+    if (this.faultMode === 'all-faults') {
+      this.#faults.begin()
+      this.#faults.crashOnReconnect()
+    } else {
+      this.#faults.begin('crashes')
+      this.#cluster.isHealed = true // No false failure detection.
+    }
+    this.#cluster.detect(this.#world.between(200, 1_500))
+  }
+
+  #noteLeaderChanges(): void {
+    for (const { uid, name, epoch } of this.#cluster.consensus.truth.queues()) {
+      if (epoch !== (this.#epochs.get(uid) ?? epoch)) {
+        this.#leaderChanges += 1
+        this.#disturbances.leaderChanged(name)
+      }
+      this.#epochs.set(uid, epoch)
+    }
+  }
+
+  #isSettled(): boolean {
+    const { nodes, consensus } = this.#cluster
+    const isApplied = [...nodes.values()].every(({ metadata }) => metadata?.appliedIndex === consensus.length)
+    return isApplied && this.#cluster.areInStep()
+  }
+
+  /** Waits until every publish is answered and every queue is empty, then checks M1. */
+  async #drain(): Promise<void> {
+    const [world, { ledger }] = [this.#world, this.#context]
+    this.#context.isDraining = true
+    let emptyMs = 0
+    for (let waitedMs = 0; emptyMs < (ledger.owed.length === 0 ? DRAIN_STEP_MS : EMPTY_MS); waitedMs += DRAIN_STEP_MS) {
+      await this.#cluster.pass(DRAIN_STEP_MS)
+      const left = this.#leftOver()
+      emptyMs = left.length === 0 ? emptyMs + DRAIN_STEP_MS : 0
+      if (waitedMs > DRAIN_MS_MAX) world.fail(`the queues do not drain: ${left.join(', ')}`)
+    }
+    const lost = ledger.owed.map(({ name, message }) => `${name} (${message.queue.name})`)
+    if (lost.length > 0) world.fail(`M1: ${lost.length} confirmed messages are lost: ${lost.slice(0, 10).join(', ')}`)
+  }
+
+  #leftOver(): readonly string[] {
+    const left = this.#isSettled() ? [] : ['mirrors are not in sync']
+    for (const { id, broker, unansweredCount } of this.#clients.values()) {
+      if (unansweredCount > 0) left.push(`${unansweredCount} publishes on ${id} are unanswered`)
+      for (const queue of broker.directory.localQueues()) {
+        const { total } = queue.heldRuns()
+        if (total > 0) left.push(`${queue.record.name} on ${id} holds ${total}`)
+      }
+    }
+    return left
+  }
+}

@@ -1,0 +1,135 @@
+/** A connection with one or two consumers of a queue, which acknowledge, reject, requeue and republish at random. */
+import type { FieldTable, Method } from '@warren/codec'
+import { idOf } from '../mirror/checks/message-copy.ts'
+import { AmqpClient, type ClientListener, type Content } from './amqp-client.ts'
+import type { BrokerHost, ClientContext } from './client-context.ts'
+import { type Delivery, type Outcome, Subscription } from './order-checker.ts'
+import type { QueuePlan } from './queue-plan.ts'
+
+const CLOSE = { replyCode: 200, replyText: '', classId: 0, methodId: 0 } as const
+
+export interface ConsumerClientOptions {
+  readonly name: string
+  readonly queue: string
+  readonly host: BrokerHost
+  readonly republish: (queue: QueuePlan, headers: FieldTable) => void
+}
+
+export class ConsumerClient implements ClientListener {
+  readonly #options: ConsumerClientOptions
+  readonly #context: ClientContext
+  readonly #client: AmqpClient
+  readonly #subscriptions = new Map<string, { readonly channel: number; readonly subscription: Subscription }>()
+  readonly #holdMsMax: number
+  #isClosed = false
+
+  constructor(options: ConsumerClientOptions, context: ClientContext) {
+    this.#options = options
+    this.#context = context
+    this.#holdMsMax = context.world.pick([5, 40, 40, 400]) ?? 0
+    this.#client = new AmqpClient(options.host.broker, options.host.timers, this)
+  }
+
+  get queue(): string {
+    return this.#options.queue
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+
+  /** Ends the consumers in one of the four ways that a client can. */
+  leave(): void {
+    const { world, order } = this.#context
+    const way = world.pick(['cancel', 'channel', 'connection', 'socket'] as const)
+    if (this.#isClosed || this.#subscriptions.size === 0) return
+    world.note('leave', this.#options.name, way)
+    if (way === 'cancel') {
+      for (const [consumerTag, { channel, subscription }] of this.#subscriptions) {
+        order.cancelled(subscription)
+        this.#client.send(channel, { kind: 'basic.cancel', consumerTag, noWait: false })
+      }
+    } else if (way === 'socket') {
+      this.#client.destroy()
+    } else {
+      this.closed(`${way} closed by the client`)
+      if (way === 'connection') this.#client.send(0, { kind: 'connection.close', ...CLOSE })
+      else for (const channel of this.#channels()) this.#client.send(channel, { kind: 'channel.close', ...CLOSE })
+    }
+    this.#options.host.timers.after(world.between(1, 300), () => this.#client.destroy())
+  }
+
+  opened(): void {
+    const { world, plans, isDraining } = this.#context
+    const { name, queue } = this.#options
+    const plan = plans.find((each) => each.name === queue)
+    const prefetch = isDraining ? 50 : (world.pick([1, 1, 3, 10, 0]) ?? 0)
+    for (const [number, channel] of (world.pick([[1], [1], [1], [1, 1], [1, 2]]) ?? []).entries()) {
+      const tag = `${name}.${number}`
+      if (!this.#channels().has(channel)) {
+        this.#client.send(channel, { kind: 'channel.open' })
+        this.#client.send(channel, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: prefetch, global: false })
+      }
+      const subscription = new Subscription({ tag, queue, plan, prefetch, sinceMs: world.nowMs })
+      this.#subscriptions.set(tag, { channel, subscription })
+      world.note('consume', tag, queue, { channel, prefetch })
+      const flags = { noLocal: false, noAck: false, exclusive: false, noWait: false }
+      this.#client.send(channel, { kind: 'basic.consume', queue, consumerTag: tag, ...flags, arguments: [] })
+    }
+  }
+
+  received(channel: number, method: Method, content: Content | undefined): void {
+    const { world, ledger, order, isDraining } = this.#context
+    if (this.#isClosed) return
+    if (method.kind === 'basic.cancel') this.#client.destroy()
+    if (method.kind !== 'basic.deliver' || content === undefined) return
+    const { consumerTag, deliveryTag, redelivered } = method
+    const { subscription } = this.#subscriptions.get(consumerTag) ?? world.fail(`unknown consumer ${consumerTag}`)
+    const publish = ledger.find(idOf(content.body))
+    const headers = content.properties.headers ?? []
+    world.note('deliver', consumerTag, this.queue, publish.name, publish.message.group, { redelivered })
+    const delivery = { subscription, publish, headers, isRedelivered: redelivered, atMs: world.nowMs }
+    ledger.delivered(publish, this.queue, headers)
+    order.delivered(delivery)
+    const holdMs = world.between(0, isDraining ? 2 : this.#holdMsMax)
+    this.#options.host.timers.after(holdMs, () => this.#settle(channel, deliveryTag, delivery))
+  }
+
+  closed(reason: string): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#context.world.note('closed', this.#options.name, reason)
+    for (const { subscription } of this.#subscriptions.values()) this.#context.order.closed(subscription)
+  }
+
+  #channels(): ReadonlySet<number> {
+    return new Set(Array.from(this.#subscriptions.values(), ({ channel }) => channel))
+  }
+
+  #settle(channel: number, deliveryTag: number, delivery: Delivery): void {
+    if (this.#isClosed) return
+    const { world, ledger, order, isDraining } = this.#context
+    const { publish, subscription, headers } = delivery
+    const outcome = this.#drawOutcome(subscription.plan)
+    world.note(outcome, subscription.tag, publish.name)
+    order.settled(delivery, outcome)
+    if (outcome === 'ack') {
+      ledger.acknowledged(publish)
+      this.#client.send(channel, { kind: 'basic.ack', deliveryTag, multiple: false })
+      const { queue } = publish.message
+      if (queue !== subscription.plan && !isDraining && world.chance(0.15)) this.#options.republish(queue, headers)
+      return
+    }
+    const requeue = outcome === 'requeue'
+    publish.isRejected ||= !requeue
+    if (world.chance(0.5)) this.#client.send(channel, { kind: 'basic.reject', deliveryTag, requeue })
+    else this.#client.send(channel, { kind: 'basic.nack', deliveryTag, multiple: false, requeue })
+  }
+
+  #drawOutcome(plan: QueuePlan | undefined): Outcome {
+    const { world, isDraining } = this.#context
+    if (isDraining || plan === undefined || world.chance(0.75)) return 'ack'
+    const keepsRejected = plan.deadLetter !== undefined || plan.retainsDropped
+    return keepsRejected && world.chance(0.5) ? 'reject' : 'requeue'
+  }
+}

@@ -1,0 +1,174 @@
+/**
+ * What clients published and what became of it, as far as clients can see.
+ *
+ * M1 Every confirmed message is acknowledged by a consumer in the end, in its queue or further down the dead-letter chain.
+ *    A transient message is exempt in a run with faults.
+ * M2 A message appears only in its queue or down that queue's dead-letter chain, unless an operator moved it.
+ * M3 A queue that caches deduplication ids never delivers a publish whose id had been confirmed before. A message with
+ *    an `x-death` header is exempt: the broker takes it for a dead-lettered message, which is never a duplicate.
+ * M4 A message is delayed each time that it passes the delayed exchange, and does not expire before its TTL.
+ * M5 A message is dead-lettered only for a reason that applies to it.
+ */
+import { type FieldTable, fieldToPlain, tableLookup } from '@warren/codec'
+import { retentionQueueName } from '@warren/model'
+import type { World } from '../world.ts'
+import type { Disturbances } from './disturbances.ts'
+import type { QueuePlan } from './queue-plan.ts'
+
+/** What a publisher chooses for a message. A retry repeats all of it. */
+export interface Message {
+  /** The deduplication id. */
+  readonly id: string
+  readonly queue: QueuePlan
+  readonly bodyBytes: number
+  readonly isPersistent: boolean
+  readonly priority: number
+  readonly group: string | undefined
+  readonly expirationMs: number | undefined
+  /** The `x-delay` header. */
+  readonly delayMs: number | undefined
+  /** The message is published to the delayed exchange instead of the default exchange. */
+  readonly isDelayed: boolean
+  /** The dead-lettering headers of a delivery that a consumer republishes; otherwise empty. */
+  readonly inheritedHeaders: FieldTable
+}
+
+/** One `basic.publish`. The body carries its name, `publisher:sequence`. */
+export interface Publish {
+  readonly name: string
+  readonly publisher: string
+  readonly sequence: number
+  readonly message: Message
+  readonly atMs: number
+  /** The id had been confirmed before this publish. */
+  readonly isDuplicate: boolean
+  confirmedMs: number | undefined
+  isMoved: boolean
+  isRejected: boolean
+}
+
+export class MessageLedger {
+  readonly counts = { published: 0, confirmed: 0, nacked: 0, repeated: 0, delivered: 0, deadLettered: 0, moved: 0 }
+  /** Messages to deduplicating queues whose publisher got a nack or no answer. Any publisher may retry them. */
+  readonly unconfirmed: Message[] = []
+  readonly #world: World
+  readonly #disturbances: Disturbances
+  readonly #publishes = new Map<string, Publish>()
+  readonly #confirmedIds = new Set<string>()
+  readonly #acknowledgedIds = new Set<string>()
+  readonly #owed = new Map<string, Publish>()
+
+  constructor(world: World, disturbances: Disturbances) {
+    this.#world = world
+    this.#disturbances = disturbances
+  }
+
+  /** Confirmed publishes that no consumer has acknowledged yet (M1). */
+  get owed(): readonly Publish[] {
+    return [...this.#owed.values()]
+  }
+
+  published(publisher: string, sequence: number, message: Message): Publish {
+    const name = `${publisher}:${sequence}`
+    const publish: Publish = {
+      name,
+      publisher,
+      sequence,
+      message,
+      atMs: this.#world.nowMs,
+      isDuplicate: this.#confirmedIds.has(message.id),
+      confirmedMs: undefined,
+      isMoved: false,
+      isRejected: false,
+    }
+    this.#publishes.set(name, publish)
+    this.counts.published += 1
+    if (message.id !== name) this.counts.repeated += 1
+    return publish
+  }
+
+  confirmed(publish: Publish): void {
+    const { id, isPersistent } = publish.message
+    this.counts.confirmed += 1
+    publish.confirmedMs = this.#world.nowMs
+    this.#confirmedIds.add(id)
+    const mustSurvive = isPersistent || this.#disturbances.faults === 'none'
+    if (mustSurvive && !this.#acknowledgedIds.has(id)) this.#owed.set(id, publish)
+  }
+
+  /** The broker nacked the publish, or the connection ended without an answer. */
+  failed({ message }: Publish): void {
+    this.counts.nacked += 1
+    if (message.queue.deduplication !== undefined) this.unconfirmed.push(message)
+  }
+
+  acknowledged({ message }: Publish): void {
+    this.#acknowledgedIds.add(message.id)
+    this.#owed.delete(message.id)
+  }
+
+  find(name: string): Publish {
+    return this.#publishes.get(name) ?? this.#world.fail(`nobody published ${name}`)
+  }
+
+  delivered(publish: Publish, queue: string, headers: FieldTable): void {
+    const { name, message } = publish
+    this.counts.delivered += 1
+    if (publish.isMoved) return
+    const isDeadLettered = queue !== message.queue.name
+    const reason = isDeadLettered ? deathReason(headers, message.queue.name) : undefined
+    const isDeduplicated =
+      message.queue.deduplication === 'cached' && !message.isDelayed && message.inheritedHeaders.length === 0
+    if (publish.isDuplicate && isDeduplicated) {
+      this.#world.fail(`M3: ${queue} delivered ${name}, although its id ${message.id} had been confirmed before`)
+    }
+    let earliestMs = publish.atMs + this.#delayCount(publish, queue) * (message.delayMs ?? 0)
+    if (isDeadLettered) this.counts.deadLettered += 1
+    // Inherited headers also describe deaths from before this publish.
+    if (isDeadLettered && message.inheritedHeaders.length === 0) {
+      if (!isPossibleDeath(publish, reason)) {
+        this.#world.fail(`M5: ${message.queue.name} dead-lettered ${name} as ${reason}, which does not apply to it`)
+      }
+      if (reason === 'expired') earliestMs += ttlMsOf(message)
+    }
+    if (this.#world.nowMs + this.#disturbances.clockErrorMs < earliestMs) {
+      this.#world.fail(`M4: ${queue} delivered ${name}, which is not due before ${earliestMs.toFixed(1)} ms`)
+    }
+  }
+
+  /** How often the message has passed the delayed exchange on its way to `queue`. */
+  #delayCount({ name, message }: Publish, queue: string): number {
+    let count = message.isDelayed ? 1 : 0
+    let plan = message.queue
+    while (plan.name !== queue && retentionQueueName(plan.name) !== queue) {
+      const route = plan.deadLetter ?? this.#world.fail(`M2: ${queue} delivered ${name} of ${message.queue.name}`)
+      if (route.isDelayed) count += 1
+      plan = route.target
+    }
+    return count
+  }
+}
+
+/** The reason of the most recent `x-death` entry for that queue. */
+export function deathReason(headers: FieldTable, queue: string): string | undefined {
+  const deaths = tableLookup(headers, 'x-death')
+  for (const death of deaths?.type === 'array' ? deaths.value : []) {
+    if (death.type !== 'table') continue
+    const [where, reason] = [tableLookup(death.value, 'queue'), tableLookup(death.value, 'reason')]
+    if (where !== undefined && reason !== undefined && fieldToPlain(where) === queue)
+      return String(fieldToPlain(reason))
+  }
+  return undefined
+}
+
+function ttlMsOf({ expirationMs, queue }: Message): number {
+  return Math.min(expirationMs ?? Number.POSITIVE_INFINITY, queue.ttlMs ?? Number.POSITIVE_INFINITY)
+}
+
+function isPossibleDeath({ message, isRejected }: Publish, reason: string | undefined): boolean {
+  const { limits, deliveryLimit } = message.queue
+  if (reason === 'rejected') return isRejected
+  if (reason === 'expired') return Number.isFinite(ttlMsOf(message))
+  if (reason === 'maxlen') return limits['x-overflow'] !== undefined && limits['x-overflow'] !== 'reject-publish'
+  return reason === 'delivery_limit' && deliveryLimit !== undefined
+}

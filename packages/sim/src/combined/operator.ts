@@ -1,0 +1,146 @@
+/** Declares the queues of a combined run, then moves leaders, drains nodes, changes queues in place and moves messages. */
+import type { SeenMessage } from '@warren/broker'
+import { copyBody, EMPTY_TABLE, plainToTable, readContentHeaders } from '@warren/codec'
+import { assert, type ExchangeName, type NodeId, type PolicyName, type RoutingKey } from '@warren/kernel'
+import type { Command, QueueRecord } from '@warren/model'
+import { idOf } from '../mirror/checks/message-copy.ts'
+import type { MirrorCluster } from '../mirror/mirror-cluster.ts'
+import type { ClientContext } from './client-context.ts'
+import { DELAYED_EXCHANGE, type QueuePlan, queueArguments, VHOST } from './queue-plan.ts'
+
+const MOVED_AT_ONCE = 8
+
+export class Operator {
+  readonly #cluster: MirrorCluster
+  readonly #context: ClientContext
+  readonly #gapMsMax: number
+  #isStopped = false
+
+  constructor(cluster: MirrorCluster, context: ClientContext) {
+    this.#cluster = cluster
+    this.#context = context
+    this.#gapMsMax = context.world.pick([300, 800, 2_500]) ?? 0
+  }
+
+  declare(): void {
+    const { world, plans } = this.#context
+    const common = { vhost: VHOST, durable: true, autoDelete: false }
+    const delayed = { type: 'x-delayed-message', arguments: plainToTable({ 'x-delayed-type': 'direct' }) }
+    this.#decide({ kind: 'declareExchange', ...common, name: DELAYED_EXCHANGE, internal: false, ...delayed })
+    for (const plan of plans) {
+      const { name } = plan
+      const declared = queueArguments(plan, plan.type, false)
+      world.note('declare', name, declared)
+      if (world.chance(0.85)) this.#setMirrors(plan)
+      this.#decide({
+        kind: 'declareQueue',
+        ...common,
+        name,
+        exclusive: false,
+        serverNamed: false,
+        arguments: plainToTable(declared),
+        leader: this.#pickNode(),
+        mirrors: [],
+      })
+      assert(this.#cluster.consensus.truth.queue(VHOST, name) !== undefined, 'the planned arguments are valid')
+      this.#decide({
+        kind: 'bind',
+        vhost: VHOST,
+        source: DELAYED_EXCHANGE,
+        routingKey: `${name}` as RoutingKey,
+        arguments: EMPTY_TABLE,
+        destination: { kind: 'queue', name },
+      })
+    }
+  }
+
+  begin(): void {
+    const { world } = this.#context
+    world.schedule(world.between(0, this.#gapMsMax), () => {
+      if (this.#isStopped) return
+      this.#act()
+      this.begin()
+    })
+  }
+
+  stop(): void {
+    this.#isStopped = true
+  }
+
+  #act(): void {
+    const { world, plans } = this.#context
+    const plan = world.pick(plans) as QueuePlan // There is a queue.
+    const record = this.#cluster.consensus.truth.queue(VHOST, plan.name) ?? world.fail(`${plan.name} is gone`)
+    const isSpread = record.settings.groupKey !== undefined
+    const isQuorum = record.settings.type === 'quorum'
+    const choice = world.random.below(100)
+    if (plan.ordering === 'spread' && world.chance(0.4)) this.#change(plan, record, isQuorum, !isSpread)
+    else if (choice < 35) this.#decide({ kind: 'transferLeader', uid: record.uid, to: this.#pickNode() })
+    else if (choice < 45) this.#drainOrRevive()
+    else if (choice < 55) this.#setMirrors(plan)
+    else if (choice < 65) this.#change(plan, record, !isQuorum, isSpread)
+    else this.#moveBack(plan, record)
+  }
+
+  /** The metadata refuses a combination that the new type does not support. */
+  #change(plan: QueuePlan, { uid, name }: QueueRecord, isQuorum: boolean, isSpread: boolean): void {
+    const declared = plainToTable(queueArguments(plan, isQuorum ? 'quorum' : 'classic', isSpread))
+    this.#context.world.note('change', name, { isQuorum, isSpread })
+    this.#decide({ kind: 'changeQueue', uid, name, arguments: declared, forgets: false })
+  }
+
+  #drainOrRevive(): void {
+    const member = this.#cluster.consensus.truth.member(this.#pickNode())
+    if (member === undefined) return
+    this.#decide({
+      kind: 'setDraining',
+      node: member.id,
+      incarnation: member.incarnation,
+      isDraining: !member.isDraining,
+    })
+  }
+
+  #setMirrors({ name }: QueuePlan): void {
+    const replicas = this.#context.world.chance(0.6) ? { 'ha-mode': 'all' } : { 'ha-mode': 'exactly', 'ha-params': 2 }
+    this.#decide({
+      kind: 'setPolicy',
+      vhost: VHOST,
+      name: `${name}` as PolicyName,
+      pattern: `^${name}$`,
+      applyTo: 'queues',
+      definition: JSON.stringify({ ...replicas, 'ha-sync-mode': 'automatic' }),
+      priority: 0,
+    })
+  }
+
+  /** As `move_messages` does, sends dead-lettered messages back to the queue that they were published to. */
+  #moveBack(plan: QueuePlan, { uid, leader }: QueueRecord): void {
+    const { world, ledger } = this.#context
+    const node = this.#cluster.nodes.get(leader)
+    const pump = node?.isHealthy === true ? node.application?.directory.localQueue(uid)?.pump : undefined
+    if (pump === undefined) return
+    const targetOf = ({ source, contentStart, contentEnd }: SeenMessage) => {
+      const publish = ledger.find(idOf(copyBody(source, contentStart, contentEnd)))
+      const headers = readContentHeaders(source, contentStart)
+      const { queue } = publish.message
+      if (queue === plan || !headers.ok) return undefined
+      world.note('move', publish.name, plan.name, queue.name)
+      publish.isMoved = true
+      ledger.counts.moved += 1
+      const kept = headers.value.filter(({ name }) => name !== 'x-moved')
+      const moved = plainToTable({ 'x-moved': [{ queue: plan.name }] })
+      return { exchange: '' as ExchangeName, routingKey: queue.name, extraKeys: [], headers: [...kept, ...moved] }
+    }
+    for (const index of pump.look().near(0, false, MOVED_AT_ONCE)) {
+      if (pump.mover.hasRoom()) pump.mover.move({ index, isCopy: false, targetOf, done: () => {} })
+    }
+  }
+
+  #pickNode(): NodeId {
+    return this.#context.world.pick([...this.#cluster.nodes.keys()]) as NodeId // There are at least two nodes.
+  }
+
+  #decide(command: Command): void {
+    this.#cluster.consensus.decide(command)
+  }
+}

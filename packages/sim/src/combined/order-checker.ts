@@ -1,0 +1,214 @@
+/**
+ * Checks each delivery against the ordering guarantees. A stream is the messages of one publisher to one queue with the same
+ * priority, and with the same group where the queue has groups.
+ *
+ * O1 A consumer receives the messages of a stream in publish order, unless they are marked as redelivered.
+ * O2 With a single active consumer or groups, O1 also covers redelivered messages that the consumer has not had before:
+ *    what a departed consumer held comes before the rest.
+ * O3 A group is at one consumer at a time. A consumer whose node is cut off from the leader is exempt.
+ * O4 A consumer never holds more messages than its prefetch limit.
+ * O5 A requeued message is not delivered before its retry delay ends.
+ * O6 A message that was waiting when the consumer subscribed is not overtaken by one of lower priority.
+ * O7 Messages that a wait queue dead-letters for one reason keep their order, also when the target queue is full.
+ * O8 A message that was delivered before is marked as redelivered.
+ */
+import type { FieldTable } from '@warren/codec'
+import type { World } from '../world.ts'
+import type { Disturbances } from './disturbances.ts'
+import { deathReason, type Publish } from './message-ledger.ts'
+import type { QueuePlan } from './queue-plan.ts'
+
+/** A leader change or a requeue is known on every healthy replica after this long. */
+const PROPAGATION_MS = 100
+
+export type Outcome = 'ack' | 'reject' | 'requeue'
+
+/** One `basic.consume`. */
+export class Subscription {
+  readonly tag: string
+  readonly queue: string
+  /** Undefined for a queue of retained messages. */
+  readonly plan: QueuePlan | undefined
+  readonly prefetch: number
+  readonly sinceMs: number
+  readonly held = new Set<Delivery>()
+  readonly received = new Set<Publish>()
+  readonly lastOfStream = new Map<string, Publish>()
+  lowestPriority = Number.POSITIVE_INFINITY
+  isCancelled = false
+
+  constructor(options: Pick<Subscription, 'tag' | 'queue' | 'plan' | 'prefetch' | 'sinceMs'>) {
+    this.tag = options.tag
+    this.queue = options.queue
+    this.plan = options.plan
+    this.prefetch = options.prefetch
+    this.sinceMs = options.sinceMs
+  }
+}
+
+export interface Delivery {
+  readonly subscription: Subscription
+  readonly publish: Publish
+  readonly headers: FieldTable
+  readonly isRedelivered: boolean
+  readonly atMs: number
+}
+
+/** What consumers have done with a message in the queue that it was published to. */
+interface History {
+  /** A consumer acknowledged or rejected it. It comes back only if a failure loses the settlement. */
+  isSettled: boolean
+  /** A single active consumer was cancelled while it held the message. As in RabbitMQ, its successor does not wait. */
+  isAbandoned: boolean
+  requeue: { readonly deliveredMs: number; readonly atMs: number } | undefined
+}
+
+export class OrderChecker {
+  /** How often the less common checks applied, to show that a run reaches them. */
+  readonly counts = { inherited: 0, groupChecks: 0, retryChecks: 0, deadLetterOrder: 0 }
+  readonly #world: World
+  readonly #disturbances: Disturbances
+  readonly #histories = new Map<Publish, History>()
+  readonly #subscriptions = new Set<Subscription>()
+
+  constructor(world: World, disturbances: Disturbances) {
+    this.#world = world
+    this.#disturbances = disturbances
+  }
+
+  delivered(delivery: Delivery): void {
+    const { subscription, publish } = delivery
+    const { tag, plan, held, prefetch } = subscription
+    this.#subscriptions.add(subscription)
+    if (prefetch > 0 && held.size >= prefetch) {
+      this.#world.fail(`O4: ${tag} received ${publish.name} beyond its prefetch limit of ${prefetch}`)
+    }
+    if (plan !== undefined) this.#checkGroup(delivery, plan)
+    if (plan !== undefined && !publish.isMoved && !publish.message.isDelayed) {
+      if (publish.message.queue === plan) this.#checkOriginal(delivery, plan)
+      else this.#checkDeadLetterOrder(delivery, plan)
+    }
+    held.add(delivery)
+    subscription.received.add(publish)
+    if (subscription.isCancelled) this.cancelled(subscription)
+  }
+
+  settled(delivery: Delivery, outcome: Outcome): void {
+    delivery.subscription.held.delete(delivery)
+    const history = this.#historyOf(delivery)
+    if (history === undefined) return
+    if (outcome === 'requeue') history.requeue = { deliveredMs: delivery.atMs, atMs: this.#world.nowMs }
+    else history.isSettled = true
+  }
+
+  /** The consumer is cancelled, but its channel stays open and keeps the unacknowledged messages. */
+  cancelled(subscription: Subscription): void {
+    subscription.isCancelled = true
+    if (subscription.plan?.ordering === 'groups') return
+    for (const delivery of subscription.held) {
+      const history = this.#historyOf(delivery)
+      if (history !== undefined) history.isAbandoned = true
+    }
+  }
+
+  /** The consumer's channel is closed, or its node is down. */
+  closed(subscription: Subscription): void {
+    this.#subscriptions.delete(subscription)
+  }
+
+  #historyOf({ publish, subscription }: Delivery): History | undefined {
+    return publish.message.queue === subscription.plan ? this.#histories.get(publish) : undefined
+  }
+
+  #checkOriginal(delivery: Delivery, plan: QueuePlan): void {
+    const { subscription, publish, isRedelivered } = delivery
+    const history = this.#histories.get(publish)
+    if (history === undefined) {
+      this.#histories.set(publish, { isSettled: false, isAbandoned: false, requeue: undefined })
+    } else {
+      this.#checkRetryDelay(delivery, plan, history)
+      if (!isRedelivered && !this.#disturbances.mayBePartitioned) {
+        this.#world.fail(`O8: ${subscription.tag} received ${publish.name} unmarked, but it was delivered before`)
+      }
+    }
+    if (subscription.received.has(publish)) return
+    this.#checkPriority(delivery, plan)
+    // A retry delay holds back the rest of a group, but not the rest of a queue.
+    const isStrict = plan.ordering === 'groups' || (plan.ordering !== 'none' && plan.retryDelayMs === undefined)
+    if (isRedelivered && (!isStrict || history?.isSettled === true || history?.isAbandoned === true)) return
+    if (isRedelivered) this.counts.inherited += 1
+    this.#checkStream(isRedelivered ? 'O2' : 'O1', delivery, [plan], '')
+  }
+
+  /** `path` lists the queues that the message has been in. Each of them may order by priority or by group. */
+  #checkStream(rule: string, { subscription, publish }: Delivery, path: readonly QueuePlan[], reason: string): void {
+    const { publisher, sequence, message } = publish
+    const hasGroups = path.some(({ ordering }) => ordering === 'groups' || ordering === 'spread')
+    if (hasGroups && message.group === undefined) return
+    const priorities = path.map((plan) => priorityIn(plan, publish))
+    const stream = [publisher, message.queue.name, reason, ...priorities, hasGroups ? message.group : ''].join('/')
+    const last = subscription.lastOfStream.get(stream)
+    if (last !== undefined && last.sequence > sequence) {
+      this.#world.fail(
+        `${rule}: ${subscription.tag} received ${publish.name} after ${last.name} from ${subscription.queue}`,
+      )
+    }
+    subscription.lastOfStream.set(stream, publish)
+  }
+
+  #checkGroup({ subscription, publish }: Delivery, plan: QueuePlan): void {
+    const { group } = publish.message
+    if (this.#disturbances.mayBePartitioned) return
+    if (group === undefined || (plan.ordering !== 'groups' && plan.ordering !== 'spread')) return
+    for (const other of this.#subscriptions) {
+      if (other === subscription || other.plan !== plan || (other.isCancelled && plan.ordering === 'spread')) continue
+      this.counts.groupChecks += 1
+      for (const held of other.held) {
+        if (held.publish.message.group !== group) continue
+        const conflict = `${other.tag} holds ${held.publish.name} of the same group`
+        this.#world.fail(`O3: ${subscription.tag} received ${publish.name} from ${plan.name} while ${conflict}`)
+      }
+    }
+  }
+
+  /** A requeue that coincides with a failure or a leader change may never reach the leader. */
+  #checkRetryDelay({ subscription, publish, atMs }: Delivery, plan: QueuePlan, history: History): void {
+    const { requeue } = history
+    history.requeue = undefined
+    if (requeue === undefined || plan.retryDelayMs === undefined) return
+    const disturbances = this.#disturbances
+    if (!disturbances.isStable(plan.name, requeue.deliveredMs - PROPAGATION_MS, requeue.atMs + PROPAGATION_MS)) return
+    this.counts.retryChecks += 1
+    if (atMs + disturbances.clockErrorMs >= requeue.atMs + plan.retryDelayMs) return
+    const delay = `${(atMs - requeue.atMs).toFixed(0)} ms into its retry delay of ${plan.retryDelayMs} ms`
+    this.#world.fail(`O5: ${subscription.tag} received ${publish.name} ${delay}`)
+  }
+
+  #checkPriority({ subscription, publish, isRedelivered }: Delivery, plan: QueuePlan): void {
+    const priority = priorityIn(plan, publish)
+    const wasWaiting = !isRedelivered && (publish.confirmedMs ?? Number.POSITIVE_INFINITY) < subscription.sinceMs
+    if (wasWaiting && priority > subscription.lowestPriority) {
+      const order = `of priority ${priority} after a message of priority ${subscription.lowestPriority}`
+      this.#world.fail(`O6: ${subscription.tag} received ${publish.name} ${order}`)
+    }
+    subscription.lowestPriority = Math.min(subscription.lowestPriority, priority)
+  }
+
+  /** Dead-lettering is at least once: after a failure or a leader change, a second copy may follow later messages. */
+  #checkDeadLetterOrder(delivery: Delivery, plan: QueuePlan): void {
+    const { publish, headers, isRedelivered, atMs } = delivery
+    const { queue: source, expirationMs, inheritedHeaders } = publish.message
+    if (source.hasConsumers || source.deadLetter?.target !== plan || source.deadLetter.isDelayed) return
+    if (isRedelivered || expirationMs !== undefined || inheritedHeaders.length > 0) return
+    if (![source, plan].every(({ name }) => this.#disturbances.isStable(name, publish.atMs - PROPAGATION_MS, atMs)))
+      return
+    // A queue that refuses a publish dead-letters it at once, ahead of older messages.
+    if (publish.confirmedMs === undefined) return
+    this.counts.deadLetterOrder += 1
+    this.#checkStream('O7', delivery, [source, plan], deathReason(headers, source.name) ?? '')
+  }
+}
+
+function priorityIn({ priorityMax }: QueuePlan, { message }: Publish): number {
+  return Math.min(message.priority, priorityMax ?? 0)
+}

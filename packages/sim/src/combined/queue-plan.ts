@@ -1,0 +1,114 @@
+/**
+ * The queues of one run, each with a random combination of features.
+ *
+ * A queue that can drop a message either dead-letters it to a later queue of the list or retains it. There is no dead-letter
+ * cycle and no silent drop, so every confirmed message must reach a consumer.
+ */
+import type { PlainTable } from '@warren/codec'
+import type { ExchangeName, QueueName, VhostName } from '@warren/kernel'
+import type { World } from '../world.ts'
+
+export const VHOST = '/' as VhostName
+/** A delayed-message exchange, bound to each queue by the queue's name. */
+export const DELAYED_EXCHANGE = 'delayed' as ExchangeName
+export const GROUP_HEADER = 'group'
+/** Byte limits are above this size, because a dead-lettered message that can never fit its target is dropped. */
+export const BODY_BYTES_MAX = 3_000
+/** Longer than any run. */
+const FOREVER_MS = 3_600_000
+
+/** `spread` starts with a single active consumer; the operator switches it to message groups and back. */
+export type Ordering = 'none' | 'singleActive' | 'groups' | 'spread'
+
+export interface DeadLetterRoute {
+  readonly target: QueuePlan
+  /** Dead-lettered messages pass through the delayed exchange. */
+  readonly isDelayed: boolean
+}
+
+export interface QueuePlan {
+  readonly name: QueueName
+  /** The type at declaration; the operator may change it. */
+  readonly type: 'classic' | 'quorum'
+  readonly ordering: Ordering
+  readonly priorityMax: number | undefined
+  readonly ttlMs: number | undefined
+  /** `x-max-length` or `x-max-length-bytes`, with `x-overflow`. */
+  readonly limits: PlainTable
+  readonly deliveryLimit: number | undefined
+  readonly retryDelayMs: number | undefined
+  /** `whileQueued` forgets an id with its message; `cached` remembers it for the whole run. */
+  readonly deduplication: 'whileQueued' | 'cached' | undefined
+  readonly deadLetter: DeadLetterRoute | undefined
+  readonly retainsDropped: boolean
+  /** False for a wait queue, which gets its first consumer when the run drains the queues. */
+  readonly hasConsumers: boolean
+}
+
+export function drawQueuePlans(world: World): readonly QueuePlan[] {
+  const plans: QueuePlan[] = []
+  for (let number = world.random.below(4); number >= 0; number -= 1) {
+    plans.unshift(drawQueuePlan(world, `q${number}` as QueueName, plans))
+  }
+  return plans
+}
+
+function drawQueuePlan(world: World, name: QueueName, later: readonly QueuePlan[]): QueuePlan {
+  const maybe = <Value>(chance: number, value: Value): Value | undefined => (world.chance(chance) ? value : undefined)
+  const target = maybe(0.8, world.chance(0.7) ? later[0] : world.pick(later))
+  const retainsDropped = target === undefined && world.chance(0.4)
+  const mayDrop = target !== undefined || retainsDropped
+  const isWaitQueue = target !== undefined && world.chance(0.35)
+  const type = world.chance(0.45) ? 'quorum' : 'classic'
+  const ordering = world.pick<Ordering>(['none', 'none', 'singleActive', 'groups', 'spread']) ?? 'none'
+  const mayHavePriorities = type === 'classic' && (ordering === 'none' || ordering === 'singleActive')
+  return {
+    name,
+    type,
+    ordering,
+    priorityMax: maybe(mayHavePriorities ? 0.4 : 0, 3),
+    ttlMs: maybe(isWaitQueue ? 0.9 : mayDrop ? 0.3 : 0, 30 + world.random.below(600)),
+    limits: maybe(0.35, drawLimits(world, mayDrop, type)) ?? {},
+    deliveryLimit: maybe(mayDrop ? 0.3 : 0, world.random.below(4)),
+    retryDelayMs: maybe(0.3, 150 + world.random.below(450)),
+    deduplication: maybe(0.4, world.chance(0.7) ? 'cached' : 'whileQueued'),
+    deadLetter: target && { target, isDelayed: world.chance(0.25) },
+    retainsDropped,
+    hasConsumers: !isWaitQueue,
+  }
+}
+
+function drawLimits(world: World, mayDrop: boolean, type: QueuePlan['type']): PlainTable {
+  const overflows = ['reject-publish']
+  if (mayDrop) overflows.push('drop-head')
+  if (mayDrop && type === 'classic') overflows.push('reject-publish-dlx')
+  const overflow = { 'x-overflow': world.pick(overflows) ?? 'reject-publish' }
+  return world.chance(0.7)
+    ? { ...overflow, 'x-max-length': 10 + world.random.below(40) }
+    : { ...overflow, 'x-max-length-bytes': BODY_BYTES_MAX + 1_000 + world.random.below(6_000) }
+}
+
+/** The arguments of the queue's declaration, or of a later change in place. */
+export function queueArguments(plan: QueuePlan, type: QueuePlan['type'], isSpread: boolean): PlainTable {
+  const { ordering, deadLetter, retryDelayMs, deduplication } = plan
+  const hasGroups = ordering === 'groups' || (ordering === 'spread' && isSpread)
+  const optional = {
+    'x-queue-type': type,
+    'x-single-active-consumer': ordering !== 'none' && !hasGroups ? true : undefined,
+    'x-message-group-key': hasGroups ? GROUP_HEADER : undefined,
+    'x-max-priority': plan.priorityMax,
+    'x-message-ttl': plan.ttlMs,
+    'x-delivery-limit': plan.deliveryLimit,
+    'x-delayed-retry-type': retryDelayMs === undefined ? undefined : 'all',
+    'x-delayed-retry-min': retryDelayMs,
+    'x-message-deduplication': deduplication === undefined ? undefined : true,
+    'x-cache-ttl': deduplication === 'cached' ? FOREVER_MS : undefined,
+    'x-dead-letter-exchange': deadLetter && (deadLetter.isDelayed ? DELAYED_EXCHANGE : ''),
+    'x-dead-letter-routing-key': deadLetter?.target.name,
+    'x-retain-dropped': plan.retainsDropped ? FOREVER_MS : undefined,
+  }
+  const given = Object.entries(optional).flatMap(([name, value]) =>
+    value === undefined ? [] : [[name, value] as const],
+  )
+  return { ...Object.fromEntries(given), ...plan.limits }
+}
