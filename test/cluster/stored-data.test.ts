@@ -130,3 +130,17 @@ test.each(STORED)('what %s kept aside of a lost history goes into its queue', as
   )
   for (const { properties } of messages) expect(properties).toMatchObject(PERSISTENT)
 })
+
+test('a data directory that 2bea9aa6 left with an undecodable Raft entry opens with everything else', async () => {
+  const opened = await openStored('2bea9aa6-malformed')
+  expect(readFileSync(opened.logFile, 'utf8')).toContain('the committed entry cannot be decoded')
+  await opened.mustCtl('add_vhost', 'later')
+  await opened.kill()
+  opened.start()
+  await opened.ready()
+  expect(await opened.mustCtl('-s', 'list_vhosts')).toContain('later')
+  expect(await opened.mustCtl('-s', 'list_users')).toContain('alice')
+  expect(await opened.mustCtl('-s', 'list_policies')).toBe('/\tlimits\t^orders\tall\t{"max-length":10}\t0\n')
+  const messages = await messagesOf(opened, { vhost: '/', name: 'orders' })
+  expect(messages.map(({ content }) => content.toString())).toEqual(['one', 'two', 'three'])
+})

@@ -46,6 +46,8 @@ function codeOf(error: DomainError): ReplyCode {
 
 function textOf(error: DomainError): string {
   switch (error.kind) {
+    case 'invalidCommand':
+      return `${error.field} ${error.problem}`
     case 'notFound':
       return `no ${entityText(error)}`
     case 'unknownExchangeType':

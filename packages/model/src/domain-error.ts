@@ -35,7 +35,15 @@ export type ArgumentDetail =
   | { readonly kind: 'invalidGroupKey'; readonly reason: string }
   | { readonly kind: 'invalidTraceRate'; readonly type: string }
 
+/** The command breaks a limit, or cannot be encoded. It was not proposed. `field` and `problem` form one sentence. */
+export interface InvalidCommand {
+  readonly kind: 'invalidCommand'
+  readonly field: string
+  readonly problem: string
+}
+
 export type DomainError =
+  | InvalidCommand
   // Existence.
   | ({ readonly kind: 'notFound' } & EntityFacts)
   | { readonly kind: 'noSuchVhost'; readonly vhost: string }

@@ -49,7 +49,7 @@ describe('feature flags', () => {
     const bytes = encodeProposal({ proposer: 'p', sequence: 1, floor: 0, command })
     expect(decodeProposal(bytes).ok).toBe(true)
     expect(decodeProposal(bytes, ['cluster_member_rename']).ok).toBe(true)
-    expect(decodeProposal(bytes, ['forced_lineage'])).toMatchObject({ ok: false, error: { kind: 'malformed' } })
+    expect(decodeProposal(bytes, ['forced_lineage'])).toMatchObject({ ok: false, error: { kind: 'unknownCommand' } })
   })
 
   test('a command of a flag waits for it; others do not', () => {

@@ -19,6 +19,7 @@ import {
 } from './metadata.arbitrary.ts'
 import { type Applied, Metadata } from './metadata.ts'
 import { proposerName } from './proposer-sessions.ts'
+import { validateCommand } from './validation/validate-command.ts'
 
 const SUPPORTED = FEATURE_FLAG_NAMES
 const start: readonly Command[] = [
@@ -82,7 +83,7 @@ describe('replication', () => {
       fc.property(fc.array(anyCommand, { maxLength: 40 }), (commands) => {
         const replica = new Metadata()
         applyAll(replica, start)
-        for (const [i, command] of commands.entries()) {
+        for (const [i, command] of commands.filter((one) => validateCommand(one).ok).entries()) {
           const expected = replica.evaluate(command)
           const generation = replica.generation
           const before = recordsOf(replica)

@@ -53,6 +53,7 @@ import type {
 import { Router } from './routing/router.ts'
 import { MetadataState, parameterKey } from './state.ts'
 import { AccessControl } from './users/access-control.ts'
+import { validateCommand } from './validation/validate-command.ts'
 
 export interface Applied {
   readonly outcome: Result<CommandOk, DomainError>
@@ -100,14 +101,17 @@ export class Metadata {
 
   /** What `command` would answer now, or undefined when it would change something and so has to be proposed. */
   evaluate(command: Command): Result<CommandOk, DomainError> | undefined {
-    const decision = decide(this.#state, command)
+    const valid = validateCommand(command)
+    if (!valid.ok) return valid
+    const decision = decide(this.#state, valid.value)
     if (!decision.ok) return decision
     return decision.kind === 'keep' ? ok(decision.value) : undefined
   }
 
   /** What setting the policy would do to the queues and exchanges that there are. O(those of its vhost). */
   previewPolicy(command: SetPolicy | SetOperatorPolicy): Result<PolicyPreview, DomainError> {
-    return previewPolicy(this.#state, command)
+    const valid = validateCommand(command)
+    return valid.ok ? previewPolicy(this.#state, command) : valid
   }
 
   snapshot(): Uint8Array {

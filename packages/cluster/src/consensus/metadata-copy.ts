@@ -2,7 +2,7 @@
  * The metadata as far as this node has applied the log, and the history that it belongs to. Who looks at it hears of each change: M4 of
  * metadata-service.ts is kept here.
  */
-import { assert, type Lineage } from '@warren/kernel'
+import { assert, type Lineage, type Log } from '@warren/kernel'
 import { type Applied, decodeProposal, FOUNDING_LINEAGE, Metadata, type Proposal } from '@warren/model'
 import type { Entry, RaftNode, Snapshot } from '@warren/raft'
 import type { EventsListener } from '../metadata-access.ts'
@@ -18,6 +18,7 @@ export interface MetadataCopyOptions {
   readonly lineage: Lineage
   /** Feature flags of this node's software; undefined: all. */
   readonly supported: readonly string[] | undefined
+  readonly log: Log
 }
 
 export interface AppliedProposal {
@@ -27,6 +28,7 @@ export interface AppliedProposal {
 
 export class MetadataCopy {
   readonly #node: RaftNode
+  readonly #log: Log
   readonly #supported: readonly string[] | undefined
   readonly #eventListeners = new Set<EventsListener>()
   readonly #restoredListeners = new Set<(metadata: Metadata) => void>()
@@ -38,9 +40,10 @@ export class MetadataCopy {
   #isWhole: boolean
   #appliedIndex: number
 
-  constructor({ node, recovery, lineage, supported }: MetadataCopyOptions) {
+  constructor({ node, recovery, lineage, supported, log }: MetadataCopyOptions) {
     const { snapshot } = recovery
     this.#node = node
+    this.#log = log
     this.#supported = supported
     this.#metadata = recovery.metadata ?? (snapshot === undefined ? new Metadata() : Metadata.restore(snapshot.state))
     this.#appliedIndex = snapshot?.index ?? 0
@@ -88,12 +91,21 @@ export class MetadataCopy {
     this.#lineage = lineage
   }
 
-  /** Undefined: the entry changes nothing, as a new leader's first one, or a change of voters. */
+  /** Undefined if the entry changes nothing: a new leader's first entry, a change of voters, or a malformed entry. */
   apply(entry: Entry): AppliedProposal | undefined {
     this.#appliedIndex = entry.index
     if (entry.data.length === 0) return undefined
     const proposal = decodeProposal(entry.data, this.#supported)
-    assert(proposal.ok, 'a committed proposal cannot be decoded')
+    if (!proposal.ok) {
+      // Newer members would apply such a command, so skipping it would make this replica diverge. Feature flags keep it
+      // out of the log. A malformed entry is malformed for every member, and all of them skip it.
+      assert(proposal.error.kind === 'malformed', 'a committed command needs a newer version of Warren')
+      this.#log.error('metadata change skipped: the committed entry cannot be decoded', {
+        index: entry.index,
+        reason: proposal.error.text,
+      })
+      return undefined
+    }
     const applied = this.#metadata.apply(entry.index, proposal.value)
     const { events } = applied
     if (events.length > 0) for (const listener of this.#eventListeners) listener(events, entry.index)

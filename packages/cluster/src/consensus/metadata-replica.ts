@@ -13,6 +13,7 @@ import {
   needsRoom,
   proposerName,
   type StartLineage,
+  validateCommand,
 } from '@warren/model'
 import type { ConfigurationChange, Entry, Message, RaftNode, Ready } from '@warren/raft'
 import type { AppliedMessage, SeenMessage } from '../control.ts'
@@ -77,7 +78,13 @@ export class MetadataReplica {
     const { self, recovery, requests, clock, timers, settings } = options
     this.#options = options
     this.node = raftNodeOf(self.id, recovery, options.random)
-    this.#copy = new MetadataCopy({ node: this.node, recovery, lineage: options.lineage, supported: self.featureFlags })
+    this.#copy = new MetadataCopy({
+      node: this.node,
+      recovery,
+      lineage: options.lineage,
+      supported: self.featureFlags,
+      log: options.log,
+    })
     this.#book = new ProposalBook({
       proposer: proposerName(self.id, self.incarnation),
       pendingMax: settings.proposalsMax,
@@ -145,12 +152,18 @@ export class MetadataReplica {
     this.#driver.wake()
   }
 
-  propose(command: Command, done: ProposeDone): void {
+  propose(given: Command, done: ProposeDone): void {
     const { clock, settings } = this.#options
     if (this.#isStopped) {
       this.#failSoon(done, STOPPING_TEXT)
       return
     }
+    const valid = validateCommand(given)
+    if (!valid.ok) {
+      this.#options.timers.soon(() => done(valid))
+      return
+    }
+    const command = valid.value
     const flag = disabledFlagOf(command, this.metadata.featureFlags)
     if (flag !== undefined) {
       this.#options.timers.soon(() => done(fail({ kind: 'featureFlagDisabled', flag })))
@@ -163,7 +176,7 @@ export class MetadataReplica {
     }
     const pending = this.#book.add(command, clock.nowMs() + settings.deadlineMs, done)
     if (pending === undefined) {
-      this.#failSoon(done, 'too many changes wait for the cluster already')
+      this.#failSoon(done, 'too many metadata changes are pending')
       return
     }
     this.#flushSoon()
@@ -214,7 +227,7 @@ export class MetadataReplica {
   barrier(done: BarrierDone): void {
     const { clock, timers, settings } = this.#options
     if (this.#isStopped || !this.#barrier.add(clock.nowMs() + settings.deadlineMs, done)) {
-      timers.soon(() => done({ kind: 'unavailable', text: 'this node takes no reads at the moment' }))
+      timers.soon(() => done({ kind: 'unavailable', text: 'this node cannot serve metadata reads at the moment' }))
       return
     }
     this.#flushSoon()

@@ -22,7 +22,7 @@ import {
   readUser,
   readVhost,
 } from './record-encoding.ts'
-import { bytesToTable, embedded, MalformedError, type Read, type WireNumber, wireInteger } from './wire.ts'
+import { bytesToTable, embedded, type Read, UnknownCommandError, type WireNumber, wireInteger } from './wire.ts'
 
 type Readers = { readonly [Kind in Command['kind']]: (command: Read<'Command'>) => Command }
 
@@ -184,7 +184,7 @@ function readPolicyNames({ name, vhost }: Read<'ClearPolicy'> | Read<'Policy'>):
 }
 
 export function readCommand(command: Read<'Command'>): Command {
-  if (command.kind === undefined) throw new MalformedError('a command of no known kind')
+  if (command.kind === undefined) throw new UnknownCommandError()
   return READERS[command.kind](command)
 }
 

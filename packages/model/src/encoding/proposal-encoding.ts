@@ -5,10 +5,11 @@ import { FEATURE_FLAG_NAMES, isReadableWith } from '../feature-flags.ts'
 import { warren } from '../generated/metadata.js'
 import { readCommand } from './command-decoding.ts'
 import { writeCommand } from './command-encoding.ts'
-import { embedded, MalformedError, wireInteger, wireReader } from './wire.ts'
+import { embedded, UnknownCommandError, wireInteger, wireReader } from './wire.ts'
 
 export interface EncodingError {
-  readonly kind: 'malformed'
+  /** `malformed` for every version of the software; `unknownCommand` only for this version and older ones. */
+  readonly kind: 'malformed' | 'unknownCommand'
   readonly text: string
 }
 
@@ -28,7 +29,7 @@ export function decodeProposal(
   try {
     const message = warren.metadata.Proposal.decode(wireReader(bytes))
     const command = readCommand(embedded<'Command'>(message.command))
-    if (!isReadableWith(command.kind, supported)) throw new MalformedError('a command of no known kind')
+    if (!isReadableWith(command.kind, supported)) throw new UnknownCommandError()
     return ok({
       proposer: message.proposer,
       sequence: wireInteger(message.sequence),
@@ -37,6 +38,7 @@ export function decodeProposal(
     })
   } catch (error) {
     // protobufjs throws for malformed bytes, as MalformedError does for malformed values: both are the input's fault.
-    return fail({ kind: 'malformed', text: error instanceof Error ? error.message : String(error) })
+    const kind = error instanceof UnknownCommandError ? 'unknownCommand' : 'malformed'
+    return fail({ kind, text: error instanceof Error ? error.message : String(error) })
   }
 }

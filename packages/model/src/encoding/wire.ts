@@ -11,6 +11,13 @@ export class MalformedError extends Error {
   override readonly name = 'MalformedError'
 }
 
+/** A well-formed command of a kind that only newer software knows. */
+export class UnknownCommandError extends MalformedError {
+  constructor() {
+    super('a command of an unknown kind')
+  }
+}
+
 type Messages = typeof warren.metadata
 /** A message as it may be written: what is left out has its default. */
 export type Written<Name extends keyof Messages> = NonNullable<ConstructorParameters<Messages[Name]>[0]>

@@ -1,8 +1,8 @@
 /** Changes the name, the type and the arguments of a queue in place, by one change of the metadata: see `changeQueue` of the model. */
 import type { Unavailable } from '@warren/cluster'
 import { type FieldTable, longstr, type PlainTable, plainToTable } from '@warren/codec'
-import { fail, type QueueName, type Result } from '@warren/kernel'
-import { type CommandOk, type DomainError, parseQueueName, type QueueRecord } from '@warren/model'
+import type { QueueName, Result } from '@warren/kernel'
+import type { CommandOk, DomainError, QueueRecord } from '@warren/model'
 import type { AppControl } from '../node/node-control.ts'
 
 /** What is left out stays as it is. */
@@ -32,9 +32,11 @@ export async function changeQueue(
   wishes: QueueWishes,
 ): Promise<Result<CommandOk, ChangeRefusal>> {
   const { name = queue.name } = wishes
-  if (!parseQueueName(name).ok) return fail({ kind: 'invalidName' })
   return await app.propose({
-    ...{ kind: 'changeQueue', uid: queue.uid, name: name as QueueName, forgets: wishes.forgets }, // Just checked.
+    kind: 'changeQueue',
+    uid: queue.uid,
+    name: name as QueueName, // Validated with the command.
+    forgets: wishes.forgets,
     arguments: changedArguments(queue, wishes),
   })
 }

@@ -127,6 +127,8 @@ export function changeRefused(error: DomainError | Unavailable, inPermissions = 
       return refused(`Virtual host '${error.vhost}' already exists`, EXIT_SOFTWARE)
     case 'invalidRegex':
       return refused(`{:invalid_regexp, '${error.pattern}', '${error.reason}'}`)
+    case 'invalidCommand':
+      return refused(domainErrorText(error).text, EXIT_BAD_DATA)
     case 'invalidPolicy':
       return refused(domainErrorText(error).text)
     case 'noSuchPolicy':

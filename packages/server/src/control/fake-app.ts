@@ -19,7 +19,14 @@ import {
   type Result,
   type UserName,
 } from '@warren/kernel'
-import { type Command, type CommandOk, type DomainError, Metadata, type QueueRecord } from '@warren/model'
+import {
+  type Command,
+  type CommandOk,
+  type DomainError,
+  Metadata,
+  type QueueRecord,
+  validateCommand,
+} from '@warren/model'
 import { type AppControl, Jobs, type LeaderStatistics, type PeerQuery, TakenMessages } from '@warren/operations'
 import type { Json } from '@warren/rpc'
 import type { CarriedReport, ShovelStatus } from '@warren/shovel'
@@ -76,7 +83,9 @@ export class FakeApp implements AppControl {
     }).outcome
   }
   async propose(command: Command): Promise<Result<CommandOk, DomainError | Unavailable>> {
-    return this.unavailable === undefined ? this.do(command) : fail(this.unavailable)
+    const valid = validateCommand(command)
+    if (!valid.ok) return valid
+    return this.unavailable === undefined ? this.do(valid.value) : fail(this.unavailable)
   }
   async barrier(): Promise<Result<void, Unavailable>> {
     return this.unavailable === undefined ? ok(undefined) : fail(this.unavailable)

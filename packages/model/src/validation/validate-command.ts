@@ -1,0 +1,67 @@
+/**
+ * The one check that every command passes before it is proposed, whichever entry point built it.
+ *
+ * V1 A command that passes is encoded without loss, and every node can decode it.
+ * V2 The result depends on the command alone. Checks that need the metadata belong to `apply/`.
+ * V3 Committed commands are never validated again, so a stricter limit does not change how an old log replays.
+ */
+import type { FieldTable } from '@warren/codec'
+import { fail, ok, type Result } from '@warren/kernel'
+import type { Command } from '../command.ts'
+import type { InvalidCommand } from '../domain-error.ts'
+import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
+import { exceededLimit, invalid } from './command-limits.ts'
+import { integerProblem, tableProblem, textProblem } from './value-problems.ts'
+
+/** Eight times the default AMQP frame size. Every node keeps a command in memory and in its Raft log. */
+const COMMAND_BYTES_MAX = 1024 * 1024
+const WRONG_TYPE = 'has a value of the wrong type'
+
+/** Returns the command in normal form: exactly as every node will decode it. Never throws. */
+export function validateCommand(given: Command): Result<Command, InvalidCommand> {
+  const decoded = encodedAndDecoded(given)
+  if (!decoded.ok) return decoded
+  const problem = exceededLimit(decoded.value)
+  return problem === undefined ? decoded : fail(problem)
+}
+
+function encodedAndDecoded(command: Command): Result<Command, InvalidCommand> {
+  const refused = (problem: string) => fail<InvalidCommand>({ kind: 'invalidCommand', field: 'the request', problem })
+  try {
+    const problem = unencodable('', command)
+    if (problem !== undefined) return fail(problem)
+    const bytes = encodeProposal({ proposer: '', sequence: 0, floor: 0, command })
+    if (bytes.length > COMMAND_BYTES_MAX && command.kind !== 'mergeDefinition') {
+      return refused(`must not be larger than ${COMMAND_BYTES_MAX} bytes, but has ${bytes.length}`)
+    }
+    const decoded = decodeProposal(bytes)
+    if (!decoded.ok) return refused(`cannot be stored: ${decoded.error.text}`)
+    return hasSameTypes(command, decoded.value.command) ? ok(decoded.value.command) : refused(WRONG_TYPE)
+  } catch (error) {
+    // An entry point has cast outside input to a type that it does not have.
+    return refused(`${WRONG_TYPE}: ${error instanceof Error ? error.message : String(error)}`)
+  }
+}
+
+/** Visits every field, so that the fields of a new command are covered without an entry here. */
+function unencodable(field: string, value: unknown): InvalidCommand | undefined {
+  if (field === 'arguments') return invalid(field, tableProblem(value as FieldTable)) // In every command that has it.
+  if (typeof value === 'string') return invalid(field, textProblem(value))
+  if (typeof value === 'number' || typeof value === 'bigint') return invalid(field, integerProblem(Number(value)))
+  if (typeof value !== 'object' || value === null) return undefined
+  for (const [key, inner] of Object.entries(value)) {
+    const problem = unencodable(Array.isArray(value) ? field : key, inner)
+    if (problem !== undefined) return problem
+  }
+  return undefined
+}
+
+/** The encoder silently converts a value of another type, a number to the empty string for example. */
+function hasSameTypes(given: unknown, decoded: unknown): boolean {
+  if (given === undefined || decoded === undefined) return true // An optional field.
+  if (typeof given !== typeof decoded || given === null) return false
+  if (typeof given !== 'object') return true
+  return Object.entries(given).every(
+    ([key, inner]) => key === 'arguments' || hasSameTypes(inner, Reflect.get(Object(decoded), key)),
+  )
+}
