@@ -62,6 +62,20 @@ test('a rate is divided among the nodes on which there are publishers', async ()
   expect([sent > 360, sent < 440, sent]).toEqual([true, true, sent])
 })
 
+test('a change of other limits does not give each node the whole rate again', async () => {
+  const cluster = await BrokerCluster.open(['a', 'b', 'c'])
+  const clients = [await publisher(cluster, 'a'), await publisher(cluster, 'b'), await publisher(cluster, 'c')]
+  await cluster.commit({ kind: 'setParameter', ...VHOST, value: '{"max-messages-per-second":300}' })
+  await flood(cluster, clients, 3_000)
+  let sent = 0
+  for (let change = 0; change < 20; change += 1) {
+    await cluster.commit({ kind: 'setParameter', ...USER, value: `{"max-channels":${100 + change}}` })
+    sent += await flood(cluster, clients, 100)
+  }
+  expect(sent).toBeGreaterThan(540)
+  expect(sent).toBeLessThan(660)
+})
+
 test("the queues that a user has declared refuse publishes once they hold as much as it may, others' do not", async () => {
   const cluster = await BrokerCluster.open(['a', 'b'])
   await cluster.addUser('ann', { configure: '.*', write: '.*', read: '.*' })

@@ -30,6 +30,8 @@ const UNLIMITED: MeterRates = {
 interface Metered {
   readonly owner: LimitOwner
   readonly meter: PublishMeter
+  /** The cluster-wide rates of which `meter` has this node's share. */
+  limits: MeterRates
   /** At the last look. */
   messages: number
   bytes: number
@@ -78,12 +80,15 @@ export class PublishMeters {
     return this.#metered.values()
   }
 
-  /** The limits have changed. */
+  /** The limit table was read again. A meter whose own limits are unchanged keeps its share of them. */
   #begin(): void {
-    for (const [key, { owner, meter }] of this.#metered) {
-      const limits = this.#limitsOf(owner)
-      if (limits === undefined) this.#metered.delete(key)
-      meter.setRates(limits ?? UNLIMITED)
+    for (const [key, metered] of this.#metered) {
+      const limits = this.#limitsOf(metered.owner) ?? UNLIMITED
+      const { messagesPerSecond, bytesPerSecond } = metered.limits
+      if (limits.messagesPerSecond === messagesPerSecond && limits.bytesPerSecond === bytesPerSecond) continue
+      if (limits === UNLIMITED) this.#metered.delete(key)
+      metered.limits = limits
+      metered.meter.setRates(limits)
     }
   }
 
@@ -95,7 +100,7 @@ export class PublishMeters {
     if (known !== undefined) return known.meter
     const meter = new PublishMeter(limits, this.#options.clock, this.#options.timers)
     const used = { messagesPerSecond: 0, bytesPerSecond: 0 }
-    this.#metered.set(key, { owner, meter, messages: 0, bytes: 0, used, hasHeldBack: false })
+    this.#metered.set(key, { owner, meter, limits, messages: 0, bytes: 0, used, hasHeldBack: false })
     this.#shareLater()
     return meter
   }
