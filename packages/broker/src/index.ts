@@ -26,6 +26,7 @@ export type { MessageMover, MoveOutcome, MoveTarget } from './moving/message-mov
 export { isAnyDelaying, publishDelayed } from './publishing/delayed-publish.ts'
 export type { ConfirmParts } from './queues/confirm-parts.ts'
 export { forgetLost, type LostMessages, lostMessages } from './queues/damage/damage-notes.ts'
+export { contentMessageId } from './queues/deduplication/message-id.ts'
 export type { FlowGate } from './queues/flow-gate.ts'
 export type { SeenFacts } from './queues/local/admission.ts'
 export { IDLE_STATISTICS, type QueueContents } from './queues/local/consumers/local-consumer.ts'

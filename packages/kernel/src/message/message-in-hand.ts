@@ -9,9 +9,11 @@ import {
   contentStartOf,
   encodeHiddenKeys,
   HEAD_ARRIVED,
+  HEAD_DEATHS_SHIFT,
   HEAD_HIDDEN_KEYS,
   HEAD_LETTER,
   HEAD_PERSISTENT,
+  HEAD_REPLACES,
   headArrival,
   headBodyBytes,
   headBytesFor,
@@ -20,6 +22,7 @@ import {
   headPriority,
   headTtlMs,
   NO_TTL,
+  RECENT_DEATHS_MAX,
   writeArrival,
   writeHead,
   writeHiddenKeys,
@@ -99,8 +102,18 @@ export class MessageInHand {
     return (this.#flags & HEAD_LETTER) !== 0
   }
 
-  markAsLetter(): void {
-    this.#flags |= HEAD_LETTER
+  /** `recentDeaths`: see `headRecentDeaths`. */
+  markAsLetter(recentDeaths = 0): void {
+    this.#flags |= HEAD_LETTER | (Math.min(recentDeaths, RECENT_DEATHS_MAX) << HEAD_DEATHS_SHIFT)
+  }
+
+  /** See `HEAD_REPLACES`. */
+  get isReplacement(): boolean {
+    return (this.#flags & HEAD_REPLACES) !== 0
+  }
+
+  markAsReplacement(): void {
+    this.#flags |= HEAD_REPLACES
   }
 
   /** Routing keys that its readers are not shown: for a publish. Its dead letters go by them too. */

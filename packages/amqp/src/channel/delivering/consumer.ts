@@ -78,6 +78,7 @@ export class Consumer implements ConsumerSink {
     }
     const tag = this.#deliveries.nextTag(this.options.noAck ? undefined : this.source, index)
     this.#deliveries.write(this.#prefix, tag, redelivered, source, contentStart, contentEnd)
+    if (!this.options.noAck) this.#deliveries.rememberId(tag, this.source.queue, source, contentStart)
     this.delivered += 1
     this.source.typeCounts?.consumed(this.options.noAck, redelivered)
     const { tap } = this.#deliveries

@@ -3,9 +3,9 @@
  * into the connection's outbox; what stays is its tag, its index in the queue's log and its source, in typed arrays.
  */
 
-import type { GotMessage, QueueHandle, SettleOutcome } from '@warren/broker'
+import { contentMessageId, type GotMessage, type QueueHandle, type SettleOutcome } from '@warren/broker'
 import { AmqpError, deliveryBytes, getOkBytes, getOkPrefix, ReplyCode, writeDelivery, writeGetOk } from '@warren/codec'
-import { assert, type LogIndex, present } from '@warren/kernel'
+import { assert, type LogIndex, present, type QueueUid } from '@warren/kernel'
 import type { Outbox } from '../../connection/flow/outbox.ts'
 import type { DeliveryCounts } from '../../delivery-counts.ts'
 import type { ChannelTap } from '../../firehose/channel-tap.ts'
@@ -26,6 +26,12 @@ export interface DeliverySource {
   isRetired: boolean
   /** Its queue leads elsewhere now, and gives the unacknowledged out again: only their end may still be told. */
   isMoved: boolean
+}
+
+/** The deduplication id of a delivered message, and the queue that remembers it. */
+export interface DeliveredId {
+  readonly uid: QueueUid
+  readonly id: string
 }
 
 export interface DeliveriesOptions {
@@ -56,6 +62,8 @@ export class Deliveries {
   readonly #getOkPrefix: Buffer
   readonly #unacked = new Unacked()
   readonly #sources: (DeliverySource | undefined)[] = []
+  /** By tag, for unacknowledged deliveries from deduplicating queues. */
+  readonly #ids = new Map<number, DeliveredId>()
   #lastTag = 0
   #globalPrefetch = 0
   /** Unacknowledged deliveries of consumers: what the global prefetch counts. */
@@ -162,6 +170,16 @@ export class Deliveries {
     return this.#lastTag
   }
 
+  /** Hot. Remembers the id of a delivery from a deduplicating queue: a transaction may replace the message. */
+  rememberId(tag: number, { record }: QueueHandle, source: Buffer, start: number): void {
+    const id = record.settings.deduplication === undefined ? undefined : contentMessageId(source, start)
+    if (id !== undefined) this.#ids.set(tag, { uid: record.uid, id })
+  }
+
+  idOf(tag: number): DeliveredId | undefined {
+    return this.#ids.get(tag)
+  }
+
   /** Writes basic.deliver with its content. */
   write(prefix: Buffer, tag: number, redelivered: boolean, source: Buffer, start: number, end: number): void {
     if (redelivered) this.redelivered += 1
@@ -182,6 +200,7 @@ export class Deliveries {
     const tag = this.nextTag(noAck ? undefined : this.#getSource(queue), message.index)
     const { source, contentStart: start, contentEnd: end, redelivered, remaining } = message
     if (redelivered) this.redelivered += 1
+    if (!noAck) this.rememberId(tag, queue, source, start)
     this.#typeCounts(queue)?.answered(noAck, redelivered)
     if (this.tap.isOn) this.tap.delivered(queue, redelivered, source, start, end)
     const outbox = this.#outbox
@@ -246,6 +265,7 @@ export class Deliveries {
     this.#givenBack += unacked.count
     this.#consumed = 0
     unacked.clear()
+    this.#ids.clear()
     for (const source of this.#sources) if (source !== undefined) source.unacked = 0
     for (const [queue, indexes] of returned) queue.takeBack(indexes)
   }
@@ -287,6 +307,7 @@ export class Deliveries {
     const unacked = this.#unacked
     const slot = unacked.sourceAt(place)
     const index = unacked.indexAt(place) as LogIndex // `nextTag` was given a LogIndex.
+    if (this.#ids.size > 0) this.#ids.delete(unacked.tagAt(place))
     unacked.remove(place)
     const source = present(this.#sources[slot], 'an unacknowledged delivery has a source')
     source.unacked -= 1

@@ -5,9 +5,16 @@
  * is atomic only when one queue is involved.
  */
 
-import { type ConfirmParts, isNoneUp, publishDelayed, type QueueHandle, type SettleOutcome } from '@warren/broker'
+import {
+  type ConfirmParts,
+  contentMessageId,
+  isNoneUp,
+  publishDelayed,
+  type QueueHandle,
+  type SettleOutcome,
+} from '@warren/broker'
 import { AmqpError, ReplyCode } from '@warren/codec'
-import { MessageInHand } from '@warren/kernel'
+import { contentStartOf, MessageInHand, NO_TTL } from '@warren/kernel'
 import type { ChannelScope } from '../channel-scope.ts'
 import { writeReturn } from './message-return.ts'
 
@@ -17,6 +24,8 @@ interface HeldPublish {
   readonly record: Buffer
   /** From the commit on; `NO_TTL` where no exchange delays it. */
   readonly delayMs: number
+  /** The transaction also settles the message with the same deduplication id in each of `targets`. */
+  readonly isReplacement?: true
 }
 
 interface HeldSettlement {
@@ -75,7 +84,7 @@ export class Transaction {
       this.rollback()
       throw incomplete()
     }
-    const publishes = this.#publishes
+    const publishes = this.#withReplacements()
     const settlements = this.#settlements
     this.rollback()
     const { host, broker, deliveries, number } = this.#scope
@@ -84,6 +93,7 @@ export class Transaction {
     publishes.forEach((publish, index) => {
       const { record } = publish
       message.read(record, 0, record.length)
+      if (publish.isReplacement) message.markAsReplacement()
       const targets = this.#current(publish.targets)
       if (publish.isMandatory && isNoneUp(targets)) {
         writeReturn(host.outbox, number, host.frameBytesMax, record, message.contentStart, record.length)
@@ -110,6 +120,29 @@ export class Transaction {
     for (const tag of deliveries.outstandingTags(0, true)) {
       if (!this.#settledTags.has(tag)) deliveries.settle(tag, false, 'release')
     }
+  }
+
+  /**
+   * A commit publishes before it settles, so a deduplicating queue still has the id of a message that the transaction
+   * removes. A publish with that id is split off for that queue and marked, or the queue would lose both messages.
+   */
+  #withReplacements(): readonly HeldPublish[] {
+    const removed = new Set<string>()
+    for (const { tag, outcome } of this.#settlements) {
+      const delivered = outcome === 'ack' || outcome === 'discard' ? this.#scope.deliveries.idOf(tag) : undefined
+      if (delivered !== undefined) removed.add(`${delivered.uid} ${delivered.id}`)
+    }
+    if (removed.size === 0) return this.#publishes
+    return this.#publishes.flatMap((publish): readonly HeldPublish[] => {
+      const id = contentMessageId(publish.record, contentStartOf(publish.record, 0))
+      const replaced = publish.targets.filter(({ record }) => id !== undefined && removed.delete(`${record.uid} ${id}`))
+      if (replaced.length === 0) return [publish]
+      const others = publish.targets.filter((target) => !replaced.includes(target))
+      return [
+        { ...publish, targets: replaced, delayMs: NO_TTL, isReplacement: true },
+        { ...publish, targets: others, isMandatory: false },
+      ]
+    })
   }
 
   /** Since the publish some may lead elsewhere, or be deleted. */

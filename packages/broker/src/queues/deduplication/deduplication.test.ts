@@ -133,6 +133,15 @@ test('what has died, or was moved here, is no duplicate of itself', async () => 
   expect(await drain()).toBe('a b c')
 })
 
+test('a message that was dead-lettered or moved into the queue keeps its duplicates out', async () => {
+  const { publish, drain } = await open()
+  publish('dead', 'x', { headers: { 'x-death': [] } })
+  publish('moved', 'y', { headers: { 'x-moved': [] } })
+  publish('duplicate', 'x')
+  publish('duplicate', 'y')
+  expect(await drain()).toBe('dead moved')
+})
+
 test('long ids, and those that are no text, are told from each other', async () => {
   const { publish, drain } = await open()
   const long = 'x'.repeat(5000)

@@ -8,7 +8,7 @@ import type { DeduplicationSettings, QueueRecord } from '@warren/model'
 import type { TurnTime } from '../../message/turn-time.ts'
 import type { DeduplicatingExchanges, ExchangesOnTheWay } from './deduplicating-exchanges.ts'
 import type { IdBudget } from './id-budget.ts'
-import { idTtlMs, messageId } from './message-id.ts'
+import { idTtlMs, isDeadLetteredOrMoved, messageId } from './message-id.ts'
 import { FOR_EVER, type SeeingQueue, type SeenBefore, SeenIds, seenNotes } from './seen-ids.ts'
 
 export interface DeduplicatingQueue extends SeeingQueue {
@@ -82,7 +82,9 @@ export class Deduplication {
     if (exchange?.deduplication !== undefined)
       this.#takers.push({ ids: this.#idsOf(String(exchange.declaredAt)), settings: exchange.deduplication })
     const { wallMs } = this.#around.time
-    if (this.#takers.some(({ ids }) => ids.has(id, wallMs))) {
+    // An exempt message still records its id, so that it keeps later duplicates out.
+    const isExempt = message.isReplacement || isDeadLetteredOrMoved(headers.value)
+    if (!isExempt && this.#takers.some(({ ids }) => ids.has(id, wallMs))) {
       this.#takers.length = 0
       this.duplicates += 1
       return true

@@ -47,3 +47,70 @@ test.each([
   for (const id of ['one', 'two', 'three', 'four']) expect(await publish(late, id)).toBe('basic.ack')
   expect((await late.call(1, queueDeclare('q', { passive: true }))).method).toMatchObject({ messageCount: 4 })
 })
+
+/** Queue `q` on `a` with a mirror on `b`. The lane breaks while `lost` is under way, and a new stream begins. */
+async function reopenedWithoutMessage(): Promise<BrokerCluster> {
+  const cluster = await BrokerCluster.open([a, b, c])
+  const declared = plainToTable({ 'x-message-deduplication': true, 'x-cache-ttl': 600_000 })
+  await cluster.commit({
+    kind: 'declareQueue',
+    ...QUEUE,
+    serverNamed: false,
+    leader: a,
+    mirrors: [b],
+    arguments: declared,
+  })
+  const client = await clientOf(cluster, a)
+  expect(await publish(client, 'earlier')).toBe('basic.ack')
+  cluster.network.break(a, b)
+  expect(await publish(client, 'lost')).toBe('')
+  cluster.network.connect(a, b)
+  const [record] = cluster.node(b).metadata.metadata.queues(QUEUE.vhost)
+  const replica = record && cluster.node(b).broker.directory.replica(record.uid)
+  const stream = replica?.stream
+  while (replica?.stream === stream) await cluster.step()
+  cluster.network.port(a).hold(b)
+  expect(replica?.size).toBe(1)
+  return cluster
+}
+
+test.each([
+  ['before', false],
+  ['after', true],
+])('a retry is in the queue once if the mirror is promoted %s it has the message', async (_name, isFilled) => {
+  const cluster = await reopenedWithoutMessage()
+  if (isFilled) cluster.network.port(a).release(b)
+  await cluster.quiet()
+  for (const node of [b, c]) cluster.network.break(a, node)
+  cluster.node(a).metadata.isLagging = true
+  await cluster.commit({ kind: 'nodeDown', node: a, incarnation: 1 as Incarnation })
+  const client = await clientOf(cluster, b)
+  for (const id of ['earlier', 'lost']) expect(await publish(client, id)).toBe('basic.ack')
+  expect((await client.call(1, queueDeclare('q', { passive: true }))).method).toMatchObject({ messageCount: 2 })
+})
+
+test.each([a, b, c])('a transaction at %s replaces the message that it acknowledges', async (node) => {
+  const cluster = await BrokerCluster.open([a, b, c])
+  const declared = plainToTable({ 'x-message-deduplication': true })
+  await cluster.commit({
+    kind: 'declareQueue',
+    ...QUEUE,
+    serverNamed: false,
+    leader: a,
+    mirrors: [b],
+    arguments: declared,
+  })
+  const publisher = await clientOf(cluster, a)
+  for (const id of ['one', 'two']) await publish(publisher, id)
+  const client = await cluster.open(node)
+  await client.channel(1)
+  const get = async () => String((await client.call(1, { kind: 'basic.get', queue: 'q', noAck: false })).body)
+  expect(await get()).toBe('one')
+  await client.call(1, { kind: 'tx.select' })
+  client.send(1, { kind: 'basic.ack', deliveryTag: 1, multiple: false })
+  for (const id of ['one', 'one', 'two']) {
+    client.publish(1, 'q', `new ${id}`, { properties: { headers: plainToTable({ 'x-deduplication-header': id }) } })
+  }
+  expect((await client.call(1, { kind: 'tx.commit' })).method.kind).toBe('tx.commit-ok')
+  expect([await get(), await get(), await get()]).toEqual(['two', 'new one', ''])
+})

@@ -1,5 +1,5 @@
 /** The id by which a message is told from others, as the headers of RabbitMQ's deduplication plugin have it. */
-import { type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
+import { type FieldTable, type FieldValue, fieldInteger, readContentHeaders, tableLookup } from '@warren/codec'
 import { positiveInteger } from '@warren/model'
 
 const ID = 'x-deduplication-header'
@@ -7,21 +7,22 @@ const TTL = 'x-cache-ttl'
 /** Longer ones are remembered by a fingerprint. */
 const ID_LENGTH_MAX = 64
 
-/**
- * Undefined for a message without one. One that has been in a queue and was dead-lettered, or moved by an operator, is no duplicate of itself:
- * it goes on, whatever its id.
- */
+/** Undefined for a message without an id. */
 export function messageId(headers: FieldTable): string | undefined {
   const value = tableLookup(headers, ID)
-  if (
-    value === undefined ||
-    tableLookup(headers, 'x-death') !== undefined ||
-    tableLookup(headers, 'x-moved') !== undefined
-  ) {
-    return undefined
-  }
-  const text = idText(value)
+  const text = value === undefined ? undefined : idText(value)
   return text === undefined || text.length <= ID_LENGTH_MAX ? text : `#${fingerprint(text)}`
+}
+
+/** As `messageId`, of the content (wire form) that begins at `start`. */
+export function contentMessageId(source: Buffer, start: number): string | undefined {
+  const headers = readContentHeaders(source, start)
+  return headers.ok ? messageId(headers.value) : undefined
+}
+
+/** A dead-lettered or moved message is not a duplicate of itself, so a queue accepts it whatever its id. */
+export function isDeadLetteredOrMoved(headers: FieldTable): boolean {
+  return tableLookup(headers, 'x-death') !== undefined || tableLookup(headers, 'x-moved') !== undefined
 }
 
 /** For how many milliseconds the message itself wants its id to be remembered. */

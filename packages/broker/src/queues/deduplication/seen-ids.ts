@@ -4,7 +4,8 @@
  *
  * S1 The note of an id stands in front of its message, in the log and in the stream to mirrors. So a message is never there without its id. An
  *    id may be there without its message, where the end of a log or a stream was lost: its index is beyond the last one there, and it is void.
- *    What a mirror is told when its stream begins it may know by the id alone: that is `sure`, whatever its index.
+ *    The ids that a mirror receives when its stream begins are `sure`: valid whatever their index, because their messages may have been
+ *    consumed long ago. The mirror stores a sure id of a live message only after that message (`WithheldIds`).
  * S2 An id is as durable as its message: that of a transient one is void after a restart, as the message is gone.
  * S3 There are as many notes as ids at the most: a new id takes the place of one that is over, or of the oldest once there is no room.
  * S4 After a purge an id stands for a message that is still there, and for nothing else: one note says up to which index.
@@ -190,6 +191,16 @@ export function seenNotes(queue: SeeingQueue): ReadonlyMap<string, readonly Seen
 export function sureNote(note: Note): Note {
   const [key, text] = note
   return !key.startsWith(PREFIX) || text.startsWith(SURE) ? note : [key, SURE + text]
+}
+
+/** Undefined for a note that is not an id. */
+export function seenIdOf([key, text]: Note): SeenId | undefined {
+  return key.startsWith(PREFIX) && text !== '' ? readSeen(text) : undefined
+}
+
+/** The keys of the ids that a restart invalidates (S2). */
+export function transientIdKeys(notes: SeeingQueue['notes']): readonly string[] {
+  return notes.startingWith(PREFIX).flatMap(([key, text]) => (readSeen(text).isTransient ? [key] : []))
 }
 
 function readSeen(text: string): SeenId & { readonly isSure: boolean } {

@@ -9,6 +9,7 @@
  *    be missing here, is unknown until all that was missing has come.
  * R4 How far deliveries have come is the leader's word, which reaches a replica in step before anything goes out for the first time. It holds
  *    for the next leader if that one was in step to the end; so it is not in this node's log.
+ * R5 `notes` has a deduplication id only if its message is here, was settled, or is the next record of the stream.
  */
 import {
   type Epoch,
@@ -26,6 +27,8 @@ import type { QueueRecord } from '@warren/model'
 import { DurableMarks, IndexRuns, MESSAGE_LOGGED, MessageTable, ProducerTable, SettleRanges } from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
+import { transientIdKeys } from '../deduplication/seen-ids.ts'
+import { WithheldIds } from '../deduplication/withheld-ids.ts'
 import { DROPPED_MAX } from '../local/contents/sliced-work.ts'
 import { DELIVERED_NOTE, type Note, QueueNotes, takeProducer } from '../queue-notes.ts'
 import { metaOf, recoveredBatches } from '../resend/recover-messages.ts'
@@ -59,6 +62,7 @@ export class Replica implements TurnMember {
   /** Of those in the log. */
   readonly #settled = new SettleRanges()
   notes: QueueNotes
+  readonly #withheldIds = new WithheldIds()
   /** As the leader has it, while messages may be missing here. */
   #leaderProducers: ProducerTable | undefined = undefined
   /** Of the message that follows: its producer's number, 0 if that does not number it. */
@@ -136,6 +140,7 @@ export class Replica implements TurnMember {
   recover(recovered: RecoveredQueue): void {
     this.notes.recover(recovered.notes)
     this.notes.set(DELIVERED_NOTE, '') // It led then.
+    for (const key of transientIdKeys(this.notes)) this.notes.set(key, '') // R5
     for (const batch of recoveredBatches(recovered)) this.#messages.setAll(batch)
     this.#lastIndex = Math.max(this.#lastIndex, recovered.lastIndex, recovered.indexes.at(-1) ?? 0)
   }
@@ -161,7 +166,9 @@ export class Replica implements TurnMember {
     this.stream = stream
     const aheadMs = wallMs - opened.wallMs
     this.#aheadMs = Math.abs(aheadMs) < AHEAD_MS_MIN ? 0 : Math.round(aheadMs)
-    this.notes.takeAll(notes.filter(([key]) => key !== DELIVERED_NOTE))
+    const held = this.#runs()
+    const storable = this.#withheldIds.withhold(notes, alive.without(held)) // R5
+    this.notes.takeAll(storable.filter(([key]) => key !== DELIVERED_NOTE))
     this.#deliveredWord = notes.find(([key]) => key === DELIVERED_NOTE)?.[1]
     const producers = new ProducerTable(producersSince)
     for (const note of notes) takeProducer(note, producers)
@@ -177,7 +184,7 @@ export class Replica implements TurnMember {
     this.#marked = 0
     this.#fillSequence = undefined
     this.#messagesSequence = this.#host.messageLog.appendedSequence // What it held already may be on its way to the disk.
-    this.settle(this.#runs().without(alive))
+    this.settle(held.without(alive))
     // In the log before what follows: the next leader has under another index what was sent to it again, and one of them is enough.
     this.#logSettled()
     return this.#wholeRuns()
@@ -198,6 +205,7 @@ export class Replica implements TurnMember {
       this.#deliveredWord = note[1]
       return
     }
+    this.#withheldIds.supersede(note[0])
     const isOfProducer = takeProducer(note, this.#leaderProducers ?? this.notes.producers)
     if (!isOfProducer) this.notes.set(...note)
     // What the leader has of it from before a restart may be missing here (R3).
@@ -242,6 +250,10 @@ export class Replica implements TurnMember {
     if (toDisk) this.#messagesSequence = messageLog.endMessage()
     else messageLog.endMessage()
     this.hold(index, position, metaOf(source, start, toDisk ? MESSAGE_LOGGED : 0))
+    // The acknowledgement of the message covers its ids, which follow it in the log.
+    if (!this.#withheldIds.isEmpty && this.#withheldIds.release(index, this.notes) && toDisk) {
+      this.#messagesSequence = messageLog.appendedSequence
+    }
     if (toDisk) turn.logDirty()
   }
 
@@ -258,6 +270,7 @@ export class Replica implements TurnMember {
   filled(isAll: boolean): void {
     if (isAll && this.#leaderProducers !== undefined) this.notes.producers = this.#leaderProducers
     if (isAll) this.#leaderProducers = undefined
+    if (isAll) this.#withheldIds.releaseAll(this.notes)
     this.#fillSequence = this.#messagesSequence
     this.#mark()
   }
@@ -361,7 +374,10 @@ export class Replica implements TurnMember {
   }
 
   #drop(index: number): void {
-    if (!this.#messages.take(index)) return
+    if (!this.#messages.take(index)) {
+      this.#withheldIds.release(index, this.notes)
+      return
+    }
     if ((this.#messages.takenMeta & MESSAGE_LOGGED) !== 0) {
       this.#settled.add(index)
       this.#mark()
