@@ -121,7 +121,7 @@ class ListQueue {
     const message = this.leaving.shift()
     if (message === undefined) return
     if (isSafe) this.log.push(`${message.index} ${message.ending}`)
-    else this.leaving.push(message)
+    else this.leaving.unshift(message)
   }
   #return(message: Message, isFailed: boolean, nowMs: number): void {
     const { returnsMax, pauses } = this.rules
@@ -345,7 +345,7 @@ class Pair {
     if (!endings.next()) return
     const { nextIndex, nextEnding } = endings
     if (isSafe) endings.leave(nextIndex, nextEnding)
-    else endings.again(nextIndex, nextEnding)
+    else endings.again(nextIndex, nextEnding, endings.nextTurn)
   }
 
   check(): void {

@@ -5,7 +5,7 @@ import { DEVIATIONS } from './deviations.ts'
 import { GROUPS } from './groups.ts'
 import { type CaseGroup, play } from './script.ts'
 import { prepare, type Target, warrenTarget } from './target.ts'
-import { expectedOfWarren, playAll, readTranscripts } from './transcripts.ts'
+import { expectedOfWarren, playAll, readTranscripts, withoutLastDeath } from './transcripts.ts'
 
 const QUIET_MS = 10
 /** A machine that is busy may need longer for what comes unasked. */
@@ -32,9 +32,9 @@ for (const group of GROUPS) {
       const theirs = recorded[one.name]
       if (theirs === undefined) throw new Error('RabbitMQ was not asked yet: npm run compare -- --record')
       const expected = expectedOfWarren(group.name, one.name, theirs)
-      const first = await (concurrent.get(group)?.get(one.name) ?? play(one, target))
+      const first = withoutLastDeath(await (concurrent.get(group)?.get(one.name) ?? play(one, target)))
       const isSame = first.length === expected.length && first.every((line, i) => line === expected[i])
-      expect(isSame ? first : await play(one, { ...target, quietMs: PATIENT_MS })).toEqual(expected)
+      expect(isSame ? first : withoutLastDeath(await play(one, { ...target, quietMs: PATIENT_MS }))).toEqual(expected)
     })
   })
 }

@@ -29,6 +29,11 @@ export function expectedOfWarren(group: string, name: string, rabbitmq: readonly
   return [...rabbitmq.slice(0, at), ...deviation.warren]
 }
 
+/** Warren writes the `x-last-death-*` headers of RabbitMQ 3.13 and later, which a 3.10 transcript lacks. */
+export function withoutLastDeath(transcript: readonly string[]): readonly string[] {
+  return transcript.map((line) => line.replaceAll(/, x-last-death-(exchange|queue|reason): "[^"]*"/g, ''))
+}
+
 /** Plays the cases one after the other, or at the same time if they may. */
 export function playAll(group: CaseGroup, target: Target): ReadonlyMap<string, Promise<readonly string[]>> {
   const promises = new Map<string, Promise<readonly string[]>>()

@@ -14,7 +14,7 @@ import {
 import type { ExchangeName, QueueName, RoutingKey } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { type LetterFacts, writeDeadLetter } from './dead-letter.ts'
-import { isCycle } from './death-record.ts'
+import { type DeathHistory, isCycle } from './death-record.ts'
 
 /** As measured on RabbitMQ 3.10.8, where nothing else is said. */
 function die(facts: Partial<LetterFacts> = {}, properties: BasicProperties = {}, routingKey = 'key') {
@@ -27,7 +27,7 @@ function die(facts: Partial<LetterFacts> = {}, properties: BasicProperties = {},
     content.length,
     {
       ...{ queue: 'q' as QueueName, ending: 'rejected', timeSeconds: 1000 },
-      ...{ exchange: 'dlx' as ExchangeName, routingKey: undefined, hiddenKeys: [] },
+      ...{ exchange: 'dlx' as ExchangeName, routingKey: undefined, hiddenKeys: [], recentDeaths: 0 },
       ...facts,
     },
     writer,
@@ -43,14 +43,15 @@ function die(facts: Partial<LetterFacts> = {}, properties: BasicProperties = {},
   }
 }
 
-/** Deaths in the order in which they happen: `q expired`. */
-function after(...deaths: readonly string[]): FieldTable {
-  let headers: FieldTable = []
+/** Deaths in the order in which they happen: `q expired`, or `published` where a client publishes the message again. */
+function after(...deaths: readonly string[]): DeathHistory {
+  let history: DeathHistory = { headers: [], recentDeaths: 0 }
   for (const death of deaths) {
     const [queue, ending] = death.split(' ') as [QueueName, LetterFacts['ending']]
-    headers = die({ queue, ending }, { headers }).headers
+    const { headers, recentDeaths } = history
+    history = death === 'published' ? { headers, recentDeaths: 0 } : die({ queue, ending, recentDeaths }, { headers })
   }
-  return headers
+  return history
 }
 
 function counts(headers: FieldTable): readonly string[] {
@@ -67,6 +68,9 @@ test('a dead letter is the message, with another exchange and its first death', 
     'x-first-death-reason': 'rejected',
     'x-first-death-queue': 'q',
     'x-first-death-exchange': 'x',
+    'x-last-death-reason': 'rejected',
+    'x-last-death-queue': 'q',
+    'x-last-death-exchange': 'x',
     own: 1,
   })
 })
@@ -99,20 +103,28 @@ test.each(['other', ''])('the key %j takes the place of all of them', (key) => {
 })
 
 test('deaths are counted by queue and reason, the last one first', () => {
-  const headers = after('a rejected', 'b expired', 'a rejected', 'b expired')
+  const { headers } = after('a rejected', 'b expired', 'a rejected', 'b expired')
   expect(counts(headers)).toEqual(['b expired 2', 'a rejected 2'])
   expect(tableToPlain(headers)).toMatchObject({ 'x-first-death-queue': 'a', 'x-first-death-reason': 'rejected' })
+  expect(tableToPlain(headers)).toMatchObject({ 'x-last-death-queue': 'b', 'x-last-death-reason': 'expired' })
 })
 
 test('an entry that a client has sent is counted on, and keeps what it says', () => {
   const entry = { queue: 'q', reason: 'rejected', count: 4, time: 1, exchange: 'e', 'routing-keys': ['k'], note: 'n' }
   const { shown } = die({}, { headers: plainToTable({ 'x-death': [entry] }) })
-  expect(shown).toEqual({ 'x-death': [{ ...entry, count: 5 }] })
+  expect(shown['x-death']).toEqual([{ ...entry, count: 5 }])
+  expect(shown['x-first-death-queue']).toBeUndefined()
+})
+
+test('entries without a count are merged by queue and reason, and counted', () => {
+  const entries = ['a', 'q', 'a', 'b', 'q', 'a'].map((queue) => ({ queue, reason: 'rejected' }))
+  const { headers } = die({}, { headers: plainToTable({ 'x-death': entries }) })
+  expect(counts(headers)).toEqual(['q rejected 3', 'a rejected 3', 'b rejected 1'])
 })
 
 test('what is no list of deaths is replaced, and says that it was not the first', () => {
   const { shown } = die({}, { headers: plainToTable({ 'x-death': 'text' }) })
-  expect(Object.keys(shown)).toEqual(['x-death'])
+  expect(Object.keys(shown)).toEqual(['x-death', 'x-last-death-exchange', 'x-last-death-queue', 'x-last-death-reason'])
   expect(shown['x-death']).toMatchObject([{ queue: 'q', count: 1 }])
 })
 
@@ -129,7 +141,13 @@ test('a letter does not go round for ever, unless somebody rejects the message o
   expect(isBack('a', 'a rejected', 'b expired')).toBe(false)
   expect(isBack('a', 'a expired', 'b rejected')).toBe(false)
   expect(isBack('a', 'a rejected', 'b expired', 'a rejected', 'b expired')).toBe(false)
-  expect(isCycle(plainToTable({ 'x-death': ['text', { queue: 'a', reason: 'expired' }] }), 'a' as QueueName)).toBe(
-    false,
-  )
+  const headers = plainToTable({ 'x-death': ['text', { queue: 'a', reason: 'expired' }] })
+  expect(isCycle({ headers, recentDeaths: 2 }, 'a' as QueueName)).toBe(false)
+})
+
+test('only deaths since the last publish count towards a cycle', () => {
+  const isBack = (queue: string, ...deaths: readonly string[]) => isCycle(after(...deaths), queue as QueueName)
+  expect(isBack('b', 'a expired', 'b expired', 'published', 'a expired')).toBe(false)
+  expect(isBack('a', 'a expired', 'b expired', 'published', 'a expired', 'b expired')).toBe(true)
+  expect(isBack('c', 'c expired', 'published', 'a expired', 'b expired', 'a expired')).toBe(false)
 })

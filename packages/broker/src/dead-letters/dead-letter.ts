@@ -3,14 +3,16 @@ import {
   type ByteWriter,
   contentExchange,
   contentRoutingKey,
+  type FieldEntry,
   type FieldTable,
+  fieldInteger,
   readContentProperties,
   rewriteContent,
   tableLookup,
 } from '@warren/codec'
 import { assert, type ExchangeName, type QueueName, type RoutingKey } from '@warren/kernel'
 import type { DeadEnding } from '@warren/queue'
-import { type DeathReason, withDeath } from './death-record.ts'
+import { type DeathHistory, type DeathReason, withDeath } from './death-record.ts'
 
 const REASONS: Readonly<Record<DeadEnding, DeathReason>> = {
   rejected: 'rejected',
@@ -30,15 +32,16 @@ export interface LetterFacts {
   readonly routingKey: RoutingKey | undefined
   /** Of the message's own ones, those that its readers are not shown. */
   readonly hiddenKeys: readonly string[]
+  /** Before this death; see `DeathHistory`. */
+  readonly recentDeaths: number
 }
 
 /** How the letter is routed; its content lies in the writer that was given. */
-export interface Letter {
+export interface Letter extends DeathHistory {
   readonly routingKey: string
   /** Of the header CC, and hidden ones. */
   readonly extraKeys: readonly string[]
   readonly hiddenKeys: readonly string[]
-  readonly headers: FieldTable
 }
 
 /** Writes the letter of the content from `start` to `end` of `source`. */
@@ -53,7 +56,8 @@ export function writeDeadLetter(
   assert(properties.ok, 'only well-formed publishes become content')
   const { headers = [], expiration } = properties.value
   const extraKeys = keysOf(headers, 'CC')
-  const known = withDeath(headers, {
+  const before = { headers, recentDeaths: facts.recentDeaths }
+  const { headers: known, recentDeaths } = withDeath(before, {
     queue: facts.queue,
     reason: REASONS[facts.ending],
     timeSeconds: facts.timeSeconds,
@@ -68,8 +72,15 @@ export function writeDeadLetter(
     routingKey: routingKey ?? contentRoutingKey(source, start),
     extraKeys: routingKey === undefined ? [...extraKeys, ...facts.hiddenKeys] : [],
     hiddenKeys: routingKey === undefined ? facts.hiddenKeys : [],
-    headers: own,
+    headers: own.map(withDelayRestored),
+    recentDeaths,
   }
+}
+
+/** A delayed exchange negates `x-delay` on delivery. For routing it counts again, so that every retry is delayed. */
+function withDelayRestored(entry: FieldEntry): FieldEntry {
+  const delayMs = entry.name === 'x-delay' ? Number(fieldInteger(entry.value) ?? 0) : 0
+  return delayMs < 0 ? { name: entry.name, value: { type: 'double', value: -delayMs } } : entry
 }
 
 /** Those in a header that names more keys. */

@@ -3,7 +3,7 @@
  * array of tables, the newest first: one for each queue and reason, which counts how often.
  */
 import { type FieldEntry, type FieldTable, type FieldValue, fieldInteger, longstr, tableLookup } from '@warren/codec'
-import type { QueueName } from '@warren/kernel'
+import { type QueueName, RECENT_DEATHS_MAX } from '@warren/kernel'
 
 export type DeathReason = 'rejected' | 'expired' | 'maxlen' | 'delivery_limit'
 
@@ -19,42 +19,77 @@ export interface Death {
   readonly expiration: string | undefined
 }
 
+/** The headers of a dead-lettered message, and how many leading `x-death` entries date from after its last publish. */
+export interface DeathHistory {
+  readonly headers: FieldTable
+  readonly recentDeaths: number
+}
+
 const DEATHS = 'x-death'
 
-/** The headers with one death more. */
-export function withDeath(headers: FieldTable, death: Death): FieldTable {
+/** Adds one death. Entries that a publisher sent keep counting, as in RabbitMQ 3.x: retry libraries rely on that. */
+export function withDeath({ headers, recentDeaths }: DeathHistory, death: Death): DeathHistory {
   const known = tableLookup(headers, DEATHS)
   // A client may have sent anything under this name.
-  const deaths = known?.type === 'array' ? known.value : []
-  const isSame = (value: FieldValue): boolean =>
-    value.type === 'table' && isText(value.value, 'queue', death.queue) && isText(value.value, 'reason', death.reason)
-  const same = deaths.filter(isSame)
-  const others = deaths.filter((value) => !isSame(value))
-  const [first] = same
-  const entry = first?.type === 'table' ? counted(first.value, same.length) : newEntry(death)
+  const deaths = known?.type === 'array' ? mergeEntries(known.value) : []
+  const place = deaths.findIndex(
+    (value) =>
+      value.type === 'table' &&
+      isText(value.value, 'queue', death.queue) &&
+      isText(value.value, 'reason', death.reason),
+  )
+  const same = deaths[place]
+  const entry = same?.type === 'table' ? withCount(same.value, (countOf(same.value) ?? 1) + 1) : newEntry(death)
   const sortedEntry = known?.type === 'array' ? inOrder(entry) : entry // As RabbitMQ has it.
-  const newest: FieldEntry = {
-    name: DEATHS,
-    value: { type: 'array', value: [{ type: 'table', value: sortedEntry }, ...others] },
+  const others = deaths.filter((_, at) => at !== place)
+  const written: readonly FieldEntry[] = [
+    { name: DEATHS, value: { type: 'array', value: [{ type: 'table', value: sortedEntry }, ...others] } },
+    ...(known === undefined ? summaryHeaders('first', death) : []),
+    ...summaryHeaders('last', death),
+  ]
+  const replaced = new Set(written.map(({ name }) => name))
+  return {
+    headers: inOrder([...written, ...headers.filter(({ name }) => !replaced.has(name))]),
+    recentDeaths: place >= 0 && place < recentDeaths ? recentDeaths : recentDeaths + 1,
   }
-  const firstDeath = known === undefined ? firstDeathHeaders(death) : []
-  const replaced = new Set([DEATHS, ...firstDeath.map(({ name }) => name)])
-  return inOrder([newest, ...firstDeath, ...headers.filter(({ name }) => !replaced.has(name))])
 }
 
 /**
- * Whether the queue has had the message before, and nobody has rejected it since: left alone it would go round for ever. `headers` tell
- * of the present death already; a message that was rejected just now goes anywhere.
+ * Whether the message has died in the queue since it was last published or moved, and no consumer has rejected it since
+ * then: it would be dead-lettered in a cycle for ever. The history includes the present death.
  */
-export function isCycle(headers: FieldTable, queue: QueueName): boolean {
+export function isCycle({ headers, recentDeaths }: DeathHistory, queue: QueueName): boolean {
   const deaths = tableLookup(headers, DEATHS)
   if (deaths?.type !== 'array') return false
-  for (const death of deaths.value) {
-    // What is no table a client has put there: then it was somebody's will.
+  for (const death of recentDeaths >= RECENT_DEATHS_MAX ? deaths.value : deaths.value.slice(0, recentDeaths)) {
     if (death.type !== 'table' || isText(death.value, 'reason', 'rejected')) return false
     if (isText(death.value, 'queue', queue)) return true
   }
   return false
+}
+
+/** Keeps the newest entry for each queue and reason. If that one has no count, it counts the entries that it replaces. */
+function mergeEntries(deaths: readonly FieldValue[]): readonly FieldValue[] {
+  const keys = deaths.map(keyOf)
+  const sizes = new Map<string | undefined, number>()
+  for (const key of keys) sizes.set(key, (sizes.get(key) ?? 0) + 1)
+  return deaths.flatMap((death, at): readonly FieldValue[] => {
+    const key = keys[at]
+    if (key === undefined || death.type !== 'table') return [death]
+    const size = sizes.get(key)
+    if (size === undefined) return []
+    sizes.delete(key)
+    return countOf(death.value) === undefined ? [{ type: 'table', value: withCount(death.value, size) }] : [death]
+  })
+}
+
+function keyOf(death: FieldValue): string | undefined {
+  if (death.type !== 'table') return undefined
+  const queue = tableLookup(death.value, 'queue')
+  const reason = tableLookup(death.value, 'reason')
+  return queue?.type === 'longstr' && reason?.type === 'longstr'
+    ? JSON.stringify([queue.value, reason.value])
+    : undefined
 }
 
 /** By name. */
@@ -67,11 +102,15 @@ function isText(table: FieldTable, name: string, text: string): boolean {
   return value?.type === 'longstr' && value.value === text
 }
 
-/** One more; all else stays as it was at the first one. Entries without a count stand for one death each. */
-function counted(entry: FieldTable, entries: number): FieldTable {
+/** Undefined if the entry has no count that can be incremented exactly. */
+function countOf(entry: FieldTable): number | undefined {
   const value = tableLookup(entry, 'count')
-  const count = value === undefined ? entries : Number(fieldInteger(value) ?? entries)
-  return [{ name: 'count', value: { type: 'long', value: count + 1 } }, ...entry.filter(({ name }) => name !== 'count')]
+  const count = Number(value === undefined ? undefined : fieldInteger(value))
+  return Number.isSafeInteger(count + 1) ? count : undefined
+}
+
+function withCount(entry: FieldTable, count: number): FieldTable {
+  return [{ name: 'count', value: { type: 'long', value: count } }, ...entry.filter(({ name }) => name !== 'count')]
 }
 
 function newEntry({ queue, reason, timeSeconds, exchange, routingKeys, expiration }: Death): FieldTable {
@@ -87,10 +126,10 @@ function newEntry({ queue, reason, timeSeconds, exchange, routingKeys, expiratio
   return entry
 }
 
-function firstDeathHeaders({ reason, queue, exchange }: Death): readonly FieldEntry[] {
+function summaryHeaders(which: 'first' | 'last', { reason, queue, exchange }: Death): readonly FieldEntry[] {
   return [
-    { name: 'x-first-death-exchange', value: longstr(exchange) },
-    { name: 'x-first-death-queue', value: longstr(queue) },
-    { name: 'x-first-death-reason', value: longstr(reason) },
+    { name: `x-${which}-death-exchange`, value: longstr(exchange) },
+    { name: `x-${which}-death-queue`, value: longstr(queue) },
+    { name: `x-${which}-death-reason`, value: longstr(reason) },
   ]
 }

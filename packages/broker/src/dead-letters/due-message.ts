@@ -2,14 +2,14 @@
 import { type ByteWriter, contentRoutingKey, readContentHeaders, rewriteContent } from '@warren/codec'
 import { assert } from '@warren/kernel'
 import { keptHeaders, routedHeaders } from '@warren/model'
-import { keysOf, type Letter } from './dead-letter.ts'
+import { keysOf, type Letter, type LetterFacts } from './dead-letter.ts'
 
-/** Writes it from the content from `start` to `end` of `source`. `hiddenKeys`: of its routing keys, those that its readers are not shown. */
+/** Writes it from the content from `start` to `end` of `source`. */
 export function writeDueMessage(
   source: Buffer,
   start: number,
   end: number,
-  hiddenKeys: readonly string[],
+  { hiddenKeys, recentDeaths }: Pick<LetterFacts, 'hiddenKeys' | 'recentDeaths'>,
   writer: ByteWriter,
 ): Letter {
   const read = readContentHeaders(source, start)
@@ -17,5 +17,11 @@ export function writeDueMessage(
   const headers = keptHeaders(read.value)
   rewriteContent(source, start, end, { headers }, writer)
   const extraKeys = [...keysOf(headers, 'CC'), ...hiddenKeys]
-  return { routingKey: contentRoutingKey(source, start), extraKeys, hiddenKeys, headers: routedHeaders(headers) }
+  return {
+    routingKey: contentRoutingKey(source, start),
+    extraKeys,
+    hiddenKeys,
+    headers: routedHeaders(headers),
+    recentDeaths,
+  }
 }

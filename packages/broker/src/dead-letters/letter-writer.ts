@@ -1,13 +1,18 @@
 /**
- * Writes the dead letters of one queue, on its leader, and lets go of each message whose letter is where it must be. A letter that some queue
- * does not take is written again, to that queue, for as long as it takes: until then the message stays. So a letter may come twice, but never if
- * a full queue has taken it for a dead letter of its own.
+ * Dead-letters the messages of one queue, on its leader.
+ *
+ * W1 A message stays in its queue until every target queue has confirmed it. It is published again, to the targets that
+ *    lack it, for as long as that takes. So a target may get it twice, but not one that dead-letters it on overflow.
+ * W2 A target gets the messages in the order in which they died. After a refusal nothing more is published until every
+ *    refused message is back in its place; the target refuses those that were already under way (`RefusedSources`).
+ * W3 A message that reaches no queue goes to the retention queue, if `retain-dropped` is set. Otherwise it is dropped.
  */
 import { ByteWriter, contentBodyBytes } from '@warren/codec'
 import {
   type Clock,
   type ExchangeName,
   headHiddenKeys,
+  headRecentDeaths,
   type Log,
   type LogIndex,
   type Position,
@@ -30,6 +35,8 @@ import { LetterContents } from './letter-contents.ts'
 import { Retention } from './retention.ts'
 
 const RETRY_MS = 1_000
+/** A confirm takes milliseconds. Without one for this long, the messages count as waiting for their target. */
+const STALLED_MS = 1_000
 /** In one turn: a few milliseconds. */
 const LETTERS_AT_ONCE = 256
 const DEFAULT_EXCHANGE = '' as ExchangeName
@@ -51,6 +58,13 @@ export interface LetterSurroundings extends Omit<InternalPublisherOptions, 'onRo
 /** Where a letter goes, whatever its content says. */
 type LetterWay = Pick<OutgoingMessage, 'exchange' | 'routingKey' | 'extraKeys' | 'ttlMs'>
 
+/** A message that is being dead-lettered, as `Endings.again` needs it. */
+interface DeadMessage {
+  readonly index: LogIndex
+  readonly ending: DeadEnding
+  readonly turn: number
+}
+
 export class LetterWriter {
   readonly #source: LetterSource
   readonly #endings: Endings
@@ -61,6 +75,14 @@ export class LetterWriter {
   readonly #contents: LetterContents
   /** Of letters that some queues have and others do not: who has them. */
   readonly #reached = new Map<LogIndex, readonly QueueUid[]>()
+  /** Refused at least once, and still here. */
+  readonly #refused = new Set<number>()
+  /** Refused by one target, while another has yet to answer. */
+  readonly #failing = new Set<LogIndex>()
+  /** These reached no queue, and go to the retention queue next (W3). */
+  readonly #unroutable = new Set<number>()
+  /** When a message last left, or the first one died. Infinity while there is none. */
+  #progressAtMs = Number.POSITIVE_INFINITY
   #isPausing = false
   #isClosed = false
   /** What has been logged: once is enough. */
@@ -75,9 +97,16 @@ export class LetterWriter {
     this.#contents = new LetterContents(endings, around.messageLog, () => source.mark())
   }
 
+  /** The number of dead-lettered messages that wait for a target. Zero while they flow. */
+  get blockedCount(): number {
+    const isBlocked = this.#refused.size > 0 || this.#around.clock.nowMs() - this.#progressAtMs > STALLED_MS
+    return isBlocked ? this.#endings.table.size : 0
+  }
+
   /** Writes the letters that are to be written, as far as there is room. */
   write(): void {
-    for (let left = LETTERS_AT_ONCE; !this.#isPausing && this.#isNextHere() && this.#publisher.hasRoom(); left -= 1) {
+    this.#progressAtMs = Math.min(this.#progressAtMs, this.#around.clock.nowMs())
+    for (let left = LETTERS_AT_ONCE; this.#isNextHere() && this.#publisher.hasRoom(); left -= 1) {
       if (left === 0) {
         this.#source.mark()
         return
@@ -93,71 +122,88 @@ export class LetterWriter {
     this.#publisher.close()
   }
 
-  /** False when there is none, and while its contents are on their way from the disk. */
+  /** False when there is none, during a pause (W2), and while its contents or its retention queue are awaited. */
   #isNextHere(): boolean {
-    return this.#endings.waitingCount > 0 && this.#retention.isReady() && this.#contents.isFirstHere()
+    const index = this.#endings.waitingAt(0)
+    if (index === undefined || this.#isPausing || this.#failing.size > 0) return false
+    return (!this.#isForRetention(index) || this.#retention.isReady()) && this.#contents.isFirstHere()
+  }
+
+  #isForRetention(index: number): boolean {
+    return this.#source.record.settings.deadLetterExchange === undefined || this.#unroutable.has(index)
   }
 
   #writeNext(): void {
     const endings = this.#endings
     if (!endings.next()) return
-    const { nextIndex: index, nextEnding: ending } = endings
+    const { nextIndex: index, nextEnding: ending, nextTurn: turn } = endings
+    const dead = { index, ending, turn }
     const { settings, name } = this.#source.record
-    const { deadLetterExchange: exchange, deadLetterRoutingKey: routingKey } = settings
-    const isKept = exchange === undefined && this.#retention.isOn
-    if ((exchange === undefined && !isKept) || !endings.table.find(index)) {
-      this.#leave(index, ending) // The queue was told meanwhile to write none.
+    const isKept = this.#isForRetention(index)
+    const retention = isKept ? this.#retention.settings : undefined
+    if ((isKept && retention === undefined) || !endings.table.find(index)) {
+      this.#leave(dead) // The queue's settings have changed meanwhile, or the message was damaged.
       return
     }
     const position = endings.table.takenPosition as Position
     const { buffer, recordStart, contentStart, contentEnd } = this.#contents.take(index, position)
-    const timeSeconds = Math.floor(this.#around.clock.wallMs() / 1000)
     const content = this.#content
     content.reset()
-    const hiddenKeys = headHiddenKeys(buffer, recordStart)
-    const facts = { queue: name, ending, timeSeconds, exchange, routingKey, hiddenKeys }
-    const letter = isDelayQueue(name)
-      ? writeDueMessage(buffer, contentStart, contentEnd, hiddenKeys, content)
-      : writeDeadLetter(buffer, contentStart, contentEnd, facts, content)
+    const facts = {
+      queue: name,
+      ending,
+      timeSeconds: Math.floor(this.#around.clock.wallMs() / 1000),
+      exchange: isKept ? undefined : settings.deadLetterExchange,
+      routingKey: isKept ? undefined : settings.deadLetterRoutingKey,
+      hiddenKeys: headHiddenKeys(buffer, recordStart),
+      recentDeaths: headRecentDeaths(buffer, recordStart),
+    }
+    const write = isDelayQueue(name) ? writeDueMessage : writeDeadLetter
+    const letter = write(buffer, contentStart, contentEnd, facts, content)
     const bodyBytes = contentBodyBytes(content.buffer, 0)
-    const way = isKept ? this.#wayToKept() : { ...letter, exchange: exchange ?? DEFAULT_EXCHANGE }
-    const outgoing = this.#outgoing(index, ending, letter, way, bodyBytes)
-    this.#publisher.publish(outgoing, content.buffer, 0, content.length)
+    const way = facts.exchange === undefined ? wayToKept(name, retention?.ms) : { ...letter, exchange: facts.exchange }
+    this.#publisher.publish(this.#outgoing(dead, letter, way, bodyBytes, isKept), content.buffer, 0, content.length)
   }
 
-  #outgoing(index: LogIndex, ending: DeadEnding, letter: Letter, way: LetterWay, bodyBytes: number): OutgoingMessage {
-    const reached: QueueUid[] = [...(this.#reached.get(index) ?? [])]
+  #outgoing(dead: DeadMessage, letter: Letter, way: LetterWay, bodyBytes: number, isKept: boolean): OutgoingMessage {
+    const reached: QueueUid[] = [...(this.#reached.get(dead.index) ?? [])]
     return {
       ...letter,
       ...way,
       vhost: this.#source.record.vhost,
       isLetter: true,
-      goesTo: (queue) => !reached.includes(queue.uid) && !this.#isDropped(letter, bodyBytes, queue),
+      goesTo: (queue) => !reached.includes(queue.uid) && !this.#isSkipped(letter, bodyBytes, queue),
       reached: (queue) => reached.push(queue),
+      refused: () => this.#failing.add(dead.index),
       ended: (isSafe) => {
-        if (isSafe) this.#leave(index, ending)
-        else this.#repeat(index, ending, reached)
+        if (!isSafe) this.#repeat(dead, reached)
+        else if (reached.length === 0 && !isKept && this.#retention.settings !== undefined) this.#retain(dead)
+        else this.#leave(dead)
       },
     }
   }
 
-  /** To the queue that has what this one drops. */
-  #wayToKept(): LetterWay {
-    const { name, settings } = this.#source.record
-    const ttlMs = settings.retention?.ms
-    const way = { exchange: DEFAULT_EXCHANGE, routingKey: retentionQueueName(name), extraKeys: [] }
-    return ttlMs === undefined ? way : { ...way, ttlMs }
-  }
-
-  #leave(index: LogIndex, ending: DeadEnding): void {
+  #leave({ index, ending }: DeadMessage): void {
     this.#reached.delete(index)
+    this.#refused.delete(index)
+    this.#unroutable.delete(index)
     this.#endings.leave(index, ending)
+    this.#progressAtMs = this.#endings.table.size === 0 ? Number.POSITIVE_INFINITY : this.#around.clock.nowMs()
     this.#source.mark()
   }
 
-  #repeat(index: LogIndex, ending: DeadEnding, reached: readonly QueueUid[]): void {
+  /** W3 */
+  #retain({ index, ending, turn }: DeadMessage): void {
+    this.#unroutable.add(index)
+    this.#endings.again(index, ending, turn)
+    this.#source.mark()
+  }
+
+  #repeat({ index, ending, turn }: DeadMessage, reached: readonly QueueUid[]): void {
     if (reached.length > 0) this.#reached.set(index, reached)
-    this.#endings.again(index, ending)
+    this.#failing.delete(index)
+    if (this.#endings.table.has(index)) this.#refused.add(index)
+    this.#endings.again(index, ending, turn)
     if (this.#isPausing) return
     this.#isPausing = true
     this.#around.timers.after(RETRY_MS, () => {
@@ -166,12 +212,13 @@ export class LetterWriter {
     })
   }
 
-  /** It would go round, or be held here, for ever. */
-  #isDropped({ headers }: Letter, bodyBytes: number, { name, settings }: QueueRecord): boolean {
-    if (!isDelayQueue(this.#source.record.name) && isCycle(headers, name))
-      this.#tell('dead letters go in a circle and are dropped', name)
-    else if (neverTakes(settings, bodyBytes)) this.#tell('dead letters for which there is never room are dropped', name)
-    else return false
+  /** With this target the message would go round in a cycle, or wait here, for ever. */
+  #isSkipped(letter: Letter, bodyBytes: number, { name, settings }: QueueRecord): boolean {
+    if (!isDelayQueue(this.#source.record.name) && isCycle(letter, name)) {
+      this.#tell('dead-letter cycle detected: messages are not sent to this target', name)
+    } else if (neverTakes(settings, bodyBytes)) {
+      this.#tell('dead-lettered messages exceed the length limit of the target queue and are not sent to it', name)
+    } else return false
     return true
   }
 
@@ -181,6 +228,12 @@ export class LetterWriter {
     const { vhost, name: queue } = this.#source.record
     this.#around.log.warn(what, { vhost, queue, to })
   }
+}
+
+/** To the queue that keeps what `source` drops. */
+function wayToKept(source: QueueName, ttlMs: number | undefined): LetterWay {
+  const way = { exchange: DEFAULT_EXCHANGE, routingKey: retentionQueueName(source), extraKeys: [] }
+  return ttlMs === undefined ? way : { ...way, ttlMs }
 }
 
 /** However empty it is. One that refuses with a dead letter of its own takes it for that. */

@@ -1,10 +1,22 @@
-/** Where a queue without a dead-letter exchange puts what it would drop, if it is told to keep that: a queue that this makes when it is needed. */
+/** The queue that keeps what another queue would drop (`retain-dropped`). It is declared when it is first needed. */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Log, Timers } from '@warren/kernel'
-import { DROPPED_RETENTION, declareRetentionQueue, isRetaining, retentionQueueName } from '@warren/model'
+import {
+  DROPPED_RETENTION,
+  declareRetentionQueue,
+  isDelayQueue,
+  isOwnQueue,
+  type Metadata,
+  type PolicyDefinition,
+  type QueueRecord,
+  type RetentionSettings,
+  retentionQueueName,
+} from '@warren/model'
 import type { LetterSource } from './letter-writer.ts'
 
 const RETRY_MS = 1_000
+/** Ten years, the limit of a message TTL. Policies are not checked against it. */
+const KEPT_MS_MAX = 315_360_000_000
 
 export interface RetentionSurroundings {
   readonly metadata: MetadataAccess
@@ -22,23 +34,24 @@ export class Retention {
     this.#around = around
   }
 
-  /** Older members would not know what such a queue is. */
-  get isOn(): boolean {
-    return isRetaining(this.#source.record) && this.#around.metadata.metadata.featureFlags.has(DROPPED_RETENTION.name)
-  }
-
-  /** False while the queue is being made; the source is marked when it is there. */
-  isReady(): boolean {
-    const { vhost, name } = this.#source.record
+  /** Undefined if the source keeps nothing. Older members would not know what such a queue is. */
+  get settings(): RetentionSettings | undefined {
     const { metadata } = this.#around.metadata
-    if (!this.isOn || metadata.queue(vhost, retentionQueueName(name)) !== undefined) return true
-    if (!this.#isDeclaring) this.#declare()
-    return false
+    return metadata.featureFlags.has(DROPPED_RETENTION.name) ? retentionOf(metadata, this.#source.record) : undefined
   }
 
-  #declare(): void {
-    const { metadata, timers, log } = this.#around
+  /** False while the queue is being declared; the source is marked when it exists. */
+  isReady(): boolean {
     const { record } = this.#source
+    const { metadata } = this.#around.metadata
+    if (metadata.queue(record.vhost, retentionQueueName(record.name)) !== undefined) return true
+    const { settings } = this
+    if (settings !== undefined && !this.#isDeclaring) this.#declare(withSizeLimit(record, metadata))
+    return settings === undefined
+  }
+
+  #declare(record: QueueRecord): void {
+    const { metadata, timers, log } = this.#around
     this.#isDeclaring = true
     const goOn = (): void => {
       this.#isDeclaring = false
@@ -50,8 +63,41 @@ export class Retention {
         return
       }
       const { vhost, name: queue } = record
-      log.warn('what a queue drops waits for a place', { vhost, queue, reason: outcome.error.kind })
+      log.warn('cannot declare the queue for dropped messages: retrying', { vhost, queue, reason: outcome.error.kind })
       timers.after(RETRY_MS, goOn)
     })
   }
+}
+
+/**
+ * Policies do not apply to the queue of a delayed exchange. It takes the retention keys from the exchange's policy, or
+ * else from the queue policy that matches its own name.
+ */
+function retentionOf(metadata: Metadata, record: QueueRecord): RetentionSettings | undefined {
+  const { vhost, name, durable, settings } = record
+  if (!isDelayQueue(name)) return durable && !isOwnQueue(name) ? settings.retention : undefined
+  return (
+    retentionIn(exchangePolicy(metadata, record)) ??
+    retentionIn(metadata.matchPolicy(vhost, 'quorum', retentionQueueName(name))?.definition)
+  )
+}
+
+function retentionIn(definition: PolicyDefinition | undefined): RetentionSettings | undefined {
+  const { 'retain-dropped': ms, 'retain-dropped-bytes': bytesMax } = definition ?? {}
+  if (ms === undefined && bytesMax === undefined) return undefined
+  return { ms: ms === undefined ? undefined : Math.min(ms, KEPT_MS_MAX), bytesMax }
+}
+
+/** The queue of a delayed exchange has that exchange as its dead-letter exchange. */
+function exchangePolicy(metadata: Metadata, { vhost, name, settings }: QueueRecord): PolicyDefinition | undefined {
+  const exchange = isDelayQueue(name) ? settings.deadLetterExchange : undefined
+  return exchange === undefined ? undefined : metadata.matchPolicy(vhost, 'exchange', exchange)?.definition
+}
+
+/** An exchange's policy does not reach any queue, so its size limit becomes an argument of the new queue. */
+function withSizeLimit(record: QueueRecord, metadata: Metadata): QueueRecord {
+  const bytesMax = exchangePolicy(metadata, record)?.['retain-dropped-bytes']
+  if (bytesMax === undefined) return record
+  const limit = { name: 'x-retain-dropped-bytes', value: { type: 'long', value: bytesMax } } as const
+  return { ...record, arguments: [...record.arguments, limit] }
 }

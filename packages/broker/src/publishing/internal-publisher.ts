@@ -23,12 +23,16 @@ export interface OutgoingMessage {
   readonly hiddenKeys: readonly string[]
   readonly headers: FieldTable
   readonly isLetter: boolean
+  /** Of a dead-lettered message: see `headRecentDeaths`. */
+  readonly recentDeaths?: number
   /** It has a time to live of its own, of which its readers are not told. */
   readonly ttlMs?: number
   /** Of those that it is routed to. */
   goesTo(queue: QueueRecord): boolean
   /** The queue has it, where it must be. */
   reached(queue: QueueUid): void
+  /** A queue has not taken it, or the outcome is unknown. Other queues may have yet to answer. */
+  refused?(): void
   /** Once, perhaps during `publish`. False: not all queues that it goes to have it. No queue at all is no fault. */
   ended(isSafe: boolean): void
 }
@@ -69,6 +73,8 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
   readonly #inHand = new MessageInHand()
   readonly #targets: QueueHandle[] = []
   readonly #parts = new Map<number, Part>()
+  /** The number of `#parts` by queue; no entry for none. */
+  readonly #partCounts = new Map<QueueUid, number>()
   #pendingBytes = 0
   #lastSeqNo = 0
   #gate: FlowGate | undefined = undefined
@@ -110,6 +116,7 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
   close(): void {
     this.#gate?.forget(this)
     this.#parts.clear()
+    this.#partCounts.clear()
     this.#unrouted = []
   }
 
@@ -138,12 +145,15 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
     const seqNo = this.#lastSeqNo
     const bytes = end - start
     this.#parts.set(seqNo, { publish, queue: record.uid, bytes, answers: 1, hasFailed: false })
+    const unconfirmed = this.#partCounts.get(record.uid) ?? 0
+    this.#partCounts.set(record.uid, unconfirmed + 1)
     this.#pendingBytes += bytes
     this.#targets[0] = this.#options.handleOf(record)
     takeContent(this.#inHand, source, start, end)
     if (isDelayQueue(record.name)) this.#inHand.limitTo(this.#options.dispatcher.delayFor(publish.message.headers))
     if (publish.message.ttlMs !== undefined) this.#inHand.limitTo(publish.message.ttlMs)
-    if (publish.message.isLetter) this.#inHand.markAsLetter()
+    if (publish.message.isLetter) this.#inHand.markAsLetter(publish.message.recentDeaths)
+    if (publish.message.isLetter && unconfirmed > 0) this.#inHand.markAsPipelined()
     if (publish.message.hiddenKeys.length > 0) this.#inHand.hideKeys(publish.message.hiddenKeys)
     const gate = this.#options.dispatcher.publish(this.#targets, 1, this.#inHand, this, seqNo)
     if (gate?.isShut !== true) return
@@ -156,8 +166,12 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
     if (part === undefined) return
     part.answers -= 1
     part.hasFailed ||= !isDone
+    if (!isDone) part.publish.message.refused?.()
     if (part.answers > 0) return
     this.#parts.delete(seqNo)
+    const unconfirmed = (this.#partCounts.get(part.queue) ?? 1) - 1
+    if (unconfirmed === 0) this.#partCounts.delete(part.queue)
+    else this.#partCounts.set(part.queue, unconfirmed)
     this.#pendingBytes -= part.bytes
     const { publish } = part
     if (part.hasFailed) publish.hasFailed = true

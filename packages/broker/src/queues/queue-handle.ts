@@ -79,6 +79,8 @@ export interface QueueStatistics {
   readonly messagesUnacknowledged: number
   /** Those that came back, and rest before they are ready again. Absent where an older node leads. */
   readonly messagesDelayed?: number
+  /** Dead-lettered messages that wait here because a target queue is full or unavailable. Absent for none. */
+  readonly messagesDeadLettered?: number
   /** Groups that have messages here; absent for a queue without groups. */
   readonly messageGroups?: number
   /** Of bodies, as RabbitMQ counts: with those of delayed messages. */

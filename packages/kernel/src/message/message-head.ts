@@ -6,7 +6,8 @@
  *    0  u8  headBytes   this octet included
  *    1  u8  priority    as published, 0 when it has none
  *    2  u16 flags       bit 0: persistent; 1: it has a time to live of its own; 2: `arrival` is a time, not an age;
- *                      3: it is a dead letter; 4: it has hidden keys; 5: `HEAD_REPLACES`; 8 to 15: `headRecentDeaths`
+ *                      3: it is a dead letter; 4: it has hidden keys; 5: `HEAD_REPLACES`; 6: `HEAD_PIPELINED`;
+ *                      8 to 15: `headRecentDeaths`
  *    4  u32 bodyBytes
  *    8  u48 arrival     when the leader of its queue took it in, in ms since 1970; before that, for how many ms it has been on its way
  *   14  u48 ttlMs       with bit 1 only
@@ -25,6 +26,8 @@ export const HEAD_LETTER = 8
 export const HEAD_HIDDEN_KEYS = 16
 /** The transaction that publishes the message also settles the message with the same deduplication id. */
 export const HEAD_REPLACES = 32
+/** A dead-lettered message that was sent while an earlier one for the same queue was unconfirmed. */
+export const HEAD_PIPELINED = 64
 export const HEAD_DEATHS_SHIFT = 8
 /** The count of recent deaths is one byte. This value stands for "all entries of `x-death`". */
 export const RECENT_DEATHS_MAX = 255

@@ -13,6 +13,7 @@ import {
   HEAD_HIDDEN_KEYS,
   HEAD_LETTER,
   HEAD_PERSISTENT,
+  HEAD_PIPELINED,
   HEAD_REPLACES,
   headArrival,
   headBodyBytes,
@@ -105,6 +106,15 @@ export class MessageInHand {
   /** `recentDeaths`: see `headRecentDeaths`. */
   markAsLetter(recentDeaths = 0): void {
     this.#flags |= HEAD_LETTER | (Math.min(recentDeaths, RECENT_DEATHS_MAX) << HEAD_DEATHS_SHIFT)
+  }
+
+  /** See `HEAD_PIPELINED`. */
+  get isPipelined(): boolean {
+    return (this.#flags & HEAD_PIPELINED) !== 0
+  }
+
+  markAsPipelined(): void {
+    this.#flags |= HEAD_PIPELINED
   }
 
   /** See `HEAD_REPLACES`. */

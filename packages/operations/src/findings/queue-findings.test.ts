@@ -68,6 +68,12 @@ test('messages that come back as often as they go out run in circles', () => {
   expect(findings({ consumers: 1 }, { delivered: 10, redelivered: 4 })).toMatchObject([{ code: 'steady' }])
 })
 
+test('dead-lettered messages that wait for their target are reported', () => {
+  expect(findings({ messagesDeadLettered: 3 }, {})).toMatchObject([
+    { code: 'dead_letters_blocked', facts: { messages: 3 } },
+  ])
+})
+
 test('a burst says since when', () => {
   const trend = { published: 30, publishedHourly: 5, growth: 10 }
   const sinceOf = (burstMs: number) => Number(findings({ consumers: 1 }, { ...trend, burstMs })[0]?.since)

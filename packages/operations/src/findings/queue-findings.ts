@@ -63,6 +63,11 @@ const CHECKS: readonly Check[] = [
     const nodes = [...new Set(lost.map(({ node }) => node))]
     return finding(record, 'damaged', 'error', { messages, nodes }, Math.min(...lost.map(({ foundMs }) => foundMs)))
   },
+  ({ record, numbers: { messagesDeadLettered: messages = 0 } }) => {
+    if (messages === 0) return undefined
+    const { deadLetterExchange: exchange = null, deadLetterRoutingKey: key = null } = record.settings
+    return finding(record, 'dead_letters_blocked', 'warning', { messages, exchange, routing_key: key })
+  },
   ({ record, numbers, trend }, wallMs) => {
     if (numbers.consumers > 0 || numbers.messagesReady === 0 || isOwnQueue(record.name)) return undefined
     const last = trend?.deserted

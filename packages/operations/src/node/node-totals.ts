@@ -27,6 +27,7 @@ export type NodeTotals = DeliveryTotals & {
   readonly messagesUnacknowledged: number
   /** Absent from older nodes. */
   readonly messagesDelayed?: number
+  readonly messagesDeadLettered?: number
   readonly messageBytesReady: number
   readonly messageBytesUnacknowledged: number
   readonly queueConsumers: number

@@ -47,10 +47,13 @@ export function consumerCapacity({ consumers, messagesReady }: StatisticsJson): 
 
 /** All of them, wherever they are in the queue. */
 export function messagesIn(
-  numbers: Pick<StatisticsJson, 'messagesReady' | 'messagesUnacknowledged' | 'messagesDelayed'>,
+  numbers: Pick<
+    StatisticsJson,
+    'messagesReady' | 'messagesUnacknowledged' | 'messagesDelayed' | 'messagesDeadLettered'
+  >,
 ): number {
-  const { messagesReady, messagesUnacknowledged, messagesDelayed = 0 } = numbers
-  return messagesReady + messagesUnacknowledged + messagesDelayed
+  const { messagesReady, messagesUnacknowledged, messagesDelayed = 0, messagesDeadLettered = 0 } = numbers
+  return messagesReady + messagesUnacknowledged + messagesDelayed + messagesDeadLettered
 }
 
 /** Where contents are, by RabbitMQ's names. Those on disk are taken to be ready, and of the usual size. */

@@ -21,6 +21,12 @@ export interface EndingHost {
 
 const DEAD_ENDINGS: readonly Ending[] = ['rejected', 'expired', 'overflow', 'deliveryLimit'] satisfies DeadEnding[]
 
+interface Retry {
+  readonly index: LogIndex
+  readonly ending: DeadEnding
+  readonly turn: number
+}
+
 export class Endings {
   readonly table = new MessageTable()
   /** Whether dead letters are written. */
@@ -32,9 +38,14 @@ export class Endings {
   /** Those whose letter is to be written; and why they have ended, as a place in `DEAD_ENDINGS`. */
   readonly #waiting = new NumberRing()
   readonly #waitingEndings = new NumberRing()
+  /** Messages to be published again, ascending by `turn`. They go before all that are in `#waiting`. */
+  readonly #retries: Retry[] = []
+  #lastTurn = 0
   /** Of the message that `next` has found. */
   nextIndex = 0 as LogIndex
   nextEnding: DeadEnding = 'rejected'
+  /** Its place in the order of dead-lettering, for `again`. */
+  nextTurn = 0
 
   constructor(host: EndingHost, returns: Returns, groups: GroupOrder | undefined) {
     this.#host = host
@@ -44,7 +55,7 @@ export class Endings {
 
   /** Letters to be written. */
   get waitingCount(): number {
-    return this.#waiting.size
+    return this.#waiting.size + this.#retries.length
   }
 
   end(index: number, position: number, meta: number, ending: Ending): void {
@@ -61,22 +72,33 @@ export class Endings {
 
   /** The message of which the letter behind `place` others is to tell; undefined when there is none. */
   waitingAt(place: number): number | undefined {
-    return place < this.#waiting.size ? this.#waiting.at(place) : undefined
+    const behind = place - this.#retries.length
+    if (behind < 0) return this.#retries[place]?.index
+    return behind < this.#waiting.size ? this.#waiting.at(behind) : undefined
   }
 
   /** The first letter that is to be written, in the `next` fields: whoever asks does it. False when there is none. */
   next(): boolean {
+    const retry = this.#retries.shift()
+    if (retry !== undefined) {
+      this.nextIndex = retry.index
+      this.nextEnding = retry.ending
+      this.nextTurn = retry.turn
+      return true
+    }
     if (this.#waiting.size === 0) return false
+    this.#lastTurn += 1
+    this.nextTurn = this.#lastTurn
     this.nextIndex = this.#waiting.shift() as LogIndex
     this.nextEnding = DEAD_ENDINGS[this.#waitingEndings.shift()] as DeadEnding // `end` has put it there.
     return true
   }
 
-  /** The letter did not get through: it is to be written again. */
-  again(index: LogIndex, ending: DeadEnding): void {
+  /** The message must be published again. It returns to its place, which `nextTurn` gave. */
+  again(index: LogIndex, ending: DeadEnding, turn: number): void {
     if (!this.table.has(index)) return
-    this.#waiting.push(index)
-    this.#waitingEndings.push(DEAD_ENDINGS.indexOf(ending))
+    const place = this.#retries.findLastIndex((retry) => retry.turn < turn) + 1
+    this.#retries.splice(place, 0, { index, ending, turn })
   }
 
   /** The letter is where it must be, or none is wanted any more. */

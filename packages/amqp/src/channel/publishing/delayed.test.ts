@@ -141,6 +141,14 @@ test('dead letters are delayed too, as often as they come: a retry with a pause'
   expect(tableToPlain(again.properties?.headers ?? [])).toMatchObject({
     'x-death': [{ queue: 'jobs', reason: 'rejected', count: 1 }],
   })
+  for (const deliveryTag of [2, 3]) {
+    reader.send(1, { kind: 'basic.reject', deliveryTag, requeue: false })
+    await cluster.quiet()
+    await cluster.pass(999)
+    expect((await reader.call(1, get)).method.kind).toBe('basic.get-empty')
+    await cluster.pass(1)
+    expect(tableToPlain((await reader.call(1, get)).properties.headers ?? [])['x-delay']).toBe(-1_000)
+  }
 })
 
 test('what waits is replicated, and nobody deletes its queue but with the exchange', async () => {

@@ -23,7 +23,7 @@ import {
   rewriteContent,
 } from '@warren/codec'
 import { NO_TTL } from '@warren/kernel'
-import type { HeadersSource } from '@warren/model'
+import { type HeadersSource, keptHeaders, routedHeaders } from '@warren/model'
 import type { ChannelScope } from '../channel-scope.ts'
 import { noReplyConsumer } from '../delivering/reply-consumer.ts'
 import { findSenderSelected, HEADERS_MALFORMED, SENDER_SELECTED_NONE, SENDER_SELECTED_SOME } from './header-names.ts'
@@ -94,9 +94,16 @@ export function examineMessage(
   const delayMs =
     targets !== route.targets && isAnyDelaying(targets) ? broker.dispatcher.delayFor(headersOf(source, start)) : NO_TTL
   const { tracer } = broker
-  const isTraced = tracer !== undefined && (targets === route.targets ? route.isTraced : isAnyTraced(targets))
+  const traced =
+    tracer !== undefined && delayMs !== NO_TTL ? targetsWhenDue(scope, route, source, start, hiddenKeys) : targets
+  const isTraced = tracer !== undefined && (traced === route.targets ? route.isTraced : isAnyTraced(traced))
   const trace = isTraced
-    ? tracePublish(tracer, shownHeaders ?? headersOf(source, start), { source, start, targets, connection: host.name })
+    ? tracePublish(tracer, shownHeaders ?? headersOf(source, start), {
+        source,
+        start,
+        targets: traced,
+        connection: host.name,
+      })
     : undefined
   shownHeaders = trace?.ownHeaders ?? shownHeaders
   const routed = { targets, replyNames, hiddenKeys, delayMs, trace }
@@ -104,6 +111,19 @@ export function examineMessage(
   const stored = new ByteWriter(end - start)
   rewriteContent(source, start, end, { headers: shownHeaders, replyTo }, stored)
   return { source: stored.buffer, start: 0, end: stored.length, ...routed }
+}
+
+/** The queues that a delayed message would reach if it were due now. Their sampling rates decide whether it is traced. */
+function targetsWhenDue(
+  { host }: ChannelScope,
+  route: Route,
+  source: Buffer,
+  start: number,
+  hiddenKeys: readonly string[],
+): readonly QueueHandle[] {
+  const headers = routedHeaders(keptHeaders(headersOf(source, start)))
+  const partsOf: HeadersSource = (part) => (part === undefined ? headers : routingPart(source, start, part))
+  return host.routes.routeMessage(route, partsOf, [...keysIn(headers, 'CC'), ...hiddenKeys])
 }
 
 /** The name that stands for this channel, when the message asks for a direct reply. */

@@ -2,7 +2,13 @@ import { type FieldTable, longstr, plainToTable, tableLookup } from '@warren/cod
 import type { PolicyName } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
-import { bindOf, consumeOf, type Received, type TestClient } from '../../../test-support/test-client.ts'
+import {
+  bindOf,
+  consumeOf,
+  exchangeDeclare,
+  type Received,
+  type TestClient,
+} from '../../../test-support/test-client.ts'
 
 const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736'
 const PARENT = '00f067aa0ba902b7'
@@ -170,4 +176,17 @@ test('a policy begins and ends it for queues in use, and others have none', asyn
   await cluster.commit({ kind: 'clearPolicy', ...policy })
   await publish()
   expect(told()).toEqual(['b publish plain', 'a wait plain', 'a deliver plain: not traced any more'])
+})
+
+test('a delayed message is sampled at the rate of the queue that it is bound for', async () => {
+  const { cluster, client, told } = await traced(1)
+  const declared = plainToTable({ 'x-delayed-type': 'fanout' })
+  await client.call(1, exchangeDeclare('later', 'x-delayed-message', { durable: true, arguments: declared }))
+  await client.call(1, bindOf('q', 'later', ''))
+  send(client, { 'x-delay': '100' }, 'later')
+  await cluster.quiet()
+  expect(told()).toEqual([expect.stringContaining('b publish')])
+  await cluster.pass(1_000)
+  const { got } = await take(cluster, 'c')
+  expect(header(got, 'traceparent')).toContain(cluster.spans[0]?.traceId)
 })

@@ -2,6 +2,7 @@
 import type { MessageInHand } from '@warren/kernel'
 import { isBelowMinimum, isRetaining, type QueueRecord, type QueueSettings } from '@warren/model'
 import type { QueueRules } from '@warren/queue'
+import { RefusedSources } from '../../dead-letters/refused-sources.ts'
 import {
   type DeduplicatingQueue,
   Deduplication,
@@ -47,6 +48,7 @@ export class Admission {
   readonly #around: AdmissionSurroundings
   readonly #room: Room
   #deduplication: Deduplication | undefined = undefined
+  #refusedSources: RefusedSources | undefined = undefined
   #deduplicates = false
   #vhost = ''
   #declaredBy: string | undefined = undefined
@@ -99,6 +101,21 @@ export class Admission {
 
   /** Hot. `isConfirmed`: the publisher waits for an answer, and so for the replicas that `min-in-sync` asks for. */
   ask(message: MessageInHand, isConfirmed: boolean): Admittance {
+    return message.isLetter ? this.#askInOrder(message, isConfirmed) : this.#ask(message, isConfirmed)
+  }
+
+  #askInOrder(message: MessageInHand, isConfirmed: boolean): Admittance {
+    const { nowMs } = this.#around.time
+    if (this.#refusedSources?.isOvertaking(message, nowMs) === true) return 'refused'
+    const admittance = this.#ask(message, isConfirmed)
+    if (admittance === 'refused' || admittance === 'unsafe') {
+      this.#refusedSources ??= new RefusedSources()
+      this.#refusedSources.add(message, nowMs)
+    }
+    return admittance
+  }
+
+  #ask(message: MessageInHand, isConfirmed: boolean): Admittance {
     if (this.#isBelowMinimum && isConfirmed) return 'unsafe'
     if (!this.#deduplicates && !this.#around.deduplicating.isOn) return this.#findRoom(message.bodyBytes)
     this.#deduplication ??= new Deduplication(this.#queue, this.#around)

@@ -300,7 +300,8 @@ export class LocalQueue implements QueueHandle {
   delete(options: DeleteOptions, done: (result: Result<number, QueueError>) => void): void {
     this.#pump.afterDeliveries(() => {
       const { readyCount, resting, consumerCount } = this.#machine
-      const obstacle = this.#isClosed ? this.#gone : obstacleTo(options, readyCount + resting.size, consumerCount)
+      const waiting = readyCount + resting.size + this.#pump.blockedLetterCount
+      const obstacle = this.#isClosed ? this.#gone : obstacleTo(options, waiting, consumerCount)
       const cause = options.ifUnused || options.ifEmpty ? 'unused' : 'wanted'
       if (obstacle !== undefined) done(fail(obstacle))
       else this.#deletion.begin(cause, (result) => done(result.ok ? ok(this.#readyWhenClosed) : result))
@@ -308,7 +309,7 @@ export class LocalQueue implements QueueHandle {
   }
 
   statistics(done: (result: Result<QueueStatistics, QueueError>) => void): void {
-    this.#pump.afterDeliveries(() => done(this.#isClosed ? fail(this.#gone) : ok(statisticsOf(this.#machine))))
+    this.#pump.afterDeliveries(() => done(this.#isClosed ? fail(this.#gone) : ok(statisticsOf(this.#pump))))
   }
 
   declared(done: (result: Result<QueueStatistics, QueueError>) => void): void {
@@ -328,7 +329,7 @@ export class LocalQueue implements QueueHandle {
 
   /** As they are: nothing is delivered for it. */
   numbers(): QueueStatistics & { readonly diskWrites: number } {
-    return { ...statisticsOf(this.#machine), diskWrites: this.#machine.counts.logged }
+    return { ...statisticsOf(this.#pump), diskWrites: this.#machine.counts.logged }
   }
 
   contents(): QueueContents {

@@ -107,6 +107,11 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
     return this.#queue.record
   }
 
+  /** The number of dead-lettered messages that wait here because a target queue is full or unavailable. */
+  get blockedLetterCount(): number {
+    return this.#letters?.blockedCount ?? 0
+  }
+
   /** As the metadata has it from now on. */
   obey(record: QueueRecord): void {
     this.machine.obey(rulesOf(record))

@@ -25,7 +25,11 @@ function queueSums(broker: Broker) {
   const { pastPublished: enqueued, pastDiskWrites: diskWrites } = broker.directory.counts
   const sums = {
     ...{ messagesReady: 0, messagesUnacknowledged: 0, messageBytesReady: 0, messageBytesUnacknowledged: 0 },
-    ...{ messagesDelayed: 0, queueConsumers: 0, enqueued, diskWrites },
+    messagesDelayed: 0,
+    messagesDeadLettered: 0,
+    queueConsumers: 0,
+    enqueued,
+    diskWrites,
   }
   // Of ten thousand queues: no object for each.
   for (const { pump } of broker.directory.localQueues()) {
@@ -33,6 +37,7 @@ function queueSums(broker: Broker) {
     sums.messagesReady += machine.readyCount
     sums.messagesUnacknowledged += machine.unackedCount
     sums.messagesDelayed += machine.resting.size
+    sums.messagesDeadLettered += pump.blockedLetterCount
     sums.messageBytesReady += machine.readyBytes + machine.resting.bytes
     sums.messageBytesUnacknowledged += machine.unackedBytes
     sums.queueConsumers += machine.consumerCount

@@ -5,7 +5,7 @@ import type { MessageLog } from '@warren/storage'
 import type { ConsumeOptions, ConsumerFacts, ConsumerHandle, QueueStatistics } from '../../queue-handle.ts'
 import type { QueueWaits } from '../contents/message-waits.ts'
 import type { LocalQueue } from '../local-queue.ts'
-import type { LocalRequest } from '../queue-pump.ts'
+import type { LocalRequest, QueuePump } from '../queue-pump.ts'
 
 export class LocalConsumer implements ConsumerHandle {
   readonly #queue: LocalQueue
@@ -37,11 +37,12 @@ export class LocalConsumer implements ConsumerHandle {
   widen(): void {}
 }
 
-export function statisticsOf(machine: QueueMachine<LocalRequest>): QueueStatistics {
+export function statisticsOf({ machine, blockedLetterCount }: QueuePump): QueueStatistics {
   return {
     messagesReady: machine.readyCount,
     messagesUnacknowledged: machine.unackedCount,
     messagesDelayed: machine.resting.size,
+    ...(blockedLetterCount === 0 ? {} : { messagesDeadLettered: blockedLetterCount }),
     ...(machine.groups === undefined ? {} : { messageGroups: machine.groups.groupCount }),
     messageBytesReady: machine.readyBytes + machine.resting.bytes,
     messageBytesUnacknowledged: machine.unackedBytes,

@@ -39,6 +39,13 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     title: `consumers hold ${counted(number(held), 'message')} and acknowledge none`,
     advice: `${holderText(holders)}If the client hangs, close its connection: the messages come back.`,
   }),
+  dead_letters_blocked: ({ messages, exchange }) => ({
+    title: `dead-lettering is blocked for ${counted(number(messages), 'message')}`,
+    advice:
+      typeof exchange === 'string'
+        ? `A queue behind the dead-letter exchange '${exchange}' is full or unavailable. Drain it, raise its length limit, or start its node.`
+        : 'The queue that keeps dropped messages is unavailable. Check that a majority of the nodes is running.',
+  }),
   in_circles: ({ delivered_per_second: all, redelivered_per_second: again }) => ({
     title: `messages go in circles: ${rateText(again)} of ${rateText(all)} have been out before`,
     advice:
