@@ -20,6 +20,7 @@ import {
   playAll,
   readTranscripts,
   type Transcripts,
+  withoutLastDeath,
   writeTranscripts,
 } from '../test/conformance/semantics/transcripts.ts'
 import { startCluster } from '../test/support/process-cluster.ts'
@@ -128,7 +129,7 @@ function report(rabbitmqPlayed: Played, warrenPlayed: Played): number {
     for (const { name } of group.cases) {
       cases += 1
       const theirs = rabbitmqPlayed.get(group.name)?.[name] ?? []
-      const ours = warrenPlayed.get(group.name)?.[name] ?? []
+      const ours = withoutLastDeath(warrenPlayed.get(group.name)?.[name] ?? [])
       const expected = expectedOfWarren(group.name, name, theirs)
       const isSame = expected.length === ours.length && expected.every((line, i) => line === ours[i])
       if (isSame && !isShowing) continue

@@ -133,13 +133,15 @@ test('what has died, or was moved here, is no duplicate of itself', async () => 
   expect(await drain()).toBe('a b c')
 })
 
-test('a message that was dead-lettered or moved into the queue keeps its duplicates out', async () => {
+test('a message that returns to its queue, or is moved into it, keeps its duplicates out', async () => {
   const { publish, drain } = await open()
-  publish('dead', 'x', { headers: { 'x-death': [] } })
+  publish('dead', 'x', { headers: { 'x-death': [{ queue: 'wait' }, { queue: 'q' }] } })
+  publish('foreign', 'z', { headers: { 'x-death': [{ queue: 'other' }] } })
+  publish('own', 'z')
   publish('moved', 'y', { headers: { 'x-moved': [] } })
   publish('duplicate', 'x')
   publish('duplicate', 'y')
-  expect(await drain()).toBe('dead moved')
+  expect(await drain()).toBe('dead foreign own moved')
 })
 
 test('long ids, and those that are no text, are told from each other', async () => {

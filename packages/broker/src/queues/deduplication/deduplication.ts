@@ -8,7 +8,7 @@ import type { DeduplicationSettings, QueueRecord } from '@warren/model'
 import type { TurnTime } from '../../message/turn-time.ts'
 import type { DeduplicatingExchanges, ExchangesOnTheWay } from './deduplicating-exchanges.ts'
 import type { IdBudget } from './id-budget.ts'
-import { idTtlMs, isDeadLetteredOrMoved, messageId } from './message-id.ts'
+import { idTtlMs, isDeadLetteredOrMoved, isForeignDeadLetter, messageId } from './message-id.ts'
 import { FOR_EVER, type SeeingQueue, type SeenBefore, SeenIds, seenNotes } from './seen-ids.ts'
 
 export interface DeduplicatingQueue extends SeeingQueue {
@@ -77,7 +77,7 @@ export class Deduplication {
     if (own === undefined && exchange === undefined) return false
     const headers = readContentHeaders(message.source, message.contentStart)
     const id = headers.ok ? messageId(headers.value) : undefined
-    if (!headers.ok || id === undefined) return false
+    if (!headers.ok || id === undefined || isForeignDeadLetter(headers.value, this.#queue.record.name)) return false
     if (own !== undefined) this.#takers.push({ ids: this.#idsOf(OWN), settings: own })
     if (exchange?.deduplication !== undefined)
       this.#takers.push({ ids: this.#idsOf(String(exchange.declaredAt)), settings: exchange.deduplication })

@@ -25,6 +25,17 @@ export function isDeadLetteredOrMoved(headers: FieldTable): boolean {
   return tableLookup(headers, 'x-death') !== undefined || tableLookup(headers, 'x-moved') !== undefined
 }
 
+/** Dead-lettered by other queues only. The id belongs to those queues, and may name another message in this one. */
+export function isForeignDeadLetter(headers: FieldTable, queue: string): boolean {
+  const deaths = tableLookup(headers, 'x-death')
+  if (deaths === undefined || tableLookup(headers, 'x-moved') !== undefined) return false
+  const isOwn = (death: FieldValue): boolean => {
+    const name = death.type === 'table' ? tableLookup(death.value, 'queue') : undefined
+    return name?.type === 'longstr' && name.value === queue
+  }
+  return deaths.type !== 'array' || !deaths.value.some(isOwn)
+}
+
 /** For how many milliseconds the message itself wants its id to be remembered. */
 export function idTtlMs(headers: FieldTable): number | undefined {
   const value = tableLookup(headers, TTL)

@@ -126,6 +126,8 @@ export class Ledger {
     const entry = this.entry(uid, copy)
     if (isLetter(copy)) this.letters += 1
     else this.confirmed += 1
+    // The message was lost unconfirmed, but its dead letter came back and took the id: this publish is its duplicate.
+    if (this.isRepeating && !isLetter(copy) && hasReturned(queue, entry)) return
     entry.isConfirmed = true
     // Of several queues one may have taken it long before it was confirmed.
     const isKept = (entry.isPersistent && !entry.isExcused) || (queue.intact.size > 0 && entry.losses === queue.losses)
@@ -250,4 +252,11 @@ export class Ledger {
     }
     this.#join(queue, queue.record.leader)
   }
+}
+
+/** The message has died in the queue and come back to it as a dead letter. */
+function hasReturned({ entries, name }: QueueLedger, { copy, isConfirmed }: Entry): boolean {
+  if (isConfirmed) return false
+  for (const other of entries.keys()) if (other.startsWith(`${copy} `) && other.includes(` ${name}.`)) return true
+  return false
 }
