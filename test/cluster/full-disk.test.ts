@@ -113,7 +113,9 @@ test.runIf(isMounted)(
     rmSync(others)
     broker.start()
     await broker.ready()
-    expect(readFileSync(broker.logFile, 'utf8')).toMatch(/the disk is full \(ENOSPC\): make room on it.*directory=/)
+    expect(readFileSync(broker.logFile, 'utf8')).toMatch(
+      /the disk is full \(ENOSPC\): declarations are refused.*directory=/,
+    )
     const again = await open(broker.uri)
     const channel = await again.createChannel()
     expect((await channel.checkQueue('drained')).messageCount).toBe(0)

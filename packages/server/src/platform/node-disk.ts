@@ -3,11 +3,12 @@
  * rare and uses promises. A disk is one directory; its files have plain names.
  */
 import { constants, fdatasync, writev } from 'node:fs'
-import { type FileHandle, mkdir, open, readdir, readFile, rename, rm, statfs } from 'node:fs/promises'
+import { type FileHandle, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { assert, type Disk, type DiskDone, type DiskFile, DiskFullError, type Log } from '@warren/kernel'
 import { DiskCounts } from './disk-counts.ts'
 import { fileError, RoomWaiter, readError } from './disk-trouble.ts'
+import { freeDiskSpace } from './resources/free-disk-space.ts'
 
 /** Zeroes go to the disk in pieces of this size, each synced: a sync of messages waits behind one of them, not behind a segment. */
 const ZERO_BYTES = 512 * 1024
@@ -248,9 +249,9 @@ const NO_SPACE = Object.assign(new Error('no space left on device'), { code: 'EN
 
 /** What this process may take of the file system. */
 async function freeBytes(path: string): Promise<number> {
-  const { blocks, bfree, bavail, bsize } = await statfs(path)
-  if (blocks === 0) return Number.POSITIVE_INFINITY // Some do not tell.
-  return (process.getuid?.() === 0 ? bfree : bavail) * bsize
+  const space = await freeDiskSpace(path)
+  if (space === undefined) return Number.POSITIVE_INFINITY
+  return process.getuid?.() === 0 ? space.freeBytes : space.availableBytes
 }
 
 function lengthOf(buffers: readonly Uint8Array[]): number {

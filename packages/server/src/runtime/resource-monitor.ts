@@ -3,13 +3,14 @@
  * is heard (RabbitMQ: memory and disk alarms). When the disk is full, no node makes or sets anything new in the metadata either: what is
  * left is for what the cluster cannot do without.
  */
-import { statfs } from 'node:fs/promises'
 import { totalmem } from 'node:os'
 import type { Broker } from '@warren/amqp'
 import type { Alarm } from '@warren/cluster'
 import { type Log, SILENT_LOG } from '@warren/kernel'
 import { SEGMENT_BYTES } from '@warren/storage'
 import type { Config } from '../config/load-config.ts'
+import { cgroupMemoryLimitBytes } from '../platform/resources/cgroup-memory-limit.ts'
+import { freeDiskSpace } from '../platform/resources/free-disk-space.ts'
 import { collectGarbage } from '../platform/heap/collect-garbage.ts'
 
 const SAMPLE_MS = 250
@@ -43,6 +44,9 @@ export interface ResourceMonitorOptions {
   readonly others?: OtherNodes
   readonly log?: Log
 }
+
+/** Read once, like RabbitMQ does: the walk through the parent cgroups is too slow for every sample. */
+const ANCESTOR_LIMIT_BYTES = cgroupMemoryLimitBytes()
 
 const KINDS = ['memory', 'disk'] as const
 const NO_OTHERS: OtherNodes = { alarms: () => new Set(), tell: () => {} }
@@ -143,9 +147,9 @@ export class ResourceMonitor {
 
   #sayDisk(isFull: boolean, freeBytes: number | undefined): void {
     const { dataDirectory: directory } = this.#limits
-    if (!isFull) this.#log.info('the disk has room again', { directory, freeBytes })
+    if (!isFull) this.#log.info('disk space is available again', { directory, freeBytes })
     else
-      this.#log.error('the disk is full (ENOSPC): make room on it; until then nothing is declared', {
+      this.#log.error('the disk is full (ENOSPC): declarations are refused until disk space is freed', {
         directory,
         freeBytes,
       })
@@ -187,16 +191,16 @@ export function diskFreeLimitBytes({ diskFreeBytesMin }: Pick<ResourceLimits, 'd
   return Math.max(diskFreeBytesMin, SEGMENT_BYTES + DISK_MARGIN_BYTES)
 }
 
-/** Of the machine, or what the container of this process is allowed of it: beyond that the system ends the process. */
+/** The memory of the machine, or the cgroup limit if that is lower: beyond it the kernel kills the process. */
 export function memoryBytes(): number {
-  return Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY) // 0: there is no limit.
+  const ownLimitBytes = process.constrainedMemory() || Number.POSITIVE_INFINITY // 0 means no limit.
+  return Math.min(totalmem(), ownLimitBytes, ANCESTOR_LIMIT_BYTES)
 }
 
 /** Undefined while the directory is being wiped by a reset, and where the file system does not tell. */
 async function diskFreeBytes(directory: string): Promise<number | undefined> {
   try {
-    const { blocks, bavail, bsize } = await statfs(directory)
-    return blocks === 0 ? undefined : bavail * bsize
+    return (await freeDiskSpace(directory))?.availableBytes
   } catch {
     return undefined
   }
