@@ -5,6 +5,7 @@ import { FILES } from './config/file/file-system.ts'
 import { loadConfig } from './config/load-config.ts'
 import { memoryBytes } from './runtime/resource-monitor.ts'
 import { runNode } from './runtime/run-node.ts'
+import { DETACHED_FLAGS, startDetached } from './runtime/service/detach.ts'
 import { VERSION } from './version.ts'
 
 const EXIT_SOFTWARE = 70
@@ -19,8 +20,11 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   process.exitCode = EXIT_SOFTWARE
 })
 
+const argv = process.argv.slice(2).filter((word) => !DETACHED_FLAGS.includes(word))
+const isDetached = argv.length < process.argv.length - 2
+
 const loaded = loadConfig({
-  argv: process.argv.slice(2),
+  argv,
   environment: process.env,
   hostName: hostname(),
   homeDirectory: homeDirectory(),
@@ -36,6 +40,8 @@ if (!loaded.ok) {
   console.log(loaded.value.text)
 } else if (loaded.value.kind === 'version') {
   console.log(VERSION)
+} else if (isDetached) {
+  process.exitCode = await startDetached(argv, loaded.value.config.dataDirectory)
 } else {
   await runNode(loaded.value.config)
 }

@@ -133,7 +133,7 @@ export const NODE_SPECS: readonly CommandSpec[] = [
   {
     name: 'join_cluster',
     section: 'Cluster',
-    summary: 'Instructs the node to become a member of the cluster that the specified node is in',
+    summary: 'Joins the cluster of another node. A running node restarts its application, and refuses if it has data',
     usage: '[--disc|--ram] <existing_cluster_member>',
     arguments: [
       {

@@ -27,6 +27,11 @@ export function parseCommandLine(argv: readonly string[], table: SettingsTable):
     program.addOption(option)
     fields.set(option.attributeName(), field)
   }
+  // Listed for the help only: the flag is handled before the configuration is read.
+  program.option(
+    '--detached',
+    'Runs the node in the background and logs to warren.log in the data directory. Also: -detached.',
+  )
   program.option('-h, --help', 'Shows this text.').option('-v, --version', 'Shows the version.')
   try {
     program.action(() => undefined).parse([...argv], { from: 'user' })

@@ -163,6 +163,7 @@ export function assembleConfig(values: SettingValues, surroundings: Surroundings
     singleSignOn: singleSignOnOf(values, { tls: oauth2.tls, takesTokens: uses(backends, 'oauth2'), warnings }),
     authMechanisms,
     certificateName: certificateNameOf(values),
+    pidFile: values.pidFile === undefined ? undefined : absolute(values.pidFile),
     auditDirectory: values.auditDirectory === undefined ? undefined : absolute(values.auditDirectory),
     definitionsFile: values.definitionsFile === undefined ? undefined : absolute(values.definitionsFile),
     defaultUserTags: Object.freeze(namesOf(values.defaultUserTags) ?? ['administrator']),

@@ -95,6 +95,19 @@ function identitySettings(ownHost: string) {
       flag: '--cookie-file <file>',
       environment: ['WARREN_COOKIE_FILE', 'RABBITMQ_COOKIE_FILE'],
     }),
+    pidFile: optional({
+      type: text('a file name', '/run/warren/warren.pid'),
+      defaultText: 'none',
+      text: 'File to which the node writes its process id, for `ctl wait` and `ctl stop`. It is removed when the node exits.',
+      flag: '--pid-file <file>',
+      environment: ['WARREN_PID_FILE', 'RABBITMQ_PID_FILE'],
+    }),
+    keepsPidFile: single({
+      type: withWords(BOOLEAN, { 1: true, yes: true, 0: false, no: false }),
+      default: false,
+      text: 'Keeps the PID file when the node exits.',
+      environment: ['RABBITMQ_KEEP_PID_FILE_ON_EXIT'],
+    }),
     cookie: optional({
       type: text('the secret', 'SHAREDBYALL'),
       defaultText: 'what is in the cookie file',

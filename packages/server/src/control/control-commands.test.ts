@@ -40,8 +40,11 @@ test.each(
   })
 })
 
-test.each(['reset', 'join_cluster'])('%s needs the application to be stopped', async (command) => {
-  for (const state of ['running', 'booting', 'paused', 'stopping'] as const) {
+test.each([
+  ['reset', ['running', 'booting', 'paused', 'stopping']],
+  ['join_cluster', ['booting', 'stopping']],
+] as const)('%s is refused while the application is %j', async (command, states) => {
+  for (const state of states) {
     node.appState = state
     expect(await run(command, ['rabbit@b'])).toEqual({ reply: NEEDS_STOPPED, rows: [] })
   }

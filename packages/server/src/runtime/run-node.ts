@@ -28,9 +28,13 @@ import { applyRename, renameWithMachine } from './membership/rename.ts'
 import { removals } from './opening/data-removal.ts'
 import { openNode } from './opening/open-node.ts'
 import { EXIT_CONFIG, EXIT_UNAVAILABLE, StartError, startRefusalText } from './opening/start-error.ts'
+import { reportReachable } from './service/detach.ts'
+import { writePidFile } from './service/pid-file.ts'
+import { notifySystemdReady } from './service/systemd.ts'
 
 /** A stop that takes longer is broken off: everything confirmed is on disk already. */
 const STOP_MS = 60_000
+const READY_POLL_MS = 60_000
 const EXPIRES_SOON_MS = 30 * 24 * 3_600_000
 
 /** Runs until a signal or `ctl stop`; a node that cannot start says why in one line and sets the exit code. */
@@ -64,6 +68,7 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   if (!cookie.ok) throw new StartError(cookie.error, EXIT_CONFIG)
   const tls = readTls(config, log)
   const lock = await takeDirectory(config)
+  if (config.pidFile !== undefined) writePidFile(config.pidFile, { isKept: config.keepsPidFile, log })
   const disk = await NodeDisk.open(config.dataDirectory, log)
   await applyRename(config.dataDirectory, disk, config.nodeName, log)
   if (!config.isNodeNamed) await renameWithMachine(disk, config.nodeName, log)
@@ -99,8 +104,15 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   process.on('unhandledRejection', (reason) => crash(log, reason))
   new GrowthAllowance()
   new CalmCollection()
+  reportReachable()
   const started = await node.start()
-  if (started.ok || isEnding || started.error.kind === 'stopped') return
+  if (isEnding) return
+  if (started.ok || started.error.kind === 'stopped') {
+    // After `stop_app` or `force_boot` has interrupted the first start, a later one makes the node ready.
+    while (node.runtime.appState !== 'running') await node.runtime.awaitRunning(READY_POLL_MS)
+    notifySystemdReady(log)
+    return
+  }
   const text = startRefusalText(started.error, config.nodeName)
   await registration.close()
   await lock.release()

@@ -332,9 +332,8 @@ describe('variables', () => {
     const files = { '/etc/env': '# ours\nNODENAME=hop\nexport NODE_PORT=5798\nRABBITMQ_PID_FILE="/run/pid"\n' }
     const environment = { RABBITMQ_CONF_ENV_FILE: '/etc/env', RABBITMQ_NODENAME: 'hip' }
     expect(config({ files, environment })).toMatchObject({ nodeName: 'hip@hare', clusterPort: 25_798 })
-    expect(warnings({ files, environment })).toEqual([
-      'variables of RabbitMQ without effect on Warren: RABBITMQ_PID_FILE',
-    ])
+    expect(config({ files, environment }).pidFile).toBe('/run/pid')
+    expect(warnings({ files, environment })).toEqual([])
     const besideIt = '/etc/rabbitmq/rabbitmq-env.conf'
     expect(config({ files: { [MAIN]: '', [besideIt]: 'NODE_IP_ADDRESS=127.0.0.1' } }).amqpListeners).toEqual([
       { host: '127.0.0.1', port: 5672 },

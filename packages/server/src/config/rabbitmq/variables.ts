@@ -34,11 +34,11 @@ const SECRETS = ['RABBITMQ_DEFAULT_USER', 'RABBITMQ_DEFAULT_PASS']
 const OBEYED = `CONFIG_FILE CONFIG_FILES ADVANCED_CONFIG_FILE NODENAME USE_LONGNAME NODE_PORT NODE_IP_ADDRESS DIST_PORT
 DEFAULT_USER DEFAULT_PASS DEFAULT_VHOST DEFAULT_USER_FILE DEFAULT_PASS_FILE ENABLED_PLUGINS_FILE ERLANG_COOKIE COOKIE_FILE LOG MANAGEMENT_SSL_CACERTFILE
 MANAGEMENT_SSL_CERTFILE MANAGEMENT_SSL_DEPTH MANAGEMENT_SSL_FAIL_IF_NO_PEER_CERT MANAGEMENT_SSL_KEYFILE MANAGEMENT_SSL_VERIFY SSL_CACERTFILE
-SSL_CERTFILE SSL_DEPTH SSL_FAIL_IF_NO_PEER_CERT SSL_KEYFILE SSL_VERIFY`
+SSL_CERTFILE SSL_DEPTH SSL_FAIL_IF_NO_PEER_CERT SSL_KEYFILE SSL_VERIFY PID_FILE KEEP_PID_FILE_ON_EXIT`
 const WITHOUT_EFFECT = `ALLOW_INPUT BASE CTL_DIST_PORT_MAX CTL_DIST_PORT_MIN CTL_ERL_ARGS DBG DEFAULT_ALLOC_ARGS
 DISTRIBUTION_BUFFER_SIZE ENABLED_PLUGINS FEATURE_FLAGS FEATURE_FLAGS_FILE HIPE_COMPILE IGNORE_SIGINT
-IO_THREAD_POOL_SIZE KEEP_PID_FILE_ON_EXIT LOG_BASE LOG_FF_REGISTRY MAX_NUMBER_OF_ATOMS
-MAX_NUMBER_OF_PROCESSES MAX_OPEN_FILES MNESIA_BASE MNESIA_DIR MOTD_FILE PID_FILE PLUGINS_DIR PLUGINS_EXPAND_DIR PRODUCT_NAME
+IO_THREAD_POOL_SIZE LOG_BASE LOG_FF_REGISTRY MAX_NUMBER_OF_ATOMS
+MAX_NUMBER_OF_PROCESSES MAX_OPEN_FILES MNESIA_BASE MNESIA_DIR MOTD_FILE PLUGINS_DIR PLUGINS_EXPAND_DIR PRODUCT_NAME
 PRODUCT_VERSION QUORUM_DIR SCHEDULER_BIND_TYPE SCHEDULER_BUSY_WAIT_THRESHOLD SERVER_ADDITIONAL_ERL_ARGS SERVER_CODE_PATH
 SERVER_ERL_ARGS SERVER_START_ARGS STREAM_DIR VM_MEMORY_HIGH_WATERMARK`
 /** For these Docker's older images open a port with TLS and none without, and RABBITMQ_NODE_PORT is its number. */
@@ -53,7 +53,10 @@ const ASKING = { RABBITMQ_SSL_VERIFY: 'verify_peer', RABBITMQ_SSL_FAIL_IF_NO_PEE
 /** `file`: `rabbitmq-env.conf`, which need not be there. */
 export function rabbitmqVariables(sources: Sources, file: string | undefined): RabbitmqVariables {
   const problems: string[] = []
-  const environment = withImageTls(withSecrets(withConfEnvFile(sources, file, problems), sources, problems))
+  const warnings: string[] = []
+  const environment = withImageTls(
+    withSecrets(withConfEnvFile(sources, file, { problems, warnings }), sources, problems),
+  )
   const isSet = (name: string): boolean => (environment[name] ?? '') !== ''
   const log = environment['RABBITMQ_LOG']?.split(',') ?? []
   const idle = names(WITHOUT_EFFECT).filter(isSet)
@@ -71,7 +74,10 @@ export function rabbitmqVariables(sources: Sources, file: string | undefined): R
     httpsPort: isSet('RABBITMQ_MANAGEMENT_SSL_CERTFILE') ? HTTPS_PORT : undefined,
     usesLongNames: /^(?:1|yes|true)$/i.test((environment['RABBITMQ_USE_LONGNAME'] ?? '').trim()),
     problems,
-    warnings: idle.length === 0 ? [] : [`variables of RabbitMQ without effect on Warren: ${idle.join(', ')}`],
+    warnings:
+      idle.length === 0
+        ? warnings
+        : [...warnings, `variables of RabbitMQ without effect on Warren: ${idle.join(', ')}`],
   }
 }
 
@@ -79,7 +85,7 @@ export function rabbitmqVariables(sources: Sources, file: string | undefined): R
 function withConfEnvFile(
   { environment, readFile, workingDirectory }: Sources,
   file: string | undefined,
-  problems: string[],
+  { problems, warnings }: { readonly problems: string[]; readonly warnings: string[] },
 ): Environment {
   const content = file === undefined ? undefined : readFile(resolve(workingDirectory, file))
   if (content?.ok !== true) return environment
@@ -89,6 +95,11 @@ function withConfEnvFile(
     const isObeyed = names(OBEYED).includes(prefixed)
     if ((all[prefixed] ?? '') !== '' || !(isObeyed || names(WITHOUT_EFFECT).includes(prefixed))) continue
     if (isObeyed && /[$`]/.test(value ?? '')) {
+      // Earlier releases ignored this variable, so a node that started with such a line has to keep starting.
+      if (prefixed === 'RABBITMQ_PID_FILE') {
+        warnings.push(`${file}: ${name} is ignored because it needs a shell; set ${prefixed} in the environment`)
+        continue
+      }
       problems.push(`${file}: ${name} needs a shell; give the node the variable ${prefixed} itself`)
     } else all[prefixed] = value
   }

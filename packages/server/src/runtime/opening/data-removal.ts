@@ -5,6 +5,9 @@ import { LOCK_FILE } from '@warren/rpc'
 import type { NodeDisk } from '../../platform/node-disk.ts'
 import { IDENTITY_FILE } from '../membership/identity.ts'
 import type { IdentityFiles } from '../membership/identity-keeper.ts'
+import { DETACHED_LOG_FILE } from '../service/detach.ts'
+
+const KEPT_FILES: readonly string[] = [IDENTITY_FILE, DETACHED_LOG_FILE]
 
 /** Durable when they are done: the identity says so next. */
 export function removals(directory: string, disk: NodeDisk): Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
@@ -14,7 +17,7 @@ export function removals(directory: string, disk: NodeDisk): Pick<IdentityFiles,
   }
   return {
     wipe: async () =>
-      remove((await readdir(directory)).filter((name) => !name.startsWith(LOCK_FILE) && name !== IDENTITY_FILE)),
+      remove((await readdir(directory)).filter((name) => !name.startsWith(LOCK_FILE) && !KEPT_FILES.includes(name))),
     forgetRaft: () => remove(['raft']),
   }
 }

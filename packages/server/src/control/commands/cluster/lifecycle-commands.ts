@@ -1,7 +1,7 @@
 /** The application and the membership: stop shutdown stop_app start_app reset force_reset join_cluster change_cluster_node_type. */
-import { assertNever, parseNodeName, withoutPort } from '@warren/kernel'
-import type { MemberRole } from '@warren/model'
-import type { ChangeRoleRefusal, JoinRefusal, ResetRefusal, StartRefusal } from '@warren/operations'
+import { assertNever, type NodeName, parseNodeName, withoutPort } from '@warren/kernel'
+import type { MemberRole, Metadata } from '@warren/model'
+import type { ChangeRoleRefusal, JoinRefusal, NodeControl, ResetRefusal, StartRefusal } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import {
   type CommandContext,
@@ -20,7 +20,9 @@ import {
   refused,
   refusedTerm,
   unsupportedName,
+  wrongState,
 } from '../../failures.ts'
+import { describeLocalData } from './local-data.ts'
 
 /** Between nodes: what a blank node asks the nodes of its list before it founds a cluster. */
 export const FORMATION_STATE = 'formation_state'
@@ -33,13 +35,15 @@ export const LIFECYCLE_COMMANDS: ControlCommandTable = {
   start_app: { needs: 'anything', run: startApp },
   reset: { needs: 'stopped', run: reset },
   force_reset: { needs: 'stopped', run: forceReset },
-  join_cluster: { needs: 'stopped', run: joinCluster },
+  join_cluster: { needs: 'anything', run: joinCluster },
   change_cluster_node_type: { needs: 'stopped', run: changeType },
 }
 
 /** A start that finds the others takes a few seconds. */
 const WAIT_TOLD_MS = 10_000
 const WAY_OUT = "'stop_app' ends the wait; if the missing nodes are gone for good, 'force_boot' goes on without them."
+
+const RESET_ADVICE = "run 'stop_app', 'reset', 'join_cluster' and 'start_app'."
 
 const ROLES: ReadonlyMap<string, MemberRole> = new Map([
   ['disc', 'disc'],
@@ -49,7 +53,7 @@ const ROLES: ReadonlyMap<string, MemberRole> = new Map([
 
 async function stop({ node, log, request }: CommandContext): Promise<ControlReply> {
   exactArguments(request, 0)
-  log.info('stop asked for by ctl')
+  log.info('stop requested by ctl')
   await node.stopApp()
   node.stop()
   return DONE
@@ -68,7 +72,7 @@ async function shutdown(context: CommandContext): Promise<ControlReply> {
 
 async function stopApp({ node, log, request }: CommandContext): Promise<ControlReply> {
   exactArguments(request, 0)
-  log.info('stop_app asked for by ctl')
+  log.info('stop_app requested by ctl')
   await node.stopApp()
   return DONE
 }
@@ -76,7 +80,7 @@ async function stopApp({ node, log, request }: CommandContext): Promise<ControlR
 /** A start waits for the other nodes for as long as it takes: whoever asked for it is told once, and what else can be done. */
 async function startApp({ node, log, request, emitRow }: CommandContext): Promise<ControlReply> {
   exactArguments(request, 0)
-  log.info('start_app asked for by ctl')
+  log.info('start_app requested by ctl')
   const waiting = setInterval(() => {
     const { awaited } = node
     if (awaited === undefined) return
@@ -118,18 +122,53 @@ async function changeType({ node, request }: CommandContext): Promise<ControlRep
   return outcome.ok ? done({ outcome: outcome.value, type: role }) : changeTypeRefused(outcome.error)
 }
 
-/** Value: how it ended. That the seed could not be reached is told as facts, for `ctl` words its diagnostics from them. */
-async function joinCluster({ node, request }: CommandContext): Promise<ControlReply> {
+async function joinCluster({ node, request, log }: CommandContext): Promise<ControlReply> {
   const [text = ''] = exactArguments(request, 1)
   const role = roleOption(request)
   const seed = parseNodeName(text)
   if (!seed.ok) throw new CommandRefusal(unsupportedName(seed.error.kind))
   if (withoutPort(seed.value) === node.name) return clusterWithItself(node.name)
-  const outcome = await node.joinCluster(seed.value, role)
+  const app = node.app()
+  if (app === undefined && node.appState !== 'stopped') return wrongState('stopped')
+  log.info('join_cluster requested by ctl', { seed: seed.value, role })
+  return app === undefined ? join(node, seed.value, role) : joinWhileRunning(node, app.metadata, seed.value, role)
+}
+
+/** Stops the application, joins, and starts it again, as RabbitMQ does since 4.1. Unlike RabbitMQ, it never discards data. */
+async function joinWhileRunning(
+  node: NodeControl,
+  metadata: Metadata,
+  seed: NodeName,
+  role: MemberRole,
+): Promise<ControlReply> {
+  const others = [...metadata.members()].map(({ name }) => name).filter((name) => name !== node.name)
+  if (others.some((name) => name === withoutPort(seed))) return done({ outcome: 'alreadyMember' })
+  if (others.length > 0) {
+    return refused(
+      `Node ${node.name} is already clustered with ${others.join(', ')}. To leave that cluster, ${RESET_ADVICE}`,
+    )
+  }
+  const dataLoss = (): Failure | undefined => {
+    const data = describeLocalData(metadata, node.environment())
+    const text = `Joining a cluster would delete the data of node ${node.name}: ${data.join(', ')}. To discard it, ${RESET_ADVICE}`
+    return data.length === 0 ? undefined : refused(text)
+  }
+  const refusal = dataLoss()
+  if (refusal !== undefined) return refusal
+  await node.stopApp()
+  // A client may have declared a queue and published to it while the application was stopping.
+  const reply = dataLoss() ?? (await join(node, seed, role))
+  const started = await node.startApp()
+  return started.ok ? reply : startRefused(started.error, node.name)
+}
+
+/** Value: the outcome. An unreachable seed is reported as facts, from which ctl builds its diagnostics. */
+async function join(node: NodeControl, seed: NodeName, role: MemberRole): Promise<ControlReply> {
+  const outcome = await node.joinCluster(seed, role)
   if (outcome.ok) return done({ outcome: outcome.value })
-  if (outcome.error.kind !== 'unreachable') return joinRefused(outcome.error, withoutPort(seed.value))
+  if (outcome.error.kind !== 'unreachable') return joinRefused(outcome.error, withoutPort(seed))
   const { host, port, reason } = outcome.error
-  return done({ outcome: 'unreachable', node: withoutPort(seed.value), host, port, reason })
+  return done({ outcome: 'unreachable', node: withoutPort(seed), host, port, reason })
 }
 
 function roleOption(request: CommandContext['request']): MemberRole {
