@@ -1,6 +1,6 @@
 /** Commands on users, permissions and virtual hosts. */
 import { factText, isFacts } from '../output/facts.ts'
-import { type ArgumentSpec, type CommandSpec, type Invocation, quoted } from './command-spec.ts'
+import { type ArgumentSpec, type CommandSpec, type Invocation, type OptionSpec, quoted } from './command-spec.ts'
 
 const USER: ArgumentSpec = { name: 'username', text: 'Name of the user' }
 const PASSWORD: ArgumentSpec = {
@@ -9,6 +9,7 @@ const PASSWORD: ArgumentSpec = {
   isOptional: true,
 }
 const VHOST: ArgumentSpec = { name: 'vhost', text: 'Name of the virtual host' }
+const EXIT_USAGE = 64
 const EXIT_BAD_DATA = 65
 const EXIT_SOFTWARE = 70
 const ADDED =
@@ -202,6 +203,12 @@ export const PERMISSION_SPECS: readonly CommandSpec[] = [
   },
 ]
 
+const VHOST_METADATA: readonly OptionSpec[] = [
+  { flags: '--default-queue-type <type>', text: 'type of queues that are declared without one: classic or quorum' },
+  { flags: '-d, --description <description>', text: 'description of the virtual host' },
+  { flags: '--tags <tags>', text: 'comma-separated list of tags' },
+]
+
 export const VHOST_SPECS: readonly CommandSpec[] = [
   {
     name: 'add_vhost',
@@ -210,14 +217,29 @@ export const VHOST_SPECS: readonly CommandSpec[] = [
     usage:
       '<vhost> [--description <description>] [--tags "<tag1>,<tag2>,<...>"] [--default-queue-type <classic|quorum>]',
     arguments: [VHOST],
-    options: [
-      { flags: '--default-queue-type <type>', text: 'of queues that are declared without one: classic or quorum' },
-      { flags: '--description <description>', text: 'what it is for' },
-      { flags: '--tags <tags>', text: 'tags, separated by commas' },
-    ],
+    options: VHOST_METADATA,
     needs: 'app',
     banner: (invocation) => [`Adding vhost ${first(invocation)} ...`],
     check: named('vhost'),
+    result: { kind: 'done' },
+  },
+  {
+    name: 'update_vhost_metadata',
+    section: 'Virtual hosts',
+    summary: 'Updates the description, tags, default queue type or deletion protection of a virtual host',
+    usage:
+      '<vhost> [--description <description>] [--tags "<tag1>,<tag2>,<...>"] [--default-queue-type <classic|quorum>] [--protected-from-deletion[=<true|false>]]',
+    arguments: [VHOST],
+    options: [
+      ...VHOST_METADATA,
+      { flags: '--protected-from-deletion [true|false]', text: 'whether deleting the virtual host is refused' },
+    ],
+    needs: 'app',
+    banner: (invocation) => [`Updating metadata of vhost ${first(invocation)} ...`],
+    check: (invocation, hostName) =>
+      Object.keys(invocation.options).length === 0
+        ? { exitCode: EXIT_USAGE, text: 'not enough arguments.' }
+        : named('vhost')(invocation, hostName),
     result: { kind: 'done' },
   },
   {

@@ -1,43 +1,44 @@
-/** What RabbitMQ has as plugins and every node of this release has built in, for whoever asks: it is always there, and cannot go. */
+/** The RabbitMQ plugins whose features are built into every node. They are always enabled. */
 export interface BuiltInPlugin {
   readonly name: string
   readonly description: string
-  /** Others need it; nobody asks for it by itself. */
+  /** In RabbitMQ it is enabled as a dependency of another plugin. */
   readonly isImplicit: boolean
-  /** How it is switched off where it opens a port. */
+  /** The configuration key that closes its port. */
   readonly portKey?: string
 }
 
+function plugin(name: string, description: string, portKey?: string): BuiltInPlugin {
+  return { name: `rabbitmq_${name}`, description, isImplicit: false, ...(portKey === undefined ? {} : { portKey }) }
+}
+
+function dependency(name: string, description: string): BuiltInPlugin {
+  return { ...plugin(name, description), isImplicit: true }
+}
+
+/** Sorted by name, as `rabbitmq-plugins list` shows them. */
 export const BUILT_IN_PLUGINS: readonly BuiltInPlugin[] = [
-  { name: 'rabbitmq_consistent_hash_exchange', description: 'Exchanges of type x-consistent-hash', isImplicit: false },
-  {
-    name: 'rabbitmq_delayed_message_exchange',
-    description: 'Exchanges of type x-delayed-message',
-    isImplicit: false,
-  },
-  { name: 'rabbitmq_federation', description: 'Exchanges and queues fed by other clusters', isImplicit: false },
-  { name: 'rabbitmq_federation_management', description: 'Federation in the HTTP API', isImplicit: false },
-  {
-    name: 'rabbitmq_message_deduplication',
-    description: 'Exchanges and queues that leave out what they have had',
-    isImplicit: false,
-  },
-  {
-    name: 'rabbitmq_management',
-    description: 'HTTP API',
-    isImplicit: false,
-    portKey: 'management.tcp.port',
-  },
-  { name: 'rabbitmq_management_agent', description: 'What the HTTP API asks of each node', isImplicit: true },
-  {
-    name: 'rabbitmq_prometheus',
-    description: 'Metrics for Prometheus',
-    isImplicit: false,
-    portKey: 'prometheus.tcp.port',
-  },
-  { name: 'rabbitmq_random_exchange', description: 'Exchanges of type x-random', isImplicit: false },
-  { name: 'rabbitmq_recent_history_exchange', description: 'Exchanges of type x-recent-history', isImplicit: false },
-  { name: 'rabbitmq_shovel', description: 'Shovels between brokers', isImplicit: false },
-  { name: 'rabbitmq_shovel_management', description: 'Shovels in the HTTP API', isImplicit: false },
-  { name: 'rabbitmq_web_dispatch', description: 'HTTP server', isImplicit: true },
+  plugin('auth_backend_cache', 'Cache for authentication and authorisation backends'),
+  plugin('auth_backend_http', 'HTTP authentication backend'),
+  plugin('auth_backend_ldap', 'LDAP authentication backend'),
+  plugin('auth_backend_oauth2', 'OAuth 2 authentication backend'),
+  plugin('auth_mechanism_ssl', 'Authentication with client certificates (SASL EXTERNAL)'),
+  plugin('consistent_hash_exchange', 'Exchange type x-consistent-hash'),
+  plugin('delayed_message_exchange', 'Exchange type x-delayed-message'),
+  dependency('exchange_federation', 'Exchange federation'),
+  plugin('federation', 'Exchange and queue federation'),
+  dependency('federation_common', 'Federation upstreams and links'),
+  plugin('federation_management', 'Federation in the HTTP API'),
+  plugin('management', 'HTTP API and web console', 'management.tcp.port'),
+  dependency('management_agent', 'Node statistics for the HTTP API'),
+  plugin('message_deduplication', 'Message deduplication in exchanges and queues'),
+  dependency('peer_discovery_common', 'Peer discovery'),
+  plugin('peer_discovery_k8s', 'Peer discovery for Kubernetes StatefulSets'),
+  plugin('prometheus', 'Prometheus metrics', 'prometheus.tcp.port'),
+  dependency('queue_federation', 'Queue federation'),
+  plugin('random_exchange', 'Exchange type x-random'),
+  plugin('recent_history_exchange', 'Exchange type x-recent-history'),
+  plugin('shovel', 'Shovels'),
+  plugin('shovel_management', 'Shovels in the HTTP API'),
+  dependency('web_dispatch', 'HTTP server'),
 ]

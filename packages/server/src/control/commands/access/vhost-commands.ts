@@ -1,18 +1,21 @@
 /** Virtual hosts: add_vhost delete_vhost set_vhost_tags restart_vhost trace_on trace_off. */
 import type { VhostName } from '@warren/kernel'
+import type { QueueType } from '@warren/model'
 import {
   defaultQueueTypeCommand,
   isQueueType,
   isVhostProtected,
   tracingCommand,
+  vhostDescriptionCommand,
   vhostLimitReached,
   vhostProtectionCommand,
   vhostTagsCommand,
 } from '@warren/operations'
-import type { ControlReply } from '@warren/rpc'
+import type { ControlReply, ControlRequest } from '@warren/rpc'
 import {
   type AppContext,
   argument,
+  CommandRefusal,
   type ControlCommandTable,
   DONE,
   exactArguments,
@@ -20,7 +23,7 @@ import {
   textOption,
   vhostOption,
 } from '../../command.ts'
-import { badArgument, changeRefused, noSuchVhost, refused } from '../../failures.ts'
+import { badArgument, changeRefused, noSuchVhost, refused, usage } from '../../failures.ts'
 
 export const VHOST_COMMANDS: ControlCommandTable = {
   add_vhost: { needs: 'running', run: addVhost },
@@ -28,6 +31,7 @@ export const VHOST_COMMANDS: ControlCommandTable = {
   enable_vhost_deletion_protection: { needs: 'running', run: (context) => protect(context, true) },
   disable_vhost_deletion_protection: { needs: 'running', run: (context) => protect(context, false) },
   set_vhost_tags: { needs: 'running', run: setTags },
+  update_vhost_metadata: { needs: 'running', run: updateMetadata },
   restart_vhost: { needs: 'running', run: restartVhost },
   trace_on: { needs: 'running', run: (context) => trace(context, true) },
   trace_off: { needs: 'running', run: (context) => trace(context, false) },
@@ -44,16 +48,12 @@ async function addVhost(context: AppContext): Promise<ControlReply> {
   const name = nameArgument(request, 0, 'vhost') as VhostName // Checked: 1 to 255 bytes.
   const obstacle = vhostLimitReached(context, name)
   if (obstacle !== undefined) return refused(obstacle, EXIT_SOFTWARE)
-  const queueType = textOption(request, 'default-queue-type')
-  if (queueType !== undefined && !isQueueType(queueType)) {
-    return badArgument(`${queueType} is not a type of queue that can be the default. Try one of classic, quorum.`)
-  }
-  const tags = (textOption(request, 'tags') ?? '').split(',').map((tag) => tag.trim())
+  const queueType = queueTypeOption(request)
   const outcome = await app.propose({
     kind: 'addVhost',
     name,
     description: textOption(request, 'description') ?? '',
-    tags: tags.filter((tag) => tag !== ''),
+    tags: tagsOption(request) ?? [],
   })
   if (outcome.ok && queueType !== undefined) {
     const typed = await app.propose(defaultQueueTypeCommand(name, queueType))
@@ -61,6 +61,48 @@ async function addVhost(context: AppContext): Promise<ControlReply> {
   }
   // RabbitMQ: to add a vhost that exists is no error.
   return outcome.ok || outcome.error.kind === 'vhostExists' ? DONE : changeRefused(outcome.error)
+}
+
+/** Metadata without an option keeps its value. */
+async function updateMetadata({ app, request }: AppContext): Promise<ControlReply> {
+  exactArguments(request, 1)
+  const name = argument(request, 0) as VhostName // Looked up.
+  const description = textOption(request, 'description')
+  const tags = tagsOption(request)
+  const queueType = queueTypeOption(request)
+  const protection = textOption(request, 'protected-from-deletion')
+  if (protection !== undefined && protection !== 'true' && protection !== 'false') {
+    return badArgument('--protected-from-deletion must be true or false')
+  }
+  const commands = [
+    ...(description === undefined ? [] : [vhostDescriptionCommand(name, description)]),
+    ...(tags === undefined ? [] : [vhostTagsCommand(name, tags)]),
+    ...(queueType === undefined ? [] : [defaultQueueTypeCommand(name, queueType)]),
+    ...(protection === undefined ? [] : [vhostProtectionCommand(name, protection === 'true')]),
+  ]
+  if (commands.length === 0) return usage('not enough arguments.')
+  if (app.metadata.vhost(name) === undefined) return noSuchVhost(name)
+  // All changes are checked first, so that an invalid one does not leave the others applied.
+  for (const command of commands) {
+    const checked = app.metadata.evaluate(command)
+    if (checked?.ok === false) return changeRefused(checked.error)
+  }
+  for (const command of commands) {
+    const outcome = await app.propose(command)
+    if (!outcome.ok) return changeRefused(outcome.error)
+  }
+  return DONE
+}
+
+function queueTypeOption(request: ControlRequest): QueueType | undefined {
+  const type = textOption(request, 'default-queue-type')
+  if (type === undefined || isQueueType(type)) return type
+  throw new CommandRefusal(badArgument(`${type} is not a supported default queue type. Try one of classic, quorum.`))
+}
+
+function tagsOption(request: ControlRequest): readonly string[] | undefined {
+  const tags = textOption(request, 'tags')?.split(',')
+  return tags?.map((tag) => tag.trim()).filter((tag) => tag !== '')
 }
 
 async function deleteVhost({ app, request }: AppContext): Promise<ControlReply> {
