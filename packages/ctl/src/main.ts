@@ -2,6 +2,7 @@
 import { passwordInput } from './invocation/password.ts'
 import { programOf } from './invocation/program.ts'
 import { thisMachine } from './machine.ts'
+import { escapeTerminalControls } from './output/terminal-safe.ts'
 import { runCtl } from './run-ctl.ts'
 
 const EXIT_SOFTWARE = 70
@@ -16,7 +17,7 @@ const write = (text: string): boolean => process.stdout.write(text)
 try {
   process.exitCode = await runCtl({
     ...programOf(process.argv.slice(2)),
-    ...thisMachine(write),
+    ...thisMachine((text) => write(escapeTerminalControls(text))),
     output: {
       write,
       writeError: (text) => process.stderr.write(text),
@@ -26,6 +27,7 @@ try {
   })
 } catch (error) {
   // A fault of ctl itself: the user gets one line, never a stack.
-  process.stderr.write(`Error:\nctl failed: ${error instanceof Error ? error.message : String(error)}\n`)
+  const reason = error instanceof Error ? error.message : String(error)
+  process.stderr.write(escapeTerminalControls(`Error:\nctl failed: ${reason}\n`))
   process.exitCode = EXIT_SOFTWARE
 }

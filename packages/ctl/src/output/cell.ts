@@ -1,20 +1,26 @@
 /** One value of a list in the notations of the formatters. */
 import type { Json } from '@warren/rpc/client'
 import { atom, binary, escapeString, list, number, type Term, tuple, verbatim } from './erlang-term.ts'
+import { octalEscape } from './terminal-safe.ts'
 
 /**
  * What a column holds, beyond what JSON tells: `atom`, `pid` and `text` are strings; `table` is a field table in typed
  * form; `words` and `pids` are lists, `version` is a list of numbers that is shown as a tuple, `state` an atom or a list that is
- * shown as one, `states` a list of such.
+ * shown as one, `states` a list of such. `time` is milliseconds since 1970, shown in ISO 8601.
  */
-export type CellKind = 'text' | 'atom' | 'pid' | 'pids' | 'table' | 'words' | 'version' | 'state' | 'states'
+export type CellKind = 'text' | 'atom' | 'pid' | 'pids' | 'table' | 'words' | 'version' | 'state' | 'states' | 'time'
 
 type TypedEntry = readonly [name: string, type: string, value: Json]
 
 /** As in tab-separated rows. */
 export function showCell(value: Json, kind: CellKind): string {
+  // Tabs and line feeds are escaped too, so that a value can neither end a row nor start a column.
+  return cellText(value, kind).replace(/\p{Cc}/gu, octalEscape)
+}
+
+function cellText(value: Json, kind: CellKind): string {
   if (value === null) return ''
-  if (typeof value === 'string') return escapeControl(value)
+  if (kind === 'time' && typeof value === 'number') return new Date(value).toJSON() ?? String(value)
   if (!isList(value)) return typeof value === 'object' ? JSON.stringify(value) : String(value)
   switch (kind) {
     case 'table':
@@ -24,9 +30,9 @@ export function showCell(value: Json, kind: CellKind): string {
     case 'state':
       return `{${value.join(', ')}}`
     case 'states':
-      return `[${value.map((element) => showCell(element, 'state')).join(', ')}]`
+      return `[${value.map((element) => cellText(element, 'state')).join(', ')}]`
     default:
-      return `[${value.map((element) => showCell(element, 'text')).join(', ')}]`
+      return `[${value.map((element) => cellText(element, 'text')).join(', ')}]`
   }
 }
 
@@ -79,14 +85,6 @@ function showTyped(type: string, value: Json): string {
       .join(',')}]`
   }
   return typeof value === 'string' ? `"${escapeString(value)}"` : String(value)
-}
-
-/** Control characters as `\ooo`, so that a value can neither end a row nor start a column. */
-function escapeControl(text: string): string {
-  return text.replace(
-    /[\u0000-\u001f\u007f]/g,
-    (character) => `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`,
-  )
 }
 
 function isList(value: Json): value is readonly Json[] {

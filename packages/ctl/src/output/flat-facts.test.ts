@@ -8,5 +8,5 @@ test('facts are a table where a format has nothing else', () => {
   writeFlat(FACTS, 'csv', (text) => written.push(text))
   expect(written.join('')).toBe('"pid","memory.heap","listeners.0.port"\n"7","1","5672"\n')
   writeFlat(FACTS, 'pretty_table', (text) => written.push(text))
-  expect(written.at(-1)).toContain('│ memory.heap      │ 1     │\n')
+  expect(written.join('')).toContain('│ memory.heap      │ 1     │\n')
 })

@@ -66,7 +66,7 @@ ${heading('Usage', style)}
 
 ${usageLine(spec, program)}
 
-${spec.summary.replace(/\.$/, '')}.
+${spec.summary.replace(/\.$/, '')}.${spec.aliases === undefined ? '' : ` Aliases: ${spec.aliases.join(', ')}.`}
 ${details}
 
 ${heading('General Options', style)}

@@ -59,7 +59,7 @@ function csvWriter(shape: ListShape, write: (text: string) => void): ListWriter 
     row(row) {
       if (isFirst) write(line(shape.columns))
       isFirst = false
-      // A quoted value may hold any character, so nothing is escaped in a string.
+      // A quoted value may hold tabs and line feeds. The output escapes all other control characters.
       write(line(shape.columns.map((column) => csvCell(row[column] ?? null, shape.kinds[column] ?? 'text'))))
     },
     end: () => undefined,
@@ -101,11 +101,17 @@ function prettyTableWriter(shape: ListShape, write: (text: string) => void): Lis
     end() {
       if (rows.length === 0) return
       const lines = shape.hasHeader ? [shape.columns, ...rows] : rows
-      const widths = shape.columns.map((_, at) => Math.max(...lines.map((line) => displayWidth(line[at] ?? ''))))
+      const widths = shape.columns.map((_, at) =>
+        lines.reduce((width, line) => Math.max(width, displayWidth(line[at] ?? '')), 0),
+      )
       const rule = (left: string, middle: string, right: string): string =>
         `${left}${widths.map((width) => '─'.repeat(width + 2)).join(middle)}${right}\n`
-      const drawn = lines.map((line) => `│ ${line.map((cell, at) => pad(cell, widths[at] ?? 0)).join(' │ ')} │\n`)
-      write(`${rule('┌', '┬', '┐')}${drawn.join(rule('├', '┼', '┤'))}${rule('└', '┴', '┘')}`)
+      const between = rule('├', '┼', '┤')
+      for (const [number, line] of lines.entries()) {
+        const above = number === 0 ? rule('┌', '┬', '┐') : between
+        write(`${above}│ ${line.map((cell, at) => pad(cell, widths[at] ?? 0)).join(' │ ')} │\n`)
+      }
+      write(rule('└', '┴', '┘'))
     },
   }
 }
