@@ -153,6 +153,56 @@ test('what was found is deleted, and nothing else', async () => {
   expect(await bodies('littered')).toEqual(['m0', 'm2', 'm3', 'm4', 'm5', 'm6', 'm7', 'm8', 'm9'])
 })
 
+test('ctl deletes only the first message that matches, and refuses a selection that it would have to guess', async () => {
+  await fill('picked', 12)
+  const node = cluster.node(2)
+  expect((await node.ctl('move_messages', 'picked', '--delete', '--contains', '')).exitCode).toBe(65)
+  const { exitCode, stdout } = await node.ctl(
+    ...'move_messages picked --delete --contains m1 --first 2 --wait --formatter json'.split(' '),
+  )
+  expect([exitCode, JSON.parse(stdout)]).toMatchObject([0, { state: 'done', done: 2, complete: true }])
+  expect(await bodies('picked')).toEqual(['m0', 'm2', 'm3', 'm4', 'm5', 'm6', 'm7', 'm8', 'm9', 'm11'])
+})
+
+test('--wait shows progress, and fails with the reasons for the messages that remain', async () => {
+  await fill('undead', 3)
+  const client = await connect(cluster.node(1).uri)
+  await (await client.createChannel()).get('undead')
+  const node = cluster.node(2)
+  const redriven = await node.ctl('redrive', 'undead', '--wait')
+  expect(redriven).toMatchObject({ exitCode: 69, stderr: expect.stringContaining('3 skipped (no_origin)') })
+  expect(redriven.stderr).toMatch(/^Job \S+: 0 of 2 done/)
+  const deleted = await node.ctl('move_messages', 'undead', '--delete', '--wait', '--formatter', 'json')
+  expect([deleted.exitCode, JSON.parse(deleted.stdout)]).toMatchObject([
+    69,
+    { done: 2, skipped_reasons: { unacked: 1 } },
+  ])
+  await client.close()
+})
+
+test('scheduled messages are listed with their due time, and cancelled, by the name of their exchange', async () => {
+  const exchange = { type: 'x-delayed-message', durable: true, arguments: { 'x-delayed-type': 'fanout' } }
+  await cluster.ask(1, '/exchanges/%2F/later', 'PUT', exchange)
+  const client = await connect(cluster.node(1).uri)
+  const channel = await client.createConfirmChannel()
+  const dueMs = Date.now() + 48 * 3_600_000
+  for (const body of ['ann', 'bob', 'cid']) {
+    channel.publish('later', '', Buffer.from(body), { headers: { 'x-deliver-at': dueMs } })
+  }
+  await channel.waitForConfirms()
+  await client.close()
+  const node = cluster.node(2)
+  expect((await node.ctl('cancel_scheduled_messages', 'later')).exitCode).toBe(65)
+  await node.mustCtl('cancel_scheduled_messages', 'later', '--contains', 'bob', '--wait')
+  const listed = await node.mustCtl('list_scheduled_messages', 'later', 'state', 'payload', 'due', '--silent')
+  const rows = listed
+    .trim()
+    .split('\n')
+    .map((row) => row.split('\t'))
+  expect(rows.map(([state, payload]) => `${state} ${payload}`)).toEqual(['scheduled ann', 'scheduled cid'])
+  expect(Math.abs(Date.parse(rows[0]?.[2] ?? '') - dueMs)).toBeLessThan(60_000)
+})
+
 test('moves that make no sense, or are not allowed, are refused', async () => {
   await declareOn(1, 'slow2')
   await declareOn(1, 'slowly2')

@@ -45,7 +45,10 @@ export class ResultWriter {
     if (this.#list !== undefined) this.#list.row(row)
     else if (typeof row['line'] === 'string') this.#output.write(`${row['line']}\n`)
     else if (typeof row['warning'] === 'string') this.#output.writeError(`Warning: ${row['warning']}\n`)
-    else if (!this.#invocation.isQuiet && typeof row['message'] === 'string') this.#output.write(`${row['message']}\n`)
+    else if (this.#invocation.isQuiet) return
+    else if (typeof row['message'] === 'string') this.#output.write(`${row['message']}\n`)
+    // Progress goes to standard error, so that standard output stays parseable.
+    else if (typeof row['progress'] === 'string') this.#output.writeError(`${row['progress']}\n`)
   }
 
   end(value: Json | undefined): void {

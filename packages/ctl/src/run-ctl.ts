@@ -11,6 +11,7 @@ import { waitForNode } from './node-wait.ts'
 import { type Caller, diagnosticsText, unreachableFrom } from './output/diagnostics.ts'
 import { factList, isFacts } from './output/facts.ts'
 import { commandHelp, generalHelp } from './output/help-text.ts'
+import { terminalSafe } from './output/terminal-safe.ts'
 import { runPlugins } from './plugins/run-plugins.ts'
 import { processIdIn, waitForEnd } from './process-end.ts'
 import { ResultWriter } from './result-writer.ts'
@@ -29,7 +30,8 @@ const COMPLETE = '--auto-complete'
 const GRACE_MS = 5000
 const PROBE_MS = 2000
 
-export async function runCtl(run: CtlRun): Promise<number> {
+export async function runCtl(given: CtlRun): Promise<number> {
+  const run = { ...given, output: terminalSafe(given.output) }
   const { output } = run
   if (run.argv[0] === COMPLETE) {
     for (const word of completions(run.argv.slice(1), await run.localNodes())) output.write(`${word}\n`)
@@ -203,7 +205,7 @@ async function showValue(value: Json | undefined, ending: Ending & { readonly wr
   writer.banner()
   if (invocation.spec.name === 'report') return showReport(value, invocation, run)
   writer.end(value)
-  return invocation.spec.exitCodeOf?.(value) ?? 0
+  return invocation.spec.exitCodeOf?.(value, invocation) ?? 0
 }
 
 /** Resolves to the exit code of the first part that failed; the others are shown all the same. */

@@ -34,10 +34,21 @@ export type { MigrationPlan } from './migration/migration-plan.ts'
 export { migrationOf, type Side } from './migration/migration-record.ts'
 export { type MigrationStatus, migrationStatus } from './migration/migration-status.ts'
 export { type MigrationProof, verifyMigration } from './migration/verifying/verify-migration.ts'
+export { jobShortfall } from './moves/job-shortfall.ts'
 export { Jobs } from './moves/jobs.ts'
-export { listJobs, type MoveRefusal, moveMessages, stopJob } from './moves/move-messages.ts'
+export {
+  findJob,
+  isInvalidMove,
+  listJobs,
+  type MoveRefusal,
+  moveMessages,
+  moveRefusalText,
+  stopJob,
+} from './moves/move-messages.ts'
 export type * from './moves/move-order.ts'
+export { parseSelection } from './moves/move-selection.ts'
 export { listRetained, type RetainedRow, restoreRetained } from './moves/retained-messages.ts'
+export { scheduleQueue } from './moves/scheduled-messages.ts'
 export * from './node/health.ts'
 export type * from './node/node-control.ts'
 export type * from './node/node-settings.ts'

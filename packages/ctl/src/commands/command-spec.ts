@@ -76,8 +76,10 @@ export type Result =
 
 export interface CommandSpec {
   readonly name: string
-  /** Other names for it, which the help does not list. */
+  /** Other accepted names; only the help of the command itself lists them. */
   readonly aliases?: readonly string[]
+  /** The command name that is sent to the node, if it differs from `name`. */
+  readonly requestName?: (invocation: Invocation) => string
   readonly section: Section
   readonly summary: string
   /** Options and arguments as in RabbitMQ's usage lines, without the general options before the command. */
@@ -103,7 +105,7 @@ export interface CommandSpec {
   readonly isPlugin?: true
   readonly result: Result
   /** Of a value that says no; 0 when absent. */
-  readonly exitCodeOf?: (value: Json | undefined) => number
+  readonly exitCodeOf?: (value: Json | undefined, invocation: Invocation) => number
 }
 
 export interface ArgumentRefusal {

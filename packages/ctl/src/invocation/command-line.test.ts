@@ -108,3 +108,22 @@ test('every command can be asked for help, and no option of one hides a general 
     if (spec.name !== 'help') expect(parse('help', spec.name)).toMatchObject({ ok: true })
   }
 })
+
+test.each([
+  ['move_messages q --delete --header a=1 --header b=2', '--header is specified more than once'],
+  ['purge_queue q -p one -p two', '--vhost is specified more than once'],
+  ['move_messages q --to-exchange x --to-key --dry-run', '--to-key requires a value'],
+  ['delete_queue q -p --if-empty', '--vhost requires a value'],
+])('%s is refused instead of losing an option', (line, text) => {
+  expect(parseCommandLine(line.split(' '), { environment: {}, hostName: 'hare' })).toMatchObject({
+    ok: false,
+    error: { exitCode: 64, text: expect.stringContaining(text) },
+  })
+})
+
+test('a value that looks like an option is accepted after an equals sign', () => {
+  const argv = ['list_messages', 'q', '--contains=--force', '-p', '/', '-p', '/']
+  expect(parseCommandLine(argv, { environment: {}, hostName: 'hare' })).toMatchObject({
+    value: { invocation: { options: { contains: '--force' } } },
+  })
+})

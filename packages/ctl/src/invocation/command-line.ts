@@ -68,9 +68,9 @@ export function parseCommandLine(argv: readonly string[], surroundings: Surround
     arguments: [],
     options: {},
   }
-  const program = globalOptions()
+  const program = globalOptions(argv)
   for (const spec of commandsOf(name ?? 'ctl').values()) {
-    addCommand(program, spec, (given, options) => {
+    addCommand(program, spec, argv, (given, options) => {
       found.spec = spec
       found.arguments = given
       found.options = options
@@ -79,6 +79,9 @@ export function parseCommandLine(argv: readonly string[], surroundings: Surround
   try {
     program.parse([...argv], { from: 'user' })
   } catch (error) {
+    if (error instanceof OptionConflict) {
+      return fail({ kind: 'invalid', exitCode: EXIT_USAGE, text: error.message, spec: namedCommand(argv, name) })
+    }
     if (error instanceof CommanderError) return fail(misuse(error, argv, name))
     throw error
   }
@@ -113,7 +116,7 @@ function completing(word: string, program?: Program): string {
   return SHELL_SCRIPTS.get(word) ?? names.map((name) => `${name}\n`).join('')
 }
 
-function globalOptions(): Command {
+function globalOptions(argv: readonly string[]): Command {
   return new Command('ctl')
     .helpOption(false)
     .helpCommand(false)
@@ -125,7 +128,7 @@ function globalOptions(): Command {
     .addOption(new Option('-t, --timeout <seconds>', 'how long to wait at most').argParser(wholeNumber))
     .option('-q, --quiet', 'suppress informational messages')
     .option('-s, --silent', 'suppress informational messages and table header row')
-    .option('-p, --vhost <vhost>', 'virtual host')
+    .addOption(new Option('-p, --vhost <vhost>', 'virtual host').argParser(singleValue('vhost', argv, String)))
     .addOption(new Option('--formatter <name>', 'result formatter').argParser(formatter))
     .option('--no-table-headers', 'no table header row')
     .option('--erlang-cookie <cookie>', 'the shared secret itself')
@@ -141,6 +144,7 @@ function globalOptions(): Command {
 function addCommand(
   program: Command,
   spec: CommandSpec,
+  argv: readonly string[],
   take: (given: readonly string[], options: Record<string, unknown>) => void,
 ): void {
   const command = program
@@ -155,8 +159,8 @@ function addCommand(
   const attributes = new Map<string, string>()
   for (const { flags, text, isNumber, isInteger } of spec.options) {
     const option = new Option(flags, text)
-    if (isNumber === true) option.argParser(wholeNumber)
-    if (isInteger === true) option.argParser(integer)
+    const parse = isNumber === true ? wholeNumber : isInteger === true ? integer : String
+    if (option.required) option.argParser(singleValue<string | number>(option.name(), argv, parse))
     attributes.set(option.attributeName(), option.name())
     command.addOption(option)
   }
@@ -247,6 +251,27 @@ function namedCommand(words: readonly string[], program?: Program): CommandSpec 
     if (spec !== undefined && spec.name !== 'help') return spec
   }
   return undefined
+}
+
+class OptionConflict extends Error {}
+
+/**
+ * Commander silently keeps the last value of a repeated option, and takes the next option as the value of an option that
+ * has none. Either would drop a filter or `--dry-run` from a destructive command, so both are refused.
+ */
+function singleValue<Value>(
+  name: string,
+  argv: readonly string[],
+  parse: (text: string) => Value,
+): (text: string, previous: Value | undefined) => Value {
+  return (text, previous) => {
+    if (/^--[a-z]/.test(text) && argv.includes(text)) {
+      throw new OptionConflict(`--${name} requires a value. If '${text}' is the value, write --${name}=${text}`)
+    }
+    const value = parse(text)
+    if (previous === undefined || previous === value) return value
+    throw new OptionConflict(`--${name} is specified more than once, with different values`)
+  }
 }
 
 function wholeNumber(text: string): number {

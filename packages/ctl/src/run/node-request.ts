@@ -6,17 +6,19 @@ import type { CtlRun } from './ctl-run.ts'
 
 /** Commands without a limit of their own: nobody waits longer than this for one. */
 const NO_LIMIT_SECONDS = 3600
+/** About 23 days. A timer of more than 2^31 ms would fire at once. */
+const TIMEOUT_SECONDS_MAX = 2_000_000
 
 export function toRequest(invocation: Invocation, password: string | undefined, run: CtlRun): ControlRequest {
   const { spec, options, columns, timeoutSeconds } = invocation
   const given = spec.name === 'stop' ? [] : completeNodes(invocation, run)
   return {
-    command: spec.name,
+    command: spec.requestName?.(invocation) ?? spec.name,
     vhost: invocation.vhost,
     arguments: password === undefined ? given : [...given, password],
     options: {
       ...options,
-      ...(timeoutSeconds === undefined ? {} : { timeout: timeoutSeconds }),
+      ...(timeoutSeconds === undefined ? {} : { timeout: limitSeconds(invocation) }),
       announce: true,
     },
     ...(columns.length > 0 ? { columns } : {}),
@@ -24,7 +26,7 @@ export function toRequest(invocation: Invocation, password: string | undefined, 
 }
 
 export function limitSeconds({ spec, timeoutSeconds }: Invocation): number {
-  return timeoutSeconds ?? spec.timeoutSeconds ?? NO_LIMIT_SECONDS
+  return Math.min(timeoutSeconds ?? spec.timeoutSeconds ?? NO_LIMIT_SECONDS, TIMEOUT_SECONDS_MAX)
 }
 
 /** A name that cannot be completed goes as it is: the node says what is wrong with it. */

@@ -1,7 +1,7 @@
 /** Looks at messages of any queue from any node. They stay as they are: nothing is taken, marked, counted or delayed. */
 import type { Unavailable } from '@warren/cluster'
 import { fail, ok, type QueueUid, type Result } from '@warren/kernel'
-import type { Json, QueueRecord } from '@warren/model'
+import { isDelayQueue, type Json, type QueueRecord } from '@warren/model'
 import type { AppControl } from '../node/node-control.ts'
 import { PEER_TIMEOUT_MS, type Place } from '../peers/gather.ts'
 import { ledBodyPart, ledMessages } from './led-messages.ts'
@@ -22,11 +22,17 @@ export async function lookAtMessages(
   const asked = { ...query, kind: 'messages', uid: record.uid } as const
   const answer = await askLeader(place, record, asked, (app) => answerMessages(app, asked))
   if (!answer.ok) return answer
-  const page = answer.value as MessagesPage // The leader's own answerMessages.
+  const found = answer.value as MessagesPage // The leader's own answerMessages.
+  const page = isDelayQueue(record.name) ? { ...found, items: found.items.map(asScheduled) } : found
   const unacked = page.items.filter(({ state }) => state === 'unacked').map(({ index }) => index)
   if (unacked.length === 0) return ok(page)
   const holders = await holdersOf(place, { kind: 'holders', uid: record.uid, indexes: unacked })
   return ok({ ...page, items: page.items.map((item) => ({ ...item, held_by: holders.get(item.index) ?? null })) })
+}
+
+/** A delayed-message exchange stores the due time of a message as its expiry time in the internal queue. */
+function asScheduled(item: MessageView): MessageView {
+  return item.state === 'ready' ? { ...item, state: 'scheduled', due: item.expires } : item
 }
 
 /** Undefined when it is not there any more. */

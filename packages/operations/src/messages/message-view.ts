@@ -31,13 +31,14 @@ export type MessageHolder = {
 export type MessageView = {
   /** Names the message in its queue for ever. */
   readonly index: number
-  readonly state: SeenMessage['state']
+  /** `scheduled`: a delayed-message exchange holds the message until `due`. */
+  readonly state: SeenMessage['state'] | 'scheduled'
   readonly arrived: number
   readonly redelivered: boolean
   /** How often it has come back; null where that is not counted. */
   readonly delivery_count: number | null
   readonly expires: number | null
-  /** When one that rests is ready again; null for others. */
+  /** When a scheduled message is routed, or a retry delay ends; null for other messages. */
   readonly due: number | null
   /** Null for one that waits, and where nobody says. */
   readonly held_by: MessageHolder | null

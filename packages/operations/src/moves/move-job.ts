@@ -6,7 +6,7 @@ import type { Metadata, QueueRecord } from '@warren/model'
 import { isWanted } from '../messages/message-view.ts'
 import type { AppControl } from '../node/node-control.ts'
 import type { Job } from './jobs.ts'
-import type { JobFacts, JobState, MoveForecast, MoveOrder } from './move-order.ts'
+import type { JobFacts, JobState, MoveForecast, MoveObstacle, MoveOrder, SkipReason } from './move-order.ts'
 import { type MovePlan, planMove } from './move-plan.ts'
 
 const INDEXES_AT_ONCE = 256
@@ -32,7 +32,7 @@ export class MoveJob implements Job {
   #total: number
   #done = 0
   #failed = 0
-  #skipped = 0
+  readonly #skipped: { [reason in SkipReason]?: number } = {}
   #underWay = 0
   #refusedInRow = 0
 
@@ -48,11 +48,23 @@ export class MoveJob implements Job {
     const { to, isCopy, user } = this.#order
     const seconds = Math.max(1, (this.#endedMs ?? Date.now()) - this.#startedMs) / 1000
     return {
-      ...{ id: this.#id, kind: 'move', vhost: this.#record.vhost, queue: this.#record.name, to, copy: isCopy },
-      ...{ user: user ?? null, state: this.#state, reason: this.#reason ?? null },
-      ...{ done: this.#done, failed: this.#failed, skipped: this.#skipped, total: this.#total },
+      id: this.#id,
+      kind: 'move',
+      vhost: this.#record.vhost,
+      queue: this.#record.name,
+      to,
+      copy: isCopy,
+      user: user ?? null,
+      state: this.#state,
+      reason: this.#reason ?? null,
+      done: this.#done,
+      failed: this.#failed,
+      skipped: Object.values(this.#skipped).reduce((sum, count) => sum + count, 0),
+      skipped_reasons: { ...this.#skipped },
+      total: this.#total,
       rate: Math.round((this.#done / seconds) * 10) / 10,
-      ...{ started: this.#startedMs, ended: this.#endedMs ?? null },
+      started: this.#startedMs,
+      ended: this.#endedMs ?? null,
     }
   }
 
@@ -65,8 +77,8 @@ export class MoveJob implements Job {
     try {
       await this.#moveAll()
       while (this.#underWay > 0 && this.#isLed()) await sleep(PAUSE_MS)
-      if (!this.#isLed()) this.#reason = 'the queue is gone, or led by another node now'
-      else if (this.#failed > 0) this.#reason = `${this.#failed} were refused where they were to go`
+      if (!this.#isLed()) this.#reason = 'the queue was deleted or its leader changed'
+      else if (this.#failed > 0) this.#reason = `the destination refused ${this.#failed} messages`
     } catch (error) {
       this.#reason = error instanceof Error ? error.message : String(error)
     }
@@ -107,23 +119,28 @@ export class MoveJob implements Job {
   }
 
   #move(mover: MessageMover, index: LogIndex): void {
-    const { isCopy } = this.#order
+    const { isCopy, select } = this.#order
+    // A message that a consumer acknowledged meanwhile is only worth reporting if it was selected by its index.
+    let reason: SkipReason | undefined = select.kind === 'indexes' ? 'not_found' : undefined
     this.#underWay += 1
     mover.move({
-      ...{ index, isCopy },
+      index,
+      isCopy,
       targetOf: (message) => {
         const plan = planOf(this.#app.metadata, this.#record, this.#order, message)
-        return typeof plan === 'object' ? plan.target : undefined
+        if (typeof plan === 'string') reason = plan
+        else if (message.state === 'unacked') reason = 'unacked'
+        return typeof plan === 'string' ? undefined : plan.target
       },
-      done: (outcome) => this.#ended(outcome),
+      done: (outcome) => this.#ended(outcome, reason),
     })
   }
 
-  #ended(outcome: MoveOutcome): void {
+  #ended(outcome: MoveOutcome, reason: SkipReason | undefined): void {
     this.#underWay -= 1
     if (outcome === 'moved') this.#done += 1
     else if (outcome === 'refused') this.#failed += 1
-    else if (outcome === 'skipped') this.#skipped += 1
+    else if (reason !== undefined) this.#skipped[reason] = (this.#skipped[reason] ?? 0) + 1
     this.#refusedInRow = outcome === 'refused' ? this.#refusedInRow + 1 : 0
   }
 
@@ -133,14 +150,14 @@ export class MoveJob implements Job {
   }
 }
 
-/** Undefined for one that is not asked for. */
 function planOf(
   metadata: Metadata,
   record: QueueRecord,
   order: MoveOrder,
   message: SeenMessage,
-): MovePlan | keyof MoveForecast['skipped'] | undefined {
-  if (order.select.kind === 'found' && !isWanted(message, order.select.filter)) return undefined
+): MovePlan | MoveObstacle | 'not_matched' {
+  const filter = 'filter' in order.select ? order.select.filter : undefined
+  if (filter !== undefined && !isWanted(message, filter)) return 'not_matched'
   return planMove(metadata, record, order, message, Date.now())
 }
 
@@ -177,13 +194,14 @@ export async function forecastMove(app: AppControl, record: QueueRecord, order: 
       isEnd = false
       break
     }
-    const plan = await new Promise<ReturnType<typeof planOf>>((resolve) => {
+    const plan = await new Promise<MovePlan | MoveObstacle | undefined>((resolve) => {
       const look = app.messages(record.uid)
       if (look === undefined) resolve(undefined)
       look?.read(index, (message) => {
         const isHere = message?.state === 'ready' || message?.state === 'delayed'
         const isReady = message !== undefined && (order.isCopy || isHere)
-        resolve(isReady ? planOf(app.metadata, record, order, message) : undefined)
+        const planned = isReady ? planOf(app.metadata, record, order, message) : undefined
+        resolve(planned === 'not_matched' ? undefined : planned)
       })
     })
     scanned += 1

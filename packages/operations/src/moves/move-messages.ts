@@ -1,7 +1,16 @@
 /** Has messages moved by the leader of their queue, from any node; and what jobs there are. */
 import type { Unavailable } from '@warren/cluster'
-import { type ExchangeName, fail, ok, type QueueName, type QueueUid, type Result } from '@warren/kernel'
-import type { Json, QueueRecord } from '@warren/model'
+import {
+  assertNever,
+  type ExchangeName,
+  fail,
+  type NodeId,
+  ok,
+  type QueueName,
+  type QueueUid,
+  type Result,
+} from '@warren/kernel'
+import { type Json, NAME_BYTES_MAX, type QueueRecord } from '@warren/model'
 import type { AppControl } from '../node/node-control.ts'
 import { PEER_TIMEOUT_MS, type Place } from '../peers/gather.ts'
 import { forecastMove, MoveJob } from './move-job.ts'
@@ -9,8 +18,34 @@ import type { JobFacts, MoveForecast, MoveOrder } from './move-order.ts'
 
 export type MoveRefusal =
   | { readonly kind: 'noTarget' | 'sameQueue'; readonly name: string }
-  | { readonly kind: 'copyOfNothing' | 'tooManyJobs' | 'notLed' }
+  | { readonly kind: 'copyOfNothing' | 'keyTooLong' | 'tooManyJobs' | 'notLed' }
   | Unavailable
+
+/** Whether the request itself is wrong, so that retrying cannot help. */
+export function isInvalidMove({ kind }: MoveRefusal): boolean {
+  return kind === 'sameQueue' || kind === 'copyOfNothing' || kind === 'keyTooLong'
+}
+
+export function moveRefusalText(refusal: MoveRefusal): string {
+  switch (refusal.kind) {
+    case 'noTarget':
+      return `destination '${refusal.name}' does not exist`
+    case 'sameQueue':
+      return `the destination '${refusal.name}' is the source queue`
+    case 'copyOfNothing':
+      return 'messages cannot be both copied and deleted'
+    case 'keyTooLong':
+      return `the routing key is longer than ${NAME_BYTES_MAX} bytes`
+    case 'tooManyJobs':
+      return 'too many jobs are running on the leader of the queue; retry when one has ended'
+    case 'notLed':
+      return 'the leader of the queue is changing; retry in a moment'
+    case 'unavailable':
+      return refusal.text
+    default:
+      return assertNever(refusal)
+  }
+}
 
 /** What the leader answers. */
 type Started =
@@ -23,10 +58,14 @@ export async function moveMessages(
   record: QueueRecord,
   order: Omit<MoveOrder, 'kind' | 'uid'>,
 ): Promise<Result<JobFacts | MoveForecast, MoveRefusal>> {
-  const { to } = order
+  const { to, select } = order
   const { metadata } = app
   if (to.kind === 'nowhere' && order.isCopy) return fail({ kind: 'copyOfNothing' })
-  if (to.kind === 'queue' && to.name === record.name) return fail({ kind: 'sameQueue', name: to.name })
+  if (to.kind === 'queue' && metadata.queue(record.vhost, to.name as QueueName)?.uid === record.uid) {
+    return fail({ kind: 'sameQueue', name: to.name })
+  }
+  if (to.kind === 'exchange' && Buffer.byteLength(to.routingKey ?? '') > NAME_BYTES_MAX)
+    return fail({ kind: 'keyTooLong' })
   const isThere =
     to.kind === 'origin' ||
     to.kind === 'nowhere' ||
@@ -34,7 +73,8 @@ export async function moveMessages(
       ? metadata.queue(record.vhost, to.name as QueueName)
       : metadata.exchange(record.vhost, to.name as ExchangeName)) !== undefined // Looked up.
   if (!isThere) return fail({ kind: 'noTarget', name: to.name })
-  const asked: MoveOrder = { ...order, kind: 'move', uid: record.uid }
+  const kind = select.kind === 'first' && select.filter !== undefined ? 'moveFirstMatching' : 'move'
+  const asked: MoveOrder = { ...order, kind, uid: record.uid }
   const answer =
     record.leader === node.id
       ? ok(await startMove(app, asked, node.name))
@@ -79,12 +119,26 @@ export async function listJobs({ node, app }: Place): Promise<readonly JobFacts[
   return answers.flat().sort((one, other) => other.started - one.started)
 }
 
-/** Null for one that nobody has. */
-export async function stopJob({ node, app }: Place, id: string): Promise<Result<JobFacts | null, Unavailable>> {
-  const name = id.slice(id.indexOf('.') + 1)
-  if (name === node.name) return ok(app.jobs.stop(id))
-  const member = [...app.metadata.members()].find((one) => one.name === name && one.running)
+/** Asks only the node that runs the job. Null if that node is down or does not know the job. */
+export async function findJob({ node, app }: Place, id: string): Promise<Result<JobFacts | null, Unavailable>> {
+  const member = runningOwner(app, id)
   if (member === undefined) return ok(null)
-  const answer = await app.askPeer(member.id, { kind: 'stopJob', id }, PEER_TIMEOUT_MS)
+  const answer = member === node.id ? ok(app.jobs.list()) : await app.askPeer(member, { kind: 'jobs' }, PEER_TIMEOUT_MS)
+  if (!answer.ok) return answer
+  const jobs = answer.value as readonly JobFacts[] // The owner's own list.
+  return ok(jobs.find((job) => job.id === id) ?? null)
+}
+
+function runningOwner(app: AppControl, jobId: string): NodeId | undefined {
+  const name = jobId.slice(jobId.indexOf('.') + 1)
+  return [...app.metadata.members()].find((member) => member.name === name && member.running)?.id
+}
+
+/** Null if no running node knows the job. */
+export async function stopJob({ node, app }: Place, id: string): Promise<Result<JobFacts | null, Unavailable>> {
+  const member = runningOwner(app, id)
+  if (member === undefined) return ok(null)
+  if (member === node.id) return ok(app.jobs.stop(id))
+  const answer = await app.askPeer(member, { kind: 'stopJob', id }, PEER_TIMEOUT_MS)
   return answer.ok ? ok(answer.value as JobFacts & Json) : answer // Its own stop.
 }

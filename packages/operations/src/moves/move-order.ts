@@ -4,7 +4,8 @@ import type { MessageFilter } from '../messages/message-view.ts'
 export type MoveSelection =
   | { readonly kind: 'indexes'; readonly indexes: readonly number[] }
   | { readonly kind: 'found'; readonly filter: MessageFilter }
-  | { readonly kind: 'first'; readonly count: number }
+  /** With a filter: the oldest `count` messages that match it. */
+  | { readonly kind: 'first'; readonly count: number; readonly filter?: MessageFilter }
   | { readonly kind: 'all' }
 
 /** `origin`: the queue that each message has died in last. */
@@ -17,7 +18,8 @@ export type MoveDestination =
   | { readonly kind: 'nowhere' }
 
 export type MoveOrder = {
-  readonly kind: 'move'
+  /** `moveFirstMatching` makes an older leader refuse the order: it would ignore the filter of a `first` selection. */
+  readonly kind: 'move' | 'moveFirstMatching'
   readonly uid: number
   readonly select: MoveSelection
   readonly to: MoveDestination
@@ -32,6 +34,12 @@ export type MoveOrder = {
   /** Only tells what would go where. */
   readonly isDryRun: boolean
 }
+
+/** Why a message has no destination. `refused`: the user lacks the write permission. */
+export type MoveObstacle = 'no_origin' | 'gone' | 'unroutable' | 'refused'
+
+/** Why a job left a message in its queue; see `SKIP_REASON_TEXTS`. */
+export type SkipReason = MoveObstacle | 'not_matched' | 'unacked' | 'not_found'
 
 export type JobState = 'running' | 'done' | 'stopped' | 'failed'
 
@@ -51,8 +59,10 @@ export type JobFacts = {
   readonly done: number
   /** They are back in the queue. */
   readonly failed: number
-  /** They stay where they are: without an origin that is there, say. */
+  /** Messages that the job left untouched. */
   readonly skipped: number
+  /** The `skipped` messages by reason. Absent in the job of an older node. */
+  readonly skipped_reasons?: { readonly [reason in SkipReason]?: number }
   /** As far as it is known: messages that were there at the beginning. */
   readonly total: number
   /** A second, since it began. */
@@ -68,12 +78,7 @@ export type MoveForecast = {
   /** Those that would be dropped. */
   readonly deleted?: number
   /** Without a place to go: no origin, one that is gone, no queue behind the exchange, or no right to write there. */
-  readonly skipped: {
-    readonly no_origin: number
-    readonly gone: number
-    readonly unroutable: number
-    readonly refused: number
-  }
+  readonly skipped: { readonly [reason in MoveObstacle]: number }
   readonly scanned: number
   /** All were looked at. */
   readonly end: boolean

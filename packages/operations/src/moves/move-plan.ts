@@ -10,9 +10,7 @@ import {
 } from '@warren/codec'
 import type { ExchangeName, QueueName, UserName, VhostName } from '@warren/kernel'
 import { delayQueueName, keptHeaders, type Metadata, type QueueRecord, routedHeaders } from '@warren/model'
-import type { MoveDestination, MoveForecast, MoveOrder } from './move-order.ts'
-
-export type MoveObstacle = keyof MoveForecast['skipped']
+import type { MoveDestination, MoveObstacle, MoveOrder } from './move-order.ts'
 
 /** The newest first: what comes back twice can be seen. */
 const MOVES = 'x-moved'

@@ -21,6 +21,7 @@ export async function answerPeer(node: NodeControl, question: Json): Promise<Jso
     case 'node':
       return node.snapshot()
     case 'move':
+    case 'moveFirstMatching':
       return startMove(app, query, node.name)
     case 'jobs':
       return app.jobs.list()

@@ -76,12 +76,26 @@ export function positiveArgument(request: ControlRequest, index: number): number
   return number
 }
 
+/** Options that ctl adds to any request. */
+const GENERAL_OPTIONS: readonly string[] = ['announce', 'timeout']
+
+/** For destructive commands: an option that a newer ctl sends must not be ignored. Throws CommandRefusal. */
+export function allowOptions(request: ControlRequest, allowed: readonly string[]): void {
+  const unknown = Object.keys(request.options).find(
+    (name) => !allowed.includes(name) && !GENERAL_OPTIONS.includes(name),
+  )
+  if (unknown !== undefined) throw new CommandRefusal(usage(`Invalid options for this command:\n--${unknown} : `))
+}
+
 export function vhostOption(request: ControlRequest): string {
   return request.vhost ?? DEFAULT_VHOST
 }
 
+/** Throws CommandRefusal for a value that is not a boolean. */
 export function flagOption(request: ControlRequest, name: string): boolean {
-  return request.options[name] === true
+  const value = request.options[name] ?? false
+  if (typeof value === 'boolean') return value
+  throw new CommandRefusal(usage(`Invalid options for this command:\n--${name} : ${value}`))
 }
 
 export function textOption(request: ControlRequest, name: string): string | undefined {

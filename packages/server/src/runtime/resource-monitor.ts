@@ -9,9 +9,9 @@ import type { Alarm } from '@warren/cluster'
 import { type Log, SILENT_LOG } from '@warren/kernel'
 import { SEGMENT_BYTES } from '@warren/storage'
 import type { Config } from '../config/load-config.ts'
+import { collectGarbage } from '../platform/heap/collect-garbage.ts'
 import { cgroupMemoryLimitBytes } from '../platform/resources/cgroup-memory-limit.ts'
 import { freeDiskSpace } from '../platform/resources/free-disk-space.ts'
-import { collectGarbage } from '../platform/heap/collect-garbage.ts'
 
 const SAMPLE_MS = 250
 /** A collection stops the node for some tenths of a second: not more often, and not for less than this. */

@@ -1,4 +1,4 @@
-/** What needs somebody's attention, and why a queue grows. Not of RabbitMQ's command line. */
+/** Commands that report problems. RabbitMQ has no equivalent commands. */
 import type { CommandSpec } from '../command-spec.ts'
 import { list } from '../list-specs.ts'
 import { named } from '../user-specs.ts'
@@ -6,21 +6,25 @@ import { named } from '../user-specs.ts'
 const SECTION = 'Monitoring, observability and health checks'
 
 export const FINDING_SPECS: readonly CommandSpec[] = [
-  list({
-    name: 'attention',
-    section: SECTION,
-    summary: 'Lists what needs attention in the cluster, worst first',
-    usage: '',
-    banner: () => ['Looking for what needs attention ...'],
-    preset: 'severity code object since facts',
-  }),
+  {
+    ...list({
+      name: 'list_findings',
+      section: SECTION,
+      summary: 'Lists problems that were detected in the cluster, most severe first',
+      usage: '',
+      banner: () => ['Listing findings ...'],
+      preset: 'severity code object since facts',
+    }),
+    aliases: ['attention'],
+    requestName: () => 'attention',
+  },
   {
     ...list({
       name: 'diagnosis',
       section: SECTION,
-      summary: 'Says why a queue grows, with the numbers that tell it; the first line is the answer',
+      summary: 'Explains why a queue is growing, with supporting figures; the first row is the main cause',
       usage: '[--vhost <vhost>] <queue>',
-      banner: ({ vhost, arguments: [queue] }) => [`Looking at queue '${queue}' in vhost '${vhost}' ...`],
+      banner: ({ vhost, arguments: [queue] }) => [`Diagnosing queue '${queue}' in vhost '${vhost}' ...`],
       preset: 'severity code since facts',
       arguments: [{ name: 'queue', text: 'Name of the queue' }],
     }),

@@ -88,16 +88,18 @@ export const PREVIEW_SPECS: readonly CommandSpec[] = [
   }),
   {
     ...list({
-      name: 'holders',
+      name: 'list_unacked',
       section: 'Queues',
-      summary: 'Lists the consumers that hold messages of the queue: how many, and the oldest for how long',
+      summary: 'Lists the unacknowledged message count of each consumer of a queue, and the age of its oldest delivery',
       usage: '[--vhost <vhost>] <queue>',
       banner: ({ vhost, arguments: [queue] }) => [
-        `Listing who holds messages of queue '${queue}' in vhost '${vhost}' ...`,
+        `Listing unacknowledged messages of queue '${queue}' in vhost '${vhost}' ...`,
       ],
       preset: 'channel consumer_tag user messages held_ms',
       arguments: [{ name: 'queue', text: 'Name of the queue' }],
     }),
+    aliases: ['holders'],
+    requestName: () => 'holders',
     check: named('queue name'),
   },
   {

@@ -1,14 +1,28 @@
-/** Looks into queues. Not of RabbitMQ's command line, which takes messages out to show them. */
+/** Commands that show messages without consuming them. RabbitMQ has no equivalent commands. */
 import type { Json } from '@warren/rpc/client'
-import type { CommandSpec } from '../command-spec.ts'
+import type { CommandSpec, OptionSpec } from '../command-spec.ts'
 import { list } from '../list-specs.ts'
 import { named } from '../user-specs.ts'
 
 const QUEUE = { name: 'queue', text: 'Name of the queue' } as const
 const PAYLOAD_OPTIONS = [
-  { flags: '--truncate <bytes>', text: 'octets of a payload that are shown', isNumber: true },
-  { flags: '--base64', text: 'payloads in base64, whatever they are' },
+  { flags: '--truncate <bytes>', text: 'maximum number of payload bytes to show', isNumber: true },
+  { flags: '--base64', text: 'always shows payloads in base64' },
 ] as const
+export const FILTER_OPTIONS: readonly OptionSpec[] = [
+  { flags: '--contains <text>', text: 'only messages with this text in the body, routing key, headers or properties' },
+  { flags: '--routing-key <key>', text: 'only messages with this routing key' },
+  { flags: '--header <name=value>', text: 'only messages with this header value; <name> alone matches any value' },
+]
+const LIST_OPTIONS: readonly OptionSpec[] = [
+  { flags: '--from <index or time>', text: 'starts at this message index or arrival time' },
+  { flags: '--newest-first', text: 'lists from the tail of the queue towards its head' },
+  { flags: '--count <count>', text: 'maximum number of messages (default: 50, at most 500)', isNumber: true },
+  ...FILTER_OPTIONS,
+  ...PAYLOAD_OPTIONS,
+]
+const LIST_USAGE =
+  '[--from <index or time>] [--newest-first] [--count <count>] [--contains <text>] [--routing-key <key>] [--header <name=value>] [<column> ...]'
 const COLUMNS =
   'index state arrived redelivered delivery_count expires due held_by exchange routing_key properties payload_bytes payload payload_encoding'
 
@@ -17,31 +31,39 @@ export const MESSAGE_SPECS: readonly CommandSpec[] = [
     ...list({
       name: 'list_messages',
       section: 'Queues',
-      summary: 'Shows messages of a queue, which stay in it as they are',
-      usage:
-        '[--vhost <vhost>] <queue> [--from <index or time>] [--newest-first] [--count <count>] [--contains <text>] [--routing-key <key>] [--header <name=value>] [<column> ...]',
+      summary: 'Lists the messages of a queue without consuming them',
+      usage: `[--vhost <vhost>] <queue> ${LIST_USAGE}`,
       banner: ({ vhost, arguments: [queue] }) => [`Listing messages of queue '${queue}' in vhost '${vhost}' ...`],
       preset: 'index state arrived exchange routing_key payload_bytes payload',
       columns: COLUMNS,
       arguments: [QUEUE],
-      options: [
-        { flags: '--from <index or time>', text: 'where to begin: the index of a message, or a time' },
-        { flags: '--newest-first', text: 'from the end of the queue, or from there, to its head' },
-        { flags: '--count <count>', text: 'so many at most (50; up to 500)', isNumber: true },
-        { flags: '--contains <text>', text: 'only those with this text in body, key, headers or properties' },
-        { flags: '--routing-key <key>', text: 'only those with this routing key' },
-        { flags: '--header <name=value>', text: 'only those with this header' },
-        ...PAYLOAD_OPTIONS,
-      ],
+      options: LIST_OPTIONS,
     }),
     check: named('queue name'),
   },
   {
+    ...list({
+      name: 'list_scheduled_messages',
+      section: 'Queues',
+      summary: 'Lists the scheduled messages of a delayed-message exchange with their due times',
+      usage: `[--vhost <vhost>] <exchange> ${LIST_USAGE}`,
+      banner: ({ vhost, arguments: [exchange] }) => [
+        `Listing scheduled messages of exchange '${exchange}' in vhost '${vhost}' ...`,
+      ],
+      preset: 'index state due routing_key payload_bytes payload',
+      columns: COLUMNS,
+      kinds: { due: 'time', arrived: 'time', expires: 'time' },
+      arguments: [{ name: 'exchange', text: 'Name of the delayed-message exchange' }],
+      options: LIST_OPTIONS,
+    }),
+    check: named('exchange name'),
+  },
+  {
     name: 'show_message',
     section: 'Queues',
-    summary: 'Shows one message of a queue, which stays in it as it is',
+    summary: 'Shows one message of a queue without consuming it',
     usage: '[--vhost <vhost>] <queue> <index>',
-    arguments: [QUEUE, { name: 'index', text: 'As list_messages shows it' }],
+    arguments: [QUEUE, { name: 'index', text: 'Message index, as list_messages shows it' }],
     options: PAYLOAD_OPTIONS,
     needs: 'app',
     banner: ({ vhost, arguments: [queue, index] }) => [
@@ -53,7 +75,7 @@ export const MESSAGE_SPECS: readonly CommandSpec[] = [
   list({
     name: 'list_damaged_messages',
     section: 'Queues',
-    summary: 'Lists messages that could not be read from a disk any more, and that no other node has',
+    summary: 'Lists messages that are unreadable on disk and have no intact replica',
     usage: '',
     banner: () => ['Listing damaged messages ...'],
     preset: 'vhost queue index messages node file offset found',
@@ -61,7 +83,7 @@ export const MESSAGE_SPECS: readonly CommandSpec[] = [
   {
     name: 'forget_damaged_messages',
     section: 'Queues',
-    summary: 'Lets the damaged messages of a queue go, which then are listed no more',
+    summary: 'Discards the damaged messages of a queue',
     usage: '[--vhost <vhost>] <queue>',
     arguments: [QUEUE],
     options: [],
@@ -70,7 +92,7 @@ export const MESSAGE_SPECS: readonly CommandSpec[] = [
       `Forgetting damaged messages of queue '${queue}' in vhost '${vhost}' ...`,
     ],
     check: named('queue name'),
-    result: { kind: 'done', text: (count) => `${count} damaged messages are forgotten` },
+    result: { kind: 'done', text: (count) => `Discarded ${count} damaged messages` },
   },
 ]
 

@@ -1,95 +1,124 @@
-/** Moves messages from queue to queue. Not of RabbitMQ's command line, where a shovel does it. */
+/** Commands that move or delete messages in a background job. RabbitMQ has no equivalent commands. */
+import { isFacts } from '../../output/facts.ts'
+import { EXIT_UNAVAILABLE } from '../../run/exit-code.ts'
 import type { CommandSpec, OptionSpec } from '../command-spec.ts'
 import { list } from '../list-specs.ts'
 import { named } from '../user-specs.ts'
-import { indented } from './message-specs.ts'
+import { FILTER_OPTIONS, indented } from './message-specs.ts'
 
-/** Absent: all. */
-const SELECTION: readonly OptionSpec[] = [
-  { flags: '--first <count>', text: 'the oldest ones only', isNumber: true },
-  { flags: '--indexes <indexes>', text: 'these ones only, with commas between them, as list_messages shows them' },
-  { flags: '--contains <text>', text: 'only those with this text in body, key, headers or properties' },
-  { flags: '--routing-key <key>', text: 'only those with this routing key' },
-  { flags: '--header <name=value>', text: 'only those with this header' },
+const JOB_OPTIONS: readonly OptionSpec[] = [
+  { flags: '--all', text: 'all messages' },
+  { flags: '--first <count>', text: 'only the oldest <count> messages that match the filters', isNumber: true },
+  { flags: '--indexes <indexes>', text: 'only these messages: comma-separated indexes, as list_messages shows them' },
+  ...FILTER_OPTIONS,
+  { flags: '--rate <rate>', text: 'maximum number of messages per second', isNumber: true },
+  { flags: '--dry-run', text: 'counts the messages by destination and changes nothing' },
+  { flags: '--wait', text: 'shows progress until the job ends; exits with 69 if a selected message remains' },
 ]
-const PACE: readonly OptionSpec[] = [
-  { flags: '--rate <rate>', text: 'messages a second at most', isNumber: true },
-  { flags: '--dry-run', text: 'only tells how many would go where' },
-]
+const JOB_USAGE =
+  '[--all] [--first <count>] [--indexes <indexes>] [--contains <text>] [--routing-key <key>] [--header <name=value>] [--rate <rate>] [--dry-run] [--wait]'
+const COPY: OptionSpec = { flags: '--copy', text: 'keeps the messages in the source queue as well' }
+/** A rate-limited job can take days. */
+const WAIT_SECONDS = 7 * 24 * 3600
+
+const JOB = {
+  section: 'Queues',
+  needs: 'app',
+  timeoutSeconds: WAIT_SECONDS,
+  check: named('queue name'),
+  result: { kind: 'facts', text: indented },
+  // An older node ignores --wait and returns a running job, which must not look like success.
+  exitCodeOf: (value, { options }) =>
+    options['wait'] === true && isFacts(value) && 'state' in value && value['complete'] !== true ? EXIT_UNAVAILABLE : 0,
+} as const satisfies Partial<CommandSpec>
 
 export const MOVE_SPECS: readonly CommandSpec[] = [
   {
+    ...JOB,
     name: 'move_messages',
-    section: 'Queues',
-    summary:
-      'Moves messages to another queue, to an exchange, or back to where they died, or deletes them, as a job that list_jobs shows',
-    usage:
-      '[--vhost <vhost>] <queue> --to-queue <queue> | --to-exchange <exchange> [--to-key <key>] | --to-origin | --delete [--first <count>] [--indexes <indexes>] [--contains <text>] [--routing-key <key>] [--header <name=value>] [--copy] [--rate <rate>] [--dry-run]',
-    arguments: [{ name: 'queue', text: 'Name of the queue that they are in' }],
+    summary: 'Moves messages to a queue, an exchange or their original queue, or deletes them',
+    usage: `[--vhost <vhost>] <queue> --to-queue <queue> | --to-exchange <exchange> [--to-key <key>] | --to-origin | --delete [--copy] ${JOB_USAGE}`,
+    arguments: [{ name: 'queue', text: 'Name of the source queue' }],
     options: [
-      { flags: '--to-queue <queue>', text: 'where they go; it has to be there' },
-      { flags: '--to-exchange <exchange>', text: 'to which they are published again, each with its own key' },
-      { flags: '--to-key <key>', text: 'all with this key' },
-      { flags: '--to-origin', text: 'dead letters go back to the queue that they died in last' },
-      { flags: '--delete', text: 'they are gone' },
-      ...SELECTION,
-      { flags: '--copy', text: 'they stay where they are, too' },
-      ...PACE,
+      { flags: '--to-queue <queue>', text: 'destination queue, which must exist' },
+      { flags: '--to-exchange <exchange>', text: 'republishes each message to this exchange with its own routing key' },
+      { flags: '--to-key <key>', text: 'with --to-exchange: the routing key to use for all messages' },
+      { flags: '--to-origin', text: 'returns each message to the queue that last dead-lettered it' },
+      { flags: '--delete', text: 'deletes the messages' },
+      COPY,
+      ...JOB_OPTIONS,
     ],
-    needs: 'app',
     banner: ({ vhost, arguments: [queue] }) => [`Moving messages of queue '${queue}' in vhost '${vhost}' ...`],
-    check: named('queue name'),
-    result: { kind: 'facts', text: indented },
+  },
+  {
+    ...JOB,
+    name: 'redrive',
+    summary: 'Returns dead-lettered messages to their original queues',
+    usage: `[--vhost <vhost>] <queue> [--copy] ${JOB_USAGE}`,
+    arguments: [{ name: 'queue', text: 'Name of the dead-letter queue' }],
+    options: [COPY, ...JOB_OPTIONS],
+    banner: ({ vhost, arguments: [queue] }) => [`Redriving messages of queue '${queue}' in vhost '${vhost}' ...`],
   },
   list({
     name: 'list_dropped',
     section: 'Queues',
-    summary: 'Lists what queues keep of the messages that they have dropped (retain-dropped)',
+    summary: 'Lists queues that retain dropped messages (retain-dropped), with message counts',
     usage: '[--vhost <vhost>]',
-    banner: ({ vhost }) => [`Listing what queues of vhost '${vhost}' have dropped and keep ...`],
+    banner: ({ vhost }) => [`Listing retained dropped messages in vhost '${vhost}' ...`],
     preset: 'queue messages message_bytes kept_in',
   }),
   {
+    ...JOB,
     name: 'restore_dropped',
-    section: 'Queues',
-    summary: 'Brings back to a queue what it has dropped and keeps, as a job that list_jobs shows',
-    usage:
-      '[--vhost <vhost>] <queue> [--first <count>] [--indexes <indexes>] [--contains <text>] [--routing-key <key>] [--header <name=value>] [--rate <rate>] [--dry-run]',
-    arguments: [{ name: 'queue', text: 'Name of the queue that has dropped them' }],
-    options: [...SELECTION, ...PACE],
-    needs: 'app',
+    summary: 'Returns retained dropped messages to their queue',
+    usage: `[--vhost <vhost>] <queue> ${JOB_USAGE}`,
+    arguments: [{ name: 'queue', text: 'Name of the queue that dropped the messages' }],
+    options: JOB_OPTIONS,
     banner: ({ vhost, arguments: [queue] }) => [
-      `Bringing back what queue '${queue}' in vhost '${vhost}' has dropped ...`,
+      `Restoring dropped messages of queue '${queue}' in vhost '${vhost}' ...`,
     ],
-    check: named('queue name'),
-    result: { kind: 'facts', text: indented },
   },
   {
-    name: 'end_pauses',
+    ...JOB,
+    name: 'cancel_scheduled_messages',
+    summary: 'Deletes scheduled messages of a delayed-message exchange; requires --all or another selection',
+    usage: `[--vhost <vhost>] <exchange> ${JOB_USAGE}`,
+    arguments: [{ name: 'exchange', text: 'Name of the delayed-message exchange' }],
+    options: JOB_OPTIONS,
+    check: named('exchange name'),
+    banner: ({ vhost, arguments: [exchange] }) => [
+      `Cancelling scheduled messages of exchange '${exchange}' in vhost '${vhost}' ...`,
+    ],
+  },
+  {
+    name: 'end_retry_delays',
+    aliases: ['end_pauses'],
+    requestName: () => 'end_pauses',
     section: 'Queues',
-    summary: 'Makes messages ready at once that came back and rest before the next attempt (delayed-retry)',
+    summary: 'Ends the retry delay of all delayed messages in a queue (delayed-retry)',
     usage: '[--vhost <vhost>] <queue>',
-    arguments: [{ name: 'queue', text: 'Name of the queue that they are in' }],
+    arguments: [{ name: 'queue', text: 'Name of the queue' }],
     options: [],
     needs: 'app',
-    banner: ({ vhost, arguments: [queue] }) => [`Ending pauses of queue '${queue}' in vhost '${vhost}' ...`],
+    banner: ({ vhost, arguments: [queue] }) => [`Ending retry delays in queue '${queue}' in vhost '${vhost}' ...`],
     check: named('queue name'),
     result: { kind: 'done', text: (count) => `${count} messages are ready` },
   },
   list({
     name: 'list_jobs',
     section: 'Operations',
-    summary: 'Lists jobs of all nodes, those that have ended lately among them',
-    usage: '',
+    summary: 'Lists running and recently finished jobs of all nodes',
+    usage: '[<column> ...]',
     banner: () => ['Listing jobs ...'],
-    preset: 'id state vhost queue to done failed skipped total rate user reason',
+    preset: 'id state vhost queue to done failed skipped total rate user reason skipped_reasons',
+    columns: 'id state vhost queue to copy done failed skipped total rate user reason skipped_reasons started ended',
   }),
   {
     name: 'stop_job',
     section: 'Operations',
-    summary: 'Ends a job; what is under way still arrives',
+    summary: 'Stops a job; messages in flight still reach their destination',
     usage: '<id>',
-    arguments: [{ name: 'id', text: 'As list_jobs shows it' }],
+    arguments: [{ name: 'id', text: 'Job id, as list_jobs shows it' }],
     options: [],
     needs: 'app',
     banner: ({ arguments: [id] }) => [`Stopping job ${id} ...`],

@@ -1,6 +1,7 @@
 /** Moves messages of a queue elsewhere, as a job. */
-import { assertNever, type ExchangeName } from '@warren/kernel'
+import type { ExchangeName } from '@warren/kernel'
 import {
+  isInvalidMove,
   type JobFacts,
   listJobs,
   type MessageFilter,
@@ -8,6 +9,7 @@ import {
   type MoveRefusal,
   type MoveSelection,
   moveMessages,
+  moveRefusalText,
   stopJob,
 } from '@warren/operations'
 import { demandAccess, has } from '../../access/visitor.ts'
@@ -99,22 +101,9 @@ function destinationOf(to: JsonObject[string] | undefined): MoveDestination {
 }
 
 export function moveRefused(refusal: MoveRefusal): HttpRefusal {
-  switch (refusal.kind) {
-    case 'noTarget':
-      return missing(`there is no '${refusal.name}' to move them to`)
-    case 'sameQueue':
-      return badRequest('they are in that queue')
-    case 'copyOfNothing':
-      return badRequest('what goes nowhere does not stay')
-    case 'tooManyJobs':
-      return unavailable('the node that leads the queue has too many jobs already')
-    case 'notLed':
-      return unavailable('the queue is on its way to another node')
-    case 'unavailable':
-      return unavailable(refusal.text)
-    default:
-      return assertNever(refusal)
-  }
+  const text = moveRefusalText(refusal)
+  if (refusal.kind === 'noTarget') return missing(text)
+  return isInvalidMove(refusal) ? badRequest(text) : unavailable(text)
 }
 
 async function visibleJobs(call: Call): Promise<readonly JobFacts[]> {

@@ -61,8 +61,8 @@ function commonColumns(hrefOf: (index: number) => string): readonly Column<Messa
       ...{ id: 'state', title: 'State', fields: [] },
       cell: ({ state, held_by: holder, due, redelivered }) => (
         <span class="tags">
-          {state === 'ready' ? (
-            'ready'
+          {state === 'ready' || state === 'scheduled' ? (
+            state
           ) : state === 'unacked' ? (
             <Tag text="held" tone="fair" title={holderText(holder)} />
           ) : state === 'delayed' ? (

@@ -91,7 +91,9 @@ function Origin({ queue: { vhost, name }, message }: Pick<PanelProps, 'queue'> &
               ? 'its dead letter is under way'
               : state === 'delayed'
                 ? 'rests before a retry'
-                : 'waits',
+                : state === 'scheduled'
+                  ? 'scheduled'
+                  : 'waits',
         ],
         state === 'delayed' ? ['Ready again', <At key="d" ms={message.due ?? undefined} />] : undefined,
         count === null || count === undefined || count === 0 ? undefined : ['Came back', counted(count, 'time')],

@@ -5,7 +5,7 @@ import { durationText } from '../../text/times.ts'
 export interface MessageItem {
   /** Names it in its queue for ever. */
   readonly index: number
-  readonly state: 'ready' | 'unacked' | 'leaving' | 'delayed'
+  readonly state: 'ready' | 'unacked' | 'leaving' | 'delayed' | 'scheduled'
   readonly arrived: number | null
   readonly expires?: number | null
   /** When one that is delayed is ready again. */

@@ -46,6 +46,6 @@ export function searchFlags(wanted: Wanted): readonly string[] {
   return [
     ...(contains === undefined ? [] : ['--contains', contains]),
     ...(key === undefined ? [] : ['--routing-key', key]),
-    ...Object.entries(headers).flatMap(([name, value]) => ['--header', `${name}=${value}`]),
+    ...Object.entries(headers).flatMap(([name, value]) => ['--header', value === '' ? name : `${name}=${value}`]),
   ]
 }

@@ -1,5 +1,7 @@
-/** Looks into queues: list_messages show_message. */
-import { lookAtMessage, lookAtMessages, MESSAGES_MAX } from '@warren/operations'
+/** Shows messages without consuming them: list_messages list_scheduled_messages show_message. */
+import type { ExchangeName, VhostName } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import { lookAtMessage, lookAtMessages, MESSAGES_MAX, scheduleQueue } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import {
   type AppContext,
@@ -10,14 +12,20 @@ import {
   done,
   exactArguments,
   flagOption,
+  nameArgument,
   numberOption,
   textOption,
+  vhostOption,
 } from '../../command.ts'
 import { badArgument, queueRefusal, refused } from '../../failures.ts'
 import { findQueue } from '../queues/queue-commands.ts'
 
 export const MESSAGE_COMMANDS: ControlCommandTable = {
-  list_messages: { needs: 'running', run: listMessages },
+  list_messages: { needs: 'running', run: async (context) => listMessages(context, await findQueue(context)) },
+  list_scheduled_messages: {
+    needs: 'running',
+    run: async (context) => listMessages(context, await findScheduleQueue(context)),
+  },
   show_message: { needs: 'running', run: showMessage },
 }
 
@@ -25,13 +33,24 @@ const COUNT_DEFAULT = 50
 const LIST_BYTES = 1_000
 const WHOLE_BYTES_MAX = 1024 ** 2
 
-async function listMessages(context: AppContext): Promise<ControlReply> {
+/** The queue of the delayed-message exchange that the first argument names. Throws CommandRefusal. */
+export async function findScheduleQueue({ app, request }: AppContext): Promise<QueueRecord> {
+  const name = nameArgument(request, 0, 'exchange name') as ExchangeName // Only looked up, like the vhost.
+  const vhost = vhostOption(request) as VhostName
+  if (app.metadata.exchange(vhost, name) === undefined) await app.barrier()
+  const exchange = app.metadata.exchange(vhost, name)
+  if (exchange === undefined) throw new CommandRefusal(queueRefusal('Exchange not found'))
+  const queue = scheduleQueue(app.metadata, exchange)
+  if (!queue.ok) throw new CommandRefusal(badArgument(queue.error))
+  return queue.value
+}
+
+async function listMessages(context: AppContext, record: QueueRecord | undefined): Promise<ControlReply> {
   const { request, emitRow } = context
   exactArguments(request, 1)
-  const record = await findQueue(context)
   if (record === undefined) return queueRefusal('Queue not found')
   const count = numberOption(request, 'count') ?? COUNT_DEFAULT
-  if (count < 1 || count > MESSAGES_MAX) return badArgument(`count has to be from 1 to ${MESSAGES_MAX}`)
+  if (count < 1 || count > MESSAGES_MAX) return badArgument(`--count must be from 1 to ${MESSAGES_MAX}`)
   const [contains, routingKey, header] = ['contains', 'routing-key', 'header'].map((name) => textOption(request, name))
   const page = await lookAtMessages(context, record, {
     ...startOf(context),
@@ -44,7 +63,7 @@ async function listMessages(context: AppContext): Promise<ControlReply> {
   const { items, next, scanned } = page.value
   for (const item of items) emitRow(item)
   if (next === null) return DONE
-  return done({ warnings: [`${scanned} messages were looked at; --from ${next} goes on`] })
+  return done({ warnings: [`${scanned} messages were scanned; continue with --from ${next}`] })
 }
 
 async function showMessage(context: AppContext): Promise<ControlReply> {
@@ -52,7 +71,7 @@ async function showMessage(context: AppContext): Promise<ControlReply> {
   const record = await findQueue(context)
   if (record === undefined) return queueRefusal('Queue not found')
   const index = Number(argument(context.request, 1))
-  if (!Number.isSafeInteger(index)) return badArgument('index has to be a whole number')
+  if (!Number.isSafeInteger(index)) return badArgument('the index must be an integer')
   const message = await lookAtMessage(context, record, { index, ...payloadForm(context, WHOLE_BYTES_MAX) })
   if (!message.ok) return refused(message.error.text)
   return message.value === undefined ? refused('The queue has no such message') : done(message.value)
@@ -63,7 +82,7 @@ function startOf({ request }: AppContext): { readonly from?: number; readonly fr
   if (from === undefined) return {}
   if (/^\d{1,15}$/.test(from)) return { from: Number(from) }
   const fromMs = Date.parse(from)
-  if (Number.isNaN(fromMs)) throw new CommandRefusal(badArgument('from has to be the index of a message, or a time'))
+  if (Number.isNaN(fromMs)) throw new CommandRefusal(badArgument('--from must be a message index or an ISO 8601 time'))
   return { fromMs }
 }
 

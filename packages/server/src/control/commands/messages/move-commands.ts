@@ -1,35 +1,46 @@
-/** Moves messages of a queue elsewhere, as a job: move_messages restore_dropped list_jobs stop_job. */
+/** Jobs that move or delete messages: move_messages redrive restore_dropped cancel_scheduled_messages list_jobs stop_job. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Result } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
 import {
+  findJob,
+  isInvalidMove,
   type JobFacts,
+  jobShortfall,
   listJobs,
   type MoveDestination,
   type MoveForecast,
   type MoveRefusal,
   type MoveSelection,
   moveMessages,
+  moveRefusalText,
   restoreRetained,
   stopJob,
 } from '@warren/operations'
-import type { ControlReply, ControlRequest } from '@warren/rpc'
+import type { ControlReply } from '@warren/rpc'
 import {
   type AppContext,
+  allowOptions,
   CommandRefusal,
   type ControlCommandTable,
   DONE,
   done,
   exactArguments,
   flagOption,
-  numberOption,
-  textOption,
 } from '../../command.ts'
 import { badArgument, queueRefusal, refused } from '../../failures.ts'
 import { findQueue } from '../queues/queue-commands.ts'
-import { headerOf } from './message-commands.ts'
+import { findScheduleQueue } from './message-commands.ts'
+import { DESTINATION_OPTIONS, destinationOf, JOB_OPTIONS, jobOptions } from './move-options.ts'
 
 export const MOVE_COMMANDS: ControlCommandTable = {
-  move_messages: { needs: 'running', run: move },
+  move_messages: {
+    needs: 'running',
+    run: (context) => move(context, destinationOf(context.request), [...DESTINATION_OPTIONS, 'copy']),
+  },
+  redrive: { needs: 'running', run: (context) => move(context, { kind: 'origin' }, ['copy']) },
   restore_dropped: { needs: 'running', run: restoreDropped },
+  cancel_scheduled_messages: { needs: 'running', run: cancelScheduled },
   list_jobs: {
     needs: 'running',
     async run(context) {
@@ -44,91 +55,75 @@ export const MOVE_COMMANDS: ControlCommandTable = {
       const [id = ''] = exactArguments(context.request, 1)
       const stopped = await stopJob(context, id)
       if (!stopped.ok) return refused(stopped.error.text)
-      return stopped.value === null ? refused('There is no such job') : DONE
+      return stopped.value === null ? refused(`Job ${id} not found`) : DONE
     },
   },
 }
 
-async function move(context: AppContext): Promise<ControlReply> {
+const POLL_MS = 100
+const PROGRESS_EVERY_MS = 1_000
+
+async function move(context: AppContext, to: MoveDestination, options: readonly string[]): Promise<ControlReply> {
   const { request } = context
-  exactArguments(request, 1)
-  const record = await findQueue(context)
-  if (record === undefined) return queueRefusal('Queue not found')
-  const order = { ...orderOf(request), to: destinationOf(request), isCopy: flagOption(request, 'copy') }
-  return answerTo(await moveMessages(context, record, order))
+  allowOptions(request, [...JOB_OPTIONS, ...options])
+  const order = { ...jobOptions(request, 'all'), to, isCopy: flagOption(request, 'copy') }
+  return answer(context, order.select, await moveMessages(context, await sourceQueue(context), order))
 }
 
 async function restoreDropped(context: AppContext): Promise<ControlReply> {
+  allowOptions(context.request, JOB_OPTIONS)
+  const order = jobOptions(context.request, 'all')
+  const record = await sourceQueue(context)
+  const outcome = await restoreRetained(context, record, order)
+  if (outcome.ok) return answer(context, order.select, outcome)
+  const { error } = outcome
+  if (error.kind === 'nothingKept') return refused(`Queue '${record.name}' has no retained dropped messages`)
+  return answer(context, order.select, { ok: false, error })
+}
+
+async function cancelScheduled(context: AppContext): Promise<ControlReply> {
+  allowOptions(context.request, JOB_OPTIONS)
+  exactArguments(context.request, 1)
+  const order = { ...jobOptions(context.request, 'refuse'), to: { kind: 'nowhere' } } as const
+  return answer(context, order.select, await moveMessages(context, await findScheduleQueue(context), order))
+}
+
+async function sourceQueue(context: AppContext): Promise<QueueRecord> {
   exactArguments(context.request, 1)
   const record = await findQueue(context)
-  if (record === undefined) return queueRefusal('Queue not found')
-  const outcome = await restoreRetained(context, record, { ...orderOf(context.request), isCopy: false })
-  if (!outcome.ok && outcome.error.kind === 'nothingKept') return refused('Nothing is kept of that queue')
-  return answerTo(outcome as Result<JobFacts | MoveForecast, MoveRefusal>) // That refusal has been answered.
+  if (record === undefined) throw new CommandRefusal(queueRefusal('Queue not found'))
+  return record
 }
 
-function orderOf(request: ControlRequest) {
-  const rate = numberOption(request, 'rate')
-  return {
-    ...{ select: selectionOf(request), isDryRun: flagOption(request, 'dry-run'), isLimited: false },
-    ...(rate === undefined || rate === 0 ? {} : { rate }),
-  }
+async function answer(
+  context: AppContext,
+  select: MoveSelection,
+  outcome: Result<JobFacts | MoveForecast, MoveRefusal>,
+): Promise<ControlReply> {
+  if (!outcome.ok) return (isInvalidMove(outcome.error) ? badArgument : refused)(moveRefusalText(outcome.error))
+  if (!('id' in outcome.value) || !flagOption(context.request, 'wait')) return done(outcome.value)
+  const job = await awaitJob(context, outcome.value)
+  const warnings = jobShortfall(job, select)
+  return done({ ...job, complete: warnings.length === 0, warnings })
 }
 
-function answerTo(outcome: Result<JobFacts | MoveForecast, MoveRefusal>): ControlReply {
-  if (outcome.ok) return done(outcome.value)
-  const { error } = outcome
-  switch (error.kind) {
-    case 'noTarget':
-      return refused(`There is no '${error.name}' to move them to`)
-    case 'sameQueue':
-      return badArgument('they are in that queue')
-    case 'copyOfNothing':
-      return badArgument('what is deleted does not stay')
-    case 'tooManyJobs':
-      return refused('The node that leads the queue has too many jobs already')
-    case 'notLed':
-      return refused('The queue is on its way to another node')
-    case 'unavailable':
-      return refused(error.text)
+/** Polls until the job has ended, and reports its progress. Throws CommandRefusal if its outcome cannot be known. */
+async function awaitJob(context: AppContext, started: JobFacts): Promise<JobFacts> {
+  let job = started
+  let reportedAtMs = Number.NEGATIVE_INFINITY
+  while (job.state === 'running') {
+    if (performance.now() - reportedAtMs >= PROGRESS_EVERY_MS) {
+      reportedAtMs = performance.now()
+      const { id, done, total, skipped, failed } = job
+      context.emitRow({ progress: `Job ${id}: ${done} of ${total} done, ${skipped} skipped, ${failed} failed` })
+    }
+    await sleep(POLL_MS)
+    const found = context.node.app() === undefined ? undefined : await findJob(context, job.id)
+    if (found?.ok !== true || found.value === null) {
+      const text = `Lost track of job ${job.id} after ${job.done} messages: a node stopped or did not respond. Check list_jobs before retrying.`
+      throw new CommandRefusal(refused(text))
+    }
+    job = found.value
   }
-}
-
-/** All, unless an option says less. */
-function selectionOf(request: ControlRequest): MoveSelection {
-  const [indexes, contains, routingKey, header] = ['indexes', 'contains', 'routing-key', 'header'].map((name) =>
-    textOption(request, name),
-  )
-  if (indexes !== undefined) {
-    const numbers = indexes.split(',').map(Number)
-    if (numbers.every(Number.isSafeInteger)) return { kind: 'indexes', indexes: numbers }
-    throw new CommandRefusal(badArgument('indexes have to be whole numbers with commas between them'))
-  }
-  const first = numberOption(request, 'first')
-  if (first !== undefined) return { kind: 'first', count: first }
-  if (contains === undefined && routingKey === undefined && header === undefined) return { kind: 'all' }
-  return {
-    kind: 'found',
-    filter: {
-      ...(contains === undefined ? {} : { contains }),
-      ...(routingKey === undefined ? {} : { routingKey }),
-      ...(header === undefined ? {} : { headers: headerOf(header) }),
-    },
-  }
-}
-
-function destinationOf(request: ControlRequest): MoveDestination {
-  const [queue, exchange, routingKey] = ['to-queue', 'to-exchange', 'to-key'].map((name) => textOption(request, name))
-  const isOrigin = flagOption(request, 'to-origin')
-  const isDeletion = flagOption(request, 'delete')
-  if ([queue !== undefined, exchange !== undefined, isOrigin, isDeletion].filter(Boolean).length !== 1)
-    throw new CommandRefusal(badArgument('one of --to-queue, --to-exchange, --to-origin and --delete has to be given'))
-  if (isDeletion) return { kind: 'nowhere' }
-  if (queue !== undefined) return { kind: 'queue', name: queue }
-  if (exchange === undefined) return { kind: 'origin' }
-  return {
-    kind: 'exchange',
-    name: exchange === 'amq.default' ? '' : exchange,
-    ...(routingKey === undefined ? {} : { routingKey }),
-  }
+  return job
 }

@@ -61,7 +61,7 @@ export function JobsPage(): JSX.Element {
       isPaged={false}
       sort="-started"
       columns={COLUMNS}
-      fields={'id vhost queue to user state reason done failed skipped total started'.split(' ')}
+      fields={'id vhost queue to user state reason done failed skipped skipped_reasons total started'.split(' ')}
       keyOf={({ id }) => id}
       nameOf={({ queue }) => queue}
       empty={<p>There are none. Messages are moved from the tab “Messages” of their queue.</p>}

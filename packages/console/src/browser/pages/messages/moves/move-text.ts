@@ -22,6 +22,7 @@ export interface Job {
   readonly done: number
   readonly failed: number
   readonly skipped: number
+  readonly skipped_reasons?: Readonly<Record<string, number>>
   readonly total: number
   readonly rate: number
   readonly started: number
@@ -52,11 +53,25 @@ export function placeOf({ to }: Pick<Job, 'to'>): string {
   return to.kind === 'origin' ? 'where they died' : `${to.kind} ${to.name === '' ? '(default)' : (to.name ?? '')}`
 }
 
-export function progressText({ done, failed, skipped, total, state, reason }: Job): string {
+const SKIP_REASONS: Readonly<Record<string, string>> = {
+  no_origin: 'never dead-lettered',
+  gone: 'destination queue deleted',
+  unroutable: 'unroutable',
+  refused: 'no write permission',
+  not_matched: 'filter did not match',
+  unacked: 'unacknowledged',
+  not_found: 'not in the queue',
+}
+
+export function progressText(job: Job): string {
+  const { done, failed, skipped, total, state, reason, skipped_reasons: reasons } = job
   const parts = [
     `${countText(done)} of ${countText(Math.max(total, done + failed + skipped))}`,
     ...(failed > 0 ? [`${countText(failed)} came back`] : []),
-    ...(skipped > 0 ? [`${countText(skipped)} stay`] : []),
+    ...(skipped > 0 && reasons === undefined ? [`${countText(skipped)} skipped`] : []),
+    ...Object.entries(reasons ?? {}).map(
+      ([code, count]) => `${countText(count)} skipped (${SKIP_REASONS[code] ?? code})`,
+    ),
     ...(state === 'failed' && reason !== null ? [reason] : []),
   ]
   return parts.join(', ')
