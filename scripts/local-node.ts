@@ -7,10 +7,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { DEFAULT_CLUSTER_PORT, executeControl, type Json, readTlsFiles, type TlsFiles } from '@warren/rpc/client'
 
-const MAIN = resolve(import.meta.dirname, '../packages/server/src/main.ts')
+/** A folder with the bundled programs, which start faster than the sources. The tests set it. */
+const BUNDLE = process.env['WARREN_BUNDLE']
+const MAIN = BUNDLE ? join(BUNDLE, 'warren.js') : resolve(import.meta.dirname, '../packages/server/src/main.ts')
 /** So that a node does not outlive a script that was killed. */
 const END_WITH_STARTER = resolve(import.meta.dirname, 'end-with-starter.js')
-const CTL = resolve(import.meta.dirname, '../packages/ctl/src/main.ts')
+const CTL = BUNDLE ? join(BUNDLE, 'ctl.js') : resolve(import.meta.dirname, '../packages/ctl/src/main.ts')
 const READY_MS = 60_000
 const STOP_MS = 20_000
 const EXIT_MS = 60_000

@@ -1,22 +1,34 @@
 import { resolve } from 'node:path'
-import { defineConfig, type TestProjectConfiguration } from 'vitest/config'
+import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
+import { NoSkipsReporter } from './support/suite/no-skips-reporter.ts'
+
+type TestOptions = NonNullable<TestProjectInlineConfiguration['test']>
 
 const root = resolve(import.meta.dirname, '..')
-/** Real processes that take minutes: `npm run slow-tests`. */
-const SLOW = [
-  ...['docs', 'partition', 'jepsen', 'chaos', 'recovery', 'rabbitmq-links', 'migrate', 'commands'],
-  ...['changed', 'slow-peer', 'federation', 'start', 'formation', 'maintenance', 'salvage', 'sides', 'resend'],
-].map((name) => `test/cluster/${name}.test.ts`)
+
+const UNIT = ['packages/*/src/**/*.test.ts', 'scripts/**/*.test.ts']
+/** These replace modules with `vi.mock`, so they cannot share a process with other test files. */
+const MOCKING = ['packages/rpc/src/registry/node-registry.test.ts']
+const PROCESSES = ['test/cluster/**/*.test.ts', 'test/conformance/**/*.test.ts']
+/** The real-process tests that `npm test` runs: joining, kill -9, failover, stored data, TLS, clients and HTTP. */
+const ESSENTIAL = [
+  ...['classic', 'kill', 'mirrored', 'stored-data', 'tls'].map((name) => `test/cluster/${name}.test.ts`),
+  ...['clients', 'http/http', 'tls/external'].map((name) => `test/conformance/${name}.test.ts`),
+]
+
+/** Node loads these files itself, once per worker. That is several times faster than Vite's transform for each file. */
+const SHARED: TestOptions = { isolate: false, experimental: { viteModuleRunner: false } }
+const WITH_NODES: TestOptions = { globalSetup: ['test/support/suite/build-bundle.ts'], testTimeout: 180_000 }
 
 const FAST_PROJECTS = [
-  project('unit', ['packages/*/src/**/*.test.ts', 'scripts/**/*.test.ts'], 30_000),
-  project('sim', ['test/sim/**/*.test.ts'], 120_000),
-  project('conformance', ['test/conformance/**/*.test.ts'], 60_000),
-  project('cluster', ['test/cluster/**/*.test.ts'], 180_000, SLOW),
+  project('unit', { ...SHARED, include: UNIT, exclude: MOCKING, testTimeout: 30_000 }),
+  project('mocking', { include: MOCKING, testTimeout: 30_000 }),
+  project('sim', { ...SHARED, include: ['test/sim/**/*.test.ts'], testTimeout: 120_000 }),
+  project('essential', { ...WITH_NODES, include: ESSENTIAL }),
 ]
 const SLOW_PROJECTS = [
-  project('browser', ['test/browser/**/*.test.ts'], 180_000),
-  project('slow-cluster', SLOW, 180_000),
+  project('browser', { ...WITH_NODES, include: ['test/browser/**/*.test.ts'] }),
+  project('processes', { ...WITH_NODES, include: PROCESSES, exclude: ESSENTIAL }),
 ]
 
 /** `WARREN_TESTS` selects the suite: `slow`, `all`, or the fast tests when it is unset. */
@@ -26,26 +38,20 @@ export default defineConfig({
   root,
   test: {
     maxWorkers: 2,
+    reporters: ['default', new NoSkipsReporter()],
     projects: [...(suite === 'slow' ? [] : FAST_PROJECTS), ...(suite === undefined ? [] : SLOW_PROJECTS)],
   },
 })
 
-function project(
-  name: string,
-  include: readonly string[],
-  timeoutMs: number,
-  exclude: readonly string[] = [],
-): TestProjectConfiguration {
+function project(name: string, options: TestOptions & { exclude?: string[] }): TestProjectInlineConfiguration {
   return {
     root,
     test: {
+      ...options,
       name,
-      include: [...include],
-      exclude: [...exclude, '**/node_modules/**'],
-      environment: 'node' as const,
-      testTimeout: timeoutMs,
-      hookTimeout: timeoutMs,
-      setupFiles: name === 'unit' ? ['test/property-seed.ts'] : [],
+      exclude: [...(options.exclude ?? []), '**/node_modules/**'],
+      hookTimeout: options.testTimeout ?? 180_000,
+      setupFiles: ['test/property-seed.ts'],
     },
   }
 }

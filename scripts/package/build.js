@@ -6,7 +6,8 @@ import { fileURLToPath } from 'node:url'
 import { buildConsole } from './build-console.js'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
-const dist = join(root, 'dist')
+/** The tests name a folder of their own. */
+const dist = process.argv[2] ?? join(root, 'dist')
 const PROGRAMS = { warren: 'server', ctl: 'ctl', 'warren-perf': 'perf' }
 /** Node's own oldest version that runs what comes out. */
 const TARGET = 'node20'
@@ -17,7 +18,7 @@ const bundler = await import('rolldown').catch((error) => {
 })
 if (bundler !== undefined) {
   await build(bundler)
-  await buildConsole()
+  if (process.argv[2] === undefined) await buildConsole()
   await buildConsole(join(dist, 'site'))
 }
 

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { NoSkipsReporter } from '../support/suite/no-skips-reporter.ts'
 
 const WAIT_MS = 150_000
 const root = resolve(import.meta.dirname, '../..')
@@ -19,6 +20,7 @@ export default defineConfig({
   root,
   test: {
     globalSetup: [resolve(import.meta.dirname, 'setup.ts')],
+    reporters: ['default', new NoSkipsReporter()],
     // They mostly wait.
     maxWorkers: 4,
     // A node dies when the others have finished.
