@@ -59,7 +59,7 @@ function taken(queue: string, count: number): Promise<readonly string[]> {
 test('neither it nor those behind it use up a delivery limit, and then many go at a time again', async () => {
   await stuckShovel('endless')
   const reason = async () => ((await brokers.ask('GET', '/shovels/vhost/%2F/endless')).value as Facts)['reason']
-  await until('it says why', async () => /^the destination: PRECONDITION_FAILED - user_id/.test(`${await reason()}`))
+  await until('it says why', async () => /^destination: PRECONDITION_FAILED - user_id/.test(`${await reason()}`))
   await mend('endless')
   expect(await taken('endless-to', BODIES.length)).toEqual(BODIES)
   await withChannel(brokers.here, async (channel) => {

@@ -146,7 +146,7 @@ test('nothing is taken from its queue as long as the exchange that it is for is 
       'dest-uri': there.url,
       'dest-exchange': 'late',
     })
-    expect(await reasonOf('early')).toBe("the destination: NOT_FOUND - no exchange 'late' in vhost '/'")
+    expect(await reasonOf('early')).toBe("destination: NOT_FOUND - no exchange 'late' in vhost '/'")
     expect((await take(channel, 'early')).fields.redelivered).toBe(false)
   })
 })
@@ -155,7 +155,7 @@ test('queues that are predeclared are waited for, and not made', async () => {
   const ends = { 'src-uri': 'amqp://', 'src-queue': 'theirs', 'dest-uri': brokers.there.url, 'dest-queue': 'theirs' }
   await define('patient', { ...ends, 'src-predeclared': true, 'dest-predeclared': true, 'reconnect-delay': 0.1 })
   for (const [end, broker] of [['destination', brokers.there] as const, ['source', brokers.here] as const]) {
-    const reason = `the ${end}: NOT_FOUND - no queue 'theirs' in vhost '/'`
+    const reason = `${end}: NOT_FOUND - no queue 'theirs' in vhost '/'`
     await until(`it misses the ${end}`, async () => (await status('patient'))?.['reason'] === reason)
     await withChannel(broker, (channel) => channel.assertQueue('theirs', { maxLength: 5 }))
   }
@@ -209,6 +209,6 @@ test('one that cannot work says at which end, and why', async () => {
   const ends = { 'src-uri': 'amqp://', 'src-queue': 'from', 'dest-queue': 'to' }
   await define('stranger', { ...ends, 'dest-uri': brokers.there.url.replace('guest:guest', 'guest:no') })
   await define('nowhere', { ...ends, 'dest-uri': 'amqp://127.0.0.1:1' })
-  expect(await reasonOf('stranger')).toMatch(/^the destination: ACCESS_REFUSED - Login was refused/)
-  expect(await reasonOf('nowhere')).toBe('the destination: amqp://127.0.0.1:1: nothing listens there')
+  expect(await reasonOf('stranger')).toMatch(/^destination: ACCESS_REFUSED - Login was refused/)
+  expect(await reasonOf('nowhere')).toBe('destination: amqp://127.0.0.1:1: nothing listens there')
 })

@@ -24,10 +24,15 @@ export class BodySamples {
   }
 
   /** `header`, `end`: the message's frames. */
-  take(source: Buffer, header: number, end: number, atMs: number): void {
+  take(source: Buffer, header: number, end: number, atMs: number): BodySample {
     this.#next += 1 + (this.#seen >> 3)
     const body = header + FRAME_OVERHEAD_BYTES + readU32(source, header + 3)
-    this.#kept[this.#taken % KEPT] = { atMs, ...fingerprint(source, body, end) }
+    return { atMs, ...fingerprint(source, body, end) }
+  }
+
+  /** Records the sample of a message that the destination has confirmed. */
+  keep(sample: BodySample): void {
+    this.#kept[this.#taken % KEPT] = sample
     this.#taken += 1
   }
 

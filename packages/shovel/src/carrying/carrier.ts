@@ -15,6 +15,7 @@ import { NACK_REQUEUE, SETTLEMENT_FRAME_BYTES, SETTLEMENT_MULTIPLE, writeAck, wr
 import type { Clock, Timer, Timers } from '@warren/kernel'
 import { CARRYING, type ClientConnection, type ConnectionOwner } from '../client/client-connection.ts'
 import type { AckMode } from '../parameters/shovel-parameter.ts'
+import type { BodySample } from './body-samples.ts'
 import { OpenTags } from './open-tags.ts'
 import type { Publisher } from './publisher.ts'
 import { Repeats } from './repeats.ts'
@@ -71,6 +72,8 @@ export class Carrier {
   readonly #repeats = new Repeats()
   #wasRefused = false
   readonly #tally: Tally
+  /** A sample counts only once its message is confirmed: until then the message is not moved yet, rather than lost. */
+  #unconfirmedSamples: { readonly tag: number; readonly sample: BodySample }[] = []
   /** It takes no more; called when the rest is settled. */
   #drained: (() => void) | undefined
   #drainTimer: Timer | undefined
@@ -87,6 +90,11 @@ export class Carrier {
   /** How many have arrived. */
   get arrived(): number {
     return this.#lastTag - this.#unsettled
+  }
+
+  /** No message is in flight, and the destination accepts publishes. */
+  get isIdle(): boolean {
+    return this.#unsettled === 0 && !this.#isBlocked
   }
 
   /** The broker takes no messages for now. */
@@ -119,7 +127,7 @@ export class Carrier {
   /** After `held`: with a new connection that confirms. */
   goOn(destination: ClientConnection): void {
     if (destination.frameBytesMax < this.#destination.frameBytesMax)
-      this.#end('the destination: it takes smaller frames than before')
+      this.#end('destination: frame_max is lower than on the previous connection')
     if (this.#isOver) return
     this.#destination = destination
     this.#repeat()
@@ -152,7 +160,11 @@ export class Carrier {
         tally.open += 1
         if (source.isRedelivered) tally.again += 1
         if (this.#needsCopy()) this.#repeats.keep(tag, Buffer.from(destination.out.view().subarray(start)))
-        if (tally.samples.isDue()) tally.samples.take(buffer, header, end, this.#options.clock.wallMs())
+        if (tally.samples.isDue())
+          this.#unconfirmedSamples.push({
+            tag,
+            sample: tally.samples.take(buffer, header, end, this.#options.clock.wallMs()),
+          })
         if (destination.out.length > UNSENT_BYTES_MAX) destination.flush()
       },
       turnEnded: () => {
@@ -166,7 +178,7 @@ export class Carrier {
       drained: () => undefined,
       lost: (reason) => {
         this.#doubtAcknowledged()
-        this.#end(`the source: ${reason}`)
+        this.#end(`source: ${reason}`)
       },
     }
   }
@@ -178,7 +190,7 @@ export class Carrier {
         if (!this.#isOver && this.#options.ackMode === 'on-confirm') this.#settle(tag, multiple, positive)
       },
       // Before the confirm that follows it: nobody would have the message.
-      returned: () => this.#end('the destination: the queue has gone'),
+      returned: () => this.#end('destination: the queue was deleted'),
       turnEnded: () => {
         if (this.#isOver) return
         this.#options.source.flush()
@@ -192,7 +204,7 @@ export class Carrier {
         this.#keepPace()
       },
       drained: () => this.#keepPace(),
-      lost: (reason) => this.#destinationLost(`the destination: ${reason}`),
+      lost: (reason) => this.#destinationLost(`destination: ${reason}`),
     }
   }
 
@@ -256,6 +268,15 @@ export class Carrier {
     if (positive) writeAck(source.out.buffer, at, CARRYING, tag, multiple)
     else writeNack(source.out.buffer, at, CARRYING, tag, NACK_REQUEUE | (multiple ? SETTLEMENT_MULTIPLE : 0))
     this.#count(settled, positive)
+    this.#settleSamples(tag, multiple, positive)
+  }
+
+  #settleSamples(tag: number, multiple: boolean, positive: boolean): void {
+    const oldest = this.#unconfirmedSamples[0]
+    if (oldest === undefined || oldest.tag > tag) return
+    const isSettled = (one: { readonly tag: number }): boolean => (multiple ? one.tag <= tag : one.tag === tag)
+    if (positive) for (const { sample } of this.#unconfirmedSamples.filter(isSettled)) this.#tally.samples.keep(sample)
+    this.#unconfirmedSamples = this.#unconfirmedSamples.filter((one) => !isSettled(one))
   }
 
   /** All that were handed to the connection, where no confirm is waited for. */
@@ -267,6 +288,7 @@ export class Carrier {
       source.flush()
     }
     this.#count(this.#open.settle(this.#lastTag, true), true)
+    this.#settleSamples(this.#lastTag, true, true)
     this.#checkLimit()
   }
 

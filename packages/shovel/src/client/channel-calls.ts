@@ -23,22 +23,42 @@ export async function consume(source: ClientConnection, { ackMode, prefetch, ...
   await source.call({ kind: 'basic.consume', ...consumer, ...flags }, 'basic.consume-ok')
 }
 
+export async function cancel(source: ClientConnection, consumerTag: string): Promise<void> {
+  await source.call({ kind: 'basic.cancel', consumerTag, noWait: false }, 'basic.cancel-ok')
+}
+
 /** Where the mode waits for them. */
 export async function askForConfirms(destination: ClientConnection, ackMode: AckMode): Promise<void> {
   if (ackMode === 'on-confirm') await destination.call({ kind: 'confirm.select', noWait: false }, 'confirm.select-ok')
 }
 
-/** How many messages are ready in a queue that has to be there. */
-export async function findQueue(connection: ClientConnection, queue: string): Promise<number> {
+export interface QueueCounts {
+  readonly ready: number
+  readonly consumers: number
+}
+
+/** The counts of a queue that must exist. */
+export async function findQueue(connection: ClientConnection, queue: string): Promise<QueueCounts> {
   const look = { ...QUEUE, queue, passive: true, durable: false, arguments: [] } as const
   const answer = await connection.ask(look, 'queue.declare-ok')
-  return answer.kind === 'queue.declare-ok' ? answer.messageCount : 0
+  if (answer.kind !== 'queue.declare-ok') return { ready: 0, consumers: 0 }
+  return { ready: answer.messageCount, consumers: answer.consumerCount }
+}
+
+/** 0 for a queue that does not exist. */
+export async function countConsumers(connection: ClientConnection, queue: string): Promise<number> {
+  try {
+    return (await findQueue(connection, queue)).consumers
+  } catch (error) {
+    if (isNotFound(error)) return 0
+    throw error
+  }
 }
 
 /** How many messages are ready in a queue that is made, durable, where there is none. */
 export async function ensureQueue(connection: ClientConnection, queue: string, made: FieldTable): Promise<number> {
   try {
-    return await findQueue(connection, queue)
+    return (await findQueue(connection, queue)).ready
   } catch (error) {
     if (!isNotFound(error)) throw error
     await connection.ask({ ...QUEUE, queue, passive: false, durable: true, arguments: made }, 'queue.declare-ok')

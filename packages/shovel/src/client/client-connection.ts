@@ -69,6 +69,7 @@ export class ClientConnection {
   #out = new ByteWriter(WRITER_BYTES)
   #failure: Error | undefined
   #isOpen = false
+  #isAskingOpen = false
   #isClosing = false
   #isPaused = false
   #heartbeat: Timer | undefined
@@ -130,7 +131,7 @@ export class ClientConnection {
     this.clusterName = name?.type === 'longstr' ? name.value : undefined
     const startOk = { clientProperties: clientProperties(this.#name), mechanism, response: loginResponse(login) }
     const tune = await this.call({ kind: 'connection.start-ok', ...startOk, locale: 'en_US' }, 'connection.tune', 0)
-    if (tune.kind !== 'connection.tune') throw new ConnectionLost('the broker cannot be understood')
+    if (tune.kind !== 'connection.tune') throw new ConnectionLost('unexpected response from the broker')
     const frameMax = tune.frameMax === 0 ? FRAME_BYTES_DEFAULT : Math.min(tune.frameMax, FRAME_BYTES_DEFAULT)
     this.#reader.frameBytesMax = frameMax
     const heartbeat = this.#negotiated(tune.heartbeat)
@@ -153,13 +154,11 @@ export class ClientConnection {
     return this.#expect(channel, expected, CALL_MS, () => this.#send(method, channel))
   }
 
-  /** On a channel of its own, so that a refusal ends nothing else. */
+  /** Uses a separate channel, so that a channel error ends nothing else. The channel stays open for the next call. */
   async ask(method: Method, expected: MethodKind): Promise<Method> {
-    await this.call({ kind: 'channel.open' }, 'channel.open-ok', ASKING)
-    const answer = await this.call(method, expected, ASKING)
-    const close = { kind: 'channel.close', replyCode: 200, replyText: '', classId: 0, methodId: 0 } as const
-    await this.call(close, 'channel.close-ok', ASKING)
-    return answer
+    if (!this.#isAskingOpen) await this.call({ kind: 'channel.open' }, 'channel.open-ok', ASKING)
+    this.#isAskingOpen = true
+    return this.call(method, expected, ASKING)
   }
 
   /** Nothing more is read, so the broker soon sends nothing more. */
@@ -183,7 +182,7 @@ export class ClientConnection {
     this.#owner = undefined
     this.#reader.owner = undefined
     if (!this.#isOpen) {
-      this.#fail(new ConnectionLost('the connection was given up'))
+      this.#fail(new ConnectionLost('connection attempt cancelled'))
       return
     }
     this.resume()
@@ -206,7 +205,7 @@ export class ClientConnection {
       this.#hasSent = false
       this.#silentBeats += this.#isPaused ? 0 : 1
       // Two whole intervals (AMQP 0-9-1 §4.2.7).
-      if (this.#silentBeats > 4) this.#fail(new ConnectionLost('nothing was heard of the broker for two heartbeats'))
+      if (this.#silentBeats > 4) this.#fail(new ConnectionLost('missed heartbeats from the broker'))
       else this.#beat(everyMs)
     })
   }
@@ -233,17 +232,19 @@ export class ClientConnection {
         this.#fail(refused)
         return
       }
+      this.#isAskingOpen = false
       this.#settle(channel, call)
       call.reject(refused)
     } else if (method.kind === 'connection.blocked') this.#owner?.blocked(true)
     else if (method.kind === 'connection.unblocked') this.#owner?.blocked(false)
-    else if (method.kind === 'basic.cancel') this.#fail(new ConnectionLost('the queue that it consumed from has gone'))
+    else if (method.kind === 'basic.cancel')
+      this.#fail(new ConnectionLost('consumer cancelled by the broker: the queue was deleted or is unavailable'))
   }
 
   #expect(channel: number, expected: MethodKind, waitMs: number, send: () => void): Promise<Method> {
     return new Promise((resolve, reject) => {
       if (this.#failure !== undefined) return reject(this.#failure)
-      const late = (): void => this.#fail(new ConnectionLost('the broker did not answer in time'))
+      const late = (): void => this.#fail(new ConnectionLost('timed out waiting for the broker'))
       this.#calls.set(channel, { expected, timer: this.#timers.after(waitMs, late), resolve, reject })
       send()
     })
@@ -274,7 +275,7 @@ export class ClientConnection {
   }
 
   #end(): void {
-    this.#failure ??= new ConnectionLost('the connection was closed')
+    this.#failure ??= new ConnectionLost('connection closed')
     this.#heartbeat?.cancel()
     // A goodbye, or the answer to one, is on its way.
     this.#timers.soon(() => this.#stream.destroy())

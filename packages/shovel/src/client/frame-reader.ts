@@ -105,7 +105,7 @@ export class FrameReader {
   #content(type: typeof FRAME_HEADER | typeof FRAME_BODY): string | undefined {
     const { buffer, payloadStart, payloadEnd } = this.#scanner
     const assembler = this.#assembler
-    if (assembler.awaits !== (type === FRAME_HEADER ? 'header' : 'body')) return 'a frame that was not due'
+    if (assembler.awaits !== (type === FRAME_HEADER ? 'header' : 'body')) return 'unexpected content frame'
     const problem =
       type === FRAME_HEADER
         ? assembler.header(buffer, payloadStart, payloadEnd)

@@ -21,7 +21,7 @@ export class RunConnections {
   /** To any that answers, beginning anywhere in the list, so that many links spread over a cluster. Rejects with the last refusal. */
   async connect(addresses: readonly string[], vhostWithout?: string): Promise<ClientConnection> {
     const first = this.#parts.random.below(addresses.length)
-    let refusal: unknown = new ConnectionLost('there is no address')
+    let refusal: unknown = new ConnectionLost('no address is configured')
     for (let at = 0; at < addresses.length && !this.#isClosed; at += 1) {
       const address = parseBrokerAddress(addresses[(first + at) % addresses.length] ?? '', vhostWithout)
       if (!address.ok) {

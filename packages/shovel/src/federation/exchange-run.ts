@@ -57,7 +57,7 @@ export class ExchangeRun implements Run {
     const ends = await this.#link.connect()
     const { source } = ends
     const found = this.#read()
-    if (found === undefined) throw new Error('the exchange is gone')
+    if (found === undefined) throw new Error('the federated exchange was deleted')
     const outer = upstream.exchange ?? name
     await this.#ensureExchange(source, outer, found.record)
     const queue = this.#queueName(outer, source.address.vhost)
@@ -190,7 +190,8 @@ export class ExchangeRun implements Run {
   async #check(source: ClientConnection): Promise<void> {
     while (!this.#link.isOver) {
       await this.#link.rest(CHECK_MS)
-      if (!(await isExchange(source, this.#inner))) throw new Error('what it had made upstream was deleted')
+      if (!(await isExchange(source, this.#inner)))
+        throw new Error('the internal exchange of the link was deleted upstream')
     }
   }
 }

@@ -95,11 +95,11 @@ export class FederationLinks {
       begin: ({ running, interrupted }) => {
         const news = {
           running: (uri: string): void => {
-            log.info('federation link runs', { ...place, uri })
+            log.info('federation link started', { ...place, uri })
             running(uri)
           },
           interrupted: (reason: string): void => {
-            log.warn('federation link was interrupted', { ...place, reason, againInMs: upstream.reconnectMs })
+            log.warn('federation link failed', { ...place, reason, retryInMs: upstream.reconnectMs })
             interrupted(reason)
           },
         }

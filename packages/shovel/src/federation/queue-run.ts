@@ -1,7 +1,7 @@
 /** One run of a link of a federated queue: it takes messages from the queue upstream while consumers here have nothing to do. */
 import { plainToTable } from '@warren/codec'
 import type { QueueRecord } from '@warren/model'
-import { consume, ensureQueue } from '../client/channel-calls.ts'
+import { cancel, consume, ensureQueue } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
 import type { Run, RunNews } from '../shovels/recurring-run.ts'
 import { LinkRun } from './link-run.ts'
@@ -41,7 +41,7 @@ export class QueueRun implements Run {
     const ends = await this.#link.connect()
     const { source } = ends
     const record = this.#read()
-    if (record === undefined) throw new Error('the queue is gone')
+    if (record === undefined) throw new Error('the federated queue was deleted')
     const queue = upstream.queue ?? name
     await ensureQueue(source, queue, record.arguments)
     if (this.#link.isOver) return
@@ -63,8 +63,7 @@ export class QueueRun implements Run {
       const isHungry = await this.#parts.isHungry(vhost, name)
       if (this.#link.isOver) return
       if (isHungry && !isConsuming) await consume(source, { queue, ackMode, prefetch, consumerTag, arguments: LAST })
-      else if (!isHungry && isConsuming)
-        await source.call({ kind: 'basic.cancel', consumerTag, noWait: false }, 'basic.cancel-ok')
+      else if (!isHungry && isConsuming) await cancel(source, consumerTag)
       isConsuming = isHungry
       await this.#link.rest(LOOK_MS)
     }

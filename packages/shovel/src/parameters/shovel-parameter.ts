@@ -26,12 +26,26 @@ export type ShovelOrigin =
   | { readonly kind: 'queue'; readonly queue: string; readonly arguments: JsonObject; readonly isPredeclared: boolean }
   | { readonly kind: 'exchange'; readonly exchange: string; readonly routingKey: string }
 
+/**
+ * Key of the settings of `OnDemand` in a parameter. Only a migration sets it: validation rejects it from operators, and
+ * older nodes ignore it and consume permanently.
+ */
+export const ON_DEMAND = 'src-on-demand'
+
+export interface OnDemand {
+  readonly pollMs: number
+  /** True: messages move only while the destination queue has consumers. False: a backlog moves as well. */
+  readonly needsConsumers: boolean
+}
+
 export interface ShovelSettings {
   readonly source: {
     readonly addresses: readonly string[]
     readonly origin: ShovelOrigin
     readonly consumerArguments: JsonObject
     readonly prefetch: number
+    /** Undefined: the shovel consumes permanently. */
+    readonly onDemand: OnDemand | undefined
     /** A number of messages, or as many as there are at the beginning. */
     readonly endsAfter: number | 'queue-length' | undefined
   }
@@ -159,6 +173,7 @@ export function readShovel(value: JsonObject): ShovelSettings {
   const number = (field: Json | undefined, usual: number): number => (typeof field === 'number' ? field : usual)
   const endsAfter = first('src-delete-after', 'delete-after')
   const queue = text('src-queue')
+  const onDemand = value[ON_DEMAND]
   const isPredeclared = value['src-predeclared'] === true
   const destinationQueue = text('dest-queue')
   return {
@@ -173,6 +188,9 @@ export function readShovel(value: JsonObject): ShovelSettings {
         65_535,
         Math.max(0, Math.floor(number(first('src-prefetch-count', 'prefetch-count'), PREFETCH))),
       ),
+      onDemand: isObject(onDemand)
+        ? { pollMs: Number(onDemand['poll-ms']), needsConsumers: onDemand['needs-consumers'] === true }
+        : undefined,
       endsAfter: endsAfter === 'queue-length' || typeof endsAfter === 'number' ? endsAfter : undefined,
     },
     destination: {

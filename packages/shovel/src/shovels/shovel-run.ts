@@ -4,12 +4,21 @@ import type { Timer } from '@warren/kernel'
 import { Carrier, type CarrierOptions, type WaryOwner } from '../carrying/carrier.ts'
 import { Publisher } from '../carrying/publisher.ts'
 import type { Tally } from '../carrying/tally.ts'
-import { askForConfirms, consume, ensureQueue, findQueue, isExchange } from '../client/channel-calls.ts'
+import {
+  askForConfirms,
+  cancel,
+  consume,
+  countConsumers,
+  ensureQueue,
+  findQueue,
+  isExchange,
+} from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
 import { Refused, textOf } from '../client/refused.ts'
 import { RunConnections } from '../client/run-connections.ts'
 import type { JsonObject } from '../parameters/field-rules.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
+import { DemandConsumer } from './demand-consumer.ts'
 import type { LinkParts } from './link-parts.ts'
 import { propertiesRewriter } from './way-headers.ts'
 
@@ -37,6 +46,7 @@ export interface Past {
 
 /** Of the consumer that is handed one message at a time. */
 const WARY_TAG = 'one-at-a-time'
+const DEMAND_TAG = 'on-demand'
 
 export class ShovelRun {
   readonly #identity: ShovelIdentity
@@ -48,6 +58,7 @@ export class ShovelRun {
   #carrier: Carrier | undefined
   #destination: ClientConnection | undefined
   #pause: Timer | undefined
+  #demand: DemandConsumer | undefined
   #limit: number | undefined
   #isWary: boolean
   #isOver = false
@@ -72,6 +83,7 @@ export class ShovelRun {
   stop(): void {
     this.#isOver = true
     this.#pause?.cancel()
+    this.#demand?.stop()
     if (this.#carrier === undefined) this.#connections.close()
     else this.#carrier.drain(() => this.#connections.close())
   }
@@ -90,15 +102,32 @@ export class ShovelRun {
       this.#end(undefined)
       return
     }
-    const consumer = { queue, ackMode, consumerTag: '', arguments: plainToTable(from.consumerArguments) }
+    const consumer = { queue, ackMode, prefetch: from.prefetch, arguments: plainToTable(from.consumerArguments) }
+    const { onDemand } = from
+    const consumeAll = (): Promise<void> =>
+      consume(source, { ...consumer, consumerTag: onDemand === undefined ? '' : DEMAND_TAG })
+    const followDemand = (isConsuming: boolean): void => {
+      if (onDemand === undefined || this.#isOver) return
+      const ends = {
+        isIdle: () => this.#carrier?.isIdle === true,
+        source: () => named('source', findQueue(source, queue)),
+        destinationConsumers: () => named('destination', countConsumers(this.#destination ?? destination, queue)),
+        consume: () => named('source', consumeAll()),
+        cancel: () => named('source', cancel(source, DEMAND_TAG)),
+      }
+      this.#demand = new DemandConsumer(onDemand, ends, this.#parts.timers)
+      this.#watch(this.#demand.run(isConsuming))
+    }
     const widen = async (): Promise<void> => {
-      // In this order, for a queue may go with its last consumer.
-      await consume(source, { ...consumer, prefetch: from.prefetch })
-      await source.call({ kind: 'basic.cancel', consumerTag: WARY_TAG, noWait: false }, 'basic.cancel-ok')
+      // In this order, because an auto-delete queue is deleted with its last consumer.
+      await consumeAll()
+      await cancel(source, WARY_TAG)
+      followDemand(true)
     }
     this.#carry({ source, destination }, this.#isWary ? this.#waryOwner(source, widen) : undefined)
-    const first = this.#isWary ? { prefetch: 1, consumerTag: WARY_TAG } : { prefetch: from.prefetch }
-    await consume(source, { ...consumer, ...first })
+    if (this.#isWary) await consume(source, { ...consumer, prefetch: 1, consumerTag: WARY_TAG })
+    else if (onDemand === undefined) await consumeAll()
+    else followDemand(false)
     if (!this.#isOver) this.#owner.running(source.address.shown, destination.address.shown)
   }
 
@@ -190,6 +219,7 @@ export class ShovelRun {
     const wasClosedOver = this.#settings.ackMode === 'on-confirm' && this.#destination?.wasRefused === true
     this.#isOver = true
     this.#pause?.cancel()
+    this.#demand?.stop()
     this.#carrier?.stop()
     this.#connections.close()
     this.#owner.ended({ reason, left, isWary: this.#isWary || wasClosedOver })
@@ -197,11 +227,11 @@ export class ShovelRun {
 }
 
 /** Resolves to how many messages are ready. */
-function openQueue(
+async function openQueue(
   connection: ClientConnection,
   wish: { readonly queue: string; readonly arguments: JsonObject; readonly isPredeclared: boolean },
 ): Promise<number> {
-  if (wish.isPredeclared) return findQueue(connection, wish.queue)
+  if (wish.isPredeclared) return (await findQueue(connection, wish.queue)).ready
   return ensureQueue(connection, wish.queue, plainToTable(wish.arguments))
 }
 
@@ -210,6 +240,6 @@ async function named<Value>(side: 'source' | 'destination', step: Promise<Value>
   try {
     return await step
   } catch (error) {
-    throw new Error(`the ${side}: ${textOf(error)}`, { cause: error })
+    throw new Error(`${side}: ${textOf(error)}`, { cause: error })
   }
 }

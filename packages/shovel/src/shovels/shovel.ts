@@ -36,14 +36,14 @@ export class Shovel {
       begin: ({ running, waiting, interrupted }) =>
         new ShovelRun(identity, settings, this.#past, parts, {
           running: (source, destination) => {
-            log.info('shovel runs', { ...identity, source, destination })
+            log.info('shovel started', { ...identity, source, destination })
             running({ source, destination })
           },
           waiting: (reason) => {
-            log.warn('shovel keeps a message that its destination does not take', {
+            log.warn('shovel blocked: the destination refuses a message', {
               ...identity,
               reason,
-              againInMs: pauseMs,
+              retryInMs: pauseMs,
             })
             waiting(reason)
           },
@@ -53,7 +53,7 @@ export class Shovel {
               done()
               return
             }
-            log.warn('shovel was interrupted', { ...identity, reason, againInMs: pauseMs })
+            log.warn('shovel failed', { ...identity, reason, retryInMs: pauseMs })
             interrupted(reason)
           },
         }),

@@ -26,7 +26,7 @@ export class InnerStream implements ByteStream {
 
   constructor(connect: Connect, address: BrokerAddress, owner: StreamOwner) {
     const closed = (): void => {
-      if (!this.#isOver) owner.closed('this node has closed the connection')
+      if (!this.#isOver) owner.closed('connection closed by this node')
     }
     this.#link = connect({
       peerHost: '127.0.0.1',
