@@ -1,19 +1,21 @@
 // `npm run interop`: Warren and a real RabbitMQ work together as an operator would have them, and each trial says what it saw.
-//   npm run interop -- [--only links|trouble|move]
+//   npm run interop -- [--only links|trouble|move|clients]
 import { inspect } from 'node:util'
 import { readFlags } from '../../command-line.ts'
 import { rabbitmqInstalled } from '../../rabbitmq-node.ts'
+import { clientTrials } from './client-trials.ts'
 import { linkTrials } from './link-trials.ts'
 import { moveTrials } from './move-trials.ts'
 import { type Pair, startPair, type Trial } from './pair.ts'
 import { troubleTrials } from './trouble-trials.ts'
 
-const USAGE = 'Usage: npm run interop -- [--only links|trouble|move]'
+const USAGE = 'Usage: npm run interop -- [--only links|trouble|move|clients]'
 /** Each has brokers of its own. */
 const GROUPS: Readonly<Record<string, (pair: Pair) => Iterable<Trial> | Promise<Iterable<Trial>>>> = {
   links: linkTrials,
   trouble: troubleTrials,
   move: moveTrials,
+  clients: clientTrials,
 }
 
 const { only } = readFlags(USAGE, { only: { type: 'string' } })

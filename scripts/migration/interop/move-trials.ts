@@ -42,8 +42,8 @@ async function mistakes({ warren, rabbitmq, warrenNode }: Pair): Promise<string>
     assert.deepEqual(await both(), before)
     said.push(`${exitCode}: ${line.trim()}`)
   }
-  await refuse(/nothing listens/, `http://guest:guest@${closed}`)
-  await refuse(/address of its HTTP API/, rabbitmq.uri())
+  await refuse(/connection refused/, `http://guest:guest@${closed}`)
+  await refuse(/invalid address/, rabbitmq.uri())
   await refuse(/password is wrong/, rabbitmq.api('guest:wrong'))
   await refuse(/tag administrator/, rabbitmq.api('watcher:w'))
   await refuse(/may not read/, rabbitmq.api('rightless:r'))
@@ -51,7 +51,7 @@ async function mistakes({ warren, rabbitmq, warrenNode }: Pair): Promise<string>
   await refuse(/AMQP: .*ACCESS_REFUSED/, rabbitmq.api(), '--amqp', rabbitmq.uri().replace(':guest@', ':wrong@'))
   await warren.ask('PUT', `/vhosts/${SHOP}`, {})
   await warren.ask('PUT', `/queues/${SHOP}/plain`, { durable: true, arguments: { 'x-max-length': 1 } })
-  await refuse(/with other arguments/, rabbitmq.api())
+  await refuse(/with different arguments/, rabbitmq.api())
   await warren.ask('DELETE', `/vhosts/${SHOP}`)
   for (const user of ['watcher', 'rightless']) await rabbitmq.ask('DELETE', `/users/${user}`)
   return `\n${said.join('\n')}`
@@ -61,7 +61,7 @@ async function planFile(pair: Pair): Promise<string> {
   const file = join(pair.rabbitmqNode.folder, 'definitions.json')
   pair.rabbitmqNode.ctl('export_definitions', file)
   const said = await migrate(pair, 'plan', file)
-  assert.doesNotMatch(said, /operator policy.*│ left out │/)
+  assert.doesNotMatch(said, /operator policy.*skipped:/)
   return `\n${said}`
 }
 
@@ -119,7 +119,7 @@ async function likeness(side: Side, { vhost, name }: OldQueue): Promise<Facts> {
   return { name, type, policy: policy || undefined, operatorPolicy: operator_policy || undefined }
 }
 
-async function migrate({ warrenNode }: Pair, ...args: readonly string[]): Promise<string> {
+export async function migrate({ warrenNode }: Pair, ...args: readonly string[]): Promise<string> {
   const { exitCode, stdout, stderr } = await warrenNode.ctl('migrate', ...args)
   assert.equal(exitCode, 0, `ctl migrate ${args[0]}: ${stdout}${stderr}`)
   return `${stdout}${stderr}`

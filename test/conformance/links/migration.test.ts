@@ -47,7 +47,7 @@ test('only administrators may ask for it, and what is wrong is said', async () =
   for (const [method, path] of calls)
     expect((await ask(method, path, method === 'GET' ? undefined : {}, 'watcher:w')).status).toBe(401)
   for (const path of ['/migration', '/migration/proof'])
-    expect(await ask('GET', path)).toMatchObject({ status: 404, value: { reason: 'no migration is under way' } })
+    expect(await ask('GET', path)).toMatchObject({ status: 404, value: { reason: 'no migration is in progress' } })
   expect((await ask('DELETE', '/migration')).status).toBe(404)
   const wrong = address.replace('guest:guest', 'guest:secret')
   const refused = await ask('PUT', '/migration', { address: wrong })
@@ -86,7 +86,7 @@ test('messages are carried, proven to have come, and carried back', async () => 
     // One is held, or all might be back before the end is asked for.
     await channel.get('waiting')
     expect(await ask('PUT', '/migration', { goal: 'there' })).toMatchObject({ status: 200, value: { goal: 'there' } })
-    const reason = expect.stringContaining('messages are still here')
+    const reason = expect.stringContaining('still on Warren')
     expect(await ask('DELETE', '/migration')).toMatchObject({ status: 409, value: { reason } })
   })
   await until('all are back', has(old))

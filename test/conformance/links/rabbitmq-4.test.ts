@@ -72,7 +72,7 @@ test('queues and messages come from it, and what it refuses to take back is name
   expect(await migration('GET', '/proof')).toMatchObject({
     value: { missing: [], totals: { carried_here: 3, carried_there: 6 } },
   })
-  expect((await migration('DELETE')).value['reason']).toContain('not carried')
+  expect((await migration('DELETE')).value['reason']).toContain('not migrated')
   expect(await migration('DELETE', '?force=true')).toMatchObject({ status: 200 })
   expect(rabbitmq.refusals).toEqual([])
 })

@@ -6,6 +6,7 @@ import { dirname } from 'node:path'
 import { fail, ok, type Result } from '@warren/kernel'
 import type { ControlFailure, Json } from '@warren/rpc/client'
 import type { Invocation } from '../commands/command-spec.ts'
+import { withMigrationPassword } from '../commands/links/migrate-password.ts'
 import { isFacts } from '../output/facts.ts'
 import type { CtlRun } from '../run/ctl-run.ts'
 
@@ -34,7 +35,14 @@ export function withDefinitions({ spec, arguments: given }: Invocation, run: Ctl
   if (spec.name === 'export_definitions') return (options) => exportTo(file, options, run)
   if (spec.name === 'import_definitions') return (options) => importFrom(file, options, run)
   if (spec.name === 'compare_definitions') return (options) => compareWith(file, options, run)
-  if (spec.name === 'migrate' && isFile(given)) return (options) => migrateFrom(source, options, run)
+  if (spec.name === 'migrate')
+    return async (options) => {
+      const request = await withMigrationPassword(options.request, run)
+      if (!request.ok) return refused(EXIT_BAD_DATA, `Error:\n${request.error}`)
+      return isFile(given)
+        ? migrateFrom(source, options, run)
+        : run.executeControl({ ...options, request: request.value })
+    }
   return run.executeControl
 }
 
@@ -52,7 +60,7 @@ async function migrateFrom(file: string, options: Parameters<Execute>[0], run: C
   const { request } = options
   return run.executeControl({
     ...options,
-    request: { ...request, arguments: request.arguments.slice(0, 1), options: { ...request.options, definitions } },
+    request: { ...request, arguments: request.arguments.toSpliced(1, 1), options: { ...request.options, definitions } },
   })
 }
 

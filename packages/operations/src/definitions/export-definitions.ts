@@ -11,6 +11,7 @@ import {
   VHOST_LIMITS,
 } from '@warren/model'
 import { hashingAlgorithm } from '../lists/password-hashes.ts'
+import { migrationShovel } from '../migration/carrying/carried-queue.ts'
 import type { NodeSnapshot } from '../node/node-snapshot.ts'
 import { COMPONENTS } from '../parameters/components.ts'
 import { limitsOf } from '../parameters/limits.ts'
@@ -58,6 +59,8 @@ export function definitionSections(metadata: Metadata, vhost?: VhostName): reado
   const operatorPolicies = names.flatMap((name) => [...metadata.operatorPolicies(name)])
   const limits = [...metadata.parameters()]
     .filter((one) => LISTED.has(one.component) && names.some((name) => name === one.vhost))
+    // The shovels of a migration are temporary, and hold the password of RabbitMQ's administrator.
+    .filter((one) => migrationShovel(one) === undefined)
     .map(({ component, vhost: of, name, value }) => ({ value: JSON.parse(value) as Json, vhost: of, component, name }))
   const policies = names.flatMap((name) => [...metadata.policies(name)])
   // Of one vhost, its name goes without saying but for policies and parameters (RabbitMQ).

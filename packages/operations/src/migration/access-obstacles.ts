@@ -1,38 +1,69 @@
-/** Rights that the user of a migration lacks on the RabbitMQ, in sentences. */
-import { compilePattern } from '@warren/model'
+/** Permissions that a migration needs and its users lack, on RabbitMQ and on Warren. */
+import { mayAccess, type Principal } from '@warren/broker'
+import type { QueueName, VhostName } from '@warren/kernel'
+import { type Access, compilePattern, type Metadata } from '@warren/model'
 import type { JsonObject } from '../definitions/definition-document.ts'
 import { type NamedQueue, wayExchange } from './carrying/way-exchanges.ts'
 
-/** What the shovels need there: to read each queue, and to write to the exchange that leads to it. */
-export function accessObstacles(
+type MayAccess = (access: Access, kind: 'queue' | 'exchange', name: string) => boolean
+
+/** The shovels log in to RabbitMQ as `user`. */
+export function rabbitmqAccessObstacles(
   permissions: readonly JsonObject[],
   user: string,
-  carried: readonly NamedQueue[],
+  moved: readonly NamedQueue[],
 ): readonly string[] {
-  const byVhost = new Map<string, string[]>()
-  for (const { vhost, name } of carried) {
-    const names = byVhost.get(vhost)
-    if (names === undefined) byVhost.set(vhost, [name])
-    else names.push(name)
-  }
-  return [...byVhost].flatMap(([vhost, names]) => {
-    const rights = permissions.find((one) => one['user'] === user && one['vhost'] === vhost)
-    const matches = (pattern: unknown, text: string): boolean => {
-      const compiled = compilePattern(String(pattern ?? '^$'))
-      return compiled.ok && compiled.value.matches(text)
-    }
-    const unread = names.find((name) => !matches(rights?.['read'], name))
-    const unwritten = names
-      .map((name) => wayExchange(name) ?? 'amq.default')
-      .find((name) => !matches(rights?.['write'], name))
-    if (unread === undefined && unwritten === undefined) return []
-    const what = unread === undefined ? `write to exchange "${unwritten}"` : `read queue "${unread}"`
-    return [
-      `user "${user}" may not ${what} in vhost "${vhost}" there: rabbitmqctl set_permissions -p ${shellWord(vhost)} ${shellWord(user)} '.*' '.*' '.*'`,
-    ]
+  return [...Map.groupBy(moved, ({ vhost }) => vhost)].flatMap(([vhost, queues]) => {
+    const granted = permissions.find((one) => one['user'] === user && one['vhost'] === vhost)
+    const patternOf = (access: Access): ReturnType<typeof compilePattern> =>
+      compilePattern(String(granted?.[access] || '^$'))
+    const patterns = { configure: patternOf('configure'), write: patternOf('write'), read: patternOf('read') }
+    const lacking = lackingAccess(queues, (access, _kind, name) => {
+      const pattern = patterns[access]
+      return pattern.ok && pattern.value.matches(name)
+    })
+    return lacking === undefined ? [] : [obstacle(user, lacking, vhost, 'RabbitMQ', 'rabbitmqctl')]
   })
 }
 
-function shellWord(text: string): string {
+/**
+ * On Warren the shovels are not subject to permissions, so the HTTP user who starts them must be allowed to do the same
+ * over AMQP. A vhost that the migration creates holds nothing to protect yet.
+ */
+export function warrenAccessObstacles(
+  metadata: Metadata,
+  user: Principal,
+  moved: readonly NamedQueue[],
+): readonly string[] {
+  return [...Map.groupBy(moved, ({ vhost }) => vhost as VhostName)].flatMap(([vhost, queues]) => {
+    if (metadata.vhost(vhost) === undefined) return []
+    const may: MayAccess = (access, kind, name) => mayAccess(metadata, user, { vhost, kind, name }, access)
+    const isNew = (name: string): boolean => metadata.queue(vhost, name as QueueName) === undefined
+    const undeclarable = queues.find(({ name }) => isNew(name) && !may('configure', 'queue', name))
+    const unbindable = queues.find(({ name }) => !may('write', 'queue', name))
+    const lacking =
+      lackingAccess(queues, may) ??
+      (undeclarable && `configure queue "${undeclarable.name}"`) ??
+      (unbindable && `bind queue "${unbindable.name}"`)
+    return lacking === undefined ? [] : [obstacle(user.name, lacking, vhost, 'Warren', 'ctl')]
+  })
+}
+
+/** A shovel reads its queue on one broker and writes to the exchange that leads to it on the other. */
+function lackingAccess(queues: readonly NamedQueue[], may: MayAccess): string | undefined {
+  const unreadable = queues.find(({ name }) => !may('read', 'queue', name))
+  if (unreadable !== undefined) return `read queue "${unreadable.name}"`
+  const unwritable = queues
+    .map(({ name }) => wayExchange(name) ?? 'amq.default')
+    .find((name) => !may('write', 'exchange', name))
+  return unwritable && `write to exchange "${unwritable}"`
+}
+
+function obstacle(user: string, action: string, vhost: string, broker: string, program: string): string {
+  const command = `${program} set_permissions -p ${shellWord(vhost)} ${shellWord(user)} '.*' '.*' '.*'`
+  return `user "${user}" may not ${action} in vhost "${vhost}" on ${broker}: ${command}`
+}
+
+export function shellWord(text: string): string {
   return /^[\w/.@-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
 }

@@ -1,39 +1,42 @@
-/** The steps of a migration: begins it or turns it back, and ends it. Each may be asked for again. */
-
+/** The steps of a migration that change something: start, back and finish. Each can be repeated. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { fail, ok, type Result } from '@warren/kernel'
 import { domainErrorText } from '@warren/model'
-import { type JsonObject, sectionOf } from '../definitions/definition-document.ts'
+import { type JsonObject, SECTIONS, sectionOf } from '../definitions/definition-document.ts'
 import { importDefinitions } from '../definitions/import-definitions.ts'
 import type { Place } from '../peers/gather.ts'
 import { carriedQueues } from './carrying/carried-queue.ts'
 import { clearWays } from './carrying/clear-ways.ts'
 import { tryLogin } from './carrying/login-trial.ts'
-import { setShovels } from './carrying/migration-shovels.ts'
+import { clearShovels, setShovels } from './carrying/migration-shovels.ts'
 import { wayDefinitions } from './carrying/way-exchanges.ts'
 import { stateOfFile } from './definitions/definitions-file.ts'
-import { giveBack } from './definitions/give-back.ts'
 import { newDefinitions, ownDefinitions } from './definitions/new-definitions.ts'
 import { type MigrationPlan, type PlannedMigration, planDefinitions, planMigration } from './migration-plan.ts'
-import { type MigrationRecord, migrationOf, type Side, storeMigration } from './migration-record.ts'
+import {
+  type MigrationRecord,
+  migrationOf,
+  NO_MIGRATION,
+  NO_QUORUM,
+  type Side,
+  storeMigration,
+} from './migration-record.ts'
+import { amqpAddressProblem, exclusionBy, type MigrationRequest, queueRules } from './migration-request.ts'
 import { migrationStatus } from './migration-status.ts'
 import type { ApiAddress } from './rabbitmq/api-address.ts'
 import { OldBroker } from './rabbitmq/old-broker.ts'
 import { verifyMigration } from './verifying/verify-migration.ts'
 
-export interface MigrationAddresses {
-  /** Of the HTTP API; undefined: that of the migration that is under way. */
-  readonly api: string | undefined
-  /** Of AMQP, where the API does not tell it rightly. */
-  readonly amqp: readonly string[]
-}
+export { shownParameterValue } from './carrying/carried-queue.ts'
+export type { MigrationRequest } from './migration-request.ts'
 
-/** `queues`: those whose messages are carried from now on; 0 when the plan has obstacles. */
+/** `queues`: the number of queues whose messages are moved from now on; 0 when the plan has obstacles. */
 export type StartedMigration = { readonly plan: MigrationPlan; readonly goal: Side; readonly queues: number }
 
 export type FinishedMigration = {
   readonly goal: Side
   readonly queues: number
-  /** Messages, all of which have come; null where that is not known. */
+  /** The number of messages moved, if all are known to have arrived; otherwise null. */
   readonly carried: number | null
   readonly warnings: readonly string[]
 }
@@ -44,65 +47,70 @@ interface Prepared extends PlannedMigration {
   readonly isKnown: boolean
 }
 
-/** Statistics of RabbitMQ are this old at most. */
+/** RabbitMQ updates its statistics every five seconds. */
 const STATISTICS_MS = 6_000
-const NO_CHANGES = 'the cluster takes no changes now'
+const FORCE_HINT = '--force finishes the migration anyway and leaves the remaining messages where they are'
 
-/** Changes nothing, but for a shovel that tries the login and is gone at once. */
-export async function prepareMigration(
-  place: Place,
-  addresses: MigrationAddresses,
-  goal: Side = 'here',
-): Promise<Result<Prepared, string>> {
+/** Changes nothing, except for a short-lived shovel that tests the AMQP login. */
+export async function prepareMigration(place: Place, request: MigrationRequest): Promise<Result<Prepared, string>> {
   const known = migrationOf(place.app.metadata)
-  const api = addresses.api ?? known?.api
-  if (api === undefined) return fail('no migration is under way: name the RabbitMQ as http://USER:PASSWORD@HOST:15672')
+  const api = request.api ?? known?.api
+  if (api === undefined) return fail(`${NO_MIGRATION}: give RabbitMQ's address as http://USER:PASSWORD@HOST:15672`)
   const found = OldBroker.at(api)
   if (!found.ok) return found
   const old = found.value
-  const planned = await planMigration(place, old, goal)
+  const rules = queueRules(known, request)
+  if (!rules.ok) return rules
+  const planned = await planMigration(place, old, request, exclusionBy(rules.value))
   if (!planned.ok) return planned
   const { plan, overview, known: first } = planned.value
-  const isAsBefore = addresses.amqp.length === 0 && known?.api === api
-  const amqp = isAsBefore ? known.amqp : amqpAddresses(old.address, addresses.amqp, overview.amqpPort)
+  const isAsBefore = request.amqp.length === 0 && known?.api === api
+  const amqp = isAsBefore ? known.amqp : amqpAddresses(old.address, request.amqp, overview.amqpPort)
   const obstacles = [...plan.obstacles]
-  if (amqp.length === 0) obstacles.push('it has no AMQP port without TLS: name one with --amqp amqps://HOST:5671')
-  else if (obstacles.length === 0 && first !== undefined) {
-    const problem = await tryLogin(place, amqp, first)
-    if (problem !== undefined) obstacles.push(`AMQP: ${problem} (--amqp names another address)`)
+  if (amqp.length === 0) obstacles.push('RabbitMQ has no plain AMQP listener: use --amqp amqps://HOST:5671')
+  else if (obstacles.length === 0) {
+    const problem = amqpAddressProblem(amqp) ?? (first && (await tryLogin(place, amqp, first)))
+    if (problem !== undefined) obstacles.push(`AMQP: ${problem} (--amqp sets another address)`)
   }
-  const record = { api, amqp, goal, sinceMs: known?.sinceMs ?? Date.now() }
+  const { goal, restartsTtl = false } = request
+  const record = { api, amqp, goal, sinceMs: known?.sinceMs ?? Date.now(), rules: rules.value, restartsTtl }
   return ok({ ...planned.value, plan: { ...plan, obstacles }, old, record, isKnown: known !== undefined })
 }
 
-/** With obstacles nothing is changed. `goal`: `there` is the road home. */
+/** `start` and `back`. Changes nothing when the plan has obstacles. */
 export async function startMigration(
   place: Place,
-  addresses: MigrationAddresses,
-  goal: Side,
+  request: MigrationRequest,
 ): Promise<Result<StartedMigration, string>> {
-  const prepared = await prepareMigration(place, addresses, goal)
+  const { goal } = request
+  const prepared = await prepareMigration(place, request)
   if (!prepared.ok) return prepared
-  const { plan, document, record, old, carried, isKnown, overview } = prepared.value
+  const { plan, document, returned, record, old, carried, isKnown } = prepared.value
   if (plan.obstacles.length > 0) return ok({ plan, goal, queues: 0 })
   const { app } = place
-  // First: whatever happens from here on, the migration is known, and can be asked for again.
-  if (!(await storeMigration(app, record)).ok) return fail(`${NO_CHANGES}; nothing was changed`)
-  // What was changed here since is not to be as it was.
+  const ways = wayDefinitions(carried)
+  // RabbitMQ comes first: if it refuses a definition, Warren is unchanged and messages keep their direction.
+  const sections = SECTIONS.map((section) => [section, [...sectionOf(returned, section), ...sectionOf(ways, section)]])
+  const there = await old.define(Object.fromEntries(sections))
+  if (!there.ok) return fail(`${there.error}\nWarren was not changed; RabbitMQ may have created some definitions`)
+  // Once the record is stored, the migration can be resumed or finished whatever fails below.
+  if (!(await storeMigration(app, record)).ok) return fail(`${NO_QUORUM}; run the command again`)
+  // A repeated step adds new definitions only, so that it does not undo changes made on Warren since.
   const isFirst = !isKnown && goal === 'here'
   const imported = await define(place, isFirst ? document : newDefinitions(document, ownDefinitions(app.metadata)))
   if (!imported.ok) return imported
-  const ways = wayDefinitions(carried)
   const here = await define(place, ways)
   if (!here.ok) return here
-  const there = goal === 'here' ? await old.define(ways) : await giveBack(place, old, overview)
-  if (!there.ok) return there
+  if (!(await clearShovels(app, exclusionBy(record.rules)))) return fail(`${NO_QUORUM}; run the command again`)
   const set = await setShovels(place, { record, old }, carried)
   if (!set.ok) return set
   return ok({ plan, goal, queues: carriedQueues(app.metadata).length })
 }
 
-/** The definitions of a file alone: `defined` counts its queues; null when nothing was done. With obstacles nothing is changed. `vhost`: of a file that names none. */
+/**
+ * Imports an exported file, without messages. `defined` is the number of its queues, or null when nothing was imported.
+ * `vhost` applies to a file that names none.
+ */
 export async function takeDefinitions(
   place: Place,
   file: JsonObject,
@@ -116,26 +124,25 @@ export async function takeDefinitions(
   return imported.ok ? ok({ plan, defined: sectionOf(document, 'queues').length }) : imported
 }
 
-/** Refused as long as something is left on the side that is given up, unless `isForced`. What is left there stays. */
+/** Fails while the source broker has messages or clients, unless `isForced`. */
 export async function finishMigration(place: Place, isForced: boolean): Promise<Result<FinishedMigration, string>> {
   const { app } = place
   const record = migrationOf(app.metadata)
-  if (record === undefined) return fail('no migration is under way')
-  // Numbers of RabbitMQ are seconds old: what is empty twice is empty.
+  if (record === undefined) return fail(NO_MIGRATION)
+  // RabbitMQ's counts are several seconds old, so it must be empty at two checks.
   for (const pauseMs of isForced ? [] : [0, STATISTICS_MS]) {
-    await new Promise((wake) => setTimeout(wake, pauseMs))
+    await sleep(pauseMs)
     const status = await migrationStatus(place)
-    if (!status.ok) return fail(`${status.error}\n--force ends it all the same`)
-    if (status.value.left.length > 0)
-      return fail(`${status.value.left.join('\n')}\n--force ends it all the same; what is left stays where it is`)
+    if (!status.ok) return fail(`${status.error}\n${FORCE_HINT}`)
+    if (status.value.left.length > 0) return fail(`${status.value.left.join('\n')}\n${FORCE_HINT}`)
   }
   const proof = isForced ? undefined : await verifyMigration(place)
   if (proof?.ok === true && proof.value.missing.length > 0)
-    return fail(`${proof.value.missing.join('\n')}\n--force ends it all the same`)
+    return fail(`${proof.value.missing.join('\n')}\n${FORCE_HINT}`)
   const queues = carriedQueues(app.metadata).length
   const warnings = await clearWays(place, record)
   if (!warnings.ok) return warnings
-  if (!(await storeMigration(app, undefined)).ok) return fail(`${NO_CHANGES}; finish it again`)
+  if (!(await storeMigration(app, undefined)).ok) return fail(`${NO_QUORUM}; run finish again`)
   return ok({ goal: record.goal, queues, carried: carriedIn(proof), warnings: warnings.value })
 }
 
@@ -150,10 +157,10 @@ async function define(place: Place, document: JsonObject): Promise<Result<void, 
   if (imported.ok) return imported
   const { section, item, error } = imported.error
   const reason = error.kind === 'unavailable' ? error.text : domainErrorText(error).text
-  return fail(`${section} ${String(item['name'])}: ${reason}; start it again once that is mended`)
+  return fail(`${section} ${String(item['name'])}: ${reason}; fix that and run the command again`)
 }
 
-/** Those that were named; those without credentials get the ones of the API. */
+/** An address without credentials gets those of the HTTP API. */
 function amqpAddresses(
   { host, user, password }: ApiAddress,
   given: readonly string[],

@@ -1,21 +1,23 @@
-/** What moving the users of a RabbitMQ here would do, and what stands in the way. Nothing is changed, on either side. */
+/** What a migration would do, what clients would notice, and what prevents it. Changes nothing on either broker. */
 
 import { fail, ok, type Result, type VhostName } from '@warren/kernel'
 import { type Metadata, SHOVELS } from '@warren/model'
 import { compareDefinitions } from '../definitions/compare-definitions.ts'
 import { isJsonObject, type JsonObject, sectionOf } from '../definitions/definition-document.ts'
 import type { Place } from '../peers/gather.ts'
-import { accessObstacles } from './access-obstacles.ts'
+import { rabbitmqAccessObstacles, shellWord, warrenAccessObstacles } from './access-obstacles.ts'
 import { lastingQueues } from './carrying/carried-queue.ts'
-import { UNROUTED } from './carrying/way-exchanges.ts'
-import { adaptDefinitions, type Difference } from './definitions/adapted-definitions.ts'
+import { UNROUTED, withoutWays } from './carrying/way-exchanges.ts'
+import { type ClientWarning, clientWarnings, usesOnRabbitmq, usesOnWarren } from './client-warnings.ts'
+import { type AdaptedDefinitions, adaptDefinitions, type Difference } from './definitions/adapted-definitions.ts'
 import { typeOf } from './definitions/definitions-file.ts'
 import { newDefinitions, ownDefinitions } from './definitions/new-definitions.ts'
-import { returnedDefinitions } from './definitions/returned-definitions.ts'
-import { type MigrationRecord, migrationOf, type Side } from './migration-record.ts'
+import { lostFeatures, returnedDefinitions } from './definitions/returned-definitions.ts'
+import { type MigrationRecord, migrationOf } from './migration-record.ts'
+import { type MigrationRequest, unmatchedPatterns } from './migration-request.ts'
 import { keyOf } from './name-key.ts'
 import { parseApiAddress } from './rabbitmq/api-address.ts'
-import type { OldBroker, OldOverview, OldQueue, OldState } from './rabbitmq/old-broker.ts'
+import type { OldBroker, OldConsumer, OldOverview, OldQueue, OldState } from './rabbitmq/old-broker.ts'
 import { isRelease4 } from './rabbitmq/release.ts'
 
 export type PlannedKind = {
@@ -31,42 +33,109 @@ export type MigrationPlan = {
   readonly cluster: string
   readonly kinds: readonly PlannedKind[]
   readonly differences: readonly Difference[]
-  /** Empty: it can begin. */
+  /** What clients will notice. Warnings do not prevent the migration. */
+  readonly warnings: readonly ClientWarning[]
+  /** The migration can start when there are none. */
   readonly obstacles: readonly string[]
 }
 
 export interface PlannedMigration {
   readonly plan: MigrationPlan
-  /** What is to be imported here. */
+  /** The definitions to import into Warren. */
   readonly document: JsonObject
+  /** The definitions that `back` imports into RabbitMQ. */
+  readonly returned: JsonObject
   readonly overview: OldOverview
-  /** Queues whose messages are carried. */
+  /** The queues whose messages are moved. */
   readonly carried: readonly { readonly vhost: VhostName; readonly name: string }[]
-  /** One of them that it has. */
+  /** One of those queues that exists on RabbitMQ, for the login test. */
   readonly known: PlannedMigration['carried'][number] | undefined
 }
 
-interface Way extends Pick<PlannedMigration, 'carried'>, Pick<MigrationPlan, 'differences'> {
-  /** That the other side is going to be given. */
-  readonly permissions: readonly JsonObject[]
+interface PlannedReturn extends Pick<PlannedMigration, 'carried'>, AdaptedDefinitions {
+  readonly warnings: readonly ClientWarning[]
 }
 
-/** A shovel is a connection to the other side. */
-const CARRIED_MAX = 10_000
-const GONE_WITH_CONSUMERS = 'the same; it lives with its consumers, so its messages are not carried'
+interface RabbitmqState extends Pick<OldState, 'definitions' | 'queues'> {
+  readonly overview: OldOverview
+  readonly consumers: readonly OldConsumer[]
+}
 
-/** Fails when the other side cannot be asked. The differences are those that the side `goal` will have. */
+/** Each queue's shovel has a connection to RabbitMQ. */
+const CARRIED_MAX = 10_000
+const GONE_WITH_CONSUMERS = 'the same, but their messages are not moved'
+const EXCLUDED =
+  'is excluded. Its messages stay on the broker that received them until you run the step again with --include.'
+const DELAYED =
+  'delays messages outside any queue. They move when they are due, and finish waits for them. RabbitMQ counts them per node: on a cluster, check messages_delayed on every node before you shut it down.'
+const DEFAULT_LIMIT =
+  'has no delivery limit on Warren. RabbitMQ 4 drops a message after 20 deliveries unless a policy says otherwise.'
+
+/** Fails when RabbitMQ cannot be queried. The differences are those that the destination broker will have. */
 export async function planMigration(
   place: Place,
   old: OldBroker,
-  goal: Side,
+  request: MigrationRequest,
+  isExcluded: (queue: string) => boolean,
 ): Promise<Result<PlannedMigration, string>> {
+  const read = await readRabbitmq(old)
+  if (!read.ok) return read
+  const { overview, definitions, queues, consumers } = read.value
+  const { version, clusterName } = overview
+  const taken = await planDefinitions(place, { from: old.address.shown, version, clusterName, definitions, queues })
+  const theirs = sectionOf(taken.document, 'queues')
+    .filter((queue) => queue['auto_delete'] !== true)
+    .map(({ vhost, name }) => ({ vhost: String(vhost) as VhostName, name: String(name) })) // Looked up, or created by the import.
+  const { metadata } = place.app
+  const back = request.goal === 'there' ? planReturn(metadata, definitions, overview) : undefined
+  const all = [
+    ...new Map([...theirs, ...(back?.carried ?? [])].map((one) => [keyOf(one.vhost, one.name), one])).values(),
+  ]
+  const carried = all.filter(({ name }) => !isExcluded(name))
+  const returned = back?.document ?? {}
+  const permissions = [...sectionOf(definitions, 'permissions'), ...sectionOf(returned, 'permissions')]
+  const obstacles = [
+    ...flagObstacles(metadata),
+    ...otherMigration(migrationOf(metadata), old),
+    ...taken.plan.obstacles,
+    ...unmatchedPatterns(
+      request,
+      all.map(({ name }) => name),
+    ),
+    ...rabbitmqAccessObstacles(permissions, overview.user, carried),
+    ...(request.user === undefined ? [] : warrenAccessObstacles(metadata, request.user, carried)),
+    // A full disk on Warren must not prevent moving back.
+    ...(back === undefined
+      ? diskObstacles(
+          place,
+          queues.filter(({ name }) => !isExcluded(name)),
+        )
+      : []),
+    ...(carried.length > CARRIED_MAX
+      ? [`at most ${CARRIED_MAX} queues can be moved at a time, not ${carried.length}: use --exclude`]
+      : []),
+  ]
+  const uses = [usesOnRabbitmq(queues, consumers), await usesOnWarren(place)]
+  const warnings = [
+    ...all
+      .filter(({ name }) => isExcluded(name))
+      .map(({ vhost, name }) => ({ kind: 'queue', vhost, name, means: EXCLUDED })),
+    ...clientWarnings(carried, uses, request.restartsTtl === true),
+    ...(back?.warnings ?? delayedExchangeWarnings(definitions)),
+    ...userIdWarnings(overview),
+  ]
+  const plan = { ...taken.plan, obstacles, warnings, differences: (back ?? taken.plan).differences }
+  const known = theirs.find(({ name }) => !isExcluded(name))
+  return ok({ document: taken.document, returned, plan, overview, carried, known })
+}
+
+async function readRabbitmq(old: OldBroker): Promise<Result<RabbitmqState, string>> {
   const overview = await old.overview()
   if (!overview.ok) return overview
-  const { user, isAdministrator, version, clusterName } = overview.value
+  const { user, isAdministrator } = overview.value
   if (!isAdministrator)
     return fail(
-      `${old.address.shown}: user "${user}" needs the tag administrator there: rabbitmqctl set_user_tags ${user} administrator`,
+      `${old.address.shown}: user "${user}" needs the tag administrator: rabbitmqctl set_user_tags ${shellWord(user)} administrator impersonator`,
     )
   const definitions = await old.definitions()
   if (!definitions.ok) return definitions
@@ -74,28 +143,26 @@ export async function planMigration(
   if (!queues.ok) return queues
   const consumers = await old.consumers()
   if (!consumers.ok) return consumers
-  const state = { from: old.address.shown, version, clusterName, definitions: definitions.value, queues: queues.value }
-  const taken = await planDefinitions(place, state)
-  const theirs = sectionOf(taken.document, 'queues')
-    .filter((queue) => queue['auto_delete'] !== true)
-    .map(({ vhost, name }) => ({ vhost: String(vhost) as VhostName, name: String(name) })) // Looked up, or made by the import.
-  const { metadata } = place.app
-  const back = goal === 'there' ? planReturn(metadata, definitions.value, overview.value) : undefined
-  const carried = [
-    ...new Map([...theirs, ...(back?.carried ?? [])].map((one) => [keyOf(one.vhost, one.name), one])).values(),
-  ]
-  const permissions = [...sectionOf(definitions.value, 'permissions'), ...(back?.permissions ?? [])]
-  const obstacles = [
-    ...flagObstacles(metadata),
-    ...otherMigration(migrationOf(metadata), old),
-    ...taken.plan.obstacles,
-    ...accessObstacles(permissions, user, carried),
-    // A disk that is full here is a reason to turn back.
-    ...(goal === 'here' ? roomObstacles(place, queues.value) : []),
-    ...(carried.length > CARRIED_MAX ? [`${carried.length} queues are too many; ${CARRIED_MAX} can be carried`] : []),
-  ]
-  const plan = { ...taken.plan, obstacles, differences: (back ?? taken.plan).differences }
-  return ok({ document: taken.document, plan, overview: overview.value, carried, known: theirs[0] })
+  return ok({
+    overview: overview.value,
+    definitions: definitions.value,
+    queues: queues.value,
+    consumers: consumers.value,
+  })
+}
+
+function delayedExchangeWarnings(definitions: JsonObject): readonly ClientWarning[] {
+  return sectionOf(definitions, 'exchanges')
+    .filter(({ type }) => type === 'x-delayed-message')
+    .map(({ vhost, name }) => ({ kind: 'exchange', vhost: String(vhost), name: String(name), means: DELAYED }))
+}
+
+/** Messages go to RabbitMQ in either direction of a migration: whenever their consumers are still connected to it. */
+function userIdWarnings({ user, tags }: OldOverview): readonly ClientWarning[] {
+  if (tags.includes('impersonator')) return []
+  const command = ['rabbitmqctl set_user_tags', ...[user, ...tags, 'impersonator'].map(shellWord)].join(' ')
+  const means = `lacks the tag impersonator. RabbitMQ will refuse a message with another user's user_id, and its queue will stop moving until you run: ${command}`
+  return [{ kind: 'user', vhost: '', name: user, means }]
 }
 
 /** What would become of the definitions alone. */
@@ -111,17 +178,21 @@ export async function planDefinitions(
       .filter(({ section }) => section !== 'vhosts')
       .map(({ section, before }) => {
         const { name, vhost } = isJsonObject(before) ? before : {}
-        return `${section.slice(0, -1)} "${name}" in vhost "${vhost}" is here already, with other arguments`
+        return `${section.slice(0, -1)} "${name}" in vhost "${vhost}" already exists on Warren with different arguments`
       }),
     ...compared.refuse.map(({ section, name, reason }) => `${section} ${name}: ${reason}`),
   ]
   const changed = compared.change.map(({ section, name }) => {
-    const [kind, means] = [section.slice(0, -1), 'is here already, and will be as it is there']
+    const [kind, means] = [section.slice(0, -1), "already exists on Warren and is replaced by RabbitMQ's"]
     return { kind, vhost: '', name, isLeftOut: false, means }
   })
   const live = queues.filter(({ name }) => name !== UNROUTED)
   const plan = {
-    ...{ from, version, cluster: clusterName, obstacles },
+    from,
+    version,
+    cluster: clusterName,
+    obstacles,
+    warnings: [],
     differences: [...differences, ...deliveryLimits(document, version), ...changed],
     kinds: [...queueKinds(document, definitions, live), ...otherKinds(document)],
   }
@@ -131,41 +202,49 @@ export async function planDefinitions(
 /** One for each vhost with quorum queues. */
 function deliveryLimits(document: JsonObject, version: string): readonly Difference[] {
   const quorum = isRelease4(version) ? sectionOf(document, 'queues').filter((queue) => typeOf(queue) === 'quorum') : []
-  const means = 'the default of 20 deliveries is none here: a policy with delivery-limit sets one'
+  const means = "RabbitMQ's default limit of 20 deliveries does not apply on Warren: set delivery-limit in a policy"
   return [...new Set(quorum.map(({ vhost }) => String(vhost)))].map((vhost) => {
     return { kind: 'limit', vhost, name: 'of quorum queues', isLeftOut: false, means }
   })
 }
 
-/** What this side has beyond `theirs`: how it will be there, and which queues can be carried home. */
-function planReturn(metadata: Metadata, theirs: JsonObject, overview: OldOverview): Way {
-  const { document, differences } = returnedDefinitions(newDefinitions(ownDefinitions(metadata), theirs), overview)
-  const staying = differences.filter(({ kind, isLeftOut }) => kind === 'queue' && isLeftOut)
-  const stays = new Set(staying.map(({ vhost, name }) => keyOf(vhost, name)))
-  return {
-    differences,
-    carried: lastingQueues(metadata).filter(({ vhost, name }) => !stays.has(keyOf(vhost, name))),
-    permissions: sectionOf(document, 'permissions'),
-  }
+/** Plans `back`: the definitions that RabbitMQ lacks, what it cannot do, and the queues whose messages can be moved. */
+function planReturn(metadata: Metadata, theirs: JsonObject, overview: OldOverview): PlannedReturn {
+  const own = withoutWays(ownDefinitions(metadata))
+  const { document, differences } = returnedDefinitions(newDefinitions(own, theirs), overview)
+  const skipped = differences.filter(({ kind, isLeftOut }) => kind === 'queue' && isLeftOut)
+  const stays = new Set(skipped.map(({ vhost, name }) => keyOf(vhost, name)))
+  const carried = lastingQueues(metadata).filter(({ vhost, name }) => !stays.has(keyOf(vhost, name)))
+  const warnings = carried.flatMap((queue) => {
+    const { vhost, name, settings } = queue
+    const lost = lostFeatures(queue, overview)
+    const getsLimit = isRelease4(overview.version) && settings.type === 'quorum' && settings.deliveryLimit === undefined
+    const texts = [
+      ...(lost.length === 0 ? [] : [`uses features that RabbitMQ does not have: ${lost.join(', ')}.`]),
+      ...(getsLimit ? [DEFAULT_LIMIT] : []),
+    ]
+    return texts.map((means) => ({ kind: 'queue', vhost, name, means }))
+  })
+  return { document, differences, carried, warnings }
 }
 
 function flagObstacles(metadata: Metadata): readonly string[] {
   if (metadata.featureFlags.has(SHOVELS.name)) return []
-  return [`the feature flag ${SHOVELS.name} is not enabled here: ctl enable_feature_flag ${SHOVELS.name}`]
+  return [`the feature flag ${SHOVELS.name} is not enabled on Warren: ctl enable_feature_flag ${SHOVELS.name}`]
 }
 
 function otherMigration(record: MigrationRecord | undefined, old: OldBroker): readonly string[] {
   if (record === undefined || isSameBroker(record, old)) return []
-  return ['another migration is under way: ctl migrate status shows it, ctl migrate finish ends it']
+  return ['a migration from another broker is in progress: see ctl migrate status, or end it with ctl migrate finish']
 }
 
-/** Whoever logs in there. */
+/** Ignores the credentials. */
 function isSameBroker({ api }: MigrationRecord, { address }: OldBroker): boolean {
   const known = parseApiAddress(api)
   return known.ok && known.value.shown === address.shown
 }
 
-function roomObstacles({ node }: Place, queues: readonly OldQueue[]): readonly string[] {
+function diskObstacles({ node }: Place, queues: readonly OldQueue[]): readonly string[] {
   const needed = queues
     .filter(({ name, type }) => name !== UNROUTED && type !== 'stream')
     .reduce((sum, { messageBytes }) => sum + messageBytes, 0)
@@ -173,7 +252,7 @@ function roomObstacles({ node }: Place, queues: readonly OldQueue[]): readonly s
   // 0: not measured, or nothing is kept on a disk.
   if (free === 0 || needed <= free - limit) return []
   return [
-    `${inMebibytes(needed)} MiB of messages wait there, and the disk here has room for ${inMebibytes(free - limit)}`,
+    `not enough disk space: RabbitMQ holds ${inMebibytes(needed)} MiB of messages, and this node has ${inMebibytes(free - limit)} MiB available`,
   ]
 }
 
@@ -199,17 +278,16 @@ function kindOf(
   kept: JsonObject | undefined,
   isDefined: boolean,
 ): readonly [what: string, becomes: string] {
-  if (!isDefined) return ['exclusive queues', 'made here by their clients']
-  if (kept === undefined) return [`${type} queues without a like`, 'left out, see below']
+  if (!isDefined) return ['exclusive queues', 'declared again by their clients']
+  if (kept === undefined) return [`unsupported ${type} queues`, 'skipped, see below']
   if (kept['auto_delete'] === true) return ['auto-delete queues', GONE_WITH_CONSUMERS]
-  if (type === 'quorum') return ['quorum queues', 'quorum queues: a majority of their replicas confirms']
-  if (isMirrored)
-    return ['mirrored classic queues', 'mirrored queues by the same policy: every replica in step confirms']
+  if (type === 'quorum') return ['quorum queues', 'quorum queues']
+  if (isMirrored) return ['mirrored classic queues', 'mirrored queues, by the same policy']
   return ['classic queues', 'classic queues']
 }
 
 function otherKinds(document: JsonObject): readonly PlannedKind[] {
-  const kinds = { exchanges: 'the same', bindings: 'the same', policies: 'the same but for what is said below' }
+  const kinds = { exchanges: 'the same', bindings: 'the same', policies: 'the same, except as listed below' }
   const access = { vhosts: 'the same', users: 'the same, with their passwords', permissions: 'the same' }
   return Object.entries({ ...kinds, ...access }).flatMap(([what, becomes]) => {
     const count = sectionOf(document, what).length

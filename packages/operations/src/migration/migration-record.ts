@@ -1,21 +1,31 @@
-/** What a cluster knows of its migration: a parameter, so that every node can go on with it. There is one at a time. */
+/** The migration in progress, stored as a runtime parameter so that any node can continue it. There is at most one. */
 import type { Json, Metadata } from '@warren/model'
 import { isJsonObject } from '../definitions/definition-document.ts'
 import type { AppControl } from '../node/node-control.ts'
 
-/** Where the messages are to be in the end: `here`, or `there`, on the RabbitMQ. */
+/** `here` is Warren, `there` is RabbitMQ. */
 export type Side = 'here' | 'there'
 
+export const NO_MIGRATION = 'no migration is in progress'
+export const NO_QUORUM = 'the cluster cannot accept metadata changes right now'
+
+/** Queues whose names match the pattern are excluded from the migration, or included again. */
+export type QueueRule = { readonly pattern: string; readonly isExcluded: boolean }
+
 export type MigrationRecord = {
-  /** Of the HTTP API, with credentials. */
+  /** Address of RabbitMQ's HTTP API, with credentials. */
   readonly api: string
-  /** Of AMQP, with credentials and without a vhost; any will do. */
+  /** Alternative AMQP addresses, with credentials and without a vhost. */
   readonly amqp: readonly string[]
   readonly goal: Side
   readonly sinceMs: number
+  /** Absent in records of older versions, like `restartsTtl`. */
+  readonly rules?: readonly QueueRule[]
+  /** Messages of wait queues are moved too. */
+  readonly restartsTtl?: boolean
 }
 
-/** Not shown by lists and exports of parameters: it has a password. */
+/** Lists and exports of parameters omit this component, because the record has a password. */
 const PLACE = { component: 'migration', vhost: '', name: 'migration' } as const
 
 export function migrationOf(metadata: Metadata): MigrationRecord | undefined {
@@ -27,7 +37,7 @@ export function migrationOf(metadata: Metadata): MigrationRecord | undefined {
   return undefined
 }
 
-/** Undefined: it is over. */
+/** An undefined record ends the migration. */
 export function storeMigration(
   app: AppControl,
   record: MigrationRecord | undefined,

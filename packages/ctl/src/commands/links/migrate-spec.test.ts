@@ -7,6 +7,7 @@ async function migrate(args: readonly string[], value: Json, file?: string) {
   const requests: ControlRequest[] = []
   const outcome = await captureRun({
     argv: ['--erlang-cookie', 'X', 'migrate', ...args],
+    password: { readLine: async () => 'typed in' },
     definitionFiles: { hasFolder: () => true, read: () => file, write: () => undefined },
     async executeControl({ request, onRow }) {
       requests.push(request)
@@ -21,14 +22,28 @@ const TOTALS = { carried_here: 1200, carried_there: 0, under_way: 3, twice: 0, m
 const PROOF = { from: 'http://old', goal: 'here', since: 0, left: [], missing: [], unknown: [], queues: [] }
 
 test('a proof says what was carried, and its exit code whether something is missing or cannot be told', async () => {
-  const proof = { ...PROOF, totals: { ...TOTALS, sought: 16, found: 12 } }
+  const proof = { ...PROOF, not_moved: 40, totals: { ...TOTALS, sought: 16, found: 12 } }
   const good = await migrate(['verify'], proof)
   expect(good.exitCode).toBe(0)
-  expect(good.out).toMatch(/Carried here: +1,200 messages\n[\s\S]*12 of 16 messages[\s\S]*\nNothing is missing/)
+  expect(good.out).toMatch(
+    /Moved to Warren: +1,200 messages\n[\s\S]*Not moved yet: +40,[\s\S]*12 of 16 are[\s\S]*\nNothing is missing/,
+  )
   const bad = await migrate(['verify'], { ...proof, missing: ['queue "q": 2 of 7'] })
   expect([bad.exitCode, bad.out.includes('Nothing is missing')]).toEqual([65, false])
   expect(bad.out).toContain('Missing:\n  queue "q": 2 of 7\n')
   expect((await migrate(['verify'], { ...proof, unknown: ['what came here'] })).exitCode).toBe(69)
+})
+
+test('the password comes from a file or a prompt when the address has none', async () => {
+  const sent = async (args: readonly string[], file?: string) =>
+    (await migrate(['start', ...args], {}, file)).requests[0]
+  expect((await sent(['http://mover@old']))?.arguments).toEqual(['start', 'http://mover:typed%20in@old'])
+  const fromFile = await sent(['http://mover@old', '--password-file', 'p'], '\uFEFFa/b@ c\r\n')
+  expect(fromFile?.arguments).toEqual(['start', 'http://mover:a%2Fb%40%20c@old'])
+  expect(fromFile?.options).not.toHaveProperty('password-file')
+  for (const file of [undefined, '', 'one\ntwo\n', 'p\0w\0'])
+    expect(await sent(['http://mover@old', '--password-file', 'p'], file)).toBeUndefined()
+  expect(await sent(['http://mover:given@old', '--password-file', 'p'], 'other')).toBeUndefined()
 })
 
 test('a file in the place of an address is read where ctl runs, and an address never is', async () => {

@@ -1,39 +1,47 @@
-/** Moves the users of a RabbitMQ here, and back. Not of RabbitMQ's command line. */
+/** `ctl migrate`, which RabbitMQ's command line does not have. */
 import type { CommandSpec } from '../command-spec.ts'
 import { migrationExitCode, migrationText } from './migration-text.ts'
 
-const WORDS: Readonly<Record<string, string>> = {
-  plan: 'Looking at what a migration would do; nothing is changed ...',
-  start: 'Starting the migration ...',
-  back: 'Turning the migration back ...',
-  status: 'Asking both sides ...',
-  verify: 'Comparing what was carried with what has come; that may take half a minute ...',
-  finish: 'Finishing the migration ...',
-}
+const BANNERS: ReadonlyMap<string, string> = new Map([
+  ['plan', 'Planning the migration; nothing is changed ...'],
+  ['start', 'Starting the migration ...'],
+  ['back', 'Migrating back to RabbitMQ ...'],
+  ['status', 'Querying both brokers ...'],
+  ['verify', 'Checking that every moved message has arrived; this can take 30 seconds ...'],
+  ['finish', 'Finishing the migration ...'],
+])
 
 export const MIGRATE_SPEC: CommandSpec = {
   name: 'migrate',
   section: 'Operations',
-  summary: 'Moves definitions, messages and clients of a RabbitMQ here while both serve, and back',
+  summary: 'Migrates definitions and messages from a running RabbitMQ, or back to it',
   usage:
-    'plan [<address> | <file>] [--amqp <addresses>] | start [<address> | <file>] [--amqp <addresses>] | status | verify | back [<address>] [--amqp <addresses>] | finish [--force]',
+    '(plan | start | back [--dry-run]) [<address>] [--password-file <file>] [--amqp <addresses>] [--exclude <pattern>] [--include <pattern>] [--restart-ttl] | (plan | start) <file> | status | verify | finish [--force]',
   arguments: [
-    { name: 'step', text: 'plan, status and verify change nothing; start and back may be repeated; finish ends it' },
+    {
+      name: 'step',
+      text: 'plan, status and verify change nothing; start and back can be repeated; finish ends the migration',
+    },
     {
       name: 'address',
-      text: 'of the HTTP API: http://USER:PASSWORD@HOST:15672; without it, that of the migration under way. Or a file of definitions, which are taken over alone',
+      text: "RabbitMQ's HTTP API, http://USER@HOST:15672 (ctl prompts for the password), or an exported definitions file. Default: the address of the migration in progress",
       isOptional: true,
     },
   ],
   options: [
-    {
-      flags: '--amqp <addresses>',
-      text: 'where its AMQP port is, if not where the API says; with commas between them',
-    },
-    { flags: '--force', text: 'finishes although something is left' },
+    { flags: '--password-file <file>', text: 'reads the password from this file; - is standard input' },
+    { flags: '--amqp <addresses>', text: 'comma-separated AMQP addresses, if not the port that the HTTP API reports' },
+    { flags: '--exclude <pattern>', text: 'does not move the messages of queues whose names match' },
+    { flags: '--include <pattern>', text: 'moves the messages of excluded queues whose names match' },
+    { flags: '--restart-ttl', text: 'also moves the messages of wait queues, which restarts their TTL' },
+    { flags: '--dry-run', text: 'with back: shows the plan and changes nothing' },
+    { flags: '--force', text: 'with finish: finishes although messages or clients remain' },
   ],
   needs: 'app',
-  banner: ({ arguments: [step = ''] }) => (WORDS[step] === undefined ? [] : [WORDS[step]]),
+  banner: ({ arguments: [step = ''], options }) => {
+    const banner = BANNERS.get(options['dry-run'] === true ? 'plan' : step)
+    return banner === undefined ? [] : [banner]
+  },
   result: { kind: 'facts', text: migrationText },
   exitCodeOf: migrationExitCode,
 }

@@ -1,13 +1,12 @@
-/** What the steps of `migrate` say to people. */
+/** The text output of `ctl migrate`. */
 import type { Json } from '@warren/rpc/client'
 import { type Facts, factList, factNumber, factsBelow, isFacts } from '../../output/facts.ts'
 import { type ListShape, listWriter } from '../../output/list-writer.ts'
 
 const EXIT_BAD_DATA = 65
 const EXIT_UNAVAILABLE = 69
-const SIDES = { here: 'here', there: 'to the RabbitMQ' } as const
 
-/** Something is missing; something is in the way, or a side does not count. */
+/** 65 when messages are missing; 69 when the plan has obstacles or a count is unavailable. */
 export function migrationExitCode(value: Json | undefined): number {
   if (!isFacts(value)) return 0
   if (factList(value, 'missing').length > 0) return EXIT_BAD_DATA
@@ -19,67 +18,78 @@ export function migrationText(value: Json): string {
   if (!isFacts(value)) return ''
   if (value['totals'] !== undefined) return proofText(value)
   if (value['left'] !== undefined) return statusText(value)
-  const { plan, queues, goal, defined } = value
-  const isDone = goal !== undefined || typeof defined === 'number'
-  if (isFacts(plan) && (obstaclesOf(value).length > 0 || !isDone)) return planText(plan, value)
-  if (isFacts(plan)) return defined === undefined ? startedText(plan, value) : definedText(plan, value)
-  const { carried } = value
-  const proof = typeof carried === 'number' ? `${carried} messages were carried, and none is missing.\n` : ''
-  return `The migration is over. Queues that are ${goal === 'here' ? 'here' : 'on the RabbitMQ'} alone now: ${queues}\n${proof}`
+  const { plan, queues, defined } = value
+  if (!isFacts(plan)) return finishedText(value)
+  const isDone = obstaclesOf(value).length === 0 && typeof (queues ?? defined) === 'number'
+  if (!isDone) return planText(plan, value)
+  return defined === undefined ? startedText(plan, value) : definedText(plan, value)
 }
 
 function obstaclesOf(value: Facts): readonly Json[] {
   return factList(factsBelow(value, 'plan'), 'obstacles')
 }
 
-/** `defined`: of a file, which has no messages and no address. */
-function planText(plan: Facts, { defined, goal }: Facts): string {
+/** `defined` is present for a file, which has no messages and no address. */
+function planText(plan: Facts, { defined, goal = 'here' }: Facts): string {
   const obstacles = factList(plan, 'obstacles')
   const isFile = defined !== undefined
   const columns = isFile ? ['what', 'count', 'becomes'] : ['what', 'count', 'messages', 'becomes']
-  const start = isFile ? 'ctl migrate start with the same file takes them over' : 'ctl migrate start begins'
+  const next = goal === 'there' ? 'back without --dry-run' : `start with the same ${isFile ? 'file' : 'arguments'}`
   return [
     isFile ? 'Definitions of ' : '',
     `RabbitMQ ${plan['version']}`,
     plan['cluster'] === '' ? '' : `, cluster ${plan['cluster']}`,
     isFile ? '\n' : `, at ${plan['from']}\n`,
-    table(columns, factList(plan, 'kinds').filter(isFacts)),
-    differencesText(plan, goal === 'there' ? 'there' : 'here'),
-    obstacles.length === 0 ? `Nothing stands in the way: ${start}.\n` : 'In the way, and nothing was changed:\n',
-    ...obstacles.map((text) => `  ${text}\n`),
+    goal === 'there' ? '' : table(columns, factList(plan, 'kinds').filter(isFacts)),
+    differencesText(plan, goal),
+    warningsText(plan),
+    obstacles.length === 0 ? `Nothing stands in the way. Next: ctl migrate ${next}.\n` : '',
+    listed('Nothing was changed. Fix these problems first:', obstacles),
   ].join('')
 }
 
-function differencesText(plan: Facts, where: string): string {
-  const rows = factList(plan, 'differences')
+function differencesText(plan: Facts, goal: Json | undefined): string {
+  const lines = factList(plan, 'differences')
     .filter(isFacts)
-    .map((one): Facts => {
-      const outcome = one['isLeftOut'] === true ? 'left out' : 'changed'
-      return { ...one, what: `${one['kind']} ${one['name']}`, outcome }
-    })
-  return rows.length === 0 ? '' : `What is other ${where}:\n${table(['what', 'vhost', 'outcome', 'means'], rows)}`
+    .map((one) => `${subjectOf(one)}, ${one['isLeftOut'] === true ? 'skipped' : 'changed'}: ${one['means']}`)
+  return listed(`Differences on ${destinationOf(goal)}:`, lines)
+}
+
+function warningsText(plan: Facts): string {
+  const lines = factList(plan, 'warnings')
+    .filter(isFacts)
+    .map((one) => `${subjectOf(one)} ${one['means']}`)
+  return listed('Warnings:', lines)
+}
+
+function subjectOf({ kind, name, vhost }: Facts): string {
+  return `${kind} ${name}${vhost === '' ? '' : ` (vhost ${vhost})`}`
 }
 
 function startedText(plan: Facts, { queues, goal }: Facts): string {
-  const isHere = goal === 'here'
   return [
-    `Queues on both sides: ${queues}. Their messages go where their consumers are.\n`,
-    isHere ? leftOutText(plan) : differencesText(plan, 'there'),
-    `Move clients ${isHere ? 'here' : 'back'} now, in any order; ctl migrate status shows who is left.\n`,
+    `Queues being migrated: ${queues}. Messages move to the broker that has their consumers.\n`,
+    goal === 'here' ? skippedText(plan) : differencesText(plan, goal),
+    warningsText(plan),
+    `Move the clients to ${destinationOf(goal)} now, in any order; ctl migrate status lists those that remain.\n`,
   ].join('')
 }
 
 function definedText(plan: Facts, { defined }: Facts): string {
-  return [
-    `Queues that are here as in the file: ${defined}, with all that goes with them. A file has no messages.\n`,
-    leftOutText(plan),
-  ].join('')
+  return `Imported the definitions; queues: ${defined}. A definitions file contains no messages.\n${skippedText(plan)}`
 }
 
-function leftOutText(plan: Facts): string {
-  const leftOut = factList(plan, 'differences').filter((one) => isFacts(one) && one['isLeftOut'] === true)
-  const were = leftOut.length === 1 ? 'definition was' : 'definitions were'
-  return leftOut.length === 0 ? '' : `${leftOut.length} ${were} left out: ctl migrate plan names what.\n`
+function skippedText(plan: Facts): string {
+  const skipped = factList(plan, 'differences').filter((one) => isFacts(one) && one['isLeftOut'] === true)
+  return skipped.length === 0 ? '' : `Definitions skipped: ${skipped.length}; ctl migrate plan lists them.\n`
+}
+
+function finishedText({ goal, queues, carried }: Facts): string {
+  const proof =
+    typeof carried === 'number'
+      ? `Messages moved: ${carried}; none is missing.`
+      : 'The arrival of the moved messages was not verified.'
+  return `The migration is over. Queues migrated to ${destinationOf(goal)}: ${queues}.\n${proof}\n`
 }
 
 function statusText(status: Facts): string {
@@ -87,47 +97,62 @@ function statusText(status: Facts): string {
   const busy = queues.filter((queue) => {
     return ['messages_there', 'messages_here', 'consumers_there', 'problem'].some((name) => Boolean(queue[name]))
   })
-  const rows = busy.map((queue): Facts => ({ ...queue, to: queue['to'] ?? 'not carried' }))
-  const columns = ['vhost', 'name', 'to', 'messages_there', 'messages_here', 'consumers_there', 'consumers_here']
-  const problems = rows.some((row) => typeof row['problem'] === 'string') ? ['problem'] : []
+  const hasProblems = busy.some((queue) => typeof queue['problem'] === 'string')
+  const rows = busy.map(
+    (queue): Facts => ({
+      vhost: queue['vhost'] ?? '',
+      queue: queue['name'] ?? '',
+      'moving to': directionOf(queue),
+      'RabbitMQ messages': factNumber(queue, 'messages_there'),
+      'Warren messages': factNumber(queue, 'messages_here'),
+      'RabbitMQ consumers': factNumber(queue, 'consumers_there'),
+      'Warren consumers': factNumber(queue, 'consumers_here'),
+      'RabbitMQ publish/s': factNumber(queue, 'published_there'),
+      ...(hasProblems ? { problem: queue['problem'] ?? '' } : {}),
+    }),
+  )
   const left = factList(status, 'left')
   return [
-    `Since ${timeText(status)} messages and clients move ${SIDES[goalOf(status)]}; "there" is ${status['from']}\n`,
-    rows.length === 0 ? '' : table([...columns, 'published_there', ...problems], rows),
-    busy.length === queues.length ? '' : `Empty, with no client there: ${queues.length - busy.length}\n`,
-    left.length === 0 ? 'Nothing is left: ctl migrate finish ends it.\n' : 'Left:\n',
-    ...left.map((text) => `  ${text}\n`),
+    `Migrating to ${destinationOf(status['goal'])} since ${timeText(status)}; RabbitMQ is ${status['from']}\n`,
+    rows[0] === undefined ? '' : table(Object.keys(rows[0]), rows),
+    busy.length === queues.length ? '' : `Empty queues without consumers on RabbitMQ: ${queues.length - busy.length}\n`,
+    left.length === 0 ? 'Nothing is left to move. Next: ctl migrate finish.\n' : listed('Remaining:', left),
   ].join('')
+}
+
+function directionOf({ to, excluded, wait_queue: isWaitQueue }: Facts): string {
+  if (excluded === true) return 'excluded'
+  if (to === null) return 'not migrated'
+  return isWaitQueue === true ? 'waits for TTL' : destinationOf(to)
 }
 
 function proofText(proof: Facts): string {
   const totals = factsBelow(proof, 'totals')
-  const number = (name: string): string => factNumber(totals, name).toLocaleString('en')
-  const listed = (title: string, name: string): string => {
-    const texts = factList(proof, name)
-    return texts.length === 0 ? '' : `${title}\n${texts.map((text) => `  ${text}\n`).join('')}`
-  }
-  const taken = factNumber(totals, 'sought') - factNumber(totals, 'found')
-  const [missing, unknown] = [factList(proof, 'missing').length, factList(proof, 'unknown').length]
+  const number = (name: string, of = totals): string => factNumber(of, name).toLocaleString('en')
+  const [missing, unknown] = [factList(proof, 'missing'), factList(proof, 'unknown')]
   return [
-    `Counted since ${timeText(proof)}; "there" is ${proof['from']}\n`,
-    `Carried here:  ${number('carried_here')} messages\n`,
-    `Carried there: ${number('carried_there')} messages\n`,
-    `Under way:     ${number('under_way')}\n`,
-    `Come twice:    ${number('twice')} at most\n`,
-    `Waiting now:   ${number('messages_here')} here, ${number('messages_there')} there\n`,
+    `Counted since ${timeText(proof)}; RabbitMQ is ${proof['from']}\n`,
+    `Moved to Warren:   ${number('carried_here')} messages\n`,
+    `Moved to RabbitMQ: ${number('carried_there')} messages\n`,
+    `Not moved yet:     ${number('not_moved', proof)}, of which ${number('under_way')} in flight\n`,
+    `Duplicates:        at most ${number('twice')}\n`,
+    `Queued now:        ${number('messages_here')} on Warren, ${number('messages_there')} on RabbitMQ\n`,
     factNumber(totals, 'sought') === 0
       ? ''
-      : `By content:    ${number('found')} of ${number('sought')} messages that were looked for lie here as they left; ${taken.toLocaleString('en')} have been taken since\n`,
-    listed('Missing:', 'missing'),
-    listed('Cannot be told:', 'unknown'),
-    missing + unknown === 0 ? 'Nothing is missing: all that was carried has come.\n' : '',
-    listed('Left to do:', 'left'),
+      : `Sampled messages:  ${number('found')} of ${number('sought')} are still queued on Warren, unchanged\n`,
+    listed('Missing:', missing),
+    listed('Could not be verified:', unknown),
+    missing.length + unknown.length === 0 ? 'Nothing is missing: every message that was moved has arrived.\n' : '',
+    listed('Remaining:', factList(proof, 'left')),
   ].join('')
 }
 
-function goalOf({ goal }: Facts): keyof typeof SIDES {
-  return goal === 'here' ? 'here' : 'there'
+function listed(title: string, lines: readonly Json[]): string {
+  return lines.length === 0 ? '' : `${title}\n${lines.map((line) => `  ${line}\n`).join('')}`
+}
+
+function destinationOf(side: Json | undefined): string {
+  return side === 'here' ? 'Warren' : 'RabbitMQ'
 }
 
 function timeText({ since }: Facts): string {

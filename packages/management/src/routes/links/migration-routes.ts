@@ -2,8 +2,8 @@
 
 import {
   finishMigration,
-  type MigrationAddresses,
   type MigrationPlan,
+  type MigrationRequest,
   migrationOf,
   migrationStatus,
   prepareMigration,
@@ -22,14 +22,17 @@ const BODY = z
   .strictObject({
     address: z.string().optional(),
     amqp: z.union([z.string(), z.array(z.string())], 'expected an address or an array of addresses').optional(),
+    exclude: z.string().optional(),
+    include: z.string().optional(),
+    restart_ttl: z.boolean().optional(),
     goal: z.enum(['here', 'there']).optional(),
     definitions: FREE_OBJECT.optional(),
     vhost: z.string().optional(),
   })
   .refine(
-    ({ definitions, address, amqp, goal }) =>
-      definitions === undefined || (address === undefined && amqp === undefined && goal !== 'there'),
-    '"definitions" cannot be combined with "address", "amqp" or the goal "there"',
+    ({ definitions, vhost: _vhost, goal, ...others }) =>
+      definitions === undefined || (Object.keys(others).length === 0 && goal !== 'there'),
+    '"definitions" cannot be combined with "address", "amqp", "exclude", "include", "restart_ttl" or the goal "there"',
   )
   .refine(
     ({ definitions, vhost }) => vhost === undefined || definitions !== undefined,
@@ -62,17 +65,17 @@ async function plan(call: Call, body: Body): Promise<Answer> {
   const { definitions, vhost = '/' } = body
   const outcome =
     definitions === undefined
-      ? await prepareMigration(call, addressesIn(body))
+      ? await prepareMigration(call, requestOf(call, body))
       : await takeDefinitions(call, definitions, { vhost, isDryRun: true })
   if (!outcome.ok) throw badRequest(outcome.error)
   return json(outcome.value.plan)
 }
 
 async function start(call: Call, body: Body): Promise<Answer> {
-  const { definitions, vhost = '/', goal = 'here' } = body
+  const { definitions, vhost = '/' } = body
   const outcome =
     definitions === undefined
-      ? await startMigration(call, addressesIn(body), goal)
+      ? await startMigration(call, requestOf(call, body))
       : await takeDefinitions(call, definitions, { vhost, isDryRun: false })
   if (!outcome.ok) throw badRequest(outcome.error)
   return started(outcome.value)
@@ -97,10 +100,21 @@ function known<Value>(call: Call, outcome: Outcome<Value>): Value {
 }
 
 function demandMigration({ app }: Call): void {
-  if (migrationOf(app.metadata) === undefined) throw missing('no migration is under way')
+  if (migrationOf(app.metadata) === undefined) throw missing('no migration is in progress')
 }
 
-function addressesIn({ address, amqp = [] }: Body): MigrationAddresses {
+function requestOf(
+  { visitor }: Call,
+  { address, amqp = [], goal = 'here', exclude, include, restart_ttl }: Body,
+): MigrationRequest {
   const given = typeof amqp === 'string' ? amqp.split(',') : amqp
-  return { api: address, amqp: given.map((one) => one.trim()).filter((one) => one !== '') }
+  return {
+    api: address,
+    amqp: given.map((one) => one.trim()).filter((one) => one !== ''),
+    goal,
+    exclude,
+    include,
+    restartsTtl: restart_ttl,
+    user: visitor.user,
+  }
 }

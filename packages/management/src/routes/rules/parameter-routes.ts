@@ -10,6 +10,7 @@ import {
   type LimitOwner,
   limitsOf,
   limitsParameter,
+  shownParameterValue,
 } from '@warren/operations'
 import { maySee } from '../../access/visitor.ts'
 import { selected } from '../../answers/selection.ts'
@@ -61,7 +62,12 @@ function parametersOf(call: Call): readonly JsonObject[] {
   const vhosts = new Set<string>(vhostsOf(call))
   const limits = [...call.app.metadata.parameters()]
     .filter(({ component, vhost }) => LISTED.has(component) && vhosts.has(vhost))
-    .map(({ component, vhost, name, value }) => ({ value: parseTrustedJson(value) as Json, vhost, component, name }))
+    .map((one) => ({
+      value: parseTrustedJson(shownParameterValue(one)) as Json,
+      vhost: one.vhost,
+      component: one.component,
+      name: one.name,
+    }))
   const policies = vhostsOf(call).flatMap((vhost) => [...call.app.metadata.operatorPolicies(vhost)])
   const operators = policies.map((policy) => {
     const { vhost, name, ...value } = policyJson(policy)

@@ -4,8 +4,8 @@
  */
 import { tableToPlain } from '@warren/codec'
 import type { VhostName } from '@warren/kernel'
-import { isOwnQueue, type Json, type Metadata, type QueueRecord } from '@warren/model'
-import { SHOVEL } from '@warren/shovel'
+import { isOwnQueue, type Json, type Metadata, type ParameterRecord, type QueueRecord } from '@warren/model'
+import { ON_DEMAND, SHOVEL, shownAddress } from '@warren/shovel'
 import { isJsonObject, type JsonObject } from '../../definitions/definition-document.ts'
 import type { MigrationRecord, Side } from '../migration-record.ts'
 import { UNROUTED, wayExchange } from './way-exchanges.ts'
@@ -18,9 +18,13 @@ export interface CarriedQueue {
 }
 
 const PREFIX = 'migrate-'
+/** Begins the name of the short-lived shovel that tests the AMQP login. */
+export const TRIAL_PREFIX = 'trial-of-migration-'
 /** Tells the consumer of a shovel from those of clients, on both sides. */
 const PRIORITY = -15_672
 const RECONNECT_SECONDS = 2
+/** All idle shovels together poll each broker at most this often, and each at most once per second. */
+const POLLS_PER_SECOND_MAX = 1_000
 
 export function shovelName(queue: string): string {
   return `${PREFIX}${queue}`
@@ -44,24 +48,53 @@ export function isOwnRow(typed: Json | undefined): boolean {
 /** Those that have their shovel. O(parameters). */
 export function carriedQueues(metadata: Metadata): readonly CarriedQueue[] {
   const found: CarriedQueue[] = []
-  for (const { component, vhost, name, value } of metadata.parameters()) {
-    if (component !== SHOVEL || !name.startsWith(PREFIX)) continue
-    const shovel = JSON.parse(value) as Json // Checked when it was set.
-    if (!isJsonObject(shovel) || !isJsonObject(shovel['src-consumer-args'])) continue
-    if (!isOwnConsumer(shovel['src-consumer-args']['x-priority'])) continue
+  for (const parameter of metadata.parameters()) {
+    const { vhost, name } = parameter
+    const shovel = name.startsWith(PREFIX) ? migrationShovel(parameter) : undefined
+    if (shovel === undefined) continue
     const to = shovel['src-uri'] === innerAddress(vhost) ? 'there' : 'here'
     found.push({ vhost: vhost as VhostName, name: name.slice(PREFIX.length), to })
   }
   return found
 }
 
-/** Those that do not go with their clients. */
-export function lastingQueues(metadata: Metadata): readonly Pick<CarriedQueue, 'vhost' | 'name'>[] {
-  return [...metadata.queues()]
-    .filter(({ name, autoDelete, exclusiveOwner }) => {
-      return !autoDelete && exclusiveOwner === undefined && name !== UNROUTED && !isOwnQueue(name)
-    })
-    .map(({ vhost, name }) => ({ vhost, name }))
+/** The settings of a shovel that a migration has created; undefined for any other parameter. */
+export function migrationShovel({ component, name, value }: ParameterRecord): JsonObject | undefined {
+  const isTrial = name.startsWith(TRIAL_PREFIX)
+  if (component !== SHOVEL || !(isTrial || name.startsWith(PREFIX))) return undefined
+  const shovel = JSON.parse(value) as Json // Checked when it was set.
+  if (!isJsonObject(shovel)) return undefined
+  const consumer = shovel['src-consumer-args']
+  return isTrial || (isJsonObject(consumer) && isOwnConsumer(consumer['x-priority'])) ? shovel : undefined
+}
+
+/**
+ * The JSON text of a parameter for any listing. The shovels of a migration hold the password of RabbitMQ's
+ * administrator, so their addresses are shown without credentials and options.
+ */
+export function shownParameterValue(parameter: ParameterRecord): string {
+  const shovel = migrationShovel(parameter)
+  if (shovel === undefined) return parameter.value
+  const shown = (uri: Json | undefined): Json => (Array.isArray(uri) ? uri.map(shown) : shownAddress(String(uri)))
+  return JSON.stringify({ ...shovel, 'src-uri': shown(shovel['src-uri']), 'dest-uri': shown(shovel['dest-uri']) })
+}
+
+/** Without consumers, such a queue delays messages: they expire and are dead-lettered. */
+export function isWaitQueue({ settings }: QueueRecord): boolean {
+  return settings.messageTtlMs !== undefined && settings.deadLetterExchange !== undefined
+}
+
+/** The setting that makes the shovel of `queue` consume on demand. `shovels` is their number in the migration. */
+export function demandSetting(queue: QueueRecord, { restartsTtl }: MigrationRecord, shovels: number): JsonObject {
+  const pollMs = 1_000 * Math.max(1, Math.ceil(shovels / POLLS_PER_SECOND_MAX))
+  return { [ON_DEMAND]: { 'poll-ms': pollMs, 'needs-consumers': isWaitQueue(queue) && restartsTtl !== true } }
+}
+
+/** Queues that are not deleted with their clients. */
+export function lastingQueues(metadata: Metadata): readonly QueueRecord[] {
+  return [...metadata.queues()].filter(({ name, autoDelete, exclusiveOwner }) => {
+    return !autoDelete && exclusiveOwner === undefined && name !== UNROUTED && !isOwnQueue(name)
+  })
 }
 
 /**
@@ -87,10 +120,13 @@ export function shovelOf(
   ) as JsonObject // Integers beyond 2^53 are numbers there.
   return {
     ...(prefetch === undefined ? {} : { 'src-prefetch-count': prefetch }),
-    ...{ 'src-uri': to === 'here' ? there : here, 'src-queue': queue.name, 'src-queue-args': made },
+    'src-uri': to === 'here' ? there : here,
+    'src-queue': queue.name,
+    'src-queue-args': made,
     'dest-uri': to === 'here' ? here : there,
     ...(exchange === undefined ? { 'dest-queue': queue.name, 'dest-queue-args': made } : { 'dest-exchange': exchange }),
-    ...{ 'src-consumer-args': { 'x-priority': PRIORITY }, 'reconnect-delay': RECONNECT_SECONDS },
+    'src-consumer-args': { 'x-priority': PRIORITY },
+    'reconnect-delay': RECONNECT_SECONDS,
   }
 }
 

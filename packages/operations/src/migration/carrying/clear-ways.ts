@@ -3,7 +3,7 @@ import { type ExchangeName, fail, ok, type QueueName, type Result, type VhostNam
 import { sectionOf } from '../../definitions/definition-document.ts'
 import type { Place } from '../../peers/gather.ts'
 import { ownDefinitions } from '../definitions/new-definitions.ts'
-import type { MigrationRecord } from '../migration-record.ts'
+import { type MigrationRecord, NO_QUORUM } from '../migration-record.ts'
 import { keyOf } from '../name-key.ts'
 import { OldBroker } from '../rabbitmq/old-broker.ts'
 import { clearShovels } from './migration-shovels.ts'
@@ -21,7 +21,7 @@ type Way = NamedQueue & { readonly kind: (typeof KINDS)[number] }
 
 /** Resolves to what stays, which harms nobody. */
 export async function clearWays(place: Place, record: MigrationRecord): Promise<Result<readonly string[], string>> {
-  if (!(await clearShovels(place.app))) return fail('the cluster takes no changes now; finish it again')
+  if (!(await clearShovels(place.app))) return fail(`${NO_QUORUM}; run finish again`)
   return ok([...(await clearHere(place)), ...(await clearThere(record))])
 }
 
@@ -30,12 +30,13 @@ async function clearHere({ app }: Place): Promise<readonly string[]> {
   for (const { vhost, name } of sectionOf(ownDefinitions(app.metadata), 'exchanges').filter(isWay)) {
     const place = { vhost: String(vhost) as VhostName, name: String(name) as ExchangeName } // Of the metadata itself.
     const outcome = await app.propose({ kind: 'deleteExchange', ...place, ifUnused: false })
-    if (!outcome.ok) kept.push(`exchange "${place.name}" stays here: ${outcome.error.kind}`)
+    if (!outcome.ok) kept.push(`exchange "${place.name}" was not deleted from Warren: ${outcome.error.kind}`)
   }
   for (const { name: vhost } of app.metadata.vhosts()) {
     const queue = app.metadata.queue(vhost, UNROUTED as QueueName)
     const deleted = queue && (await app.deleteQueue(queue, { ifUnused: false, ifEmpty: true }))
-    if (deleted?.ok === false) kept.push(`queue "${UNROUTED}" in vhost "${vhost}" stays here: it may hold messages`)
+    if (deleted?.ok === false)
+      kept.push(`queue "${UNROUTED}" in vhost "${vhost}" was not deleted from Warren: it may hold messages`)
   }
   return kept
 }
@@ -51,7 +52,7 @@ async function clearThere({ api }: MigrationRecord): Promise<readonly string[]> 
   const refusals = new Map<string, string>()
   for (let round = 0; ; round += 1) {
     const definitions = await old.definitions()
-    if (!definitions.ok) return [`what the migration made there may stay there: ${definitions.error}`]
+    if (!definitions.ok) return [`the migration's exchanges and queues may remain on RabbitMQ: ${definitions.error}`]
     const left = KINDS.flatMap((kind) =>
       sectionOf(definitions.value, kind)
         .filter(isWay)
@@ -59,8 +60,8 @@ async function clearThere({ api }: MigrationRecord): Promise<readonly string[]> 
     )
     if (left.length === 0 || round === ROUNDS_MAX)
       return left.map(({ kind, vhost, name }) => {
-        const reason = refusals.get(keyOf(kind, vhost, name)) ?? 'it was deleted, and is still there'
-        return `${kind.slice(0, -1)} "${name}" in vhost "${vhost}" stays there: ${reason}`
+        const reason = refusals.get(keyOf(kind, vhost, name)) ?? 'RabbitMQ reported it as deleted, but still lists it'
+        return `${kind.slice(0, -1)} "${name}" in vhost "${vhost}" remains on RabbitMQ: ${reason}`
       })
     for (const kind of KINDS)
       await removeAll(

@@ -1,18 +1,17 @@
-/** Whether the shovels of a migration will get in: one that is to carry nothing logs in at both ends, and is gone. */
+/** Tests the AMQP login of a migration with a shovel that connects to both brokers, moves nothing and deletes itself. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { VhostName } from '@warren/kernel'
 import { SHOVEL } from '@warren/shovel'
 import { componentCommand } from '../../parameters/components.ts'
 import type { Place } from '../../peers/gather.ts'
 import { listShovels } from '../../shovels/cluster-shovels.ts'
-import { addressWithin } from './carried-queue.ts'
+import { NO_QUORUM } from '../migration-record.ts'
+import { addressWithin, TRIAL_PREFIX } from './carried-queue.ts'
 
 const TRIAL_MS = 15_000
 const LOOK_MS = 50
-/** RabbitMQ's words repeat an address that is wrong as it was given. */
-const CREDENTIALS = /:\/\/[^\s"]*@/g
 
-/** What went wrong, or undefined. `queue` is there. */
+/** Returns the failure, or undefined. `queue` must exist on RabbitMQ. */
 export async function tryLogin(
   place: Place,
   amqp: readonly string[],
@@ -20,20 +19,21 @@ export async function tryLogin(
 ): Promise<string | undefined> {
   const { app } = place
   const [vhost] = [...app.metadata.vhosts()]
-  if (vhost === undefined) return 'there is no vhost here'
-  const where = { component: SHOVEL, vhost: vhost.name, name: `trial-of-migration-${Date.now()}` }
+  if (vhost === undefined) return 'Warren has no vhost'
+  const where = { component: SHOVEL, vhost: vhost.name, name: `${TRIAL_PREFIX}${Date.now()}` }
   const value = {
-    ...{ 'src-uri': amqp.map((address) => addressWithin(address, queue.vhost)), 'src-queue': queue.name },
-    ...{ 'src-delete-after': 0, 'dest-uri': 'amqp://', 'dest-exchange': '', 'reconnect-delay': 0 },
+    'src-uri': amqp.map((address) => addressWithin(address, queue.vhost)),
+    'src-queue': queue.name,
+    'src-delete-after': 0,
+    'dest-uri': 'amqp://',
+    'dest-exchange': '',
+    'reconnect-delay': 0,
   }
   const command = componentCommand(app.metadata, { ...where, value })
-  if (!command.ok)
-    return command.error
-      .trim()
-      .replaceAll(/\s*\n\s*/g, ': ')
-      .replaceAll(CREDENTIALS, '://')
+  // The text of a validation error may repeat an address with its password.
+  if (!command.ok) return 'the address is invalid'
   const made = await app.propose(command.value)
-  if (!made.ok) return 'the cluster takes no changes now'
+  if (!made.ok) return NO_QUORUM
   const isDone = (): boolean => ![...app.metadata.parameters()].some(({ name }) => name === where.name)
   for (const deadlineMs = Date.now() + TRIAL_MS; Date.now() < deadlineMs; await sleep(LOOK_MS)) {
     if (isDone()) return undefined
@@ -43,5 +43,5 @@ export async function tryLogin(
     return shovel.reason ?? 'the login failed'
   }
   await app.propose({ kind: 'clearParameter', ...where })
-  return `no login over AMQP within ${TRIAL_MS / 1000} seconds`
+  return `the login did not complete within ${TRIAL_MS / 1000} seconds`
 }

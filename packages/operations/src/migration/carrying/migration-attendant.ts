@@ -109,7 +109,7 @@ export class MigrationAttendant {
     if ((sight.isNews || sight.record.goal === 'there') && sight.there !== undefined) {
       sight.isNews = false
       const turned = await turnShovels(place, { ...sight, consumers: bothSides({ here, there: sight.there }) })
-      if (turned.ok && turned.value > 0) this.#log.info('messages go another way now', { queues: turned.value })
+      if (turned.ok && turned.value > 0) this.#log.info('migration shovels changed direction', { queues: turned.value })
       this.#tell(turned.ok ? undefined : turned.error)
     }
     const glanceMs = performance.now() - startedMs
@@ -138,7 +138,7 @@ export class MigrationAttendant {
   /** Once, however often it is looked. */
   #tell(problem: string | undefined): void {
     if (problem !== undefined && problem !== this.#problem)
-      this.#log.warn('the migration cannot see where consumers are', { reason: problem })
+      this.#log.warn('migration cannot list consumers: shovels keep their direction', { reason: problem })
     this.#problem = problem
   }
 }

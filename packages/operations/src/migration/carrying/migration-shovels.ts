@@ -1,4 +1,5 @@
 /** Sets the shovels of a migration so that the messages of each queue go to where its consumers are, and clears them. */
+import { isDeepStrictEqual } from 'node:util'
 import { fail, ok, type QueueName, type Result } from '@warren/kernel'
 import { SHOVEL } from '@warren/shovel'
 import type { AppControl } from '../../node/node-control.ts'
@@ -9,7 +10,7 @@ import { keyOf } from '../name-key.ts'
 import type { OldBroker } from '../rabbitmq/old-broker.ts'
 import { backlogShares, backlogsHere, backlogsThere } from './backlog-shares.ts'
 import { BacklogTurns } from './backlog-turns.ts'
-import { type CarriedQueue, carriedQueues, directionOf, shovelName, shovelOf } from './carried-queue.ts'
+import { type CarriedQueue, carriedQueues, demandSetting, directionOf, shovelName, shovelOf } from './carried-queue.ts'
 import { type ConsumerCounts, countConsumers } from './consumer-counts.ts'
 
 type Queue = Omit<CarriedQueue, 'to'>
@@ -39,7 +40,7 @@ export async function setShovels(
   // Those for which somebody waits log in first.
   const ordered = [...queues.filter((queue) => isConsumed(consumers, queue)), ...idle]
   const ways = await waysOf(place, ordered, { record, consumers, turns: new BacklogTurns() })
-  return setAll(place.app, ways, { amqp: record.amqp, shares })
+  return setAll(place.app, ways, { record, shares, total: queues.length })
 }
 
 /** Of those that there are now; the RabbitMQ is not asked. Returns how many have another way. */
@@ -47,14 +48,18 @@ export async function turnShovels(place: Place, situation: Situation): Promise<R
   const { metadata } = place.app
   const carried = carriedQueues(metadata).filter(({ vhost, name }) => metadata.queue(vhost, name as QueueName)) // Looked up.
   const ways = (await waysOf(place, carried, situation)).filter(({ to }, at) => to !== carried[at]?.to)
-  if (migrationOf(place.app.metadata)?.goal !== situation.record.goal) return ok(0)
-  const set = await setAll(place.app, ways, { amqp: situation.record.amqp, shares: new Map() })
+  // An operator may have changed the goal or excluded queues meanwhile.
+  if (!isDeepStrictEqual(migrationOf(place.app.metadata), situation.record)) return ok(0)
+  const set = await setAll(place.app, ways, { record: situation.record, shares: new Map(), total: carried.length })
   return set.ok ? ok(ways.length) : set
 }
 
-/** False when the cluster takes no changes. */
-export async function clearShovels(app: AppControl): Promise<boolean> {
-  for (const { vhost, name } of carriedQueues(app.metadata)) {
+/** Deletes the shovels of the chosen queues. False when the cluster accepts no changes. */
+export async function clearShovels(
+  app: AppControl,
+  isChosen: (queue: string) => boolean = () => true,
+): Promise<boolean> {
+  for (const { vhost, name } of carriedQueues(app.metadata).filter((queue) => isChosen(queue.name))) {
     const cleared = await app.propose({ kind: 'clearParameter', component: SHOVEL, vhost, name: shovelName(name) })
     if (!cleared.ok && cleared.error.kind === 'unavailable') return false
   }
@@ -101,16 +106,22 @@ async function waitingHere(
 async function setAll(
   app: AppControl,
   ways: readonly CarriedQueue[],
-  { amqp, shares }: Pick<MigrationRecord, 'amqp'> & { readonly shares: ReadonlyMap<string, number> },
+  {
+    record,
+    shares,
+    total,
+  }: { readonly record: MigrationRecord; readonly shares: ReadonlyMap<string, number>; readonly total: number },
 ): Promise<Result<void, string>> {
   const set = async ({ vhost, name, to }: CarriedQueue): Promise<string | undefined> => {
     const queue = app.metadata.queue(vhost, name as QueueName) // Looked up.
     if (queue === undefined) return undefined
-    const value = shovelOf(queue, to, { amqp, prefetch: shares.get(keyOf(vhost, name)) })
+    const value = shovelOf(queue, to, { amqp: record.amqp, prefetch: shares.get(keyOf(vhost, name)) })
     const command = componentCommand(app.metadata, { component: SHOVEL, vhost, name: shovelName(name), value })
-    if (!command.ok) return command.error
-    const outcome = await app.propose(command.value)
-    return outcome.ok ? undefined : `the shovel of queue "${name}" cannot be set: ${outcome.error.kind}`
+    // The text of a validation error may repeat an address with its password.
+    if (!command.ok) return `cannot create the shovel of queue "${name}": its settings are invalid`
+    const withDemand = JSON.stringify({ ...value, ...demandSetting(queue, record, total) })
+    const outcome = await app.propose({ ...command.value, value: withDemand })
+    return outcome.ok ? undefined : `cannot create the shovel of queue "${name}": ${outcome.error.kind}`
   }
   for (let at = 0; at < ways.length; at += CHANGES_AT_ONCE) {
     const outcomes = await Promise.all(ways.slice(at, at + CHANGES_AT_ONCE).map(set))

@@ -33,7 +33,7 @@ const OWN_GLOBALS: ReadonlySet<Json | undefined> = new Set(['cluster_name', 'int
 const PASSING: ReadonlySet<DomainError['kind']> = new Set(['queueLimitReached', 'homeNodeDown', 'diskFull'])
 /** Nothing has this name. */
 const TRIAL = 'warren.migration.trial'
-const PLUGIN_PARAMETER = 'it goes on there; make it here once its queues have moved'
+const PLUGIN_PARAMETER = 'keeps running on RabbitMQ: create it on Warren once its queues have moved'
 
 export function adaptDefinitions(
   metadata: Metadata,
@@ -50,7 +50,7 @@ export function adaptDefinitions(
     const ends = [keyOf('exchange', vhost, source), keyOf(type, vhost, destination)]
     const isFitting = !ends.some((end) => adaption.gone.has(end)) && !isUnknownBuiltIn(metadata, String(source))
     if (!isFitting)
-      note(adaption, 'binding', { vhost: vhost ?? '', name: bindingName(item) }, 'an end of it is left out')
+      note(adaption, 'binding', { vhost: vhost ?? '', name: bindingName(item) }, 'its source or destination is skipped')
     return isFitting
   })
   const policies = sectionOf(original, 'policies').flatMap((item) => {
@@ -123,7 +123,7 @@ function withOwnArguments({ metadata, version }: Adaption, queue: JsonObject): J
   // RabbitMQ 4 names the type of every queue, and has not been given what it refuses.
   const essence = (all: JsonObject): JsonObject =>
     Object.fromEntries(
-      Object.entries({ 'x-queue-type': 'classic', ...all }).filter((entry) => !isRefusedArgument(version, entry)),
+      Object.entries({ 'x-queue-type': 'classic', ...all }).filter((entry) => !isRefusedArgument(version, type, entry)),
     )
   return { ...queue, arguments: isDeepStrictEqual(essence(own), essence(given)) ? own : given }
 }
@@ -162,7 +162,7 @@ function withObjects(value: Json): Json {
 
 function leftOutText(item: JsonObject, error: DomainError): string {
   if (argumentsOf(item)['x-queue-type'] === 'stream')
-    return 'there are no streams here: whoever uses it stays, or takes a queue'
-  if (error.kind === 'unknownExchangeType') return `the exchange type ${item['type']} is unknown here`
+    return 'Warren has no streams: keep its clients on RabbitMQ, or switch them to a queue'
+  if (error.kind === 'unknownExchangeType') return `Warren has no exchange type ${item['type']}`
   return domainErrorText(error).text
 }

@@ -16,7 +16,7 @@ export interface PolicySetting {
   refusal(policy: JsonObject): DomainError | undefined
 }
 
-const FOR_STREAMS: AdaptedPolicy = { policy: undefined, changes: ['it is for streams, which are not here'] }
+const FOR_STREAMS: AdaptedPolicy = { policy: undefined, changes: ['applies to streams, which Warren does not have'] }
 /** A policy with this key is for quorum queues alone, and exchanges. The value is the one that holds without it. */
 const FOR_QUORUM = { 'dead-letter-strategy': 'at-most-once' }
 
@@ -30,12 +30,12 @@ export function adaptPolicy(item: JsonObject, { version, refusal }: PolicySettin
   if (definition['ha-mode'] === 'nodes' && Array.isArray(definition['ha-params'])) {
     const count = definition['ha-params'].length
     definition = { ...definition, 'ha-mode': 'exactly', 'ha-params': count }
-    changes.push(`ha-mode nodes names others than there are here: it is exactly ${count}`)
+    changes.push(`ha-mode nodes names RabbitMQ's nodes and becomes exactly ${count}`)
   }
   const { 'queue-leader-locator': locator, ...others } = definition
   if (locator !== undefined && isByKeysOf4 && !isForQuorum) {
     definition = others
-    changes.push('queue-leader-locator: left out, for with it no classic queue would get the rest')
+    changes.push('queue-leader-locator is removed, because the policy would not apply to classic queues with it')
   }
   if (Object.keys(definition).length === 0) return { policy: undefined, changes }
   const taken = withoutRefused({ ...item, definition }, refusal)
@@ -45,7 +45,7 @@ export function adaptPolicy(item: JsonObject, { version, refusal }: PolicySettin
   // It was taken as one.
   if (!isForQuorum || !isForQueueType('classic', definition as PolicyDefinition))
     return { policy: taken.policy, changes }
-  changes.push('it gets dead-letter-strategy at-most-once, which keeps it to quorum queues')
+  changes.push('dead-letter-strategy at-most-once is added, which limits the policy to quorum queues')
   return { policy: { ...taken.policy, definition: { ...definition, ...FOR_QUORUM } }, changes }
 }
 
@@ -62,7 +62,7 @@ function withoutRefused(given: JsonObject, refusal: PolicySetting['refusal']): A
     const refused = refusedKeys(error).filter((key) => definition[key] !== undefined)
     if (refused.length === 0) return { policy: undefined, changes: [domainErrorText(error).text] }
     const rest = Object.entries(definition).filter(([key]) => !refused.includes(key))
-    changes.push(wrongValueText(error) ?? `${refused.join(', ')}: without effect here, left out`)
+    changes.push(wrongValueText(error) ?? `${refused.join(', ')}: not supported by Warren, removed`)
     if (rest.length === 0) return { policy: undefined, changes }
     policy = { ...policy, definition: Object.fromEntries(rest) }
   }
@@ -80,7 +80,7 @@ function refusedKeys(error: DomainError): readonly string[] {
 function wrongValueText(error: DomainError): string | undefined {
   const wrong = error.kind === 'invalidPolicy' ? error.problems.find(({ kind }) => kind === 'invalidValue') : undefined
   if (wrong?.kind !== 'invalidValue') return undefined
-  return `${wrong.key}: ${JSON.stringify(wrong.value)} is no value for it here, left out`
+  return `${wrong.key}: ${JSON.stringify(wrong.value)} is not a valid value on Warren, removed`
 }
 
 export function definitionOf({ definition }: JsonObject): JsonObject {

@@ -10,21 +10,25 @@ export interface ApiAddress {
 }
 
 const API_PORT = 15_672
-const HOW = 'it has to be the address of its HTTP API: http://USER:PASSWORD@HOST:15672'
+const HOW = "invalid address: use that of RabbitMQ's HTTP API, http://USER:PASSWORD@HOST:15672"
 
 /** No credentials: `guest`. No port: that of the API. The error never repeats the text, which may have a password. */
 export function parseApiAddress(text: string): Result<ApiAddress, string> {
   const url = URL.canParse(text) ? new URL(text) : undefined
   if (url === undefined || !/^https?:$/.test(url.protocol) || url.hostname === '') return fail(HOW)
+  // An unescaped /, ? or # in a password ends the host part early, and the password would be shown as the address.
+  if (`${url.pathname}${url.search}${url.hash}`.includes('@')) return fail(`${HOW}, with the password percent-encoded`)
   const [user, password] = [decoded(url.username), decoded(url.password)]
-  if (user === undefined || password === undefined) return fail(`${HOW}, with a % in a name or password as %25`)
+  if (user === undefined || password === undefined)
+    return fail(`${HOW}, and write a % in the user name or password as %25`)
   const hasPort = /^https?:\/\/(?:[^/]*@)?(?:\[[^\]]*\]|[^/:]*):\d/i.test(text)
   if (url.protocol === 'http:' && !hasPort) url.port = String(API_PORT)
   const isNamed = user !== ''
   return ok({
     shown: `${url.origin}${url.pathname.replace(/\/(?:api\/?)?$/, '')}`,
     host: url.hostname,
-    ...{ user: isNamed ? user : 'guest', password: isNamed ? password : 'guest' },
+    user: isNamed ? user : 'guest',
+    password: isNamed ? password : 'guest',
   })
 }
 

@@ -18,6 +18,10 @@ export interface OldQueue {
   /** Messages a second that are published to it. */
   readonly published: number
   readonly isMirrored: boolean
+  /** The effective policy merged with the arguments, by policy key (without `x-`). Absent for a file. */
+  readonly settings?: JsonObject
+  /** A client has used basic.get on the queue. Absent for a file. */
+  readonly isPolled?: boolean
 }
 
 /** What is known of the other side, by itself or by a file. */
@@ -33,6 +37,12 @@ export interface OldConsumer {
   readonly vhost: string
   readonly queue: string
   readonly arguments: JsonObject
+  readonly isExclusive: boolean
+}
+
+/** An exchange of the delayed-message plugin. Its messages are in no queue. */
+export interface DelayedExchange extends NamedQueue {
+  readonly messages: number
 }
 
 export interface OldOverview {
@@ -40,6 +50,7 @@ export interface OldOverview {
   readonly clusterName: string
   readonly user: string
   readonly isAdministrator: boolean
+  readonly tags: readonly string[]
   /** Of AMQP without TLS; undefined where there is none. */
   readonly amqpPort: number | undefined
   /** With those of its plugins; undefined where it does not say. */
@@ -49,18 +60,22 @@ export interface OldOverview {
 const ANSWER_MS = 30_000
 /** Some 100,000 queues. */
 const ANSWER_BYTES_MAX = 256 * 1024 ** 2
-const QUEUE_COLUMNS =
-  'vhost,name,type,messages,message_bytes,effective_policy_definition,message_stats.publish_details.rate'
+const GET_COUNTERS = ['get', 'get_no_ack', 'get_empty']
+const QUEUE_COLUMNS = [
+  'vhost,name,type,messages,message_bytes,arguments,effective_policy_definition,message_stats.publish_details.rate',
+  ...GET_COUNTERS.map((counter) => `message_stats.${counter}`),
+].join(',')
+const NOT_RABBITMQ = "the response is not from RabbitMQ's HTTP API"
 const NO_STATISTICS =
-  'it keeps its statistics back, by which consumers are found: set management.disable_stats and management_agent.disable_metrics_collector to false there as long as you migrate'
+  'statistics are disabled, so consumers cannot be listed: set management.disable_stats and management_agent.disable_metrics_collector to false on RabbitMQ during the migration'
 const REASONS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'nothing listens there',
-  ECONNRESET: 'the connection was cut',
-  UND_ERR_SOCKET: 'the connection was cut',
-  ENOTFOUND: 'the host is unknown',
-  EAI_AGAIN: 'the host cannot be looked up',
-  ETIMEDOUT: 'nobody answers there',
-  EHOSTUNREACH: 'there is no way to the host',
+  ECONNREFUSED: 'connection refused',
+  ECONNRESET: 'connection reset',
+  UND_ERR_SOCKET: 'connection reset',
+  ENOTFOUND: 'unknown host',
+  EAI_AGAIN: 'DNS lookup failed',
+  ETIMEDOUT: 'connection timed out',
+  EHOSTUNREACH: 'no route to host',
 }
 
 export class OldBroker {
@@ -82,13 +97,18 @@ export class OldBroker {
     const overview = await this.#get('/overview')
     if (!overview.ok) return overview
     if (!isJsonObject(who.value) || !isJsonObject(overview.value) || overview.value['rabbitmq_version'] === undefined)
-      return fail(`${this.address.shown}: it answers, but not as RabbitMQ does`)
+      return fail(`${this.address.shown}: ${NOT_RABBITMQ}`)
     const { rabbitmq_version: version, cluster_name: clusterName, listeners, exchange_types: types } = overview.value
-    const tags = Array.isArray(who.value['tags']) ? who.value['tags'].map(String) : String(who.value['tags']).split(',')
+    const tags = String(who.value['tags'])
+      .split(',')
+      .map((tag) => tag.trim())
     const amqp = objects(listeners).find(({ protocol }) => protocol === 'amqp')
     return ok({
-      ...{ version: String(version), clusterName: String(clusterName ?? ''), user: String(who.value['name']) },
-      isAdministrator: tags.some((tag) => tag.trim() === 'administrator'),
+      version: String(version),
+      clusterName: String(clusterName ?? ''),
+      user: String(who.value['name']),
+      isAdministrator: tags.includes('administrator'),
+      tags,
       amqpPort: amqp === undefined ? undefined : Number(amqp['port']),
       exchangeTypes: Array.isArray(types) ? objects(types).map(({ name }) => String(name)) : undefined,
     })
@@ -97,7 +117,7 @@ export class OldBroker {
   async definitions(): Promise<Result<JsonObject, string>> {
     const answer = await this.#get('/definitions')
     if (!answer.ok) return answer
-    return isJsonObject(answer.value) ? ok(answer.value) : fail(`${this.address.shown}: its definitions are none`)
+    return isJsonObject(answer.value) ? ok(answer.value) : fail(`${this.address.shown}: ${NOT_RABBITMQ}`)
   }
 
   /** What is there is kept. */
@@ -119,10 +139,19 @@ export class OldBroker {
     if (!answer.ok) return answer
     return ok(
       objects(answer.value).map((queue) => {
-        const policy = queue['effective_policy_definition']
+        const { effective_policy_definition: policy, arguments: given } = queue
+        const declared = Object.entries(isJsonObject(given) ? given : {}).map(([key, value]) => [
+          key.replace(/^x-/, ''),
+          value,
+        ])
         return {
-          ...{ vhost: String(queue['vhost']), name: String(queue['name']), type: String(queue['type'] ?? 'classic') },
-          ...{ messages: numberIn(queue, 'messages'), messageBytes: numberIn(queue, 'message_bytes') },
+          vhost: String(queue['vhost']),
+          name: String(queue['name']),
+          type: String(queue['type'] ?? 'classic'),
+          messages: numberIn(queue, 'messages'),
+          messageBytes: numberIn(queue, 'message_bytes'),
+          settings: { ...(isJsonObject(policy) ? policy : {}), ...Object.fromEntries(declared) },
+          isPolled: GET_COUNTERS.some((counter) => numberIn(queue, 'message_stats', counter) > 0),
           isCounted: typeof queue['messages'] === 'number',
           published: numberIn(queue, 'message_stats', 'publish_details', 'rate'),
           isMirrored: isJsonObject(policy) && policy['ha-mode'] !== undefined,
@@ -132,19 +161,35 @@ export class OldBroker {
   }
 
   async consumers(): Promise<Result<readonly OldConsumer[], string>> {
-    const answer = await this.#get('/consumers?columns=queue.name,queue.vhost,arguments')
+    const answer = await this.#get('/consumers?columns=queue.name,queue.vhost,arguments,exclusive')
     if (!answer.ok) return answer
     return ok(
-      objects(answer.value).flatMap(({ queue, arguments: given }) =>
+      objects(answer.value).flatMap(({ queue, arguments: given, exclusive }) =>
         isJsonObject(queue)
           ? [
               {
-                ...{ vhost: String(queue['vhost']), queue: String(queue['name']) },
+                vhost: String(queue['vhost']),
+                queue: String(queue['name']),
+                isExclusive: exclusive === true,
                 arguments: isJsonObject(given) ? given : {},
               },
             ]
           : [],
       ),
+    )
+  }
+
+  /** The plugin stores messages per node, and counts only those of the node that answers. */
+  async delayedExchanges(): Promise<Result<readonly DelayedExchange[], string>> {
+    const answer = await this.#get('/exchanges?columns=vhost,name,type,messages_delayed')
+    if (!answer.ok) return answer
+    const delayed = objects(answer.value).filter(({ type }) => type === 'x-delayed-message')
+    return ok(
+      delayed.map((one) => ({
+        vhost: String(one['vhost']),
+        name: String(one['name']),
+        messages: numberIn(one, 'messages_delayed'),
+      })),
     )
   }
 
@@ -204,11 +249,12 @@ export class OldBroker {
   #refusal(status: number, text: string): string {
     const { user } = this.address
     if (status === 401 && !/not_authorised.*(?:tag|administrator|monitor)/i.test(text))
-      return `user "${user}" or its password is wrong, or it may not use the HTTP API`
-    if (status === 401 || status === 403) return `user "${user}" may not do that; it needs the tag administrator there`
+      return `login failed for user "${user}": the user name or password is wrong, or the user has no management tag`
+    if (status === 401 || status === 403)
+      return `access refused: user "${user}" needs the tag administrator on RabbitMQ`
     if (status === 400 && text.includes('Stats in management UI are disabled')) return NO_STATISTICS
-    if (status === 404) return 'there is no HTTP API of RabbitMQ (its plugin rabbitmq_management has to be enabled)'
-    return `it refuses with ${status}: ${text.slice(0, 500)}`
+    if (status === 404) return 'HTTP API not found: enable the plugin rabbitmq_management'
+    return `request failed with status ${status}: ${text.slice(0, 500)}`
   }
 }
 
@@ -217,7 +263,7 @@ async function limitedText(response: Response): Promise<string> {
   let bytes = 0
   for await (const part of response.body ?? []) {
     bytes += part.length
-    if (bytes > ANSWER_BYTES_MAX) throw new Error(`the answer has more than ${ANSWER_BYTES_MAX} octets`)
+    if (bytes > ANSWER_BYTES_MAX) throw new Error(`the response is larger than ${ANSWER_BYTES_MAX} bytes`)
     parts.push(part)
   }
   return Buffer.concat(parts).toString()
@@ -225,8 +271,8 @@ async function limitedText(response: Response): Promise<string> {
 
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
-  if (error.name === 'TimeoutError') return `no answer within ${ANSWER_MS / 1000} seconds`
-  if (error instanceof SyntaxError) return 'it answers, but not as RabbitMQ does'
+  if (error.name === 'TimeoutError') return `no response within ${ANSWER_MS / 1000} seconds`
+  if (error instanceof SyntaxError) return NOT_RABBITMQ
   const cause = error.cause instanceof Error ? error.cause : error
   return REASONS[String(Reflect.get(cause, 'code'))] ?? cause.message
 }

@@ -19,8 +19,14 @@ export function isStrictRelease(version: string): boolean {
   return major > 4 || (major === 4 && minor >= 3)
 }
 
-export function isRefusedArgument(version: string, [name, value]: readonly [string, Json]): boolean {
-  return isStrictRelease(version) && (name === 'x-queue-mode' || (name === 'x-queue-version' && value === 1))
+/** Whether RabbitMQ refuses an argument that Warren accepts for this type of queue. */
+export function isRefusedArgument(version: string, queueType: string, [name, value]: readonly [string, Json]): boolean {
+  const isStrict = isStrictRelease(version)
+  if (queueType !== 'classic') return false
+  if (name === 'x-delivery-limit') return true
+  if (name === 'x-queue-leader-locator') return !isRelease4(version)
+  if (name.startsWith('x-delayed-retry-') || name === 'x-consumer-timeout') return isStrict
+  return isStrict && (name === 'x-queue-mode' || (name === 'x-queue-version' && value === 1))
 }
 
 export function isForClassicQueuesOf4(definition: JsonObject): boolean {

@@ -18,7 +18,7 @@ export interface Arrivals {
 /** RabbitMQ counts every five seconds, and later when it has much to do. */
 const CATCH_UP_MS = 30_000
 const LOOK_MS = 1_000
-const HOW_COUNTS = 'management_agent.disable_metrics_collector or management.disable_stats keeps them back'
+const HOW_COUNTS = 'no publish counts; check management_agent.disable_metrics_collector and management.disable_stats'
 
 /** Waits until they have caught up with `sums`, which were read before, or do not seem to. */
 export async function arrivalsOf(
@@ -76,6 +76,6 @@ async function countsThere(old: OldBroker, sinceMs: number): Promise<Counts> {
   if (started.value <= sinceMs) return { counts: counts.value }
   return {
     counts: counts.value,
-    problem: `${old.address.shown}: not all of its nodes have counted all the time: one has started since, or has no rabbitmq_management_agent`,
+    problem: `${old.address.shown}: publish counts are incomplete: a node has restarted, or rabbitmq_management_agent is disabled on it`,
   }
 }

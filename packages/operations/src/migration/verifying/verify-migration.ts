@@ -30,22 +30,31 @@ export type VerifiedQueue = Pick<MigratedQueue, 'vhost' | 'name' | 'messages_her
 }
 
 const NUMBERS = [
-  ...(['messages_here', 'messages_there', 'carried_here', 'carried_there'] as const),
-  ...(['under_way', 'twice', 'missing', 'sought', 'found'] as const),
-]
+  'messages_here',
+  'messages_there',
+  'carried_here',
+  'carried_there',
+  'under_way',
+  'twice',
+  'missing',
+  'sought',
+  'found',
+] as const
 
 export type MigrationProof = Pick<MigrationStatus, 'from' | 'goal' | 'left'> & {
   /** What was carried before is not counted. */
   readonly since: number
   readonly queues: readonly VerifiedQueue[]
   readonly totals: { readonly [name in (typeof NUMBERS)[number]]: number }
+  /** Messages that are still on the source broker, delayed ones included. They are not missing. */
+  readonly not_moved: number
   readonly missing: readonly string[]
   /** What cannot be told, and why. */
   readonly unknown: readonly string[]
 }
 
 const NO_SAMPLES: SoughtSamples = { sought: 0, found: 0, missing: 0 }
-const SIDES: Readonly<Record<Side, string>> = { here: 'here', there: 'to the RabbitMQ' }
+const SIDES: Readonly<Record<Side, string>> = { here: 'Warren', there: 'RabbitMQ' }
 
 export async function verifyMigration(place: Place): Promise<Result<MigrationProof, string>> {
   const migration = migrationAt(place)
@@ -66,31 +75,47 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
     const lacks = [here, there].flatMap((sum) => lackOf(sum, arrivals))
     for (const { to, count, confirmed } of lacks)
       missing.push(
-        `queue "${name}" in vhost "${vhost}": ${count} of ${confirmed} messages that went ${SIDES[to]} have not come`,
+        `queue "${name}" in vhost "${vhost}": ${count} of ${confirmed} messages that ${SIDES[to]} confirmed are not in its publish count`,
       )
     if (content.missing > 0)
       missing.push(
-        `queue "${name}" in vhost "${vhost}": ${content.missing} messages that had come here are gone, and nobody took them`,
+        `queue "${name}" in vhost "${vhost}": ${content.missing} messages that Warren confirmed are not in the queue, although no client consumed from it`,
       )
     return {
-      ...{ vhost, name, messages_here, messages_there },
-      ...{ carried_here: here?.confirmed ?? 0, carried_there: there?.confirmed ?? 0 },
+      vhost,
+      name,
+      messages_here,
+      messages_there,
+      carried_here: here?.confirmed ?? 0,
+      carried_there: there?.confirmed ?? 0,
       under_way: (here?.open ?? 0) + (there?.open ?? 0),
       twice: (here?.doubtful ?? 0) + (there?.doubtful ?? 0),
       missing: Math.max(
         content.missing,
         lacks.reduce((sum, { count }) => sum + count, 0),
       ),
-      ...{ sought: content.sought, found: content.found },
+      sought: content.sought,
+      found: content.found,
     }
   })
   const total = (name: (typeof NUMBERS)[number]): number => queues.reduce((sum, queue) => sum + queue[name], 0)
   return ok({
-    ...{ from, goal, left, since: carried.sinceMs, queues, missing },
+    from,
+    goal,
+    left,
+    since: carried.sinceMs,
+    queues,
+    missing,
+    not_moved: status.value.delayed_exchanges.reduce(
+      (sum, { messages }) => sum + messages,
+      total(goal === 'here' ? 'messages_there' : 'messages_here'),
+    ),
     totals: Object.fromEntries(NUMBERS.map((name) => [name, total(name)])) as MigrationProof['totals'], // All of them.
     unknown: [
-      ...carried.missing.map((node) => `what node ${node} has carried: it does not answer`),
-      ...Object.entries(arrivals.problems).map(([side, problem]) => `what came ${SIDES[side as Side]}: ${problem}`),
+      ...carried.missing.map((node) => `messages moved by node ${node}: the node does not respond`),
+      ...Object.entries(arrivals.problems).map(
+        ([side, problem]) => `messages moved to ${SIDES[side as Side]}: ${problem}`,
+      ),
     ],
   })
 }

@@ -18,7 +18,16 @@ import {
   VHOST_PROTECTION,
   VHOST_TAGS,
 } from '@warren/model'
-import { ABSENT, type Columns, type Row, toRow, typedTable, type VhostFacts, vhostFacts } from '@warren/operations'
+import {
+  ABSENT,
+  type Columns,
+  type Row,
+  shownParameterValue,
+  toRow,
+  typedTable,
+  type VhostFacts,
+  vhostFacts,
+} from '@warren/operations'
 import type { Json } from '@warren/rpc'
 import { type AppContext, CommandRefusal, exactArguments, vhostOption } from '../command.ts'
 import { noSuchUserTerm, noSuchVhost } from '../failures.ts'
@@ -127,7 +136,7 @@ export function listParameters({ app, request }: AppContext): Listed {
   exactArguments(request, 0)
   const vhost = knownVhost({ app, request })
   const own = [...app.metadata.parameters()].filter((one) => one.vhost === vhost && !INNER.has(one.component))
-  return listed(own.map(({ component, name, value }) => ({ component, name, value })))
+  return listed(own.map((one) => ({ component: one.component, name: one.name, value: shownParameterValue(one) })))
 }
 
 export function listGlobalParameters({ app, request }: AppContext): Listed {

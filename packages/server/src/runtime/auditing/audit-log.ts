@@ -25,6 +25,8 @@ const SECRET_ARGUMENTS: Readonly<Record<string, number>> = {
   import_definitions: 0,
   migrate: 1,
 }
+/** Any other first argument of migrate may be an address with a password, typed without the step. */
+const MIGRATE_STEP = /^(?:plan|start|back|status|verify|finish)$/
 
 export class AuditLog {
   readonly #files: LineFiles
@@ -48,7 +50,8 @@ export class AuditLog {
   readonly command = ({ request, client, problem }: CommandFact): void => {
     const { command, arguments: given, vhost } = request
     if (READING.test(command)) return
-    const shown = given.slice(0, SECRET_ARGUMENTS[command] ?? given.length)
+    const isMistyped = command === 'migrate' && !MIGRATE_STEP.test(given[0] ?? '')
+    const shown = given.slice(0, isMistyped ? 0 : (SECRET_ARGUMENTS[command] ?? given.length))
     const place = vhost === undefined ? {} : { vhost }
     // What is wrong with a parameter is told with its value.
     const told = command === 'set_parameter' ? problem?.split('\n\n')[0] : problem

@@ -22,7 +22,6 @@ interface Difference {
   readonly kind: string
   readonly vhost: string
   readonly name: string
-  readonly isLeftOut: boolean
   readonly means: string
 }
 
@@ -31,12 +30,14 @@ interface Plan {
   readonly version: string
   readonly kinds: readonly PlannedKind[]
   readonly differences: readonly Difference[]
+  readonly warnings: readonly Difference[]
   readonly obstacles: readonly string[]
 }
 
 interface Addresses {
   readonly address: string
   readonly amqp?: string
+  readonly exclude?: string
 }
 
 const KINDS: readonly Column<PlannedKind>[] = [
@@ -61,6 +62,7 @@ export function MigrationPlan(): JSX.Element {
   const [user, setUser] = useState('')
   const [password, setPassword] = useState('')
   const [amqp, setAmqp] = useState('')
+  const [exclude, setExclude] = useState('')
   const [planned, setPlanned] = useState<{ readonly plan: Plan; readonly of: Addresses } | undefined>(undefined)
   const [error, setError] = useState('')
   const [isBusy, setBusy] = useState(false)
@@ -68,7 +70,11 @@ export function MigrationPlan(): JSX.Element {
     event.preventDefault()
     setBusy(true)
     setError('')
-    const of = { address: addressOf({ host, user, password }), ...(amqp.trim() === '' ? {} : { amqp }) }
+    const of = {
+      address: addressOf({ host, user, password }),
+      ...(amqp.trim() === '' ? {} : { amqp }),
+      ...(exclude === '' ? {} : { exclude }),
+    }
     try {
       setPlanned({ of, plan: await ask<Plan>('api/migration/plan', { method: 'POST', body: of }) })
     } catch (failure) {
@@ -89,6 +95,7 @@ export function MigrationPlan(): JSX.Element {
           <TextField label="Administrator there" value={user} onChange={setUser} isRequired />
           <TextField label="Password there" value={password} onChange={setPassword} isSecret />
           <TextField label="Its AMQP port" placeholder="as it says itself" value={amqp} onChange={setAmqp} />
+          <TextField label="Exclude queues" placeholder="regular expression" value={exclude} onChange={setExclude} />
           <button type="submit" class="main-action" disabled={isBusy}>
             {isBusy ? 'Looking …' : 'What would happen?'}
           </button>
@@ -101,7 +108,8 @@ export function MigrationPlan(): JSX.Element {
 }
 
 function Planned({ plan, of }: { readonly plan: Plan; readonly of: Addresses }): JSX.Element {
-  const { from, version, kinds, differences, obstacles } = plan
+  const { from, version, kinds, obstacles } = plan
+  const differences = [...plan.warnings, ...plan.differences]
   const messages = kinds.reduce((sum, kind) => sum + kind.messages, 0)
   const start = (): void =>
     askFirst({

@@ -9,6 +9,7 @@ import { counted, countText } from '../../text/amounts.ts'
 
 interface Proof {
   readonly totals: Readonly<Record<'carried_here' | 'carried_there' | 'under_way' | 'twice' | 'missing', number>>
+  readonly not_moved: number
   readonly missing: readonly string[]
   readonly unknown: readonly string[]
 }
@@ -51,7 +52,7 @@ export function MigrationSteps({ from, goal, left }: StepsProps): JSX.Element {
   )
 }
 
-function ProofNotice({ proof: { totals, missing, unknown } }: { readonly proof: Proof }): JSX.Element {
+function ProofNotice({ proof: { totals, not_moved, missing, unknown } }: { readonly proof: Proof }): JSX.Element {
   const problems = [...missing, ...unknown]
   const title =
     missing.length > 0
@@ -67,7 +68,8 @@ function ProofNotice({ proof: { totals, missing, unknown } }: { readonly proof: 
         </p>
       ))}
       <p>
-        {countText(totals.under_way)} are on the way; at most {countText(totals.twice)} came twice.
+        Not moved yet: {countText(not_moved)}, of which {countText(totals.under_way)} in flight. Duplicates: at most{' '}
+        {countText(totals.twice)}.
       </p>
     </Notice>
   )

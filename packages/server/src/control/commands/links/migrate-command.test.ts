@@ -83,16 +83,17 @@ test('a wrong address, password or tag is said, without the password, and nothin
     const { reply } = await run(node, 'migrate', ['start', given])
     return reply.kind === 'error' ? reply.text : 'ok'
   }
-  expect(await textOf(address.replace('p%40ss', 'wrong'))).toContain('user "mover" or its password is wrong')
-  expect(await textOf('mover:secret@old')).toMatch(/it has to be the address of its HTTP API/)
+  expect(await textOf(address.replace('p%40ss', 'wrong'))).toContain('login failed for user "mover"')
+  expect(await textOf('mover:secret@old')).toMatch(/invalid address: use that of RabbitMQ's HTTP API/)
   expect(await textOf('amqp://mover:secret@old')).not.toContain('secret')
+  expect(await textOf('http://mover:123/secret@old')).toMatch(/percent-encoded$/)
   const plain = await rabbitmq({}, { '/api/whoami': { name: 'mover', tags: 'management' } })
   expect(await textOf(plain)).toContain('rabbitmqctl set_user_tags mover administrator')
   const mute = await rabbitmq({}, { '/api/consumers': 400 })
   expect(await textOf(mute)).toContain('management.disable_stats')
   const gone = await rabbitmq({})
   await new Promise((done) => servers.pop()?.close(done))
-  expect(await textOf(gone)).toMatch(/^Error:\nhttp:\/\/127\.0\.0\.1:\d+: nothing listens there$/)
+  expect(await textOf(gone)).toMatch(/^Error:\nhttp:\/\/127\.0\.0\.1:\d+: connection refused$/)
   expect(node.running.metadata.hash()).toBe(before)
 })
 
@@ -102,6 +103,47 @@ test('an AMQP address that is none is told without its password', async () => {
   const { reply } = await run(cluster(), 'migrate', ['start', address], { options })
   expect(JSON.stringify(reply)).toMatch(/AMQP: .*port_out_of_range/)
   expect(JSON.stringify(reply)).not.toContain('secret')
+  for (const amqp of ['amqp://mover:secret/x@old', 'amqp://mover:1/secret@old', 'amqp://mover:a secret@old:0']) {
+    const answer = JSON.stringify((await run(cluster(), 'migrate', ['start', address], { options: { amqp } })).reply)
+    expect([answer.includes('address 1 is invalid'), answer.includes('secret')]).toEqual([true, false])
+  }
+})
+
+test.each([
+  [['status'], { force: true }, '--force cannot be used with migrate status'],
+  [['start'], { 'dry-run': true }, '--dry-run cannot be used with migrate start'],
+  [['finish'], { exclude: 'q' }, '--exclude cannot be used with migrate finish'],
+  [['start'], { definitions: '{}', amqp: 'amqp://old' }, '--amqp cannot be used with migrate start and a file'],
+  [['back'], { definitions: '{}' }, 'the step must be one of plan, start'],
+  [['start', 'ADDRESS'], { exclude: 'q', include: 'q' }, 'exclude and include have the same pattern'],
+  [['start', 'ADDRESS'], { exclude: '' }, 'a queue pattern cannot be empty'],
+  [['start', 'ADDRESS'], { exclude: '(' }, 'invalid queue pattern'],
+  [['start', 'ADDRESS'], { exclude: '^typo' }, 'matches no queue'],
+])('migrate %j with %j is refused and changes nothing', async (words, options, text) => {
+  const node = cluster()
+  const address = await rabbitmq({ queues: [{ ...QUEUE, name: 'q', arguments: {} }] })
+  const before = node.running.metadata.hash()
+  const given = words.map((word) => (word === 'ADDRESS' ? address : word))
+  expect(JSON.stringify((await run(node, 'migrate', given, { options })).reply)).toContain(text)
+  expect([node.running.metadata.hash(), bodies]).toEqual([before, []])
+})
+
+test('finish refuses while the delayed-message plugin holds messages, which verify reports as not moved', async () => {
+  const node = cluster()
+  const exchanges = [{ vhost: '/', name: 'later', type: 'x-delayed-message', messages_delayed: 100 }]
+  await run(node, 'migrate', ['start', await rabbitmq({}, { '/api/exchanges': exchanges })])
+  const text = expect.stringContaining(
+    '100 messages still on RabbitMQ, not yet due in delayed-message exchanges: later',
+  )
+  expect((await run(node, 'migrate', ['finish'])).reply).toMatchObject({ kind: 'error', text })
+  expect((await run(node, 'migrate', ['verify'])).reply).toMatchObject({ value: { not_moved: 100, missing: [] } })
+})
+
+test('list_parameters shows the shovels of a migration without credentials', async () => {
+  const node = cluster()
+  await run(node, 'migrate', ['start', await rabbitmq({ queues: [{ ...QUEUE, name: 'q', arguments: {} }] })])
+  const listed = JSON.stringify(await run(node, 'list_parameters', []))
+  expect([listed.includes('migrate-q'), listed.includes('p%40ss')]).toEqual([true, false])
 })
 
 test('missing rights and names that are here with other arguments stand in the way', async () => {
@@ -121,8 +163,8 @@ test('missing rights and names that are here with other arguments stand in the w
       queues: 0,
       plan: {
         obstacles: [
-          'queue "taken" in vhost "/" is here already, with other arguments',
-          expect.stringContaining(`user "mover" may not read queue "taken" in vhost "/" there`),
+          'queue "taken" in vhost "/" already exists on Warren with different arguments',
+          expect.stringContaining(`user "mover" may not read queue "taken" in vhost "/" on RabbitMQ`),
         ],
       },
     },
@@ -245,7 +287,7 @@ test('a queue of which the RabbitMQ tells no count is not taken for empty', asyn
   const down = { '/api/queues': [{ vhost: '/', name: 'q', type: 'classic', state: 'down' }] }
   await run(node, 'migrate', ['start', await rabbitmq({ queues: [{ ...QUEUE, name: 'q', arguments: {} }] }, down)])
   const { reply } = await run(node, 'migrate', ['finish'])
-  expect(reply).toMatchObject({ kind: 'error', text: expect.stringMatching(/does not say what these hold.*: q\n/) })
+  expect(reply).toMatchObject({ kind: 'error', text: expect.stringMatching(/reports no message count.*: q\n/) })
 })
 
 test('a migration ends only once the other side is empty, unless it is forced', async () => {
@@ -257,10 +299,13 @@ test('a migration ends only once the other side is empty, unless it is forced', 
       '/api/connections': [{ user: 'app', peer_host: '10.0.0.3' }],
     },
   )
-  expect((await run(node, 'migrate', ['finish'])).reply).toMatchObject({ text: 'Error:\nno migration is under way' })
+  expect((await run(node, 'migrate', ['finish'])).reply).toMatchObject({ text: 'Error:\nno migration is in progress' })
   await run(node, 'migrate', ['start', address])
   const { reply } = await run(node, 'migrate', ['status'])
-  const left = ['3 messages are still there, in 1 queue: q', 'clients are still there: app from 10.0.0.3']
+  const left = [
+    '3 messages still on RabbitMQ, not moved yet: q',
+    'clients still connected to RabbitMQ: app from 10.0.0.3',
+  ]
   expect(reply).toMatchObject({ value: { goal: 'here', left, queues: [{ name: 'q', to: 'here', messages_there: 3 }] } })
   expect(JSON.stringify(reply)).not.toContain('p%40ss')
   expect((await run(node, 'migrate', ['finish'])).reply).toMatchObject({ text: expect.stringContaining('--force') })
@@ -292,11 +337,11 @@ test('what was carried and has not come is missing, and the exit code tells; wha
   running.exchangeCounts = [{ ...exchange, published: 5 }]
   const late = proof()
   const hurry = setInterval(() => vi.advanceTimersByTime(60_000), 50)
-  const missing = ['queue "q" in vhost "/": 2 of 7 messages that went here have not come']
+  const missing = ['queue "q" in vhost "/": 2 of 7 messages that Warren confirmed are not in its publish count']
   expect(await late).toMatchObject({ value: { missing, totals: { missing: 2 } } })
   running.carriedReport = { sinceMs: 0, links: [{ ...link, isInward: false, confirmed: 7 }] }
   expect(await proof()).toMatchObject({
-    value: { missing: [], unknown: [expect.stringContaining('what came to the RabbitMQ')] },
+    value: { missing: [], unknown: [expect.stringContaining('messages moved to RabbitMQ')] },
   })
   clearInterval(hurry)
   vi.useRealTimers()

@@ -1,9 +1,11 @@
-/** migrate: moves the users of a RabbitMQ here, step by step, and back. */
+/** migrate: moves definitions and messages from RabbitMQ to Warren step by step, and back. */
 import {
   finishMigration,
   isJsonObject,
+  type MigrationRequest,
   migrationStatus,
   prepareMigration,
+  type Side,
   startMigration,
   takeDefinitions,
   verifyMigration,
@@ -16,41 +18,83 @@ export const MIGRATE_COMMANDS: ControlCommandTable = { migrate: { needs: 'runnin
 
 type Outcome = { readonly ok: true; readonly value: Json } | { readonly ok: false; readonly error: string }
 
-const STEPS: Readonly<Record<string, (context: AppContext) => Promise<Outcome>>> = {
-  async plan(context) {
-    if (textOption(context.request, 'definitions') !== undefined) return takeFile(context, true)
-    const prepared = await prepareMigration(context, addressesOf(context.request))
-    return prepared.ok ? { ok: true, value: { plan: prepared.value.plan } } : prepared
-  },
-  start: (context) =>
-    textOption(context.request, 'definitions') === undefined
-      ? startMigration(context, addressesOf(context.request), 'here')
-      : takeFile(context, false),
-  back: (context) => startMigration(context, addressesOf(context.request), 'there'),
-  status: (context) => migrationStatus(context),
-  verify: (context) => verifyMigration(context),
-  finish: (context) => finishMigration(context, flagOption(context.request, 'force')),
+interface Step {
+  readonly takesAddress: boolean
+  readonly options: readonly string[]
+  run(context: AppContext): Promise<Outcome>
 }
-const WITH_ADDRESS = ['plan', 'start', 'back']
+
+/** ctl adds these to every request. */
+const GENERAL_OPTIONS = ['timeout', 'announce']
+const MOVE_OPTIONS = ['amqp', 'exclude', 'include', 'restart-ttl']
+
+const STEPS: Readonly<Record<string, Step>> = {
+  plan: { takesAddress: true, options: MOVE_OPTIONS, run: (context) => plan(context, 'here') },
+  start: {
+    takesAddress: true,
+    options: MOVE_OPTIONS,
+    run: (context) => startMigration(context, requestOf(context.request, 'here')),
+  },
+  back: {
+    takesAddress: true,
+    options: [...MOVE_OPTIONS, 'dry-run'],
+    run: (context) =>
+      flagOption(context.request, 'dry-run')
+        ? plan(context, 'there')
+        : startMigration(context, requestOf(context.request, 'there')),
+  },
+  status: { takesAddress: false, options: [], run: migrationStatus },
+  verify: { takesAddress: false, options: [], run: verifyMigration },
+  finish: {
+    takesAddress: false,
+    options: ['force'],
+    run: (context) => finishMigration(context, flagOption(context.request, 'force')),
+  },
+}
+
+/** With a definitions file in place of an address. ctl reads the file and sends its text as an option. */
+const FILE_STEPS: Readonly<Record<string, Step>> = {
+  plan: { takesAddress: false, options: ['definitions'], run: (context) => takeFile(context, true) },
+  start: { takesAddress: false, options: ['definitions'], run: (context) => takeFile(context, false) },
+}
 
 async function migrate(context: AppContext): Promise<ControlReply> {
-  const [step = '', address] = context.request.arguments
-  const run = Object.hasOwn(STEPS, step) ? STEPS[step] : undefined
-  if (run === undefined) return badArgument(`the step is one of ${Object.keys(STEPS).join(', ')}`)
-  if (address !== undefined && !WITH_ADDRESS.includes(step)) return usage('too many arguments.')
+  const { request } = context
+  const [name = '', ...rest] = request.arguments
+  const isFile = request.options['definitions'] !== undefined
+  const steps = isFile ? FILE_STEPS : STEPS
+  const step = Object.hasOwn(steps, name) ? steps[name] : undefined
+  if (step === undefined) return badArgument(`the step must be one of ${Object.keys(steps).join(', ')}`)
+  if (rest.length > (step.takesAddress ? 1 : 0)) return usage('too many arguments.')
+  const stray = Object.keys(request.options).find((option) => ![...GENERAL_OPTIONS, ...step.options].includes(option))
+  if (stray !== undefined) return usage(`--${stray} cannot be used with migrate ${name}${isFile ? ' and a file' : ''}.`)
+  if (!isFile && vhostOption(request) !== '/')
+    return usage('--vhost applies to a definitions file only: a migration covers all virtual hosts.')
   await context.app.barrier() // Best effort.
-  const outcome = await run(context)
+  const outcome = await step.run(context)
   return outcome.ok ? done(outcome.value) : refused(outcome.error)
 }
 
-/** The file is ctl's. */
+async function plan(context: AppContext, goal: Side): Promise<Outcome> {
+  const prepared = await prepareMigration(context, requestOf(context.request, goal))
+  if (!prepared.ok) return prepared
+  return { ok: true, value: { plan: prepared.value.plan, ...(goal === 'there' ? { goal } : {}) } }
+}
+
 async function takeFile(context: AppContext, isDryRun: boolean): Promise<Outcome> {
   const document = JSON.parse(textOption(context.request, 'definitions') ?? '') as Json // Written by ctl.
   if (!isJsonObject(document)) return { ok: false, error: 'Failed to deserialise input (format: JSON)' }
   return takeDefinitions(context, document, { vhost: vhostOption(context.request), isDryRun })
 }
 
-function addressesOf(request: ControlRequest): Parameters<typeof prepareMigration>[1] {
+function requestOf(request: ControlRequest, goal: Side): MigrationRequest {
   const amqp = textOption(request, 'amqp')?.split(',') ?? []
-  return { api: request.arguments[1], amqp: amqp.map((one) => one.trim()).filter((one) => one !== '') }
+  return {
+    api: request.arguments[1],
+    amqp: amqp.map((one) => one.trim()).filter((one) => one !== ''),
+    goal,
+    exclude: textOption(request, 'exclude'),
+    include: textOption(request, 'include'),
+    restartsTtl: flagOption(request, 'restart-ttl'),
+  }
 }

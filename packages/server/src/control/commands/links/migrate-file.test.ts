@@ -69,7 +69,6 @@ test('of RabbitMQ 4 queues keep their type, streams are left out, and what has n
         obstacles: [],
         differences: [
           { kind: 'queue', name: 'log', isLeftOut: true },
-          { kind: 'policy', name: 'limit', means: expect.stringContaining('delivery-limit: -1 is no value') },
           { kind: 'limit', vhost: '/', means: expect.stringContaining('20 deliveries') },
         ],
       },

@@ -55,10 +55,10 @@ test('a queue that has gone is not said to stay, although the answer was lost', 
 })
 
 test.each([
-  [204, 'it was deleted, and is still there'],
-  [400, 'it refuses with 400: not empty'],
+  [204, 'RabbitMQ reported it as deleted, but still lists it'],
+  [400, 'request failed with status 400: not empty'],
 ])('a queue that stays is named once, with the reason, after answers of %i', async (status, reason) => {
   const outcome = await finish((response) => response.writeHead(status).end('not empty'))
-  const warning = new RegExp(`^queue "migrate-unrouted" in vhost "/" stays there: .*${reason}$`)
+  const warning = new RegExp(`^queue "migrate-unrouted" in vhost "/" remains on RabbitMQ: .*${reason}$`)
   expect(outcome).toEqual({ warnings: [expect.stringMatching(warning)], left: [QUEUE] })
 })
