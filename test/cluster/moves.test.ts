@@ -201,6 +201,14 @@ test('scheduled messages are listed with their due time, and cancelled, by the n
     .map((row) => row.split('\t'))
   expect(rows.map(([state, payload]) => `${state} ${payload}`)).toEqual(['scheduled ann', 'scheduled cid'])
   expect(Math.abs(Date.parse(rows[0]?.[2] ?? '') - dueMs)).toBeLessThan(60_000)
+  const path = '/exchanges/%2F/later/scheduled'
+  expect((await cluster.ask(2, `${path}/cancel`, 'POST', {})).status).toBe(400)
+  const { value: job } = await cluster.ask(2, `${path}/cancel`, 'POST', {
+    select: { first: 1, found: { contains: 'cid' } },
+  })
+  await ended(job as Record<string, unknown>)
+  expect((await cluster.ask(2, path)).value).toMatchObject({ items: [{ payload: 'ann', state: 'scheduled' }] })
+  expect((await cluster.ask(2, '/exchanges/%2F/amq.fanout/scheduled')).status).toBe(400)
 })
 
 test('moves that make no sense, or are not allowed, are refused', async () => {
@@ -219,6 +227,20 @@ test('moves that make no sense, or are not allowed, are refused', async () => {
   expect(await refusal({ select: { found: { contain: 'x' } }, to: { queue: 'slowly2' } })).toBe(400)
   expect(await refusal({ select: {}, to: { queue: 'slowly2' } })).toBe(400)
   expect(await refusal({ select: 'all', to: { nowhere: true }, copy: true })).toBe(400)
+  const deletion = { select: 'all', to: { nowhere: true } }
+  for (const order of [
+    { ...deletion, 'dry-run': true },
+    { ...deletion, dry_run: 'true' },
+    { ...deletion, select: { all: true, found: { contains: 'x' } } },
+    { ...deletion, select: { found: { routing_key: 'slow2', header: { customer: 'bob' } } } },
+    { ...deletion, select: { found: { routing_key: 'slow2', contains: '' } } },
+    { ...deletion, select: { found: { headers: { customer: null } } } },
+    { ...deletion, to: { nowhere: true, queue: 'slowly2' } },
+    { ...deletion, to: { queue: 'slowly2', routing_key: 'key' } },
+    { ...deletion, to: { exchange: 'amq.fanout', routing_key: 'k'.repeat(256) } },
+  ]) {
+    expect(await refusal(order), JSON.stringify(order)).toBe(400)
+  }
   await cluster.ask(1, '/users/reader', 'PUT', { password: 'reader', tags: 'management' })
   await cluster.ask(1, '/permissions/%2F/reader', 'PUT', { configure: '', write: '', read: '^other' })
   expect(await refusal({ select: 'all', to: { queue: 'slowly2' } }, 'reader')).toBe(401)

@@ -1,16 +1,40 @@
 /** Looks into queues: messages stay where they are, as they are. What takes them is in message-routes.ts. */
 import { Readable } from 'node:stream'
+import type { QueueRecord } from '@warren/model'
 import { lookAtMessage, lookAtMessages, MESSAGES_MAX, messageBodyPart } from '@warren/operations'
+import { z } from 'zod'
 import { demandAccess, has } from '../../access/visitor.ts'
 import { type Answer, json } from '../../http/answer.ts'
-import { type Call, endpoint, parameter, type Resources } from '../../http/call.ts'
+import { type Call, parameter, type Resources } from '../../http/call.ts'
 import { badRequest, notFound, unavailable } from '../../http/refusal.ts'
+import { QUERY_NUMBER, QUERY_TEXT, type QueryShape, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
 import { unpackedBody } from './unpacked-body.ts'
 
+const PAYLOAD_QUERY: QueryShape = { truncate: QUERY_NUMBER, encoding: z.enum(['auto', 'base64']) }
+export const MESSAGES_QUERY: QueryShape = {
+  ...PAYLOAD_QUERY,
+  from: QUERY_TEXT,
+  order: QUERY_TEXT,
+  count: QUERY_TEXT,
+  contains: QUERY_TEXT,
+  routing_key: QUERY_TEXT,
+  'header.*': QUERY_TEXT,
+}
+
 export const LOOK_ROUTES: Resources = {
-  '/queues/:vhost/:name/messages': { GET: endpoint('management', showMessages) },
-  '/queues/:vhost/:name/messages/:index': { GET: endpoint('management', showMessage) },
+  '/queues/:vhost/:name/messages': {
+    GET: strictEndpoint('management', { query: MESSAGES_QUERY }, async (call) =>
+      messagesPage(call, await readableQueue(call)),
+    ),
+  },
+  '/queues/:vhost/:name/messages/:index': {
+    GET: strictEndpoint(
+      'management',
+      { query: { ...PAYLOAD_QUERY, raw: QUERY_TEXT, unpack: QUERY_TEXT } },
+      showMessage,
+    ),
+  },
 }
 
 const COUNT_DEFAULT = 50
@@ -20,13 +44,12 @@ const LIST_BYTES = 1_000
 const WHOLE_BYTES_MAX = 1024 ** 2
 const HEADER = 'header.'
 
-async function showMessages(call: Call): Promise<Answer> {
-  const record = await readableQueue(call)
+export async function messagesPage(call: Call, record: QueueRecord): Promise<Answer> {
   const { query } = call
   const count = numberOf(query, 'count') ?? COUNT_DEFAULT
-  if (count < 1 || count > MESSAGES_MAX) throw badRequest(`count has to be from 1 to ${MESSAGES_MAX}`)
+  if (count < 1 || count > MESSAGES_MAX) throw badRequest(`count must be from 1 to ${MESSAGES_MAX}`)
   const order = query.get('order') ?? 'asc'
-  if (order !== 'asc' && order !== 'desc') throw badRequest('order has to be asc or desc')
+  if (order !== 'asc' && order !== 'desc') throw badRequest('order must be asc or desc')
   const [contains, routingKey] = [query.get('contains') ?? '', query.get('routing_key')]
   const headers = [...query].flatMap(([name, value]) =>
     name.startsWith(HEADER) ? [[name.slice(HEADER.length), value]] : [],
@@ -99,7 +122,7 @@ function startOf(query: URLSearchParams): { readonly from?: number; readonly fro
   if (from === '') return {}
   if (/^\d{1,15}$/.test(from)) return { from: Number(from) }
   const fromMs = Date.parse(from)
-  if (Number.isNaN(fromMs)) throw badRequest('from has to be the index of a message, or a time')
+  if (Number.isNaN(fromMs)) throw badRequest('from must be a message index or an ISO 8601 time')
   return { fromMs }
 }
 

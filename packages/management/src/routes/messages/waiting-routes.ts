@@ -1,19 +1,28 @@
-/** Messages that nobody is handed now: what queues have dropped and keep, and what came back and rests. */
-import { endPauses, listRetained, restoreRetained } from '@warren/operations'
+/** Messages that are not available to consumers: retained dropped messages, scheduled messages and retry delays. */
+import type { QueueRecord } from '@warren/model'
+import { endPauses, listRetained, moveMessages, restoreRetained, scheduleQueue } from '@warren/operations'
 import { demandAccess } from '../../access/visitor.ts'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, json } from '../../http/answer.ts'
-import { type Call, endpoint, type Resources } from '../../http/call.ts'
-import { missing, unavailable } from '../../http/refusal.ts'
-import { queuesOf } from '../queue-lookup.ts'
-import { readableQueue } from './look-routes.ts'
-import { moveRefused, paceOf, selectionOf } from './move-routes.ts'
+import type { Call, Resources } from '../../http/call.ts'
+import { badRequest, missing, unavailable } from '../../http/refusal.ts'
+import { PAGE_QUERY, strictEndpoint } from '../../http/strict-endpoint.ts'
+import { exchangeOf, queuesOf } from '../queue-lookup.ts'
+import { MESSAGES_QUERY, messagesPage, readableQueue } from './look-routes.ts'
+import { JOB_BODY, type JobBody, jobOptions, RESTORE_BODY } from './move-input.ts'
+import { moveRefused } from './move-routes.ts'
 
 export const WAITING_ROUTES: Resources = {
-  '/dropped': { GET: endpoint('management', list) },
-  '/dropped/:vhost': { GET: endpoint('management', list) },
-  '/queues/:vhost/:name/dropped/restore': { POST: endpoint('management', restore) },
-  '/queues/:vhost/:name/pauses': { DELETE: endpoint('management', endAllPauses) },
+  '/dropped': { GET: strictEndpoint('management', { query: PAGE_QUERY }, list) },
+  '/dropped/:vhost': { GET: strictEndpoint('management', { query: PAGE_QUERY }, list) },
+  '/queues/:vhost/:name/dropped/restore': { POST: strictEndpoint('management', { body: RESTORE_BODY }, restore) },
+  '/queues/:vhost/:name/pauses': { DELETE: strictEndpoint('management', {}, endAllPauses) },
+  '/exchanges/:vhost/:name/scheduled': {
+    GET: strictEndpoint('management', { query: MESSAGES_QUERY }, async (call) =>
+      messagesPage(call, await readableSchedule(call)),
+    ),
+  },
+  '/exchanges/:vhost/:name/scheduled/cancel': { POST: strictEndpoint('management', { body: JOB_BODY }, cancel) },
 }
 
 async function list(call: Call): Promise<Answer> {
@@ -21,21 +30,35 @@ async function list(call: Call): Promise<Answer> {
   return selected([...rows], call.query)
 }
 
-async function restore(call: Call): Promise<Answer> {
+async function restore(call: Call, body: JobBody): Promise<Answer> {
   const record = await readableQueue(call)
   await demandAccess(call.app, call.visitor, record, 'write')
-  const body = call.body()
   const { name: user, rights } = call.visitor.user
-  const outcome = await restoreRetained(call, record, {
-    ...{ select: selectionOf(body['select'] ?? 'all'), user, isLimited: rights === undefined, isCopy: false },
-    ...paceOf(body),
-  })
+  const order = { ...jobOptions(body), user, isLimited: rights === undefined, isCopy: false }
+  const outcome = await restoreRetained(call, record, order)
   if (outcome.ok) return json(outcome.value)
-  throw outcome.error.kind === 'nothingKept' ? missing('nothing is kept of that queue') : moveRefused(outcome.error)
+  if (outcome.error.kind === 'nothingKept') throw missing(`queue '${record.name}' has no retained dropped messages`)
+  throw moveRefused(outcome.error)
 }
 
 async function endAllPauses(call: Call): Promise<Answer> {
   const ended = await endPauses(call, await readableQueue(call))
   if (!ended.ok) throw unavailable(ended.error.text)
   return json({ messages: ended.value })
+}
+
+async function cancel(call: Call, body: JobBody): Promise<Answer> {
+  const order = { ...jobOptions(body), user: call.visitor.user.name, isLimited: false, isCopy: false }
+  const outcome = await moveMessages(call, await readableSchedule(call), { ...order, to: { kind: 'nowhere' } })
+  if (!outcome.ok) throw moveRefused(outcome.error)
+  return json(outcome.value)
+}
+
+/** Listing and cancelling need the read permission on the exchange, as getting and purging do on a queue. */
+async function readableSchedule(call: Call): Promise<QueueRecord> {
+  const exchange = exchangeOf(call)
+  await demandAccess(call.app, call.visitor, { vhost: exchange.vhost, kind: 'exchange', name: exchange.name }, 'read')
+  const queue = scheduleQueue(call.app.metadata, exchange)
+  if (!queue.ok) throw badRequest(queue.error)
+  return queue.value
 }

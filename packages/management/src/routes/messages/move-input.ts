@@ -1,0 +1,81 @@
+/** The request bodies of the routes that move or delete messages. An unknown or contradictory field is refused. */
+import { type MessageFilter, type MoveDestination, type MoveOrder, parseSelection } from '@warren/operations'
+import { z } from 'zod'
+import { badRequest } from '../../http/refusal.ts'
+import { FREE_OBJECT } from '../../http/strict-endpoint.ts'
+import { exchangeName } from '../queue-lookup.ts'
+
+/** `"all"` is short for `{"all":true}`, and `"origin"` for `{"origin":true}`. */
+function withShorthand<Schema extends z.ZodType>(word: string, schema: Schema) {
+  return z.preprocess((value) => (value === word ? { [word]: true } : value), schema)
+}
+
+const FILTER = z.strictObject({
+  contains: z.string().optional(),
+  routing_key: z.string().optional(),
+  headers: FREE_OBJECT.optional(),
+})
+const SELECT = withShorthand(
+  'all',
+  z.strictObject({
+    all: z.literal(true).optional(),
+    first: z.number().optional(),
+    indexes: z.array(z.number()).optional(),
+    found: FILTER.optional(),
+  }),
+)
+const TO = withShorthand(
+  'origin',
+  z.strictObject({
+    queue: z.string().optional(),
+    exchange: z.string().optional(),
+    routing_key: z.string().optional(),
+    origin: z.literal(true).optional(),
+    nowhere: z.literal(true).optional(),
+  }),
+)
+
+export const JOB_BODY = z.strictObject({
+  select: SELECT,
+  rate: z.number().positive().nullish(),
+  dry_run: z.boolean().optional(),
+})
+export const RESTORE_BODY = JOB_BODY.extend({ select: SELECT.default({ all: true }) })
+export const MOVE_BODY = JOB_BODY.extend({ to: TO, copy: z.boolean().optional() })
+
+export type JobBody = z.infer<typeof JOB_BODY>
+export type MoveBody = z.infer<typeof MOVE_BODY>
+
+/** Throws HttpRefusal, like the other functions of this file. */
+export function jobOptions(body: JobBody): Pick<MoveOrder, 'select' | 'rate' | 'isDryRun'> {
+  const { found, ...criteria } = body.select
+  const select = parseSelection({ ...criteria, filter: found && filterOf(found) })
+  if (!select.ok) throw badRequest(`invalid field "select": ${select.error}`)
+  const { rate } = body
+  return { select: select.value, isDryRun: body.dry_run === true, ...(typeof rate === 'number' ? { rate } : {}) }
+}
+
+function filterOf({ contains, routing_key: routingKey, headers }: z.infer<typeof FILTER>): MessageFilter {
+  const texts = Object.entries(headers ?? {}).map(([name, value]) => {
+    if (typeof value !== 'object') return [name, String(value)]
+    throw badRequest('invalid field "select.found.headers": each value must be a string, a number or a boolean')
+  })
+  return {
+    ...(contains === undefined ? {} : { contains }),
+    ...(routingKey === undefined ? {} : { routingKey }),
+    ...(headers === undefined ? {} : { headers: Object.fromEntries(texts) }),
+  }
+}
+
+export function destinationOf(to: MoveBody['to']): MoveDestination {
+  const { queue, exchange, origin, nowhere, routing_key: routingKey } = to
+  if ([queue, exchange, origin, nowhere].filter((value) => value !== undefined).length !== 1) {
+    throw badRequest('"to" must contain exactly one of: queue, exchange, origin, nowhere')
+  }
+  if (exchange !== undefined) {
+    return { kind: 'exchange', name: exchangeName(exchange), ...(routingKey === undefined ? {} : { routingKey }) }
+  }
+  if (routingKey !== undefined) throw badRequest('"to.routing_key" requires "to.exchange"')
+  if (queue !== undefined) return { kind: 'queue', name: queue }
+  return { kind: origin === true ? 'origin' : 'nowhere' }
+}
