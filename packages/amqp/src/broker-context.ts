@@ -22,6 +22,7 @@ import type { BrokerCounters } from './broker-counters.ts'
 import type { DirectReplies } from './channel/delivering/direct-replies.ts'
 import type { Alarms } from './connection/flow/alarms.ts'
 import type { OutboxPool } from './connection/flow/outbox-pool.ts'
+import type { EventExchange } from './events/event-exchange.ts'
 import type { ExchangeCounts } from './exchange-counts.ts'
 import type { Firehose } from './firehose/firehose.ts'
 
@@ -49,6 +50,7 @@ export interface BrokerContext {
   readonly doorkeeper: Doorkeeper
   readonly meters: PublishMeters
   readonly firehose: Firehose
+  readonly events: EventExchange
   /** Undefined: nobody takes spans. */
   readonly tracer: Tracer | undefined
   readonly outboxPool: OutboxPool

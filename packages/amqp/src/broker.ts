@@ -47,6 +47,7 @@ import { type AlarmKind, Alarms } from './connection/flow/alarms.ts'
 import { OutboxPool } from './connection/flow/outbox-pool.ts'
 import { Patrol } from './connection/patrol.ts'
 import type { Transport } from './connection/transport.ts'
+import { EventExchange } from './events/event-exchange.ts'
 import { ExchangeCounts } from './exchange-counts.ts'
 import { Firehose } from './firehose/firehose.ts'
 
@@ -133,14 +134,10 @@ export class Broker {
       turn: this.turn,
       authenticator,
       failedLogins: new FailedLogins(),
-      noteLogin: options.noteLogin,
+      ...notifiers(options, this.directory),
       logins: options.backends && new LoginDesk(authenticator, metadata, options.backends),
       doorkeeper: new Doorkeeper({ nodeId, metadata, limits, timers }),
       meters: new PublishMeters({ nodeId, metadata, limits, clock, timers }),
-      firehose: new Firehose({
-        ...{ metadata, timers, directory: this.directory, dispatcher: this.directory.dispatcher },
-        ...{ nodeName: options.nodeName, log: options.log.scope('channel') },
-      }),
       tracer,
       outboxPool: new OutboxPool(),
       alarms: new Alarms(),
@@ -163,7 +160,10 @@ export class Broker {
   /** Subscribes to metadata changes; returns the function that unsubscribes. */
   #follow(metadata: MetadataAccess, nodeId: NodeId): () => void {
     metadata.metadata.router.setLocalNode(nodeId)
-    const stopRestores = metadata.onRestored(({ router }) => router.setLocalNode(nodeId))
+    const stopRestores = metadata.onRestored(({ router }) => {
+      router.setLocalNode(nodeId)
+      this.#context.events.readVhosts()
+    })
     const stopEvents = metadata.onEvents((events) => {
       for (let i = 0; i < events.length; i += 1) this.#onEvent(events[i] as MetadataEvent) // Within bounds.
     })
@@ -310,6 +310,7 @@ export class Broker {
     const before = alarms.reason
     alarms.set(kind, isRaised)
     if (alarms.reason === before) return
+    this.#context.events.alarm(kind, isRaised)
     log.warn('resource alarms changed', { alarms: alarms.reason ?? 'none' })
     if (alarms.reason !== undefined) return
     for (const connection of this.#connections.values()) connection.session?.alarmsEnded()
@@ -351,11 +352,13 @@ export class Broker {
   #forget(connection: Connection): void {
     if (!this.#connections.delete(connection.serial)) return
     this.counters.connectionClosed(connection.facts())
+    if (connection.session !== undefined) this.#context.events.connection('closed', connection)
     if (this.#connections.size === 0) this.#allGone?.()
   }
 
   #onEvent(event: MetadataEvent): void {
     if (this.#state === 'stopped') return
+    this.#context.events.metadataChanged(event)
     if (event.kind === 'exchangeDeleted') {
       this.#context.exchangeCounts.forget(event.exchange.vhost, event.exchange.name)
     } else if (event.kind === 'vhostDeleted') {
@@ -384,5 +387,22 @@ export class Broker {
       caches.set(key, cache)
     }
     return cache
+  }
+}
+
+/** The parts that report what happens in the broker: the firehose tracer, the event exchange and the login record. */
+function notifiers(
+  options: BrokerOptions,
+  directory: QueueDirectory,
+): Pick<BrokerContext, 'firehose' | 'events' | 'noteLogin'> {
+  const dependencies = { ...options, directory, dispatcher: directory.dispatcher, log: options.log.scope('channel') }
+  const events = new EventExchange(dependencies)
+  return {
+    firehose: new Firehose(dependencies),
+    events,
+    noteLogin: (fact) => {
+      options.noteLogin?.(fact)
+      events.login(fact)
+    },
   }
 }

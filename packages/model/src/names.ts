@@ -15,3 +15,8 @@ export function stripLineBreaks(name: string): string {
 export function isReservedName(name: string): boolean {
   return name.startsWith(RESERVED_PREFIX)
 }
+
+/** Receives broker events while it is enabled. */
+export const EVENT_EXCHANGE = 'amq.rabbitmq.event' as ExchangeName
+/** The component and the name of the parameter that enables the event exchange in a vhost. */
+export const EVENT_EXCHANGE_PARAMETER = 'event-exchange'

@@ -7,7 +7,7 @@ import { nodeChannelLimitReached } from '../errors/limit-errors.ts'
 import { whenAll } from '../when-all.ts'
 import type { Handshake } from './handshake/handshake.ts'
 
-type ChannelSurroundings = Pick<BrokerContext, 'config' | 'counters' | 'doorkeeper' | 'metadata' | 'nodeId'>
+type ChannelSurroundings = Pick<BrokerContext, 'config' | 'counters' | 'doorkeeper' | 'events' | 'metadata' | 'nodeId'>
 
 export class Channels {
   readonly #byNumber = new Map<number, Channel>()
@@ -58,11 +58,12 @@ export class Channels {
     this.#byNumber.set(channel.number, channel)
     this.#stays.set(channel.number, stay)
     this.#broker.counters.channelsOpened += 1
+    this.#broker.events.channel('created', channel)
   }
 
   remove(number: number): void {
     const channel = this.#byNumber.get(number)
-    if (channel !== undefined) this.#broker.counters.channelClosed(channel)
+    if (channel !== undefined) this.#closed(channel)
     this.#byNumber.delete(number)
     this.#stays.get(number)?.leave()
     this.#stays.delete(number)
@@ -76,11 +77,16 @@ export class Channels {
   /** Ends all of them; `done` is called when their queues know. */
   terminate(done: () => void): void {
     const channels = Array.from(this.#byNumber.values())
-    for (const channel of channels) this.#broker.counters.channelClosed(channel)
+    for (const channel of channels) this.#closed(channel)
     for (const stay of this.#stays.values()) stay.leave()
     this.#byNumber.clear()
     this.#stays.clear()
     this.#last = undefined
     whenAll(channels, (channel, settled) => channel.terminate(settled), done)
+  }
+
+  #closed(channel: Channel): void {
+    this.#broker.counters.channelClosed(channel)
+    this.#broker.events.channel('closed', channel)
   }
 }

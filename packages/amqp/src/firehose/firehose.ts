@@ -2,29 +2,15 @@
  * Copies of what is published and delivered in the vhosts that an operator has traced (RabbitMQ: Firehose Tracer). Off, it costs one look at a
  * field a message. Copies go out once the work at hand is done: a queue may be in the middle of delivering.
  */
-import { type MessageDispatcher, type QueueDirectory, type QueueHandle, takeContent } from '@warren/broker'
-import type { MetadataAccess } from '@warren/cluster'
+import type { QueueHandle } from '@warren/broker'
 import { ByteWriter, contentExchange } from '@warren/codec'
-import { type ExchangeName, type Log, MessageInHand, type Timers, type VhostName } from '@warren/kernel'
-import { type MetadataEvent, type QueueRecord, TRACING } from '@warren/model'
+import type { ExchangeName, VhostName } from '@warren/kernel'
+import { type MetadataEvent, TRACING } from '@warren/model'
+import { DeferredPublisher, type DeferredPublisherOptions } from './deferred-publisher.ts'
 import { TRACE_EXCHANGE, type Traced, type TracedStep, writeTrace } from './trace.ts'
 
-export interface FirehoseOptions {
+export interface FirehoseOptions extends DeferredPublisherOptions {
   readonly nodeName: string
-  readonly metadata: MetadataAccess
-  readonly directory: Pick<QueueDirectory, 'get'>
-  readonly dispatcher: MessageDispatcher
-  readonly timers: Timers
-  readonly log: Log
-}
-
-/** Copies that wait for the end of the turn; more are dropped. */
-const WAITING_BYTES_MAX = 67_108_864
-
-interface Copy {
-  readonly vhost: VhostName
-  readonly routingKey: string
-  readonly content: Buffer
 }
 
 export class Firehose {
@@ -32,13 +18,11 @@ export class Firehose {
   isOn = false
   readonly #options: FirehoseOptions
   readonly #vhosts = new Set<string>()
-  readonly #inHand = new MessageInHand()
-  #waiting: Copy[] = []
-  #waitingBytes = 0
-  #dropped = 0
+  readonly #publisher: DeferredPublisher
 
   constructor(options: FirehoseOptions) {
     this.#options = options
+    this.#publisher = new DeferredPublisher(options, TRACE_EXCHANGE as ExchangeName) // Each vhost has it.
     const { metadata } = options
     this.#read()
     metadata.onEvents((events) => {
@@ -72,41 +56,11 @@ export class Firehose {
   }
 
   #copy(by: Omit<Traced, 'node'>, step: TracedStep, source: Buffer, start: number, end: number): void {
-    if (this.#waitingBytes + end - start > WAITING_BYTES_MAX) {
-      this.#dropped += 1
-      return
-    }
+    if (!this.#publisher.admit(end - start)) return
     const writer = new ByteWriter(end - start + 1_024)
     const routingKey = writeTrace(source, [start, end], { ...by, node: this.#options.nodeName }, step, writer)
     const content = writer.buffer.subarray(0, writer.length)
-    if (this.#waiting.length === 0) this.#options.timers.soon(() => this.#publish())
-    this.#waiting.push({ vhost: by.vhost as VhostName, routingKey, content }) // One of the metadata's.
-    this.#waitingBytes += content.length
-  }
-
-  /** Nobody waits for a confirm, and a queue that is away misses them. */
-  #publish(): void {
-    const waiting = this.#waiting
-    this.#waiting = []
-    this.#waitingBytes = 0
-    const { metadata, directory, dispatcher, log } = this.#options
-    const records: QueueRecord[] = []
-    for (const { vhost, routingKey, content } of waiting) {
-      const { router } = metadata.metadata
-      const exchange = TRACE_EXCHANGE as ExchangeName // Each vhost has it.
-      if (router.routeInternally(vhost, exchange, routingKey, () => [], records) !== 'routed') continue
-      takeContent(this.#inHand, content, 0, content.length)
-      dispatcher.publish(
-        records.map((record) => directory.get(record)),
-        records.length,
-        this.#inHand,
-        undefined,
-        0,
-      )
-      this.#inHand.letGo()
-    }
-    if (this.#dropped > 0) log.warn('traces were dropped: more came in a turn than are kept', { traces: this.#dropped })
-    this.#dropped = 0
+    this.#publisher.publish({ vhost: by.vhost as VhostName, routingKey, content }) // One of the metadata's.
   }
 
   #read(): void {

@@ -6,7 +6,9 @@ import type { QueueName, UserName, VhostName } from '@warren/kernel'
 import type { ClearParameter, SetParameter } from '../command.ts'
 import { change, type Decision, keep, refuse } from '../decision/decision.ts'
 import type { DomainError } from '../domain-error.ts'
+import { EVENT_EXCHANGE_PARAMETER } from '../names.ts'
 import { type MetadataState, parameterKey } from '../state.ts'
+import { addEventExchange, removeEventExchange } from './event-exchange.ts'
 
 /** Of a vhost, under the name `limits`: `max-connections`, `max-queues`. */
 export const VHOST_LIMITS = 'vhost-limits'
@@ -30,13 +32,21 @@ export function decideSetParameter(state: MetadataState, command: SetParameter):
   if (vhost !== '' && !state.vhosts.has(vhost)) return refuse({ kind: 'noSuchVhost', vhost })
   if (component === USER_LIMITS && !state.users.has(name as UserName)) return refuse({ kind: 'noSuchUser', user: name }) // Looked up.
   const known = state.parameters.get(parameterKey(command))
-  return known?.value === value ? keep() : change((target) => target.putParameter({ component, vhost, name, value }))
+  if (known?.value === value) return keep()
+  return change((target) => {
+    target.putParameter({ component, vhost, name, value })
+    if (component === EVENT_EXCHANGE_PARAMETER) addEventExchange(target, vhost as VhostName) // Looked up above.
+  })
 }
 
 /** Changes nothing where there is none. */
 export function decideClearParameter(state: MetadataState, command: ClearParameter): Decision {
   const known = state.parameters.get(parameterKey(command))
-  return known === undefined ? keep() : change((target) => target.removeParameter(known))
+  if (known === undefined) return keep()
+  return change((target) => {
+    target.removeParameter(known)
+    if (known.component === EVENT_EXCHANGE_PARAMETER) removeEventExchange(target, known.vhost as VhostName) // Looked up.
+  })
 }
 
 /** A vhost that may have no more queues. */
