@@ -53,7 +53,7 @@ test.each(['without TLS', 'with TLS'])(
     await until('the others had time to log in', () => open.size === 0)
     await (await connect(cluster.node(1).uri)).close()
     const lines = readFileSync(cluster.node(1).logFile, 'utf8').split('\n')
-    expect(lines.filter((line) => line.includes('too many connections without a login'))).toHaveLength(
+    expect(lines.filter((line) => line.includes('too many unauthenticated connections'))).toHaveLength(
       how === 'with TLS' ? 2 : 1,
     )
   },

@@ -87,27 +87,23 @@ const refusals = (): readonly string[] =>
     .filter((line) => line.includes('TLS handshake failed'))
 
 const STRANGERS: readonly (readonly [string, RegExp, () => ConnectionOptions])[] = [
-  ['shows no certificate', /the client shows no certificate/, () => ({})],
-  ['shows one of another authority', /not of an authority in cacertfile/, () => shown(foreign, 'client')],
+  ['shows no certificate', /the client sent no certificate/, () => ({})],
+  ['shows one of another authority', /not issued by a CA in cacertfile/, () => shown(foreign, 'client')],
   ['shows one that expired', /client's certificate has expired/, () => shown(undefined, 'expired', EXPIRED)],
-  [
-    'has an authority too many between',
-    /1 authorities stand between.*depth allows 0: CN=far/,
-    () => shown(authority, 'far'),
-  ],
+  ['has an authority too many between', /1 intermediate CAs, but depth is 0: CN=far/, () => shown(authority, 'far')],
   [
     'speaks only old versions',
-    /no version of TLS that both speak/,
+    /no TLS version in common/,
     () => ({ minVersion: 'TLSv1', maxVersion: 'TLSv1.1', ciphers: 'ALL@SECLEVEL=0' }),
   ],
   [
     'has no cipher suite in common',
-    /no cipher suite that both have/,
+    /no cipher suite in common/,
     () => ({ maxVersion: 'TLSv1.2', ciphers: 'ECDHE-RSA-AES128-SHA' }),
   ],
   [
     'does not trust the server',
-    /may not trust this certificate|does not trust the authority/,
+    /may not trust the server certificate|does not trust the CA/,
     () => ({ ...shown(authority, 'client'), ca: readFileSync(foreign.file('ca')) }),
   ],
 ]
@@ -120,9 +116,9 @@ test.each(STRANGERS)('a client that %s is turned away, and a line says why', asy
 })
 
 test.each([
-  ['AMQP without TLS', PROTOCOL_HEADER, /does not speak TLS/],
-  ['HTTP', Buffer.from('GET / HTTP/1.1\r\n\r\n'), /speaks HTTP without TLS/],
-  ['half a handshake', Buffer.from('\x16\x03\x01', 'latin1'), /took too long/],
+  ['AMQP without TLS', PROTOCOL_HEADER, /is not using TLS/],
+  ['HTTP', Buffer.from('GET / HTTP/1.1\r\n\r\n'), /sent plain HTTP/],
+  ['half a handshake', Buffer.from('\x16\x03\x01', 'latin1'), /timed out/],
 ])('%s is closed, and a line says what it was', async (_, octets, line) => {
   const before = refusals().length
   const socket = tcpConnect(ports.amqps, '127.0.0.1', () => socket.write(octets))
@@ -174,7 +170,7 @@ test('a renewed certificate is shown from then on, on each port, and nobody is s
   }
   expect(await names()).toEqual(['first', 'first', 'first'])
   copyFileSync(authority.file('ca'), authority.file('server')) // No key in it: the old one stays.
-  await until('it is told', () => log().includes('new certificate does not fit'))
+  await until('it is told', () => log().includes('new certificate files are unusable'))
   expect(await names()).toEqual(['first', 'first', 'first'])
   takeCertificate('second')
   await until('all ports have it', async () => (await names()).every((name) => name === 'second'))

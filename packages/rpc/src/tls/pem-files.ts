@@ -1,57 +1,77 @@
-/** Certificates and keys in files as people have them: with Windows' line ends and byte-order marks, several in one file, in any order. */
+/** Reads certificates and keys from PEM files, which may have CRLF line endings, a byte order mark, or several blocks. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { fail, ok, type Result } from '@warren/kernel'
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g
 const KEY = /-----BEGIN ((?:[A-Z]+ )?PRIVATE KEY)-----[\s\S]*?-----END \1-----/
+const INDENTED = /^[ \t]+-----END /m
+const INDENTED_TEXT = 'the PEM block is indented, as when copied from YAML. Remove the spaces at the start of its lines'
+const DER_SEQUENCE = 0x30
+/** A PKCS#12 file begins with the integer 3 (RFC 7292 §4). Certificates and keys do not. */
+const PKCS12_VERSION = Buffer.from([0x02, 0x01, 0x03])
 
-/** At least one. `what` they are, in words. */
+/** Returns at least one certificate. `what` describes the expected content, for error messages. */
 export function readCertificates(file: string, what: string): Result<readonly X509Certificate[], string> {
   const content = read(file, what)
   if (!content.ok) return content
   const blocks = content.value.match(CERTIFICATE) ?? []
   if (blocks.length === 0) {
     const isKey = content.value.includes('PRIVATE KEY-----')
-    const found = isKey ? 'a private key is in it' : 'no "-----BEGIN CERTIFICATE-----" is in it'
-    return fail(`${file}: ${found}. Right: ${what} in PEM format`)
+    const found = isKey ? 'found a private key but no certificate' : 'found no "-----BEGIN CERTIFICATE-----"'
+    return fail(`${file}: ${found}. Expected ${what} in PEM format`)
   }
   try {
     return ok(blocks.map((block) => new X509Certificate(block)))
   } catch (error) {
-    return fail(`${file}: a certificate in it is damaged: ${reasonOf(error)}. Right: ${what} in PEM format`)
+    if (INDENTED.test(content.value)) return fail(`${file}: ${INDENTED_TEXT}`)
+    return fail(`${file}: a certificate is damaged: ${reasonOf(error)}. Expected ${what} in PEM format`)
   }
 }
 
-/** PKCS#1, PKCS#8 or SEC1; `password` opens an encrypted one. */
+/** PKCS#1, PKCS#8 or SEC1; `password` decrypts an encrypted one. */
 export function readPrivateKey(file: string, password: string | undefined): Result<KeyObject, string> {
   const what = 'the private key of the certificate'
   const content = read(file, what)
   if (!content.ok) return content
-  // Other things may stand before it: certificates, or the parameters of its curve.
+  // Certificates or curve parameters may precede the key.
   const [key] = KEY.exec(content.value) ?? []
-  if (key === undefined) return fail(`${file}: no private key is in it. Right: ${what} in PEM format`)
+  if (key === undefined) return fail(`${file}: found no private key. Expected ${what} in PEM format`)
   const isEncrypted = /-----BEGIN ENCRYPTED PRIVATE KEY-----|^Proc-Type: 4,ENCRYPTED/m.test(key)
   if (isEncrypted && password === undefined) {
-    return fail(`${file}: the key is encrypted. Right: its password too, or a key without one`)
+    return fail(`${file}: the key is encrypted. Configure its password, or use an unencrypted key`)
   }
   try {
     return ok(createPrivateKey({ key, ...(isEncrypted && { passphrase: password ?? '' }) }))
   } catch {
-    // OpenSSL's words for a wrong password speak of padding and decoders; they would only mislead.
-    const wrong = isEncrypted ? 'the password does not open it' : 'the key in it is damaged'
-    return fail(`${file}: ${wrong}. Right: ${what} in PEM format${isEncrypted ? ', and its password' : ''}`)
+    if (INDENTED.test(key)) return fail(`${file}: ${INDENTED_TEXT}`)
+    // OpenSSL reports a wrong password as a padding or decoder error, which would mislead.
+    const wrong = isEncrypted ? 'the password of the key is wrong' : 'the key is damaged'
+    return fail(`${file}: ${wrong}. Expected ${what} in PEM format${isEncrypted ? ', and its password' : ''}`)
   }
 }
 
 function read(file: string, what: string): Result<string, string> {
+  let bytes: Buffer
   try {
-    const bytes = readFileSync(file)
-    // PowerShell writes UTF-16 when output goes to a file.
-    return ok(bytes[0] === 0xff && bytes[1] === 0xfe ? bytes.toString('utf16le') : bytes.toString('utf8'))
+    bytes = readFileSync(file)
   } catch (error) {
-    return fail(`${file}: cannot be read: ${reasonOf(error)}. Right: a file with ${what} in PEM format`)
+    return fail(`${file}: cannot be read: ${reasonOf(error)}. Expected a file with ${what} in PEM format`)
   }
+  // PowerShell writes UTF-16 when output is redirected to a file.
+  const text = bytes[0] === 0xff && bytes[1] === 0xfe ? bytes.toString('utf16le') : bytes.toString('utf8')
+  const format = text.includes('-----BEGIN ') ? undefined : binaryFormat(bytes)
+  return format === undefined ? ok(text) : fail(`${file}: ${format}`)
+}
+
+/** Recognises the binary formats that are often mistaken for PEM, and says how to convert them. */
+function binaryFormat(bytes: Buffer): string | undefined {
+  const [tag, length = 0] = bytes
+  if (tag !== DER_SEQUENCE || !bytes.some((byte) => byte < 0x09)) return undefined
+  const content = bytes.subarray(2 + Math.max(0, length - 0x80))
+  return content.subarray(0, PKCS12_VERSION.length).equals(PKCS12_VERSION)
+    ? 'the file is in PKCS#12 format (.p12, .pfx), not PEM. Convert it with: openssl pkcs12 -in FILE -noenc -out FILE.pem'
+    : 'the file is in DER format, not PEM. Convert it with: openssl x509 -inform DER -in FILE (for a key: openssl pkey)'
 }
 
 function reasonOf(error: unknown): string {

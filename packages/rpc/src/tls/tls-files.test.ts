@@ -34,7 +34,7 @@ test('files that fit have no problems, and tell when they expire', () => {
 test('every file that is missing is named, with what belongs there', () => {
   const [first = '', ...rest] = problems(tlsFiles({ ca: 'no-ca', certificate: 'no-node', key: 'no-key' }))
   expect(first).toMatch(
-    /^no-ca\.pem: cannot be read: ENOENT.*\. Right: a file with certificates of authorities in PEM format$/,
+    /^no-ca\.pem: cannot be read: ENOENT.*\. Expected a file with certificates of authorities in PEM format$/,
   )
   expect(rest).toHaveLength(2)
 })
@@ -42,14 +42,14 @@ test('every file that is missing is named, with what belongs there', () => {
 test('a file with something else in it is told from a damaged one', () => {
   const damaged = readFileSync(pemFile('node'), 'utf8').replace(/\n[A-Za-z0-9+/]{8}/, '\nAAAAAAAA')
   expect(problems({ ...tlsFiles({}), certFile: written('other.pem', 'hello') })).toEqual([
-    'other.pem: no "-----BEGIN CERTIFICATE-----" is in it. Right: this side\'s certificate in PEM format',
+    'other.pem: found no "-----BEGIN CERTIFICATE-----". Expected this side\'s certificate in PEM format',
   ])
   expect(problems({ ...tlsFiles({}), certFile: written('damaged.pem', damaged) })[0]).toMatch(
-    /^damaged\.pem: a certificate in it is damaged: /,
+    /^damaged\.pem: a certificate is damaged: /,
   )
   expect(problems(tlsFiles({ certificate: 'node-key', key: 'node' }))).toEqual([
-    "node-key.pem: a private key is in it. Right: this side's certificate in PEM format",
-    'node.pem: no private key is in it. Right: the private key of the certificate in PEM format',
+    "node-key.pem: found a private key but no certificate. Expected this side's certificate in PEM format",
+    'node.pem: found no private key. Expected the private key of the certificate in PEM format',
   ])
 })
 
@@ -89,10 +89,10 @@ test('an encrypted key needs its password', () => {
   const encrypted = { key: 'node-key-encrypted' }
   expect(problems(tlsFiles({ ...encrypted, password: 'hush' }))).toEqual([])
   expect(problems(tlsFiles(encrypted))).toEqual([
-    'node-key-encrypted.pem: the key is encrypted. Right: its password too, or a key without one',
+    'node-key-encrypted.pem: the key is encrypted. Configure its password, or use an unencrypted key',
   ])
   const wrong = problems(tlsFiles({ ...encrypted, password: 'wrong' }))
   expect(wrong).toEqual([
-    'node-key-encrypted.pem: the password does not open it. Right: the private key of the certificate in PEM format, and its password',
+    'node-key-encrypted.pem: the password of the key is wrong. Expected the private key of the certificate in PEM format, and its password',
   ])
 })

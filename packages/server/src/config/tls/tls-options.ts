@@ -57,7 +57,7 @@ export interface TlsConfig {
   readonly caCertFile: string | undefined
   readonly asksCertificate: boolean
   readonly needsCertificate: boolean
-  /** Authorities between a client's certificate and a trusted one, at most. */
+  /** The maximum number of intermediate CAs in a client's certificate chain. */
   readonly depth: number
   readonly minVersion: TlsVersion
   readonly maxVersion: TlsVersion
@@ -101,14 +101,14 @@ function fileSettings(named: (option: string) => Named) {
     CertFile: optional({
       ...named('certfile'),
       type: file('server'),
-      defaultText: 'none; a port with TLS needs one',
-      text: "The port's certificate (PEM), and those between it and the authority. A new one in that file counts from then on, without a restart.",
+      defaultText: 'none; a TLS listener needs one',
+      text: 'The server certificate and any intermediate certificates (PEM). A changed file is reloaded without a restart.',
     }),
     KeyFile: optional({
       ...named('keyfile'),
       type: file('server-key'),
-      defaultText: 'the file of the certificate',
-      text: 'Private key (PEM) of that certificate.',
+      defaultText: 'the certificate file',
+      text: 'The private key (PEM) of the server certificate.',
     }),
     Password: optional({
       ...named('password'),
@@ -121,7 +121,7 @@ function fileSettings(named: (option: string) => Named) {
       ...named('cacertfile'),
       type: file('ca'),
       defaultText: 'none; verify_peer needs one',
-      text: "Certificates (PEM) of the authorities of clients' certificates. For the HTTP API and the metrics those that the system trusts take its place.",
+      text: 'The CA certificates (PEM) that client certificates are verified against. For the HTTP API and the metrics the default is the CAs of the operating system and of Node.js.',
     }),
   }
 }
@@ -133,61 +133,61 @@ function ruleSettings(named: (option: string) => Named) {
       type: oneOf(VERIFY, 'verify_none'),
       default: 'verifyNone' as const,
       defaultText: '`verify_none`',
-      text: 'With verify_peer clients are asked for a certificate, which then has to be of one of those authorities.',
+      text: 'With verify_peer, clients are asked for a certificate, which must be issued by a trusted CA.',
     }),
     NeedsCertificate: single({
       ...named('fail_if_no_peer_cert'),
       type: BOOLEAN,
       default: false,
-      text: 'With verify_peer: whether a client without a certificate is turned away.',
+      text: 'With verify_peer: whether a client without a certificate is refused.',
     }),
     Depth: single({
       ...named('depth'),
       type: wholeNumber(0, DEPTH_MAX, 1),
       default: DEPTH,
-      text: "Authorities between a client's certificate and a trusted one, at most.",
+      text: "The maximum number of intermediate CAs in a client's certificate chain.",
     }),
     Versions: family({
       ...named('versions'),
       memberName: 'number',
       type: oneOf(VERSIONS, 'TLSv1.2'),
       defaultText: 'tlsv1.3 and tlsv1.2',
-      text: `Versions of TLS that are spoken: \`${named('versions').key}.1 = tlsv1.3\`. Those before 1.2 are passed over with a warning.`,
+      text: `The enabled TLS versions: \`${named('versions').key}.1 = tlsv1.3\`. Versions before 1.2 are ignored with a warning.`,
     }),
     Ciphers: family({
       ...named('ciphers'),
       memberName: 'number',
       type: text('the name of a cipher suite, as `ctl cipher_suites` lists them', 'ECDHE-RSA-AES256-GCM-SHA384'),
-      defaultText: 'those that Node.js prefers',
-      text: 'Cipher suites that are accepted, and no others. One that the node does not have is passed over with a warning.',
+      defaultText: 'the defaults of Node.js',
+      text: 'The enabled cipher suites. An unsupported one is ignored with a warning.',
     }),
     HonorsCipherOrder: single({
       ...named('honor_cipher_order'),
       aliases: [named('honor_ecc_order').key],
       type: BOOLEAN,
       default: true,
-      text: 'Whether the order of that list decides, rather than that of the client.',
+      text: "Whether the server's order of cipher suites takes precedence over the client's.",
     }),
     Revocation: single({
       ...named('crl_check'),
       type: oneOf(REVOCATION, 'all' as never),
       default: 'none' as const,
       defaultText: '`false`',
-      text: "With verify_peer: whether clients are turned away whose certificate its authority has taken back. `true` and `peer` need a list of each authority between the client's certificate and the trusted one.",
+      text: "With verify_peer: whether revoked client certificates are rejected. `true` and `peer` need a revocation list from every CA in the client's chain.",
     }),
     RevocationLists: family({
       ...named('crl_sources'),
       memberName: 'number.path',
       type: text('a file or a directory', '/etc/warren/crl'),
       defaultText: 'none',
-      text: `Where those lists are (PEM): \`${named('crl_sources').key}.1.path = /etc/warren/crl\`. New ones count from then on, without a restart.`,
+      text: `The revocation lists (PEM): \`${named('crl_sources').key}.1.path = /etc/warren/crl\`. Changed files are reloaded without a restart.`,
     }),
     Hosts: family({
       ...named('sni_hosts'),
       memberName: 'host.certfile',
       type: text('a file name', '/etc/warren/other.pem'),
       defaultText: 'none',
-      text: `Certificates for clients that ask for another host (SNI): \`${named('sni_hosts').key}.mq.example.org.certfile = /etc/warren/mq.pem\`, and \`...keyfile\`. RabbitMQ has them in \`advanced.config\`, which counts here, too.`,
+      text: `Certificates for other server names (SNI): \`${named('sni_hosts').key}.mq.example.org.certfile = /etc/warren/mq.pem\`, and \`...keyfile\`. RabbitMQ's form in \`advanced.config\` works too.`,
     }),
   }
 }
@@ -238,11 +238,20 @@ function revocationListsOf(
   const { key } = GROUPS[group]
   const check = values[`${group}Revocation`]
   if (check === 'none' || values[`${group}Verify`] !== 'verifyPeer') return []
-  const given = [...(values[`${group}RevocationLists`] ?? [])].filter(([name]) => name.endsWith('path'))
+  const sources = [...(values[`${group}RevocationLists`] ?? [])]
+  const given = sources.filter(([name]) => name.endsWith('path'))
+  // Ignoring such a source would admit the certificates that only its lists revoke.
+  if (sources.some(([name, value]) => !name.endsWith('path') && value === 'http')) {
+    problems.push(
+      `${key}.crl_sources: fetching revocation lists over HTTP is not supported. Download them to a directory`,
+    )
+  }
   if (given.length === 0 && check === 'all')
     problems.push(`${key}.crl_check needs ${key}.crl_sources.1.path: a file or a directory with revocation lists`)
   if (given.length > 0 && check === 'whereKnown')
-    warnings.push(`${key}.crl_check = best_effort: clients whose authority has no list there are turned away, too`)
+    warnings.push(
+      `${key}.crl_check = best_effort: clients whose CA has no revocation list in crl_sources are also rejected`,
+    )
   return given.map(([, path]) => absolute(path))
 }
 
@@ -261,7 +270,7 @@ function hostsOf(
         keyFile: absolute(given.get(`${host}.keyfile`) ?? file),
       })
     else if (option !== 'keyfile' || !given.has(`${host}.certfile`))
-      problems.push(`${key}.sni_hosts.${name}: Right: ${key}.sni_hosts.HOST.certfile, and .keyfile beside it`)
+      problems.push(`${key}.sni_hosts.${name}: expected ${key}.sni_hosts.HOST.certfile, and optionally .keyfile`)
   }
   return hosts
 }
@@ -273,11 +282,9 @@ function versionsOf(
 ): Pick<TlsConfig, 'minVersion' | 'maxVersion'> {
   const spoken = asked.filter((version) => version !== 'old').toSorted()
   if (asked.length > 0 && spoken.length === 0) {
-    problems.push(`${key}.versions: none of them is spoken here. Right: tlsv1.3, tlsv1.2 or both`)
+    problems.push(`${key}.versions: none of these versions is supported. Right: tlsv1.3, tlsv1.2 or both`)
   } else if (spoken.length < asked.length) {
-    warnings.push(
-      `${key}.versions: versions of TLS before 1.2 are not spoken; clients that know no other are turned away`,
-    )
+    warnings.push(`${key}.versions: TLS versions before 1.2 are not supported; clients that need them cannot connect`)
   }
   return { minVersion: spoken[0] ?? 'TLSv1.2', maxVersion: spoken.at(-1) ?? 'TLSv1.3' }
 }
@@ -292,7 +299,8 @@ function ciphersOf(
   const hasCipher = (name: string): boolean => all.has(name.toLowerCase())
   const known = asked.filter(hasCipher)
   const unknown = asked.filter((name) => !hasCipher(name)).join(', ')
-  if (known.length === 0) problems.push(`${key}.ciphers: none of them is known here: ${unknown}. See ctl cipher_suites`)
-  else if (unknown !== '') warnings.push(`${key}.ciphers: not known here, and passed over: ${unknown}`)
+  if (known.length === 0)
+    problems.push(`${key}.ciphers: none of these cipher suites is supported: ${unknown}. See ctl cipher_suites`)
+  else if (unknown !== '') warnings.push(`${key}.ciphers: unsupported cipher suites ignored: ${unknown}`)
   return known
 }

@@ -17,7 +17,7 @@ export function tlsPortSettings() {
       memberName: 'name',
       type: LISTENER,
       defaultText: 'none',
-      text: 'Ports, with or without addresses, for AMQP clients with TLS: `listeners.ssl.default = 5671`. They need `ssl_options.certfile`. The port without TLS stays open, unless `listeners.tcp = none`.',
+      text: 'The TLS listeners for AMQP clients, as ports or addresses with ports: `listeners.ssl.default = 5671`. They need `ssl_options.certfile`. The plain TCP listener stays open, unless `listeners.tcp = none`.',
     }),
     ...tlsSettings('clientTls'),
     tlsHandshakeMs: single({
@@ -25,38 +25,38 @@ export function tlsPortSettings() {
       type: duration('ms', 100, 600_000, 5_000),
       default: 5_000,
       unit: 'milliseconds',
-      text: 'Time a client has from connecting to the end of the TLS handshake.',
+      text: 'The timeout of the TLS handshake.',
     }),
     httpsPort: optional({
       key: 'management.ssl.port',
       type: PORT,
-      defaultText: 'no port with TLS',
-      text: 'Port of the HTTP API with TLS; RabbitMQ has it on 15671. `management.ssl.certfile` and all other options are as those of `ssl_options`. The port without TLS is then opened only if `management.tcp.port` is named too.',
+      defaultText: 'no TLS listener',
+      text: 'The HTTPS port of the HTTP API, usually 15671. `management.ssl.certfile` and the other options work like those of `ssl_options`. The plain HTTP port is then opened only if `management.tcp.port` is also set.',
     }),
     httpsHost: optional({
       key: 'management.ssl.ip',
       type: HOST,
       defaultText: 'every interface',
-      text: 'Address that it is opened on.',
+      text: 'The address of the HTTPS listener.',
     }),
     isHttpsOnly: single({
       key: 'management.listener.ssl',
       type: BOOLEAN,
       default: false,
-      text: 'The older form: `management.listener.port` has TLS, with the options `management.listener.ssl_opts`.',
+      text: 'The legacy form: `management.listener.port` uses TLS, with the options in `management.listener.ssl_opts`.',
     }),
     ...tlsSettings('https', ['management.listener.ssl_opts']),
     metricsTlsPort: optional({
       key: 'prometheus.ssl.port',
       type: PORT,
-      defaultText: 'no port with TLS',
-      text: 'Port of the metrics with TLS; RabbitMQ has it on 15691. `prometheus.ssl.certfile` and all other options are as those of `ssl_options`. The port without TLS is then opened only if `prometheus.tcp.port` is named too.',
+      defaultText: 'no TLS listener',
+      text: 'The HTTPS port of the Prometheus endpoint, usually 15691. `prometheus.ssl.certfile` and the other options work like those of `ssl_options`. The plain HTTP port is then opened only if `prometheus.tcp.port` is also set.',
     }),
     metricsTlsHost: optional({
       key: 'prometheus.ssl.ip',
       type: HOST,
       defaultText: 'every interface',
-      text: 'Address that it is opened on.',
+      text: 'The address of the HTTPS listener.',
     }),
     ...tlsSettings('metricsTls'),
   }
@@ -90,7 +90,7 @@ export function tlsPortsOf(values: SettingValues, around: Around): TlsPorts {
   const isAsked = values.tlsListeners === undefined && around.fromVariables.clients !== undefined
   const tlsListeners = isAsked ? [{ host: values.amqpHost, port: around.fromVariables.clients ?? AMQPS_PORT }] : named
   if (values.tlsListeners === undefined && !isAsked && values.clientTlsCertFile !== undefined) {
-    around.warnings.push('ssl_options are given, and no port with TLS: listeners.ssl.default = 5671 opens one')
+    around.warnings.push('ssl_options are set, but there is no TLS listener: add listeners.ssl.default = 5671')
   }
   const port = (group: TlsGroup, address: Wished): TlsPort | undefined => {
     if (address.port === undefined) return undefined

@@ -1,3 +1,5 @@
+import { isIP } from 'node:net'
+import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { readProxyHeader } from './proxy-header.ts'
 
@@ -6,6 +8,7 @@ const SIGNATURE = '0d0a0d0a000d0a515549540a'
 test.each([
   ['PROXY TCP4 192.0.2.7 198.51.100.1 56324 5672\r\n', '192.0.2.7:56324 -> 198.51.100.1:5672'],
   ['PROXY TCP6 2001:db8::1 ::1 1 5671\r\n', '2001:db8::1:1 -> ::1:5671'],
+  ['PROXY TCP6 2001:0DB8:0:0:0:0:0:1 ::ffff:192.0.2.7 1 2\r\n', '2001:db8::1:1 -> 192.0.2.7:2'],
   ['PROXY UNKNOWN ffff::1 whatever\r\n', 'itself'],
 ])('a line of version 1: %j', (line, expected) => {
   expect(shown(Buffer.from(`${line}AMQP`))).toBe(`${expected}, ${line.length}`)
@@ -13,10 +16,11 @@ test.each([
 
 test.each([
   ['IPv4', `${SIGNATURE}2111000cc0000207c63364010fa01628`, '192.0.2.7:4000 -> 198.51.100.1:5672, 28'],
+  ['IPv6', `${SIGNATURE}21210024${'0'.repeat(31)}1${'0'.repeat(31)}20fa01628`, '::1:4000 -> ::2:5672, 52'],
   [
-    'IPv6',
-    `${SIGNATURE}21210024${'0'.repeat(31)}1${'0'.repeat(31)}20fa01628`,
-    '0:0:0:0:0:0:0:1:4000 -> 0:0:0:0:0:0:0:2:5672, 52',
+    'an IPv4-mapped address',
+    `${SIGNATURE}21210024${'0'.repeat(20)}ffffc000020720010db8${'0'.repeat(23)}a0fa01628`,
+    '192.0.2.7:4000 -> 2001:db8::a:5672, 52',
   ],
   [
     'more about the client',
@@ -43,11 +47,37 @@ test.each([
   ['a line without an end', `PROXY TCP4 ${'1'.repeat(120)}`],
   ['a line with a wrong port', 'PROXY TCP4 1.1.1.1 2.2.2.2 70000 2\r\n'],
   ['a line of another family', 'PROXY UDP4 1.1.1.1 2.2.2.2 1 2\r\n'],
+  ['a line with a host name', 'PROXY TCP4 localhost 2.2.2.2 1 2\r\n'],
   ['version 3', Buffer.from(`${SIGNATURE}31110000`, 'hex').toString('latin1')],
   ['addresses that are missing', Buffer.from(`${SIGNATURE}21110004c0000207`, 'hex').toString('latin1')],
   ['a header of 60 KB', Buffer.from(`${SIGNATURE}2111f000`, 'hex').toString('latin1')],
 ])('%s is refused at once', (_, octets) => {
   expect(readProxyHeader(Buffer.from(octets, 'latin1'))).toMatchObject({ ok: false })
+})
+
+test('a mutated header is refused, incomplete, or has valid addresses, however it is split', () => {
+  const headers = fc.constantFrom(
+    Buffer.from('PROXY TCP4 192.0.2.7 198.51.100.1 56324 5672\r\nAMQP'),
+    Buffer.from('PROXY TCP6 2001:db8::1 ::ffff:192.0.2.7 1 5671\r\nAMQP'),
+    Buffer.from(`${SIGNATURE}21110010c0000207c63364010fa0162804000100`, 'hex'),
+    Buffer.from(`${SIGNATURE}21210024${'0'.repeat(31)}1${'f'.repeat(32)}0fa01628`, 'hex'),
+  )
+  const byte = fc.oneof(fc.nat(255), fc.constantFrom(...Buffer.from('0f:.% \r\n')))
+  const edits = fc.array(fc.tuple(fc.nat(51), byte), { maxLength: 3 })
+  const outcomes = new Set<boolean | undefined>()
+  const check = fc.property(headers, edits, fc.nat(60), (original, changes, cut) => {
+    const bytes = Buffer.from(original)
+    for (const [at, value] of changes) bytes[at] = value
+    const header = readProxyHeader(bytes)
+    outcomes.add(header?.ok)
+    expect(readProxyHeader(bytes.subarray(0, cut)) ?? header).toEqual(header)
+    if (header?.ok !== true) return
+    const { length, endpoints } = header.value
+    expect(length).toBeLessThanOrEqual(bytes.length)
+    if (endpoints !== undefined) expect(isIP(endpoints.peerHost) * isIP(endpoints.host)).not.toBe(0)
+  })
+  fc.assert(check, { seed: 1, numRuns: 10_000 })
+  expect(outcomes.size).toBe(3)
 })
 
 function shown(octets: Buffer): string {

@@ -1,7 +1,8 @@
 /**
- * The PROXY protocol, versions 1 and 2 (HAProxy: The PROXY protocol, §2): what a load balancer says about its client before the client's own
- * octets. Pure.
+ * The PROXY protocol, versions 1 and 2 (HAProxy: The PROXY protocol, §2): the header in which a load balancer
+ * passes on the address of its client. Pure.
  */
+import { isIP, SocketAddress } from 'node:net'
 import { fail, ok, type Result } from '@warren/kernel'
 
 export interface Endpoints {
@@ -12,41 +13,43 @@ export interface Endpoints {
 }
 
 export interface ProxyHeader {
-  /** Undefined: the load balancer speaks for itself, as when it looks whether the port is open. */
+  /** Undefined if the connection is the load balancer's own, such as a health check. */
   readonly endpoints: Endpoints | undefined
-  /** Of `octets`; the client's own follow. */
+  /** In bytes. The client's data follows. */
   readonly length: number
 }
 
 const SIGNATURE = Buffer.from('\r\n\r\n\0\r\nQUIT\n', 'latin1')
 const HEAD_BYTES = 16
-/** §2.1: a line of version 1 with its end. */
+/** §2.1: the longest version 1 header, including CRLF. */
 const LINE_BYTES_MAX = 107
-/** Version 2 may say more about the client behind the addresses; some hundred octets are usual. */
+/** Version 2 may carry extensions after the addresses, typically a few hundred bytes. */
 const BYTES_MAX = 4_096
-const NO_HEADER = 'no PROXY protocol: the load balancer has to send it (proxy_protocol = true)'
+const NO_HEADER = 'no PROXY protocol header, although proxy_protocol = true: enable it on the load balancer'
 
-/** Undefined: there is more to come. Fails when this is no such header. */
-export function readProxyHeader(octets: Buffer): Result<ProxyHeader, string> | undefined {
-  const isBinary = startsAlike(octets, SIGNATURE)
-  if (!isBinary && !startsAlike(octets, Buffer.from('PROXY '))) return fail(NO_HEADER)
-  return isBinary ? readBinary(octets) : readLine(octets)
+/** Returns undefined while the header is incomplete. */
+export function readProxyHeader(bytes: Buffer): Result<ProxyHeader, string> | undefined {
+  const isBinary = startsAlike(bytes, SIGNATURE)
+  if (!isBinary && !startsAlike(bytes, Buffer.from('PROXY '))) return fail(NO_HEADER)
+  return isBinary ? readBinary(bytes) : readLine(bytes)
 }
 
-function startsAlike(octets: Buffer, expected: Buffer): boolean {
-  const length = Math.min(octets.length, expected.length)
-  return octets.subarray(0, length).equals(expected.subarray(0, length))
+function startsAlike(bytes: Buffer, expected: Buffer): boolean {
+  const length = Math.min(bytes.length, expected.length)
+  return bytes.subarray(0, length).equals(expected.subarray(0, length))
 }
 
-function readLine(octets: Buffer): Result<ProxyHeader, string> | undefined {
-  const end = octets.subarray(0, LINE_BYTES_MAX).indexOf('\r\n')
-  if (end < 0) return octets.length < LINE_BYTES_MAX ? undefined : fail('PROXY protocol: the line does not end')
+function readLine(bytes: Buffer): Result<ProxyHeader, string> | undefined {
+  const end = bytes.subarray(0, LINE_BYTES_MAX).indexOf('\r\n')
+  if (end < 0)
+    return bytes.length < LINE_BYTES_MAX ? undefined : fail('PROXY protocol: the version 1 header is too long')
   const length = end + 2
-  const [, family, peerHost, host, peerPort, port] = octets.toString('latin1', 0, end).split(' ')
+  const [, family, source = '', destination = '', peerPort, port] = bytes.toString('latin1', 0, end).split(' ')
   if (family === 'UNKNOWN') return ok({ endpoints: undefined, length })
-  const isRight = family === 'TCP4' || family === 'TCP6'
-  if (!isRight || peerHost === undefined || host === undefined || !isPort(peerPort) || !isPort(port)) {
-    return fail('PROXY protocol: a line that cannot be read')
+  const [peerHost, host] = [normalAddress(source), normalAddress(destination)]
+  const isTcp = family === 'TCP4' || family === 'TCP6'
+  if (!isTcp || peerHost === undefined || host === undefined || !isPort(peerPort) || !isPort(port)) {
+    return fail('PROXY protocol: malformed version 1 header')
   }
   return ok({ endpoints: { peerHost, peerPort: Number(peerPort), host, port: Number(port) }, length })
 }
@@ -55,27 +58,41 @@ function isPort(text: string | undefined): boolean {
   return text !== undefined && /^\d{1,5}$/.test(text) && Number(text) <= 65_535
 }
 
-function readBinary(octets: Buffer): Result<ProxyHeader, string> | undefined {
-  if (octets.length < HEAD_BYTES) return undefined
-  const length = HEAD_BYTES + octets.readUInt16BE(14)
-  if (length > BYTES_MAX) return fail(`PROXY protocol: a header of more than ${BYTES_MAX} octets`)
-  if (octets.length < length) return undefined
-  const versionAndCommand = octets[12] ?? 0
-  if (versionAndCommand >>> 4 !== 2) return fail('PROXY protocol: neither version 1 nor 2')
-  const family = (octets[13] ?? 0) >>> 4
+function readBinary(bytes: Buffer): Result<ProxyHeader, string> | undefined {
+  if (bytes.length < HEAD_BYTES) return undefined
+  const length = HEAD_BYTES + bytes.readUInt16BE(14)
+  if (length > BYTES_MAX) return fail(`PROXY protocol: the header is larger than ${BYTES_MAX} bytes`)
+  if (bytes.length < length) return undefined
+  const versionAndCommand = bytes[12] ?? 0
+  if (versionAndCommand >>> 4 !== 2) return fail('PROXY protocol: unsupported version')
+  const family = (bytes[13] ?? 0) >>> 4
   const addressBytes = family === 1 ? 4 : family === 2 ? 16 : 0
   const isLocal = (versionAndCommand & 15) === 0
   if (isLocal || addressBytes === 0) return ok({ endpoints: undefined, length })
   const ports = HEAD_BYTES + 2 * addressBytes
-  if (length < ports + 4) return fail('PROXY protocol: a header that is cut short')
-  const address = (at: number) => addressText(octets.subarray(at, at + addressBytes))
+  if (length < ports + 4) return fail('PROXY protocol: the header is too short for its addresses')
+  const address = (at: number) => addressText(bytes.subarray(at, at + addressBytes))
   const [peerHost, host] = [address(HEAD_BYTES), address(HEAD_BYTES + addressBytes)]
-  const endpoints = { peerHost, peerPort: octets.readUInt16BE(ports), host, port: octets.readUInt16BE(ports + 2) }
+  const endpoints = { peerHost, peerPort: bytes.readUInt16BE(ports), host, port: bytes.readUInt16BE(ports + 2) }
   return ok({ endpoints, length })
 }
 
-/** IPv6 with its zeros: `0:0:0:0:0:0:0:1`. */
-function addressText(octets: Buffer): string {
-  if (octets.length === 4) return octets.join('.')
-  return Array.from({ length: 8 }, (_, at) => octets.readUInt16BE(2 * at).toString(16)).join(':')
+function addressText(bytes: Buffer): string {
+  if (bytes.length === 4) return bytes.join('.')
+  return normalIpv6(Array.from({ length: 8 }, (_, at) => bytes.readUInt16BE(2 * at).toString(16)).join(':'))
+}
+
+/** Returns undefined if the text is not an IP address. The protocol has no zone IDs (`%eth0`). */
+function normalAddress(text: string): string | undefined {
+  const version = text.includes('%') ? 0 : isIP(text)
+  if (version === 0) return undefined
+  return version === 4 ? text : normalIpv6(text)
+}
+
+/**
+ * The form that a direct connection from the same client would have (RFC 5952; IPv4 for a mapped address), so that
+ * `loopback_users`, per-address limits and authentication backends see one spelling.
+ */
+function normalIpv6(address: string): string {
+  return new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=\d+\.)/, '')
 }

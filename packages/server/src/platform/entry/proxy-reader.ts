@@ -25,7 +25,7 @@ export function takeProxyHeader(
     refused(reason)
   }
   const ignore = (): void => undefined // 'close' follows.
-  const timer = setTimeout(() => refuse('PROXY protocol: the header did not come in time'), timeoutMs)
+  const timer = setTimeout(() => refuse('PROXY protocol: timed out waiting for the header'), timeoutMs)
   const read = (chunk: Buffer): void => {
     octets = octets.length === 0 ? chunk : Buffer.concat([octets, chunk])
     const header = readProxyHeader(octets)

@@ -139,7 +139,7 @@ export class TcpListener {
 
   #turnAway(accepted: Socket, { peerHost, peerPort }: Endpoints): void {
     accepted.destroy()
-    this.#refusals.warn('connection refused', `${peerHost}:${peerPort}`, 'too many connections without a login')
+    this.#refusals.warn('connection refused', `${peerHost}:${peerPort}`, 'too many unauthenticated connections')
   }
 
   #accept(accepted: Socket, newcomer: Newcomer, rest: Buffer): void {
@@ -214,7 +214,7 @@ export class TcpListener {
       Reflect.set(accepted, '_handle', null) // The new socket owns the handle now.
       return socket
     } catch (error) {
-      this.#reception.log.debug('sockets read with data events', { reason: String(error) })
+      this.#reception.log.debug('shared read buffer unavailable: using data events', { reason: String(error) })
       return accepted
     }
   }

@@ -1,6 +1,7 @@
 /**
- * The certificate of a port with TLS for as long as the process runs. Its files are looked at every few seconds, by name: whoever renews
- * them writes over them, moves new ones there, or turns a symbolic link (Kubernetes). Connections that are open go on.
+ * Holds the certificate of a TLS listener and reloads it when its files change. The files are polled by name, which
+ * also notices a rename or a changed symbolic link (Kubernetes). Open connections are not affected. If the new files
+ * are unusable, the previous certificate and revocation lists stay in use.
  */
 import { statSync } from 'node:fs'
 import type { Log } from '@warren/kernel'
@@ -15,7 +16,7 @@ const EXPIRES_SOON_MS = 30 * DAY_MS
 
 export interface KeeperOptions {
   readonly config: TlsConfig
-  /** What speaks TLS with it, in words. */
+  /** Names the listener in log lines. */
   readonly purpose: string
   readonly log: Log
   readonly lookMs?: number
@@ -31,13 +32,13 @@ export class CertificateKeeper {
   readonly #uses = new Set<Use>()
   readonly #timer: NodeJS.Timeout
   #current: ServerCertificate
-  /** Of the files as they were last judged. */
+  /** The version of the files that was last loaded or reported as unusable. */
   #version: string
-  /** Of files that do not fit together. They may be half written, so it is told only when they stay so. */
+  /** The version of unusable files. They may be half written, so the error is logged only when it is seen twice. */
   #unfit: string | undefined = undefined
   #warnedAtMs = Number.NEGATIVE_INFINITY
 
-  /** Throws with a line for each thing that is wrong with the files. */
+  /** Throws an error with one line per problem in the files. */
   constructor({ config, purpose, log, lookMs = LOOK_MS }: KeeperOptions) {
     this.hosts = new HostCertificates({ config, purpose, log, lookMs })
     this.config = config
@@ -48,20 +49,20 @@ export class CertificateKeeper {
     if (!read.ok) throw new Error(read.error.map((text) => `TLS of the ${purpose}: ${text}`).join('\n'))
     this.#current = read.value
     this.#timer = setInterval(() => this.look(), lookMs).unref()
-    this.#tell('certificate in use')
+    this.#logInUse('certificate in use')
   }
 
   get current(): ServerCertificate {
     return this.#current
   }
 
-  /** `use` is called with each certificate that takes the place of the one before. Returns how to end that. */
+  /** Calls `use` with each renewed certificate. Returns a function that unsubscribes. */
   onRenewed(use: Use): () => void {
     this.#uses.add(use)
     return () => void this.#uses.delete(use)
   }
 
-  /** Takes what is in the files if that has changed. */
+  /** Reloads the files if they have changed. */
   look(): void {
     this.#warnOfEnd()
     const version = versionOf(this.config)
@@ -71,7 +72,7 @@ export class CertificateKeeper {
       if (this.#unfit === version) {
         this.#version = version
         const fields = { port: this.#purpose, reason: read.error.join('; ') }
-        this.#log.error('new certificate does not fit, the one before stays', fields)
+        this.#log.error('new certificate files are unusable: keeping the previous ones', fields)
       }
       this.#unfit = version
       return
@@ -80,7 +81,7 @@ export class CertificateKeeper {
     this.#current = read.value
     this.#warnedAtMs = Number.NEGATIVE_INFINITY
     for (const use of this.#uses) use(read.value)
-    this.#tell('new certificate in use')
+    this.#logInUse('new certificate in use')
   }
 
   close(): void {
@@ -89,14 +90,14 @@ export class CertificateKeeper {
     this.#uses.clear()
   }
 
-  #tell(text: 'certificate in use' | 'new certificate in use'): void {
+  #logInUse(text: 'certificate in use' | 'new certificate in use'): void {
     const { subject, expiresAtMs } = this.#current
     const expires = new Date(expiresAtMs).toISOString()
     this.#log.info(text, { port: this.#purpose, certificate: this.config.certFile, subject, expires })
     this.#warnOfEnd()
   }
 
-  /** Once a day. */
+  /** Warns at most once a day. */
   #warnOfEnd(): void {
     const nowMs = Date.now()
     const { expiresAtMs } = this.#current
@@ -108,11 +109,15 @@ export class CertificateKeeper {
   }
 }
 
-/** Another one for other contents: what a name stands for, its size and when it was written. */
+/** A fingerprint of the files that changes when their contents do. */
 function versionOf({ certFile, keyFile, caCertFile, revocationLists = [] }: TlsConfig): string {
-  const parts = [certFile, keyFile, caCertFile, ...revocationLists.flatMap(filesOf)].map((file) => {
-    const found = file === undefined ? undefined : statSync(file, { throwIfNoEntry: false })
-    return found === undefined ? '' : `${found.dev}:${found.ino}:${found.size}:${found.mtimeMs}:${found.ctimeMs}`
-  })
-  return parts.join(' ')
+  try {
+    const parts = [certFile, keyFile, caCertFile, ...revocationLists.flatMap(filesOf)].map((file) => {
+      const found = file === undefined ? undefined : statSync(file, { throwIfNoEntry: false })
+      return found === undefined ? '' : `${found.dev}:${found.ino}:${found.size}:${found.mtimeMs}:${found.ctimeMs}`
+    })
+    return parts.join(' ')
+  } catch (error) {
+    return String(error) // For example EACCES or ELOOP. Reading the files reports it.
+  }
 }

@@ -1,8 +1,8 @@
-/** Which user a certificate stands for, with the mechanism EXTERNAL. */
+/** Extracts the username from a client certificate, for the EXTERNAL mechanism. */
 import type { X509Certificate } from 'node:crypto'
-import { SocketAddress } from 'node:net'
+import { isIPv6, SocketAddress } from 'node:net'
 import type { CertificateName } from '../../config/login/login-settings.ts'
-import { commonName, distinguishedName } from './distinguished-name.ts'
+import { commonName, distinguishedName, type Name } from './distinguished-name.ts'
 
 const LABELS: Readonly<Record<CertificateName['type'], string>> = {
   dns: 'DNS:',
@@ -11,28 +11,36 @@ const LABELS: Readonly<Record<CertificateName['type'], string>> = {
   uri: 'URI:',
   otherName: 'othername:',
 }
+/** Node prints these in place of a value that it cannot decode. Every such certificate would be the same user. */
+const PLACEHOLDER = /^<(?:unsupported|invalid)[^>]*>$/
 
-/** Undefined when it has no name of that kind. */
+/** Returns undefined if the certificate has no name of that kind. */
 export function certificateUser(
-  certificate: X509Certificate,
+  { subjectAltName = '' }: Pick<X509Certificate, 'subjectAltName'>,
+  subject: Name,
   { from, type, index }: CertificateName,
 ): string | undefined {
-  if (from === 'distinguishedName') return distinguishedName(certificate.subject)
-  if (from === 'commonName') return commonName(certificate.subject)
-  const name = alternativeNames(certificate.subjectAltName ?? '', LABELS[type])[index]
-  const isLongForm = type === 'ip' && name?.includes(':') === true
-  return isLongForm ? new SocketAddress({ address: name, family: 'ipv6' }).address : name
+  if (from === 'distinguishedName') return subject.length === 0 ? undefined : distinguishedName(subject)
+  if (from === 'commonName') return commonName(subject)
+  const name = alternativeNames(subjectAltName, LABELS[type])[index]
+  if (name === undefined || PLACEHOLDER.test(name)) return undefined
+  return type === 'ip' && isIPv6(name) ? new SocketAddress({ address: name, family: 'ipv6' }).address : name
 }
 
-/** Of `DNS:a.example, URI:"urn:x, y"`: what could be taken for the next name is in quotes, as JSON has them. */
-export function alternativeNames(text: string, label: string): readonly string[] {
-  const names = text.match(/[^:,]+:(?:[^",]*"(?:[^"\\]|\\.)*"|[^,]*)/g) ?? []
-  return names
-    .map((name) => name.trim())
+/** Parses `DNS:a.example, URI:"urn:x\u002c y"`. Node writes a value with special characters as a JSON string, commas escaped. */
+function alternativeNames(text: string, label: string): readonly (string | undefined)[] {
+  return text
+    .split(', ')
     .filter((name) => name.startsWith(label))
-    .map((name) => withoutQuotes(name.slice(label.length).replace(/^(?:UPN|<unsupported>)::?/, '')))
+    .map((name) =>
+      unquote(name.slice(label.length))?.replace(/^UPN:/, (prefix) => (label === LABELS.otherName ? '' : prefix)),
+    )
 }
 
-function withoutQuotes(name: string): string {
-  return name.startsWith('"') ? (JSON.parse(name) as string) : name
+function unquote(name: string): string | undefined {
+  try {
+    return name.startsWith('"') ? String(JSON.parse(name)) : name
+  } catch {
+    return undefined
+  }
 }

@@ -1,4 +1,4 @@
-/** Certificates for hosts that clients ask for by name (SNI); whoever asks for none of them is shown the port's own. */
+/** Certificates selected by server name (SNI). A client that names no configured host gets the listener's default. */
 import { createSecureContext, type SecureContext } from 'node:tls'
 import type { KeeperOptions } from './certificate-keeper.ts'
 import { CertificateKeeper } from './certificate-keeper.ts'
@@ -7,7 +7,7 @@ export class HostCertificates {
   readonly #keepers = new Map<string, CertificateKeeper>()
   readonly #contexts = new Map<string, SecureContext>()
 
-  /** Throws with a line for each thing that is wrong with the files. */
+  /** Throws an error with one line per problem in the files. */
   constructor({ config, purpose, ...rest }: KeeperOptions) {
     for (const [host, files] of config.hosts ?? []) {
       const own = { ...config, ...files, hosts: undefined }

@@ -1,28 +1,30 @@
-/** Lists of certificates that their authorities have taken back (CRL): PEM files, or folders of them as `openssl rehash` makes them. */
+/** Reads certificate revocation lists (CRLs) from PEM files, or from directories such as `openssl rehash` creates. */
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { createSecureContext } from 'node:tls'
 import { fail, ok, type Result } from '@warren/kernel'
 
 const LIST = /-----BEGIN X509 CRL-----[\s\S]+?-----END X509 CRL-----/g
 
-/** Fails with a text for the operator when there is none: then nobody could show that its certificate still counts. */
+/** Fails if a path has no list or a damaged one, because every client certificate would then be rejected. */
 export function readRevocationLists(paths: readonly string[]): Result<readonly string[], string> {
   const lists = new Set<string>()
   for (const path of paths) {
     let found: readonly string[]
     try {
       found = filesOf(path).flatMap((file) => readFileSync(file, 'utf8').match(LIST) ?? [])
+      createSecureContext({ crl: [...found] }) // Node has no other way to parse a list.
     } catch (error) {
       return fail(`${path}: ${error instanceof Error ? error.message : String(error)}`)
     }
     if (found.length === 0) return fail(`${path}: no revocation list in PEM format (-----BEGIN X509 CRL-----)`)
-    // Folders have links to their files.
+    // A directory holds both a file and links to it.
     for (const list of found) lists.add(list)
   }
   return ok([...lists])
 }
 
-/** All whose contents count; a path that leads nowhere is itself. */
+/** The files of a directory, or else the path itself. Throws if the path cannot be examined. */
 export function filesOf(path: string): readonly string[] {
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return [path]
   const entries = readdirSync(path).sort()

@@ -72,7 +72,31 @@ test('the chain is put in order, also when parts of it are in the file of the au
 
 test('what does not belong together is named', () => {
   expect(problemsOf(read('server'), read('other-key'))).toEqual([
-    'k.pem: not the key of a certificate in c.pem. Right: the pair of both',
+    'k.pem: the private key does not match any certificate in c.pem',
   ])
   expect(problemsOf(read('server-key'), read('server'), { ca: 'nothing' })).toHaveLength(3)
+})
+
+test('a file in DER or PKCS#12 format, or with indented PEM, is named as such', () => {
+  authority.openssl('x509', '-in', 'server.pem', '-outform', 'DER', '-out', 'der.pem')
+  authority.openssl('pkey', '-in', 'server-key.pem', '-outform', 'DER', '-out', 'der-key.pem')
+  const bundle = ['-in', 'server.pem', '-inkey', 'server-key.pem', '-passout', 'pass:hush', '-out', 'p12.pem']
+  authority.openssl('pkcs12', '-export', ...bundle)
+  for (const name of ['server', 'server-key']) {
+    writeFileSync(authority.file(`indented-${name}`), read(name).replace(/^/gm, '    '))
+  }
+  for (const [cert, key, format] of [
+    ['der', 'der-key', 'DER format'],
+    ['p12', 'p12', 'PKCS#12 format'],
+    ['indented-server', 'indented-server-key', 'indented'],
+  ] as const) {
+    const files = { certFile: authority.file(cert), keyFile: authority.file(key), caCertFile: authority.file(cert) }
+    const error = Array.from({ length: 3 }, () => expect.stringContaining(format))
+    expect(readServerCertificate({ ...config(undefined), ...files })).toEqual({ ok: false, error })
+  }
+})
+
+test('a certificate may have an empty subject', () => {
+  authority.issue('nameless', { subject: '/' })
+  expect(problemsOf(read('nameless'), read('nameless-key'))).toEqual([', 1 shown'])
 })

@@ -1,58 +1,75 @@
-/** What a port with TLS shows to its clients, read from its files and checked at home. */
+/** Reads and validates the certificate, key, CAs and revocation lists of a TLS listener. */
 import type { KeyObject, X509Certificate } from 'node:crypto'
-import type { TlsOptions } from 'node:tls'
+import { createSecureContext, type TlsOptions } from 'node:tls'
 import { fail, ok, type Result } from '@warren/kernel'
 import { readCertificates, readPrivateKey } from '@warren/rpc'
 import type { TlsConfig } from '../../config/tls/tls-options.ts'
 import { readRevocationLists } from './revocation-lists.ts'
+import { systemAuthorities } from './trust.ts'
 
 export interface ServerCertificate {
-  /** For `tls.createServer`, and for `setSecureContext` when it takes the place of an older one. */
+  /** For `tls.createServer`, and for `setSecureContext` after a renewal. */
   readonly options: TlsOptions
   /** `CN=broker.example.org` */
   readonly subject: string
   readonly expiresAtMs: number
 }
 
-/** Fails with every problem, each a sentence that names the file. One that has expired is no problem: clients judge that. */
+/** Fails with one message per problem, each naming its file. An expired certificate is accepted: clients decide on that. */
 export function readServerCertificate(config: TlsConfig): Result<ServerCertificate, readonly string[]> {
-  const given = readCertificates(config.certFile, "the port's certificate")
+  try {
+    const certificate = readFiles(config)
+    // OpenSSL applies further rules, such as a minimum key size, only when it builds a context.
+    if (certificate.ok) createSecureContext(certificate.value.options)
+    return certificate
+  } catch (error) {
+    return fail([`${config.certFile}: rejected by OpenSSL: ${error instanceof Error ? error.message : String(error)}`])
+  }
+}
+
+function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string[]> {
+  const given = readCertificates(config.certFile, 'the server certificate')
   const key = readPrivateKey(config.keyFile, config.password)
-  const authorities =
-    config.caCertFile === undefined ? ok([]) : readCertificates(config.caCertFile, 'certificates of authorities')
+  const authorities = config.caCertFile === undefined ? ok([]) : readCertificates(config.caCertFile, 'CA certificates')
   const revoked = readRevocationLists(config.revocationLists ?? [])
   const problems: string[] = []
   for (const part of [given, key, authorities, revoked]) if (!part.ok) problems.push(part.error)
   if (!given.ok || !key.ok || !authorities.ok || !revoked.ok) return fail(problems)
   const own = ownCertificate(given.value, key.value)
   if (own === undefined) {
-    return fail([`${config.keyFile}: not the key of a certificate in ${config.certFile}. Right: the pair of both`])
+    return fail([`${config.keyFile}: the private key does not match any certificate in ${config.certFile}`])
   }
   const chain = chainOf(own, [...given.value, ...authorities.value])
+  const expiresAtMs = Date.parse(own.validTo)
+  if (Number.isNaN(expiresAtMs)) return fail([`${config.certFile}: the expiry date of the certificate is invalid`])
+  const trustsSystem = config.caCertFile === undefined && config.asksCertificate
   return ok({
     subject: nameLine(own.subject),
-    expiresAtMs: Date.parse(own.validTo),
+    expiresAtMs,
     options: {
       cert: chain.join(''),
       key: key.value.export({ type: 'pkcs8', format: 'pem' }).toString(),
       ...(config.caCertFile === undefined ? {} : { ca: authorities.value.map(String) }),
-      ...{ minVersion: config.minVersion, maxVersion: config.maxVersion, honorCipherOrder: config.honorsCipherOrder },
+      ...(trustsSystem ? { ca: [...systemAuthorities()] } : {}),
+      minVersion: config.minVersion,
+      maxVersion: config.maxVersion,
+      honorCipherOrder: config.honorsCipherOrder,
       ...(revoked.value.length === 0 ? {} : { crl: [...revoked.value] }),
       ...(config.ciphers === undefined ? {} : { ciphers: config.ciphers.join(':') }),
     },
   })
 }
 
-/** `CN=a, O=b` of the lines that Node gives. */
-export function nameLine(name: string): string {
-  return name.trim().replaceAll('\n', ', ')
+/** Joins Node's lines to `CN=a, O=b`. Contrary to its declared type, an empty subject is undefined. */
+export function nameLine(name: string | undefined): string {
+  return (name ?? '').trim().replaceAll('\n', ', ')
 }
 
 function ownCertificate(given: readonly X509Certificate[], key: KeyObject): X509Certificate | undefined {
   return given.find((certificate) => certificate.checkPrivateKey(key))
 }
 
-/** From ours up to, and without, the authority that issued itself: in whatever order and in which of the files they are. */
+/** The chain from `own` up to, but not including, the root CA, regardless of the order in the files. */
 function chainOf(own: X509Certificate, known: readonly X509Certificate[]): readonly X509Certificate[] {
   const chain = [own]
   const rest = new Set(known.filter((certificate) => !isSelfIssued(certificate)))

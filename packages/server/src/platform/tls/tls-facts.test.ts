@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { distinguishedName } from './distinguished-name.ts'
 import { suiteFacts } from './tls-facts.ts'
 
 test.each([
@@ -12,10 +11,4 @@ test.each([
 ])('%s in the words that RabbitMQ has for it', (name, words) => {
   const { keyExchange, cipher, hash } = suiteFacts(name)
   expect(`${keyExchange} ${cipher} ${hash}`).toBe(words)
-})
-
-test('a name has its most particular part first', () => {
-  expect(distinguishedName('C=DE\nO=Example\\, Inc.\nCN=client\nemailAddress=a@b.c\n')).toBe(
-    'EMAILADDRESS=a@b.c,CN=client,O=Example\\, Inc.,C=DE',
-  )
 })

@@ -1,30 +1,31 @@
-/** What operators are shown of a connection's encryption, in the words of RabbitMQ. */
+/** The TLS details of a connection, in RabbitMQ's format. */
+import type { X509Certificate } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
 import type { TlsFacts } from '@warren/broker'
 import type { CertificateName } from '../../config/login/login-settings.ts'
 import { certificateUser } from './certificate-user.ts'
-import { distinguishedName } from './distinguished-name.ts'
+import { certificateNames, distinguishedName } from './distinguished-name.ts'
 
-/** After the handshake. */
 export function tlsFacts(socket: TLSSocket, userName: CertificateName): TlsFacts {
   const certificate = socket.getPeerX509Certificate()
   return Object.freeze({
     protocol: (socket.getProtocol() ?? '').toLowerCase(),
     ...suiteFacts(socket.getCipher().standardName),
-    ...(certificate === undefined
-      ? {}
-      : {
-          peer: Object.freeze({
-            subject: distinguishedName(certificate.subject),
-            issuer: distinguishedName(certificate.issuer),
-            userName: certificateUser(certificate, userName),
-            validity: `${isoTime(certificate.validFrom)} - ${isoTime(certificate.validTo)}`,
-          }),
-        }),
+    ...(certificate === undefined ? {} : { peer: peerFacts(certificate, userName) }),
   })
 }
 
-/** Of `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`; TLS 1.3 leaves the key exchange out. */
+function peerFacts(certificate: X509Certificate, userName: CertificateName): NonNullable<TlsFacts['peer']> {
+  const { subject = [], issuer = [] } = certificateNames(certificate.raw) ?? {}
+  return Object.freeze({
+    subject: distinguishedName(subject),
+    issuer: distinguishedName(issuer),
+    userName: certificateUser(certificate, subject, userName),
+    validity: `${isoTime(certificate.validFrom)} - ${isoTime(certificate.validTo)}`,
+  })
+}
+
+/** Splits a name such as `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`. TLS 1.3 suites name no key exchange. */
 export function suiteFacts(name: string): Pick<TlsFacts, 'keyExchange' | 'cipher' | 'hash'> {
   const [exchange, rest] = name.includes('_WITH_') ? name.slice(4).split('_WITH_') : ['any', name.slice(4)]
   const [, cipher = '', hash = ''] = /^(.*?)(?:_(SHA\d*|MD5))?$/.exec(rest ?? '') ?? []
@@ -37,5 +38,6 @@ export function suiteFacts(name: string): Pick<TlsFacts, 'keyExchange' | 'cipher
 }
 
 function isoTime(text: string): string {
-  return new Date(text).toISOString().replace('.000', '')
+  const time = new Date(text)
+  return Number.isNaN(time.getTime()) ? text : time.toISOString().replace('.000', '')
 }

@@ -4,6 +4,7 @@ import { connect, isIP, type Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import { readPrivateKey } from '@warren/rpc'
 import type { BrokerAddress, ByteStream, StreamOwner, TlsWishes } from '@warren/shovel'
+import { systemAuthorities } from '../../platform/tls/trust.ts'
 
 /** Several times what the kernel hands over at once. */
 const READ_BYTES = 262_144
@@ -72,7 +73,7 @@ function tlsOptions(host: string, wishes: TlsWishes): ConnectionOptions {
   return {
     rejectUnauthorized: verifies,
     ...(typeof name === 'string' ? { servername: name } : {}),
-    ...(caCertFile === undefined ? {} : { ca: readFileSync(caCertFile) }),
+    ca: caCertFile === undefined ? [...systemAuthorities()] : readFileSync(caCertFile),
     ...(certFile === undefined ? {} : { cert: readFileSync(certFile) }),
     ...(key === undefined ? {} : { key: key.value.export({ type: 'pkcs8', format: 'pem' }) }),
   }

@@ -1,0 +1,70 @@
+import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { createServer } from 'node:tls'
+import { SILENT_LOG } from '@warren/kernel'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { Authority } from '../../../../../test/support/tls/authority.ts'
+import { CertificateKeeper } from './certificate-keeper.ts'
+
+const authority = new Authority()
+const [certFile, keyFile, listFile] = [authority.file('server'), authority.file('server-key'), authority.file('list')]
+afterAll(() => authority.remove())
+beforeAll(() => {
+  const config = '[ca]\ndefault_ca = own\n[own]\ndatabase = index\ndefault_md = sha256\ndefault_crl_days = 1\n'
+  writeFileSync(join(authority.folder, 'ca.cnf'), config)
+  writeFileSync(join(authority.folder, 'index'), '')
+})
+
+function writeFiles(subject: string): void {
+  for (const file of [certFile, listFile]) rmSync(file, { force: true })
+  authority.issue('server', { subject })
+  authority.openssl('ca', '-config', 'ca.cnf', '-gencrl', '-cert', 'ca.pem', '-keyfile', 'ca-key.pem', '-out', listFile)
+}
+
+function linkToItself(file: string): void {
+  rmSync(file)
+  symlinkSync(file, file)
+}
+
+const SMALL_KEY = ['-newkey', 'rsa:1024', '-nodes', '-subj', '/CN=weak', '-keyout', keyFile, '-out', certFile]
+
+test.each<[string, () => void, string]>([
+  ['a key that is too small', () => authority.openssl('req', '-x509', ...SMALL_KEY), 'key too small'],
+  [
+    'a damaged revocation list',
+    () => writeFileSync(listFile, readFileSync(listFile, 'utf8').replace(/\n.*/, '')),
+    'list.pem',
+  ],
+  ['a certificate that links to itself', () => linkToItself(certFile), 'ELOOP'],
+  ['a revocation list that links to itself', () => linkToItself(listFile), 'ELOOP'],
+])('after %s the previous certificate stays in use until the files are fixed', (_, damage, reason) => {
+  writeFiles('/CN=first')
+  const errors: unknown[] = []
+  const keeper = new CertificateKeeper({
+    purpose: 'AMQP listener',
+    log: { ...SILENT_LOG, error: (_text, fields) => void errors.push(fields?.['reason']) },
+    config: {
+      certFile,
+      keyFile,
+      password: undefined,
+      caCertFile: authority.file('ca'),
+      asksCertificate: true,
+      needsCertificate: true,
+      depth: 10,
+      minVersion: 'TLSv1.2',
+      maxVersion: 'TLSv1.3',
+      ciphers: undefined,
+      honorsCipherOrder: true,
+      revocationLists: [listFile],
+    },
+  })
+  onTestFinished(() => keeper.close())
+  const server = createServer(keeper.current.options)
+  keeper.onRenewed(({ options }) => server.setSecureContext(options))
+  damage()
+  for (let i = 0; i < 3; i += 1) keeper.look()
+  expect([keeper.current.subject, errors]).toEqual(['CN=first', [expect.stringContaining(reason)]])
+  writeFiles('/CN=second')
+  keeper.look()
+  expect(keeper.current.subject).toBe('CN=second')
+})

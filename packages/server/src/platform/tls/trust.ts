@@ -1,0 +1,20 @@
+/** Trusted CAs and certificate chains, for both incoming and outgoing TLS. */
+import { type DetailedPeerCertificate, getCACertificates } from 'node:tls'
+
+/**
+ * The CAs to trust when no cacertfile is configured. By itself Node trusts only its bundled list and
+ * NODE_EXTRA_CA_CERTS, which leaves out a company CA that was installed in the operating system.
+ */
+export function systemAuthorities(): readonly string[] {
+  return [...new Set([...getCACertificates('system'), ...getCACertificates('default')])]
+}
+
+/** The number of CAs between a peer's certificate and the trusted root: what the `depth` option limits. */
+export function intermediateCount(certificate: DetailedPeerCertificate): number {
+  const seen = new Set<string>()
+  // A root is its own issuer.
+  for (let each = certificate; each !== undefined && !seen.has(each.fingerprint256); each = each.issuerCertificate) {
+    seen.add(each.fingerprint256)
+  }
+  return Math.max(0, seen.size - 2)
+}
