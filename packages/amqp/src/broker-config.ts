@@ -21,6 +21,8 @@ export interface BrokerConfig {
   readonly authMechanisms: readonly AuthMechanism[]
   /** From accept to connection.open-ok. */
   readonly handshakeTimeoutMs: number
+  /** The largest frame before connection.tune-ok. It limits the size of a token that is sent as the password. */
+  readonly initialFrameMax: number
   /** How long a refused client waits for the socket to close: a brake on password guessing. */
   readonly silentCloseDelayMs: number
   /** Longest wait for the client's close-ok. */
@@ -61,6 +63,7 @@ export const DEFAULT_BROKER_CONFIG: BrokerConfig = Object.freeze({
   heartbeatSeconds: 60,
   authMechanisms: Object.freeze(['PLAIN', 'AMQPLAIN'] as const),
   handshakeTimeoutMs: 10_000,
+  initialFrameMax: 8_192,
   silentCloseDelayMs: 3_000,
   closeTimeoutMs: 30_000,
   messageBytesMax: 134_217_728,

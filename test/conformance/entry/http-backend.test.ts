@@ -145,6 +145,6 @@ test('a service that is gone lets nobody in, and the log says so', async () => {
   await (await connect(uri('guest:guest'))).close()
   const log = (): string => readFileSync(cluster.node(1).logFile, 'utf8')
   await until('the log says so', () =>
-    log().includes("user 'dave' - invalid credentials; the HTTP service did not answer"),
+    log().includes("user 'dave' - invalid credentials; the request to the HTTP service failed"),
   )
 })

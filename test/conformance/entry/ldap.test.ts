@@ -88,7 +88,7 @@ describe.runIf(hasSlapd)('slapd', () => {
       await expect(connect(uri(login))).rejects.toThrow('ACCESS_REFUSED')
     }
     await (await connect(uri('guest:guest'))).close()
-    expect(readFileSync(cluster.node(1).logFile, 'utf8')).toContain("user 'ann' - denied by the directory")
+    expect(readFileSync(cluster.node(1).logFile, 'utf8')).toContain("user 'ann' - denied by the LDAP server")
   })
 
   test('the directory may say who it is, and the cluster what it may do', async () => {
@@ -129,6 +129,6 @@ describe.runIf(hasSlapd)('slapd', () => {
     directory.stop()
     await expect(connect(uri('ann:annpass'))).rejects.toThrow('ACCESS_REFUSED')
     const log = (): string => readFileSync(cluster.node(1).logFile, 'utf8')
-    await until('the log says so', () => log().includes('the directory for logins gave no answer'))
+    await until('the log says so', () => log().includes('LDAP request failed'))
   })
 })

@@ -30,6 +30,7 @@ beforeAll(async () => {
   await new Promise<void>((listening) => issuer.listen(0, '127.0.0.1', listening))
   httpPort = await freePort()
   const lines = [
+    'initial_frame_max = 32768',
     ...['auth_backends.1 = oauth2', 'auth_backends.2 = internal', 'auth_oauth2.resource_server_id = rabbitmq'],
     `auth_oauth2.issuer = http://127.0.0.1:${(issuer.address() as AddressInfo).port}`,
   ]
@@ -117,8 +118,8 @@ test('a token lets its user in, and its scopes say what it may do', async () => 
 })
 
 test.each<[string, Wanted, string]>([
-  ['has expired', { seconds: -5 }, 'exp'],
-  ['is for somebody else', { audience: 'other' }, 'its audience is another one'],
+  ['has expired', { seconds: -5 }, 'it has expired'],
+  ['is for somebody else', { audience: 'other' }, 'its audience does not include'],
   ['is signed with a key that nobody published', { key: 'foreign' }, 'no applicable key'],
 ])('a token that %s is refused, and the log says why but not the token', async (_, wanted, reason) => {
   await expect(logIn({ scope: OWN, ...wanted })).rejects.toThrow('ACCESS_REFUSED')
@@ -161,4 +162,14 @@ test('the HTTP API takes tokens, and users of the cluster still get in', async (
   const response = await fetch(`http://127.0.0.1:${httpPort}/api/whoami`, { headers: { authorization } })
   expect([response.status, await response.text()]).toEqual([200, '{"name":"ann","tags":["monitoring"]}'])
   await (await connect(cluster.node(1).uri)).close()
+})
+
+test('an administrator with a token creates a virtual host', async () => {
+  const headers = { authorization: `Bearer ${await token({ scope: 'rabbitmq.tag:administrator' })}` }
+  const response = await fetch(`http://127.0.0.1:${httpPort}/api/vhosts/shop`, { method: 'PUT', headers, body: '{}' })
+  expect(response.status).toBe(201)
+})
+
+test('initial_frame_max admits a token of 12 kB', async () => {
+  await (await logIn({ scope: `${OWN} ${'x'.repeat(9_000)}` })).close()
 })

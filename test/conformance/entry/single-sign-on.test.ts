@@ -52,6 +52,7 @@ async function begin(): Promise<{ readonly address: string; readonly cookie: str
 /** The way of a browser, up to the answer that leads into the console. */
 async function signIn({ keepsCookie = true } = {}): Promise<Response> {
   const { address, cookie } = await begin()
+  expect(new URL(address).searchParams.get('audience')).toBe('rabbitmq')
   const back = (await fetch(address, { redirect: 'manual' })).headers.get('location') ?? ''
   expect(back).toMatch(`${base}js/oidc-oauth/login-callback.html?state=`)
   return fetch(back, { redirect: 'manual', headers: keepsCookie ? { cookie } : {} })

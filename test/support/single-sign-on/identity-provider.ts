@@ -130,6 +130,11 @@ export class TestIdentityProvider {
       .setAudience('rabbitmq')
       .setExpirationTime(Math.floor(Date.now() / 1000) + this.tokenSeconds)
       .sign(this.#keys.privateKey)
-    return { access_token: token, token_type: 'bearer', expires_in: this.tokenSeconds, refresh_token: renewal }
+    return {
+      access_token: token,
+      token_type: 'bearer',
+      expires_in: Math.max(0, this.tokenSeconds),
+      refresh_token: renewal,
+    }
   }
 }

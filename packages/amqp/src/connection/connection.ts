@@ -39,8 +39,6 @@ import { Liveness } from './liveness.ts'
 import { Session } from './session.ts'
 import type { Transport } from './transport.ts'
 
-/** Until tune-ok; RabbitMQ 4.1 allows as much, so that long tokens and client properties fit. */
-const LOGIN_FRAME_BYTES_MAX = 8_192
 /** After a frame that cannot be read the client's close-ok cannot either: RabbitMQ drops the socket about then. */
 const UNREADABLE_CLOSE_MS = 3_000
 
@@ -77,8 +75,8 @@ export class Connection implements HandshakeHost {
     this.#handshake = new Handshake(broker, this, transport)
     this.#journal = new ConnectionJournal(broker.log, this.name, this.#handshake)
     this.#intake = new FrameIntake({
-      loginFrameBytesMax: LOGIN_FRAME_BYTES_MAX,
-      frameBytesMax: Math.max(LOGIN_FRAME_BYTES_MAX, broker.config.frameMax),
+      loginFrameBytesMax: broker.config.initialFrameMax,
+      frameBytesMax: Math.max(broker.config.initialFrameMax, broker.config.frameMax),
       greeted: (outcome, octets) => this.#greeted(outcome, octets),
       dispatch: (scanner) => this.#dispatch(scanner),
     })

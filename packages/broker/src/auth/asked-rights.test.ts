@@ -70,3 +70,23 @@ test('while nobody answers, what was allowed stays so, and the rest is asked for
   settle()
   expect([reply(true), mayRead('other')]).toEqual([1, true])
 })
+
+test('a permission that has been idle for long is confirmed before it is used', () => {
+  const { mayRead, reply, settle, wait } = asked()
+  mayRead()
+  settle()
+  reply(true)
+  wait(2 * HOLDS_MS + 1)
+  expect(mayRead()).toBe(false)
+  settle()
+  expect([reply(true), mayRead()]).toEqual([1, true])
+})
+
+test('a channel waits for a question that another channel has already sent', () => {
+  const { rights, mayRead, reply, settle } = asked()
+  mayRead('first')
+  mayRead('second')
+  const [first, second] = [settle(), settle()]
+  expect([first.isDone, second.isDone, mayRead('second'), rights.isUnsettled]).toEqual([false, false, false, true])
+  expect([reply(true), first.isDone, second.isDone, mayRead('second')]).toEqual([2, true, true, true])
+})

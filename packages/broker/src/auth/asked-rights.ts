@@ -1,6 +1,7 @@
 /**
- * Rights that somebody has to be asked for, one question after the other. An answer is used for as long as it holds; after that it is still
- * used while it is asked for anew, so that nobody waits, and what was taken away is gone soon after. Pure.
+ * Permissions that an external backend decides one question at a time. An answer is cached for `holdsMs`. After that
+ * an allowed operation continues while the backend is asked again, so that a busy client never waits. An answer that
+ * has gone unused for twice that time is confirmed before it is used. Pure.
  */
 import type { Clock, ExchangeName, VhostName } from '@warren/kernel'
 import type { Access } from '@warren/model'
@@ -19,15 +20,15 @@ interface ResourceQuestion {
   readonly permission: Access
 }
 
-/** `answer`: undefined when nobody could be asked, which allows nothing for a moment. Exactly once. */
+/** Calls `answer` exactly once; with undefined if the backend could not be reached. */
 export type Ask = (question: Question, answer: (allowed: boolean | undefined) => void) => void
 
 const ANSWERS_MAX = 2_000
 const OPEN_MAX = 1_000
-/** Then somebody who did not answer is asked again. */
+/** After a failed request the refusal lasts only this long. */
 const FAILED_MS = 1_000
 
-type Answer = { allowed: boolean; atMs: number; isAsked: boolean }
+type Answer = { allowed: boolean; atMs: number; isRefreshing: boolean }
 
 export class AskedRights implements OutsideRights {
   readonly #ask: Ask
@@ -35,9 +36,12 @@ export class AskedRights implements OutsideRights {
   readonly #holdsMs: number
   readonly #changed: () => void
   readonly #answers = new LRUCache<string, Answer>({ max: ANSWERS_MAX })
+  /** Questions that were refused for lack of an answer, and that the next `settle` will ask. */
   readonly #open = new Map<string, Question>()
+  /** Questions in flight, with the callers of `settle` that wait for them. Channels share one instance. */
+  readonly #inFlight = new Map<string, (() => void)[]>()
 
-  /** `changed` is called when something that was allowed no longer is. */
+  /** `changed` is called when a permission has been revoked. */
   constructor(options: { ask: Ask; clock: Clock; holdsMs: number; changed: () => void }) {
     this.#ask = options.ask
     this.#clock = options.clock
@@ -58,24 +62,29 @@ export class AskedRights implements OutsideRights {
   }
 
   get isUnsettled(): boolean {
-    return this.#open.size > 0
+    return this.#open.size > 0 || this.#inFlight.size > 0
   }
 
   settle(done: () => void): void {
     const questions = [...this.#open]
     this.#open.clear()
-    let left = questions.length
+    for (const [key] of questions) this.#inFlight.set(key, [])
+    let left = this.#inFlight.size
     if (left === 0) {
       done()
       return
     }
+    const answered = (): void => {
+      left -= 1
+      if (left === 0) done()
+    }
+    for (const waiting of this.#inFlight.values()) waiting.push(answered)
     for (const [key, question] of questions) {
       this.#ask(question, (allowed) => {
-        const nowMs = this.#clock.nowMs()
-        const atMs = allowed === undefined ? nowMs - this.#holdsMs + FAILED_MS : nowMs
-        this.#answers.set(key, { allowed: allowed === true, atMs, isAsked: false })
-        left -= 1
-        if (left === 0) done()
+        this.#store(key, allowed)
+        const waiting = this.#inFlight.get(key) ?? []
+        this.#inFlight.delete(key)
+        for (const resume of waiting) resume()
       })
     }
   }
@@ -87,28 +96,25 @@ export class AskedRights implements OutsideRights {
   #allows(question: Question): boolean {
     const key = JSON.stringify(question)
     const answer = this.#answers.get(key)
-    if (answer === undefined) {
-      if (this.#open.size < OPEN_MAX) this.#open.set(key, question)
+    const ageMs = answer === undefined ? 0 : this.#clock.nowMs() - answer.atMs
+    if (answer === undefined || ageMs > (answer.allowed ? 2 : 1) * this.#holdsMs) {
+      if (this.#open.size < OPEN_MAX && !this.#inFlight.has(key)) this.#open.set(key, question)
       return false
     }
-    const isOld = this.#clock.nowMs() - answer.atMs > this.#holdsMs
-    // A refusal that is old may be one no longer: it is asked for before it is given.
-    if (isOld && !answer.allowed) {
-      this.#answers.delete(key)
-      return this.#allows(question)
+    if (ageMs > this.#holdsMs && !answer.isRefreshing) {
+      answer.isRefreshing = true
+      this.#ask(question, (allowed) => this.#store(key, allowed))
     }
-    if (isOld && !answer.isAsked) this.#askAnew(question, answer)
     return answer.allowed
   }
 
-  #askAnew(question: Question, answer: Answer): void {
-    answer.isAsked = true
-    this.#ask(question, (allowed) => {
-      answer.isAsked = false
-      answer.atMs = this.#clock.nowMs()
-      if (allowed !== false) return // While nobody answers, what was allowed stays so.
-      answer.allowed = false
-      this.#changed()
-    })
+  /** While the backend is unreachable, a connection keeps the permissions that it has, and gains none. */
+  #store(key: string, result: boolean | undefined): void {
+    const wasAllowed = this.#answers.get(key)?.allowed === true
+    const allowed = result ?? wasAllowed
+    const nowMs = this.#clock.nowMs()
+    const atMs = result === undefined && !allowed ? nowMs - this.#holdsMs + FAILED_MS : nowMs
+    this.#answers.set(key, { allowed, atMs, isRefreshing: false })
+    if (wasAllowed && !allowed) this.#changed()
   }
 }

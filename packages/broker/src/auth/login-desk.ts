@@ -114,7 +114,7 @@ export class LoginDesk {
 
   #internalRights(name: UserName): BackendAnswer {
     const user = this.#source.metadata.user(name)
-    if (user === undefined) return { kind: 'refused', reason: 'no such user in the cluster' }
+    if (user === undefined) return { kind: 'refused', reason: 'no such user in the internal database' }
     return { kind: 'accepted', name, tags: user.tags, rights: metadataRights(this.#source, name) }
   }
 }

@@ -1,27 +1,31 @@
-/** Somebody else who knows people and signs them in, on pages of its own (OAuth 2, authorization code with PKCE): a port. */
+/** The port to an identity provider that signs users in on its own pages (OAuth 2 authorization code flow with PKCE). */
 import type { JsonObject } from '../http/request-body.ts'
 
 export interface Grant {
-  /** In place of a password. */
+  /** The access token, which takes the place of a password. */
   readonly token: string
-  /** Undefined: it does not say. */
+  /** Undefined if the provider does not say when the token expires. */
   readonly endsAtMs: number | undefined
-  /** For the next token; undefined: there will be none without the user. */
+  /** The refresh token, if the provider issued one. */
   readonly renewal: string | undefined
 }
 
-/** All methods reject with an Error whose text is for the log. */
+export interface SignInRequest {
+  readonly returnTo: string
+  readonly state: string
+  /** The PKCE code verifier. */
+  readonly verifier: string
+}
+
+/** All methods reject with an error whose message may be logged. */
 export interface IdentityProvider {
-  /** What anybody is told, by the names that RabbitMQ's `/api/auth` has. */
+  /** The public settings, with the field names of RabbitMQ's `/api/auth`. */
   readonly facts: JsonObject
-  /** Where to send a browser. `challenge`: of the verifier that `grant` is given. */
-  signInAddress(wish: {
-    readonly returnTo: string
-    readonly state: string
-    readonly challenge: string
-  }): Promise<string>
-  grant(answer: { readonly code: string; readonly returnTo: string; readonly verifier: string }): Promise<Grant>
+  /** The URL at which the browser signs in. */
+  signInAddress(request: SignInRequest): Promise<string>
+  /** `callback` is the query with which the browser returned. */
+  grant(request: SignInRequest & { readonly callback: URLSearchParams }): Promise<Grant>
   renew(renewal: string): Promise<Grant>
-  /** Where to send a browser whose user has signed out here; undefined: nowhere. */
+  /** The URL at which the browser signs out, if the provider has one. */
   signOutAddress(returnTo: string): Promise<string | undefined>
 }

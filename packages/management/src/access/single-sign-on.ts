@@ -2,7 +2,7 @@
  * Signs people in to the console by an identity provider: the browser goes there, and comes back with a code that the node exchanges for a token.
  * Until then all that has to be remembered is a sealed cookie; without it a code is worth nothing to anybody.
  */
-import { createHash, randomBytes } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Log } from '@warren/kernel'
 import type { AppControl } from '@warren/operations'
@@ -53,13 +53,12 @@ export class SingleSignOn {
     const { hash: place } = pageAddress(page)
     const returnTo = beside(page, SIGNED_IN_PATH)
     const [state, verifier] = [randomBytes(24).toString('base64url'), randomBytes(48).toString('base64url')]
-    const challenge = createHash('sha256').update(verifier).digest('base64url')
     let address: string
     try {
-      address = await provider.signInAddress({ returnTo, state, challenge })
+      address = await provider.signInAddress({ returnTo, state, verifier })
     } catch (error) {
-      log.error('the identity provider cannot be asked to sign somebody in', { reason: reasonOf(error) })
-      throw unavailable('the identity provider does not answer; the log of the node says why')
+      log.error('single sign-on could not be started', { reason: reasonOf(error) })
+      throw unavailable('The identity provider is unavailable. See the log of the node.')
     }
     const underWay: UnderWay = { state, verifier, returnTo, place }
     const note = await seals.seal(
@@ -78,23 +77,22 @@ export class SingleSignOn {
       return goTo(`${HOME}?sign-in=${problem}${underWay?.place ?? ''}`)
     }
     if (underWay === undefined || underWay.state !== query.get('state'))
-      return failed('late', 'not begun in this browser, or too long ago')
-    const code = query.get('code')
-    if (code === null) {
+      return failed('late', 'the sign-in has expired or was started in another browser')
+    if (!query.has('code')) {
       const told = `${query.get('error') ?? 'no code'} ${query.get('error_description') ?? ''}`.trim().slice(0, 300)
-      return failed('denied', `the identity provider says: ${told}`)
+      return failed('denied', `the identity provider returned an error: ${told}`)
     }
     let grant: Grant
     try {
-      grant = await provider.grant({ code, returnTo: underWay.returnTo, verifier: underWay.verifier })
+      grant = await provider.grant({ ...underWay, callback: query })
     } catch (error) {
       return failed('provider', reasonOf(error))
     }
     const visitor = await visitorOf(app, request, { user: '', password: grant.token }).catch(refused)
-    if (visitor === undefined) return failed('refused', 'the token does not let anybody in; auth_backends say why')
-    if (!has(visitor, 'management')) return failed('rights', 'no scope of the token gives a tag for the console')
+    if (visitor === undefined) return failed('refused', 'no authentication backend accepted the token')
+    if (!has(visitor, 'management')) return failed('rights', 'the token has no scope that grants a management tag')
     const cookie = await sessions.beginGranted(app, request, grant).catch(refused)
-    if (cookie === undefined) return failed('provider', 'the token is too long for the cookie of a session')
+    if (cookie === undefined) return failed('provider', 'the token is too large for a session cookie')
     return goTo(`${HOME}${underWay.place}`, { 'set-cookie': cookie })
   }
 

@@ -139,7 +139,10 @@ async function putVhost(call: Call): Promise<Answer> {
   await change(call, { kind: 'addVhost', name, description: String(description ?? ''), tags: tagList(tags) })
   if (type !== undefined) await change(call, defaultQueueTypeCommand(name, type))
   const user = call.visitor.user.name as UserName
-  await change(call, { kind: 'setPermissions', user, vhost: name, configure: '.*', write: '.*', read: '.*' })
+  // An administrator from an external backend has no record here, and gets its permissions from that backend.
+  if (call.app.metadata.user(user) !== undefined) {
+    await change(call, { kind: 'setPermissions', user, vhost: name, configure: '.*', write: '.*', read: '.*' })
+  }
   if (flag({ tracing }, 'tracing')) await change(call, tracingCommand(name, true))
   return CREATED
 }

@@ -1,4 +1,4 @@
-/** Remembers what a backend said of a login for a while; rights that were found out are kept with it. Passwords are kept as a hash alone. */
+/** Caches a backend's login results, and with them the permissions checked so far. Passwords are stored only as hashes. */
 import { createHmac, randomBytes } from 'node:crypto'
 import type { Attempt, AuthBackend, BackendAnswer } from '@warren/broker'
 import { LRUCache } from 'lru-cache'

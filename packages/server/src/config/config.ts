@@ -160,7 +160,7 @@ export function assembleConfig(values: SettingValues, surroundings: Surroundings
     httpBackend: httpBackendOf(values, absolute),
     ldap: ldapOf(values, { absolute, isUsed: uses(backends, 'ldap'), problems }),
     oauth2,
-    singleSignOn: singleSignOnOf(values, { tls: oauth2.tls, takesTokens: uses(backends, 'oauth2'), warnings }),
+    singleSignOn: singleSignOnOf(values, { oauth2, takesTokens: uses(backends, 'oauth2'), warnings }),
     authMechanisms,
     certificateName: certificateNameOf(values),
     pidFile: values.pidFile === undefined ? undefined : absolute(values.pidFile),

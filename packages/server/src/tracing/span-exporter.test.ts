@@ -7,7 +7,15 @@ import type { TracingConfig } from '../config/settings/tracing-settings.ts'
 import { openExporter } from './open-exporter.ts'
 import { SpanExporter } from './span-exporter.ts'
 
-const TLS = { caCertFile: undefined, certFile: undefined, keyFile: undefined, password: undefined, verifies: true }
+const TLS = {
+  caCertFile: undefined,
+  certFile: undefined,
+  keyFile: undefined,
+  password: undefined,
+  verifies: true,
+  serverName: undefined,
+  depth: 10,
+}
 const SENDER = { name: 'warren', version: '1', attributes: { 'service.name': 'broker' } }
 
 const span: Span = {

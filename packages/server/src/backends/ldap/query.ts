@@ -1,120 +1,142 @@
-/** The queries of RabbitMQ's plugin for LDAP, as Erlang terms: `{in_group, "cn=brokers,..."}`, `{'or', [...]}`, `{for, [...]}`. */
+/** Evaluates the queries of RabbitMQ's LDAP plugin, which are Erlang terms: `{in_group, "cn=brokers,..."}`, `{'or', [...]}`. */
 import { compilePattern } from '@warren/model'
 import type { ErlangTerm } from '../../config/rabbitmq/erlang-terms.ts'
-import { fill, fillEntry, type Variables } from './pattern.ts'
+import { fill, fillEntry, fillExpression, type Variables } from './pattern.ts'
 
-/** What a query looks up. */
+export type SearchScope = 'sub' | 'one'
+
+/** The searches that queries need. `has` and `find` return undefined if their base entry does not exist. */
 export interface Directory {
-  /** Whether there is that entry, with that value of the attribute if one is named. */
-  has(entry: string, attribute?: string, value?: string): Promise<boolean>
-  /** The entries below `base` that have that value. */
-  find(base: string, attribute: string, value: string): Promise<readonly string[]>
+  /** Whether the entry exists and, if an attribute is named, has that value. */
+  has(entry: string, attribute?: string, value?: string): Promise<boolean | undefined>
+  /** The DNs of the entries below `base` that have that value. */
+  find(base: string, scope: SearchScope, attribute: string, value: string): Promise<readonly string[] | undefined>
   attribute(entry: string, name: string): Promise<readonly string[]>
 }
 
-export interface Scope {
+export interface QueryContext {
   readonly variables: Variables
   readonly groupBase: string
-  /** Opened when a query needs it. */
-  readonly directory: () => Promise<Directory>
+  readonly directory: Directory
 }
 
-const GROUPS_MAX = 1_000
+/** Undefined: the query refers to an entry that does not exist. That refuses access, even when negated. */
+type Verdict = boolean | undefined
 
-/** Rejects with what is wrong with the query, or with the directory. */
-export async function allows(query: ErlangTerm, scope: Scope): Promise<boolean> {
-  const [name, ...parts] = tupleOf(query)
+const GROUPS_MAX = 1_000
+const SEARCH_SCOPES = new Map<string, SearchScope>([
+  ['subtree', 'sub'],
+  ['singlelevel', 'one'],
+  ['single_level', 'one'],
+  ['onelevel', 'one'],
+  ['one_level', 'one'],
+])
+
+/** Rejects if the query is malformed or the server does not respond. */
+export async function evaluate(query: ErlangTerm | undefined, context: QueryContext): Promise<Verdict> {
+  const { directory, variables } = context
+  const [name, first, second, third] = tupleOf(query)
   switch (name) {
     case 'constant':
-      return parts[0] === 'true'
-    case 'not':
-      return !(await allows(part(parts, 0), scope))
-    case 'and':
-      for (const each of listOf(parts[0])) if (!(await allows(each, scope))) return false
-      return true
-    case 'or':
-      for (const each of listOf(parts[0])) if (await allows(each, scope)) return true
-      return false
-    case 'for':
-      return chosen(listOf(parts[0]), scope)
-    case 'exists':
-      return (await scope.directory()).has(entryOf(parts[0], scope))
-    case 'in_group': {
-      const attribute = textOf(parts[1] ?? 'member')
-      return (await scope.directory()).has(entryOf(parts[0], scope), attribute, scope.variables['user_dn'] ?? '')
+      return first === 'true'
+    case 'not': {
+      const verdict = await evaluate(first, context)
+      return verdict === undefined ? undefined : !verdict
     }
+    case 'and':
+      return combine(listOf(first), false, context)
+    case 'or':
+      return combine(listOf(first), true, context)
+    case 'for': {
+      const choices = listOf(first).map(tupleOf)
+      const choice = choices.find(([variable, value]) => variables[textOf(variable)] === textOf(value))
+      return choice === undefined ? undefined : evaluate(choice[2], context)
+    }
+    case 'exists':
+      return directory.has(entryOf(first, context))
+    case 'in_group':
+      return directory.has(entryOf(first, context), textOf(second ?? 'member'), variables['user_dn'] ?? '')
     case 'in_group_nested':
-      return isNested(entryOf(parts[0], scope), textOf(parts[1] ?? 'member'), scope)
-    case 'equals':
-      return overlaps(await values(part(parts, 0), scope), await values(part(parts, 1), scope))
+      return isInNestedGroup(entryOf(first, context), textOf(second ?? 'member'), searchScopeOf(third), context)
+    case 'equals': {
+      const [left, right] = [await stringsOf(first, context), await stringsOf(second, context)]
+      return left.some((value) => right.includes(value))
+    }
     case 'match': {
-      const [texts, patterns] = [await values(part(parts, 0), scope), await values(part(parts, 1), scope)]
+      const [texts, patterns] = [await stringsOf(first, context), await stringsOf(second, context, fillExpression)]
       return patterns.some((pattern) => texts.some((text) => matches(pattern, text)))
     }
     default:
-      throw new Error(`there is no query ${String(name)}`)
+      throw new Error(`unknown LDAP query ${String(name)}`)
   }
 }
 
-/** `[{permission, configure, Query}, ...]`: the first whose value fits. */
-async function chosen(choices: readonly ErlangTerm[], scope: Scope): Promise<boolean> {
-  for (const choice of choices) {
-    const [variable, value, query] = tupleOf(choice)
-    if (scope.variables[textOf(variable)] === textOf(value)) return allows(part([query], 0), scope)
+/** `decisive` is the verdict of a subquery that ends the evaluation: false for `and`, true for `or`. */
+async function combine(queries: readonly ErlangTerm[], decisive: boolean, context: QueryContext): Promise<Verdict> {
+  let result: Verdict = !decisive
+  for (const query of queries) {
+    const verdict = await evaluate(query, context)
+    if (verdict === decisive) return decisive
+    if (verdict === undefined) result = undefined
   }
-  throw new Error('no choice of a query "for" fits')
+  return result
 }
 
-async function isNested(group: string, attribute: string, scope: Scope): Promise<boolean> {
-  const directory = await scope.directory()
-  const seen = new Set([scope.variables['user_dn'] ?? ''])
-  for (const member of seen) {
-    for (const found of await directory.find(scope.groupBase, attribute, member)) {
-      if (found.toLowerCase() === group.toLowerCase()) return true
-      if (seen.size < GROUPS_MAX) seen.add(found)
-    }
+async function isInNestedGroup(
+  group: string,
+  attribute: string,
+  scope: SearchScope,
+  { directory, variables, groupBase }: QueryContext,
+): Promise<Verdict> {
+  const members = new Set([variables['user_dn'] ?? ''])
+  for (const member of members) {
+    const parents = await directory.find(groupBase, scope, attribute, member)
+    if (parents?.some((parent) => parent.toLowerCase() === group.toLowerCase())) return true
+    if (parents === undefined || members.size > GROUPS_MAX) return undefined
+    for (const parent of parents) members.add(parent)
   }
   return false
 }
 
-async function values(query: ErlangTerm, scope: Scope): Promise<readonly string[]> {
-  if (typeof query === 'string') return [fill(query, scope.variables)]
-  const [name, ...parts] = tupleOf(query)
-  if (name === 'string') return [fill(textOf(parts[0]), scope.variables)]
-  if (name !== 'attribute') throw new Error(`there is no text ${String(name)}`)
-  return (await scope.directory()).attribute(entryOf(parts[0], scope), textOf(parts[1]))
+function searchScopeOf(term: ErlangTerm | undefined): SearchScope {
+  const scope = SEARCH_SCOPES.get(textOf(term ?? 'subtree'))
+  if (scope === undefined) throw new Error(`unknown scope ${textOf(term)} in in_group_nested`)
+  return scope
 }
 
-function overlaps(some: readonly string[], others: readonly string[]): boolean {
-  return some.some((value) => others.includes(value))
+async function stringsOf(
+  query: ErlangTerm | undefined,
+  context: QueryContext,
+  fillText = fill,
+): Promise<readonly string[]> {
+  if (typeof query === 'string') return [fillText(query, context.variables)]
+  const [name, first, second] = tupleOf(query)
+  if (name === 'string') return [fillText(textOf(first), context.variables)]
+  if (name !== 'attribute') throw new Error(`unknown LDAP string query ${String(name)}`)
+  return context.directory.attribute(entryOf(first, context), textOf(second))
 }
 
 function matches(pattern: string, text: string): boolean {
   const compiled = compilePattern(pattern)
-  return compiled.ok && compiled.value.matches(text)
+  if (!compiled.ok) throw new Error(`invalid regular expression in an LDAP query: ${compiled.error.reason}`)
+  return compiled.value.matches(text)
 }
 
-function entryOf(term: ErlangTerm | undefined, { variables }: Scope): string {
+function entryOf(term: ErlangTerm | undefined, { variables }: QueryContext): string {
   return fillEntry(textOf(term), variables)
 }
 
 function textOf(term: ErlangTerm | undefined): string {
   if (typeof term === 'string' || typeof term === 'number') return String(term)
-  throw new Error('a query has something else where a text is due')
+  throw new Error('malformed LDAP query: expected a string')
 }
 
 function listOf(term: ErlangTerm | undefined): readonly ErlangTerm[] {
   if (Array.isArray(term)) return term
-  throw new Error('a query has something else where a list is due')
+  throw new Error('malformed LDAP query: expected a list')
 }
 
 export function tupleOf(term: ErlangTerm | undefined): readonly ErlangTerm[] {
   if (typeof term === 'object' && 'tuple' in term) return term.tuple
-  throw new Error('a query has something else where a tuple is due')
-}
-
-function part(parts: readonly (ErlangTerm | undefined)[], at: number): ErlangTerm {
-  const found = parts[at]
-  if (found === undefined) throw new Error('a query lacks a part')
-  return found
+  throw new Error('malformed LDAP query: expected a tuple')
 }

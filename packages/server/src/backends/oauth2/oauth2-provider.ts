@@ -1,118 +1,138 @@
-/** The identity provider of the console, by OAuth 2 and OpenID Connect: authorization code with PKCE (RFC 6749, 7636), refresh tokens. */
-import type { Log } from '@warren/kernel'
+/** The console's OpenID Connect client: the authorization code flow with PKCE (RFC 6749, 7636), and refresh tokens. */
+import type { Clock, Log } from '@warren/kernel'
 import type { Grant, IdentityProvider } from '@warren/management'
 import { LRUCache } from 'lru-cache'
+import * as oauth from 'oauth4webapi'
 import type { SingleSignOnConfig } from '../../config/login/single-sign-on-settings.ts'
-import { outgoingContext } from '../outgoing-context.ts'
-import { fetchDocument } from './provider-documents.ts'
+import { reasonOf } from '../backend-dependencies.ts'
+import { endpointOf, providerClient, RemoteDocument } from './remote-document.ts'
 
-/** Addresses of a provider rarely change. */
-const METADATA_MS = 600_000
-/** The pages of a browser ask at the same time, and a provider may give each next token only once. */
+/** A browser sends several requests at once, and a provider may accept each refresh token only once. */
 const RENEWALS = { max: 1_000, ttl: 60_000 }
 const REASON_LENGTH_MAX = 300
-
-type Document = Readonly<Record<string, unknown>>
-type Endpoint = 'authorization_endpoint' | 'token_endpoint' | 'end_session_endpoint'
+/** Applies to the ID token, which accompanies the access token. */
+const CLOCK_SKEW_SECONDS = 300
 
 export class Oauth2Provider implements IdentityProvider {
   readonly facts: IdentityProvider['facts']
   readonly #config: SingleSignOnConfig
+  readonly #clock: Clock
   readonly #log: Log
-  readonly #context: ReturnType<typeof outgoingContext>
+  readonly #client: oauth.Client
+  readonly #authentication: oauth.ClientAuth
+  readonly #requestOptions: oauth.TokenEndpointRequestOptions
+  readonly #server: RemoteDocument<oauth.AuthorizationServer>
   readonly #renewals = new LRUCache<string, Promise<Grant>>(RENEWALS)
-  #metadata: { readonly document: Document; readonly endsAtMs: number } | undefined
 
-  /** Throws with a text for the operator when a file does not fit. */
-  constructor(config: SingleSignOnConfig, log: Log) {
+  /** Throws an error for the operator when a file cannot be used. */
+  constructor(config: SingleSignOnConfig, { clock, log }: { readonly clock: Clock; readonly log: Log }) {
+    const { clientId, clientSecret } = config
     this.#config = config
+    this.#clock = clock
     this.#log = log
-    this.#context = outgoingContext(config.tls)
+    this.#client = { client_id: clientId, [oauth.clockTolerance]: CLOCK_SKEW_SECONDS }
+    this.#authentication = clientSecret === undefined ? oauth.None() : oauth.ClientSecretPost(clientSecret)
+    const client = providerClient(config.tls)
+    this.#requestOptions = {
+      additionalParameters: [...config.tokenParameters],
+      [oauth.allowInsecureRequests]: true, // The operator chooses the scheme of the provider's URL.
+      async [oauth.customFetch](address, { body }) {
+        const { status, text } = await client.request(address, body)
+        return new Response(text, { status, headers: { 'content-type': 'application/json' } })
+      },
+    }
+    this.#server = new RemoteDocument({
+      clock,
+      log,
+      client,
+      address: () => config.metadata,
+      parse(document) {
+        // The published issuer may differ from the configured URL, as it does behind a proxy.
+        const server = { issuer: config.provider, ...document, ...config.endpoints }
+        endpointOf(server, 'authorization_endpoint')
+        endpointOf(server, 'token_endpoint')
+        return server
+      },
+    })
     this.facts = Object.freeze({
-      ...{ oauth_enabled: true, oauth_client_id: config.clientId, oauth_provider_url: config.provider },
-      ...{ oauth_scopes: config.scopes, oauth_disable_basic_auth: config.hidesPasswordForm },
+      oauth_enabled: true,
+      oauth_client_id: clientId,
+      oauth_provider_url: config.provider,
+      oauth_scopes: config.scopes,
+      oauth_disable_basic_auth: config.hidesPasswordForm,
     })
   }
 
-  async signInAddress(wish: Parameters<IdentityProvider['signInAddress']>[0]): Promise<string> {
+  async signInAddress(request: Parameters<IdentityProvider['signInAddress']>[0]): Promise<string> {
     const { clientId, scopes, parameters } = this.#config
-    const address = new URL(await this.#endpoint('authorization_endpoint'))
+    const address = new URL(endpointOf(await this.#server.get(), 'authorization_endpoint'))
     const own = {
-      ...{ response_type: 'code', client_id: clientId, redirect_uri: wish.returnTo, scope: scopes },
-      ...{ state: wish.state, code_challenge: wish.challenge, code_challenge_method: 'S256' },
+      response_type: 'code',
+      client_id: clientId,
+      redirect_uri: request.returnTo,
+      scope: scopes,
+      state: request.state,
+      code_challenge: await oauth.calculatePKCECodeChallenge(request.verifier),
+      code_challenge_method: 'S256',
     }
     for (const [name, value] of [...parameters, ...Object.entries(own)]) address.searchParams.set(name, value)
     return address.href
   }
 
-  grant({ code, returnTo, verifier }: Parameters<IdentityProvider['grant']>[0]): Promise<Grant> {
-    return this.#token({ grant_type: 'authorization_code', code, redirect_uri: returnTo, code_verifier: verifier })
+  grant({ callback, returnTo, state, verifier }: Parameters<IdentityProvider['grant']>[0]): Promise<Grant> {
+    return this.#requestToken(async (server) => {
+      const response = await oauth.authorizationCodeGrantRequest(
+        server,
+        this.#client,
+        this.#authentication,
+        oauth.validateAuthResponse(server, this.#client, callback, state),
+        returnTo,
+        verifier,
+        this.#requestOptions,
+      )
+      return oauth.processAuthorizationCodeResponse(server, this.#client, response)
+    })
   }
 
   renew(renewal: string): Promise<Grant> {
     const known = this.#renewals.get(renewal)
     if (known !== undefined) return known
-    const renewed = this.#token({ grant_type: 'refresh_token', refresh_token: renewal })
+    const renewed = this.#requestToken(async (server) => {
+      const response = await oauth.refreshTokenGrantRequest(
+        server,
+        this.#client,
+        this.#authentication,
+        renewal,
+        this.#requestOptions,
+      )
+      return oauth.processRefreshTokenResponse(server, this.#client, response)
+    })
     this.#renewals.set(renewal, renewed)
     renewed.catch((error: unknown) => {
-      this.#log.warn('a session of the console is not renewed', { reason: String(error) })
+      this.#log.warn('could not refresh the token of a console session', { reason: reasonOf(error) })
     })
     return renewed
   }
 
   async signOutAddress(returnTo: string): Promise<string | undefined> {
-    const given = (await this.#document())['end_session_endpoint']
-    if (typeof given !== 'string') return undefined
-    const address = new URL(given)
+    const server = await this.#server.get()
+    if (server.end_session_endpoint === undefined) return undefined
+    const address = new URL(endpointOf(server, 'end_session_endpoint'))
     address.searchParams.set('client_id', this.#config.clientId)
     address.searchParams.set('post_logout_redirect_uri', returnTo)
     return address.href
   }
 
-  async #token(question: Readonly<Record<string, string>>): Promise<Grant> {
-    const { clientId, clientSecret, tokenParameters } = this.#config
-    const secret = clientSecret === undefined ? {} : { client_secret: clientSecret }
-    const form = new URLSearchParams({
-      ...Object.fromEntries(tokenParameters),
-      ...question,
-      client_id: clientId,
-      ...secret,
+  async #requestToken(
+    request: (server: oauth.AuthorizationServer) => Promise<oauth.TokenEndpointResponse>,
+  ): Promise<Grant> {
+    const response = await request(await this.#server.get()).catch((error: unknown) => {
+      // The library's error is not passed on as the cause, because it holds the response and so perhaps a token.
+      const isRefusal = error instanceof oauth.ResponseBodyError
+      const reason = isRefusal ? `${error.error} ${error.error_description ?? ''}`.trim() : reasonOf(error)
+      throw new Error(`the token request failed: ${reason.slice(0, REASON_LENGTH_MAX)}`)
     })
-    const address = await this.#endpoint('token_endpoint')
-    const answer = await this.#ask(address, form)
-    const { access_token: token, expires_in: seconds, refresh_token: renewal } = answer
-    if (typeof token !== 'string') throw new Error(`${address} gave no access_token`)
-    return {
-      token,
-      endsAtMs: Number(seconds) > 0 ? Date.now() + Number(seconds) * 1000 : undefined,
-      renewal: typeof renewal === 'string' ? renewal : undefined,
-    }
-  }
-
-  async #endpoint(name: Endpoint): Promise<string> {
-    const address = (await this.#document())[name]
-    if (typeof address !== 'string' || !/^https?:/.test(address))
-      throw new Error(`${this.#config.metadata} has no ${name}`)
-    return address
-  }
-
-  async #document(): Promise<Document> {
-    if (this.#metadata !== undefined && this.#metadata.endsAtMs > Date.now()) return this.#metadata.document
-    const document = await this.#ask(this.#config.metadata)
-    this.#metadata = { document, endsAtMs: Date.now() + METADATA_MS }
-    return document
-  }
-
-  async #ask(address: string, form?: URLSearchParams): Promise<Document> {
-    const response = await fetchDocument(address, this.#context, form)
-    const text = await response.text()
-    if (!response.ok) throw new Error(`${address}: status ${response.status} ${text.slice(0, REASON_LENGTH_MAX)}`)
-    try {
-      const document: unknown = JSON.parse(text)
-      if (typeof document === 'object' && document !== null) return document as Document
-    } catch {
-      // Said as for any other answer that is none.
-    }
-    throw new Error(`${address}: the answer is no JSON object`)
+    const { access_token: token, expires_in: seconds = 0, refresh_token: renewal } = response
+    return { token, endsAtMs: seconds > 0 ? this.#clock.wallMs() + seconds * 1_000 : undefined, renewal }
   }
 }

@@ -1,35 +1,80 @@
 import { expect, test } from 'vitest'
-import { type Claims, grantedBy } from './scopes.ts'
+import { grantedBy, type ScopeRules } from './scopes.ts'
+import { TokenRights } from './token-rights.ts'
+import type { Claims } from './wildcard.ts'
 
-const RULES = {
-  ...{ resourceServerId: 'rabbitmq', scopePrefix: 'rabbitmq.', scopesKeys: [['extra', 'roles']] },
+const RULES: ScopeRules = {
+  id: 'rabbitmq',
+  type: 'broker',
+  scopePrefix: 'rabbitmq.',
+  scopesKeys: ['extra.roles', 'https://example.org/roles'],
   scopeAliases: new Map([['developer', ['rabbitmq.tag:management', 'rabbitmq.read:*/*']]]),
 }
 
-/** `permission vhost name key` of each grant, as patterns. */
-function shown(claims: Claims): string {
-  const granted = grantedBy(claims, RULES)
-  const grants = granted?.grants.map(({ permission, vhost, name, routingKey }) =>
-    [permission, vhost.source, name.source, routingKey.source].join(' '),
-  )
-  return [...(granted?.tags ?? []), ...(grants ?? [])].join(', ')
+function rightsOf(claims: Claims): TokenRights {
+  const facts = { tags: [], grants: [], ...grantedBy(claims, RULES), name: 'ann', expiresAtMs: 1 }
+  return new TokenRights(facts, { read: async () => facts, wallMs: () => 0, changed() {}, changesAt() {} })
 }
 
-test('scopes are read with their wildcards, percent signs and prefixes', () => {
-  expect(
-    shown({ scope: 'rabbitmq.read:%2F/orders.* rabbitmq.write:*/a/b.* other.read:*/* rabbitmq.tag:monitoring' }),
-  ).toBe('monitoring, read ^\\/$ ^orders\\.[^]*$ ^[^]*$, write ^[^]*$ ^a$ ^b\\.[^]*$')
-  expect(
-    shown({ scope: ['rabbitmq.configure:x/y', 'rabbitmq.own:x/y', 'rabbitmq.read:x', 'rabbitmq.read:%/y', 7] }),
-  ).toBe('configure ^x$ ^y$ ^[^]*$')
+test.each([
+  ['%2F/orders.*', '/', 'orders.new', true],
+  ['%2F/orders.*', '/', 'ordersXnew', false],
+  ['%2F/orders.*', 'other', 'orders.new', false],
+  ['my-vhost/order-events', 'my-vhost', 'order-events', true],
+  ['*/a*b*a', '/', 'aba', true],
+  ['*/ab*ba', '/', 'aba', false],
+  ['*/a%2Ab+c', '/', 'a*b c', true],
+  ['*/a%2Ab', '/', 'axb', false],
+  ['*/{vhost}-{sub}.*', 'shop', 'shop-ann.in', true],
+  ['*/{vhost}-{sub}.*', 'shop', 'shop-bob.in', false],
+  ['*/{nickname}', '/', 'payroll', false],
+  ['*/{nickname}', '/', '*', true],
+  ['*/q/key', '/', 'q', true],
+  ['%/q', '%', 'q', false],
+  ['q', 'q', 'q', false],
+  ['*/*/*/*', '/', 'q', false],
+  [`*/${'*a'.repeat(50)}b`, '/', 'a'.repeat(255), false],
+])('read:%s on vhost %s and queue %s: %s', (pattern, vhost, name, expected) => {
+  const rights = rightsOf({ sub: 'ann', nickname: '*', scope: `rabbitmq.read:${pattern}` })
+  expect(rights.mayAccess(vhost, 'read', 'queue', name)).toBe(expected)
+  expect(rights.mayAccess(vhost, 'write', 'queue', name)).toBe(false)
 })
 
-test('they may be in other claims, and stand for others', () => {
-  const read = 'read ^[^]*$ ^[^]*$ ^[^]*$'
-  expect(shown({ scope: 'developer' })).toBe(`management, ${read}`)
-  expect(shown({ extra: [{ roles: 'rabbitmq.tag:a' }, { roles: { rabbitmq: ['tag:b', 'read:*/*'] } }] })).toBe(
-    `a, b, ${read}`,
-  )
-  expect(shown({ authorization: { permissions: [{ scopes: ['rabbitmq.read:*/*'] }, { rsname: 'x' }] } })).toBe(read)
+test('scopes with another prefix, an unknown permission or a wrong type are ignored', () => {
+  const scope = ['other.read:*/*', 'rabbitmq.own:x/y', 7, 'rabbitmq.configure:x/y', 'rabbitmq.tag:monitoring']
+  expect(grantedBy({ scope }, RULES)).toMatchObject({ tags: ['monitoring'], grants: [{ permission: 'configure' }] })
+})
+
+test('only a scope with three parts allows routing keys of a topic exchange', () => {
+  const rights = rightsOf({ scope: 'rabbitmq.write:*/* rabbitmq.read:*/* rabbitmq.write:*/amq.topic/a.*' })
+  expect(rights.mayAccessTopic('/', 'amq.topic', 'write', 'a.order')).toBe(true)
+  expect(rights.mayAccessTopic('/', 'amq.topic', 'write', 'b.order')).toBe(false)
+  expect(rights.mayAccessTopic('/', 'amq.topic', 'read', '#')).toBe(false)
+})
+
+test.each<[Claims, string[]]>([
+  [{ scope: 'developer' }, ['management']],
+  [{ 'https://example.org/roles': ['developer'] }, ['management']],
+  [{ extra: [{ roles: 'rabbitmq.tag:a' }, { roles: { rabbitmq: ['tag:b', 'read:*/*'] } }] }, ['a', 'b']],
+  [{ authorization: { permissions: [{ scopes: ['rabbitmq.read:*/*'] }, { rsname: 'x' }] } }, []],
+])('scopes are found in %j', (claims, tags) => {
+  expect(grantedBy(claims, RULES)).toMatchObject({ tags, grants: [{ permission: 'read' }] })
+  expect(rightsOf(claims).mayAccess('any', 'read', 'queue', 'any')).toBe(true)
+})
+
+test('a rich authorization request grants its actions if type and cluster match', () => {
+  const claims = {
+    authorization_details: [
+      { type: 'broker', locations: ['cluster:rabbit*/vhost:shop/queue:q*'], actions: ['read', 'monitoring'] },
+      { type: 'broker', locations: 'cluster:other', actions: 'administrator' },
+      { type: 'other', locations: 'cluster:rabbitmq', actions: 'write' },
+      null,
+    ],
+  }
+  expect(grantedBy(claims, RULES)).toMatchObject({ tags: ['monitoring'], grants: [{ permission: 'read' }] })
+  expect(['q1', 'x'].map((name) => rightsOf(claims).mayAccess('shop', 'read', 'queue', name))).toEqual([true, false])
+})
+
+test('a token with too many scopes is refused', () => {
   expect(grantedBy({ scope: Array.from({ length: 3000 }, (_, i) => `rabbitmq.tag:${i}`) }, RULES)).toBeUndefined()
 })

@@ -1,11 +1,17 @@
-/** What the scopes of a token allow, as RabbitMQ reads them: `read:vhost/name`, `write:vhost/exchange/routing-key`, `tag:monitoring`. Pure. */
-import type { Oauth2Config } from '../../config/login/oauth2-settings.ts'
+/**
+ * Translates the scopes of a token into tags and permissions as RabbitMQ does: `read:vhost/name`,
+ * `write:vhost/exchange/routing-key`, `tag:monitoring`. Pure.
+ */
+import type { ResourceServer } from '../../config/login/oauth2-settings.ts'
+import { richAuthorizationScopes } from './rich-authorization.ts'
+import { type Claims, parseWildcard, type Wildcard } from './wildcard.ts'
 
 export interface Grant {
   readonly permission: string
-  readonly vhost: RegExp
-  readonly name: RegExp
-  readonly routingKey: RegExp
+  readonly vhost: Wildcard
+  readonly name: Wildcard
+  /** Undefined for a scope with two parts, which allows no routing key of a topic exchange. */
+  readonly routingKey: Wildcard | undefined
 }
 
 export interface Granted {
@@ -13,31 +19,33 @@ export interface Granted {
   readonly grants: readonly Grant[]
 }
 
-export type Claims = Readonly<Record<string, unknown>>
-type ScopeRules = Pick<Oauth2Config, 'scopePrefix' | 'scopesKeys' | 'scopeAliases' | 'resourceServerId'>
+export type ScopeRules = Pick<ResourceServer, 'id' | 'type' | 'scopePrefix' | 'scopesKeys' | 'scopeAliases'>
 
-const SCOPES_MAX = 2_048
-const PERMISSIONS = new Set(['configure', 'write', 'read'])
-/** Where Keycloak puts those of a requesting party token. */
-const PARTY_PATH = ['authorization', 'permissions', 'scopes']
+/** RabbitMQ's limit. */
+export const SCOPES_MAX = 2_048
+const PERMISSION_SCOPE = /^(configure|write|read):([^/]*)\/([^/]*)(?:\/([^/]*))?$/
+/** Where Keycloak puts the scopes of a requesting party token. */
+const REQUESTING_PARTY_KEY = 'authorization.permissions.scopes'
 const TAG = 'tag:'
 
-/** Undefined: more scopes than anybody has. */
+/** Returns undefined if the token has more than SCOPES_MAX scopes. */
 export function grantedBy(claims: Claims, rules: ScopeRules): Granted | undefined {
-  const named = [['scope'], PARTY_PATH, ...rules.scopesKeys].flatMap((path) =>
-    valuesAt(claims, path).flatMap((value) => scopesIn(value, rules.resourceServerId)),
-  )
-  const all = [...new Set([...named, ...named.flatMap((scope) => rules.scopeAliases.get(scope) ?? [])])]
-  if (all.length > SCOPES_MAX) return undefined
+  const named = ['scope', REQUESTING_PARTY_KEY, ...rules.scopesKeys]
+    // The name of a claim may contain dots itself: Auth0 uses URLs.
+    .flatMap((key) => valuesAt(claims, Object.hasOwn(claims, key) ? [key] : key.split('.')))
+    .flatMap((value) => scopesIn(value, rules.id))
+  const aliased = named.flatMap((scope) => rules.scopeAliases.get(scope) ?? [])
+  const all = new Set([...named, ...aliased, ...richAuthorizationScopes(claims, rules)])
+  if (all.size > SCOPES_MAX) return undefined
   const { scopePrefix: prefix } = rules
-  const own = all.filter((scope) => scope.startsWith(prefix)).map((scope) => scope.slice(prefix.length))
+  const own = [...all].filter((scope) => scope.startsWith(prefix)).map((scope) => scope.slice(prefix.length))
   return {
     tags: own.filter((scope) => scope.startsWith(TAG)).map((scope) => scope.slice(TAG.length)),
-    grants: own.flatMap((scope) => grantOf(scope) ?? []),
+    grants: own.flatMap((scope) => grantOf(scope, claims) ?? []),
   }
 }
 
-/** Below lists, each of their members counts. */
+/** Follows a path of claim names. A list on the way is searched element by element. */
 function valuesAt(value: unknown, path: readonly string[]): readonly unknown[] {
   const [name, ...rest] = path
   if (name === undefined) return [value]
@@ -46,7 +54,7 @@ function valuesAt(value: unknown, path: readonly string[]): readonly unknown[] {
   return valuesAt((value as Claims)[name], rest)
 }
 
-/** A text with blanks, a list, or an object that has them by resource server, without the prefix. */
+/** Accepts a space-separated string, a list, or an object that lists unprefixed scopes by resource server. */
 function scopesIn(value: unknown, resourceServerId: string): readonly string[] {
   if (typeof value === 'string') return value.split(/\s+/).filter((scope) => scope !== '')
   if (Array.isArray(value)) return value.filter((scope) => typeof scope === 'string')
@@ -56,22 +64,12 @@ function scopesIn(value: unknown, resourceServerId: string): readonly string[] {
   return scopesIn(own, resourceServerId).map((scope) => `${resourceServerId}.${scope}`)
 }
 
-function grantOf(scope: string): Grant | undefined {
-  const colon = scope.indexOf(':')
-  const permission = scope.slice(0, colon)
-  const parts = scope.slice(colon + 1).split('/')
-  if (!PERMISSIONS.has(permission) || parts.length < 2 || parts.length > 3) return undefined
-  const [vhost, name, routingKey] = [parts[0], parts[1], parts[2] ?? '*'].map((part) => wildcard(part ?? ''))
-  return vhost && name && routingKey && { permission, vhost, name, routingKey }
-}
-
-/** `*` stands for anything; the rest is percent-encoded. Undefined when it is wrongly so. */
-function wildcard(pattern: string): RegExp | undefined {
-  try {
-    const parts = pattern.split(/\*+/).map((part) => decodeURIComponent(part).replace(/[$()*+.?[\\\]^{|}-]/g, '\\$&'))
-    return new RegExp(`^${parts.join('[^]*')}$`, 'u')
-  } catch (error) {
-    if (error instanceof URIError) return undefined
-    throw error
-  }
+/** A malformed scope grants nothing and does not affect the other scopes. */
+function grantOf(scope: string, claims: Claims): Grant | undefined {
+  const [, permission, vhostPattern = '', namePattern = '', keyPattern] = PERMISSION_SCOPE.exec(scope) ?? []
+  const vhost = parseWildcard(vhostPattern, claims)
+  const name = parseWildcard(namePattern, claims)
+  if (permission === undefined || vhost === undefined || name === undefined) return undefined
+  const routingKey = keyPattern === undefined ? undefined : parseWildcard(keyPattern, claims)
+  return { permission, vhost, name, routingKey }
 }

@@ -1,41 +1,50 @@
-/** The rights that a token gives for as long as it lasts; a new one may take its place. */
+/** The permissions of one connection's token. They end when it expires, unless the client renews it. */
 import type { OutsideRights, ResourceKind } from '@warren/broker'
 import type { Access } from '@warren/model'
-import type { Grant } from './scopes.ts'
+import { reasonOf } from '../backend-dependencies.ts'
+import type { Grant, Granted } from './scopes.ts'
 
-export interface TokenFacts {
+export interface TokenFacts extends Granted {
   readonly name: string
-  readonly tags: readonly string[]
-  readonly grants: readonly Grant[]
   readonly expiresAtMs: number
 }
 
-export type ReadToken = (token: string) => Promise<TokenFacts>
+export interface TokenSource {
+  /** Verifies a token. The reason for a rejection never contains the token. */
+  read(token: string): Promise<TokenFacts>
+  wallMs(): number
+  /** Invalidates cached permissions now. */
+  changed(): void
+  /** Invalidates cached permissions at that time. */
+  changesAt(wallMs: number): void
+}
 
 export class TokenRights implements OutsideRights {
   readonly isUnsettled = false
-  readonly #read: ReadToken
-  readonly #changed: () => void
+  readonly #source: TokenSource
   #facts: TokenFacts
 
-  constructor(facts: TokenFacts, read: ReadToken, changed: () => void) {
+  constructor(facts: TokenFacts, source: TokenSource) {
     this.#facts = facts
-    this.#read = read
-    this.#changed = changed
+    this.#source = source
   }
 
   mayEnter(vhost: string): boolean {
-    return this.#has((grant) => grant.vhost.test(vhost))
+    return this.#has(vhost, () => true)
   }
 
   mayAccess(vhost: string, access: Access, _: ResourceKind, name: string): boolean {
-    return this.#has((grant) => grant.permission === access && grant.vhost.test(vhost) && grant.name.test(name))
+    const isAllowed = this.#has(vhost, (grant) => grant.permission === access && grant.name(name, vhost))
+    // A route caches the permission to publish, and must not outlive the token.
+    if (isAllowed && access === 'write') this.#source.changesAt(this.#facts.expiresAtMs)
+    return isAllowed
   }
 
   mayAccessTopic(vhost: string, exchange: string, access: 'write' | 'read', routingKey: string): boolean {
     return this.#has(
-      ({ permission, vhost: inVhost, name, routingKey: key }) =>
-        permission === access && inVhost.test(vhost) && name.test(exchange) && key.test(routingKey),
+      vhost,
+      (grant) =>
+        grant.permission === access && grant.name(exchange, vhost) && grant.routingKey?.(routingKey, vhost) === true,
     )
   }
 
@@ -44,21 +53,22 @@ export class TokenRights implements OutsideRights {
   }
 
   renew(token: string, done: (problem: string | undefined) => void): void {
-    this.#read(token).then(
+    this.#source.read(token).then(
       (facts) => {
         if (facts.name !== this.#facts.name) {
-          done('it is another user’s')
+          done('it belongs to a different user')
           return
         }
         this.#facts = facts
-        this.#changed()
+        this.#source.changed()
         done(undefined)
       },
-      (error: unknown) => done(error instanceof Error ? error.message : String(error)),
+      (error: unknown) => done(reasonOf(error)),
     )
   }
 
-  #has(isMeant: (grant: Grant) => boolean): boolean {
-    return Date.now() < this.#facts.expiresAtMs && this.#facts.grants.some(isMeant)
+  #has(vhost: string, applies: (grant: Grant) => boolean): boolean {
+    const { expiresAtMs, grants } = this.#facts
+    return this.#source.wallMs() < expiresAtMs && grants.some((grant) => grant.vhost(vhost, vhost) && applies(grant))
   }
 }

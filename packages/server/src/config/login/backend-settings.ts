@@ -1,8 +1,9 @@
-/** Who knows the users: RabbitMQ's keys `auth_backends.*` and `auth_cache.*`. */
+/** The authentication backends: RabbitMQ's keys `auth_backends.*` and `auth_cache.*`. */
 import { family, single } from '../setting.ts'
 import type { SettingValues } from '../setting-source.ts'
 import { BOOLEAN, oneOf } from '../setting-type.ts'
 import { duration } from '../values/amount.ts'
+import { accessSettings } from './access-settings.ts'
 
 const KINDS = {
   internal: 'internal',
@@ -19,14 +20,14 @@ const KINDS = {
   cache: 'cache',
   rabbit_auth_backend_cache: 'cache',
 } as const
-const HOUR_MS = 3_600_000
+const YEAR_MS = 31_536_000_000
 const MEMBER = /^(\d{1,4})(?:\.(authn|authz))?$/
 
 export type BackendKind = 'internal' | 'http' | 'ldap' | 'oauth2'
 
 export interface NamedBackend {
   readonly kind: BackendKind
-  /** Logins that were right are remembered for a while. */
+  /** Whether the `cache` backend is in front of it. */
   readonly isCached: boolean
 }
 
@@ -38,42 +39,42 @@ export interface BackendConfig {
 
 export function backendSettings() {
   return {
+    ...accessSettings(),
     backends: family({
       key: 'auth_backends',
       memberName: 'number',
       type: oneOf(KINDS, 'internal'),
       defaultText: 'internal',
-      text: 'Who knows the users, asked in this order: `auth_backends.1 = internal`, `auth_backends.2 = ldap`. With `auth_backends.1.authn = ldap` and `auth_backends.1.authz = internal` one says who it is, the other what it may do.',
+      text: 'The authentication backends, tried in this order: `auth_backends.1 = internal`, `auth_backends.2 = ldap`. With `auth_backends.1.authn = ldap` and `auth_backends.1.authz = internal` one backend authenticates and the other authorizes.',
     }),
     cachedBackend: family({
       key: 'auth_cache.cached_backend',
       memberName: 'authn or authz',
       type: oneOf(KINDS, 'http'),
-      defaultText: 'none; the backend `cache` needs one',
-      text: 'What the backend `cache` stands in front of: `auth_cache.cached_backend = http`.',
+      defaultText: 'none; the `cache` backend needs one',
+      text: 'The backend whose results the `cache` backend stores: `auth_cache.cached_backend = http`.',
     }),
     cacheMs: single({
       key: 'auth_cache.cache_ttl',
-      type: duration('ms', 1, HOUR_MS, 15_000),
+      type: duration('ms', 0, YEAR_MS, 15_000),
       default: 15_000,
       unit: 'milliseconds',
-      text: 'For how long that is remembered. At most 10,000 logins are.',
+      text: 'How long a result is cached. The cache holds at most 10,000 logins.',
     }),
     cachesRefusals: single({
       key: 'auth_cache.cache_refusals',
       type: BOOLEAN,
       default: false,
-      text: 'Whether refusals are remembered, too.',
+      text: 'Whether refused logins are cached too.',
     }),
   }
 }
 
-/** Whether one of them is of that kind. */
 export function uses(backends: readonly BackendConfig[] | undefined, kind: BackendKind): boolean {
   return backends?.some(({ authn, authz }) => [authn, ...authz].some((one) => one.kind === kind)) === true
 }
 
-/** Undefined: the users of the cluster alone. */
+/** Returns undefined if only the internal backend is used. */
 export function backendsOf(
   { backends, cachedBackend }: Pick<SettingValues, 'backends' | 'cachedBackend'>,
   problems: string[],
@@ -82,7 +83,9 @@ export function backendsOf(
   const cached = (role: 'authn' | 'authz'): NamedBackend => {
     const kind = cachedBackend?.get(role) ?? cachedBackend?.get('')
     if (kind !== undefined && kind !== 'cache') return { kind, isCached: true }
-    problems.push(`auth_backends: cache needs auth_cache.cached_backend${kind === 'cache' ? ', and another one' : ''}`)
+    problems.push(
+      `auth_backends: cache needs auth_cache.cached_backend${kind === 'cache' ? ', which cannot be cache' : ''}`,
+    )
     return { kind: 'internal', isCached: false }
   }
   const named = (kind: BackendKind | 'cache', role: 'authn' | 'authz'): NamedBackend =>
@@ -91,20 +94,21 @@ export function backendsOf(
   for (const [member, kind] of backends) {
     const [, number, role] = MEMBER.exec(member) ?? []
     if (number === undefined) {
-      problems.push(`auth_backends.${member}: right is auth_backends.1, auth_backends.1.authn or auth_backends.1.authz`)
+      problems.push(`auth_backends.${member}: expected auth_backends.1, auth_backends.1.authn or auth_backends.1.authz`)
       continue
     }
-    const part = role === 'authz' ? 'authz' : 'authn'
-    steps.set(Number(number), { ...steps.get(Number(number)), [role ?? 'both']: named(kind, part) })
+    const step = steps.get(Number(number)) ?? {}
+    step[role === 'authn' || role === 'authz' ? role : 'both'] = named(kind, role === 'authz' ? 'authz' : 'authn')
+    if (role === undefined && kind === 'cache' && cachedBackend?.has('authz') === true) step.authz ??= cached('authz')
+    steps.set(Number(number), step)
   }
   const chain = [...steps]
     .sort(([a], [b]) => a - b)
     .map(([number, { both, authn = both, authz }]) => {
       if (authn === undefined) problems.push(`auth_backends.${number}.authz needs auth_backends.${number}.authn`)
-      return {
-        authn: authn ?? { kind: 'internal', isCached: false },
-        authz: authz === undefined ? [] : [authz],
-      } as const
+      // A backend that does both needs no second login, for which it would lack the password or token.
+      const isSame = authz === undefined || authz.kind === authn?.kind
+      return { authn: authn ?? { kind: 'internal', isCached: false }, authz: isSame ? [] : [authz] } as const
     })
   const isPlain = chain.every(({ authn, authz }) => authn.kind === 'internal' && authz.length === 0)
   return isPlain ? undefined : Object.freeze(chain)

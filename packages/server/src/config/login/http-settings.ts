@@ -1,45 +1,39 @@
-/** The service that the backend `http` asks: RabbitMQ's keys `auth_http.*`. */
-import { fail, ok } from '@warren/kernel'
+/** The `http` backend: RabbitMQ's keys `auth_http.*`. */
 import { single } from '../setting.ts'
 import type { SettingValues } from '../setting-source.ts'
-import { oneOf, type SettingType } from '../setting-type.ts'
+import { oneOf } from '../setting-type.ts'
 import { type OutgoingTls, outgoingTlsOf, outgoingTlsSettings } from '../tls/outgoing-tls.ts'
 import { duration } from '../values/amount.ts'
-
-const URL_TYPE: SettingType<string> = {
-  right: 'an address that begins with http:// or https://',
-  example: 'https://auth.example.org/user',
-  parse: (value) => (/^https?:$/.test(URL.parse(value)?.protocol ?? '') ? ok(value) : fail('no such address')),
-}
+import { ADDRESS } from './oauth2-settings.ts'
 
 export function httpBackendSettings() {
   const path = (name: string, text: string) =>
-    single({ key: `auth_http.${name}_path`, type: URL_TYPE, default: `http://localhost:8000/auth/${name}`, text })
+    single({ key: `auth_http.${name}_path`, type: ADDRESS, default: `http://localhost:8000/auth/${name}`, text })
   return {
     authHttpMethod: single<'GET' | 'POST'>({
       key: 'auth_http.http_method',
       type: oneOf({ get: 'GET', post: 'POST' }, 'GET'),
       default: 'GET',
       defaultText: '`get`',
-      text: 'How the service is asked. `post` keeps passwords out of its log.',
+      text: 'The HTTP method. `post` keeps passwords out of the access log of the service.',
     }),
     authHttpUser: path(
       'user',
-      'Asked with username and password; answers `allow`, perhaps followed by tags, or `deny`.',
+      'Receives username and password. Responds with `allow`, optionally followed by tags, or `deny`.',
     ),
-    authHttpVhost: path('vhost', 'Asked with username, vhost, ip and tags.'),
+    authHttpVhost: path('vhost', 'Receives username, vhost, ip and tags.'),
     authHttpResource: path(
       'resource',
-      'Asked with username, vhost, resource (queue or exchange), name, permission and tags.',
+      'Receives username, vhost, resource (queue or exchange), name, permission and tags.',
     ),
-    authHttpTopic: path('topic', 'The same with routing_key, for topic exchanges.'),
+    authHttpTopic: path('topic', 'Receives the parameters of `resource_path` and routing_key, for topic exchanges.'),
     authHttpTimeoutMs: single({
       key: 'auth_http.request_timeout',
       aliases: ['auth_http.connection_timeout'],
-      type: duration('ms', 100, 60_000, 15_000),
+      type: duration('ms', 1, 86_400_000, 15_000),
       default: 15_000,
       unit: 'milliseconds',
-      text: 'Whoever does not answer within this time has refused.',
+      text: 'The timeout of each request. A login that times out is refused.',
     }),
     ...outgoingTlsSettings('authHttpTls', 'auth_http.ssl_options'),
   }
@@ -57,7 +51,7 @@ export function httpBackendOf(values: SettingValues, absolute: (file: string) =>
   return Object.freeze({
     method: values.authHttpMethod,
     timeoutMs: values.authHttpTimeoutMs,
-    ...{ paths: Object.freeze({ user, vhost, resource, topic }) },
+    paths: Object.freeze({ user, vhost, resource, topic }),
     tls: outgoingTlsOf('authHttpTls', values, absolute),
   })
 }

@@ -1,9 +1,9 @@
-/** The directory that the backend `ldap` asks: RabbitMQ's keys `auth_ldap.*`. */
+/** The `ldap` backend: RabbitMQ's keys `auth_ldap.*`. */
 import { fail, ok } from '@warren/kernel'
 import { type ErlangTerm, parseErlangTerm } from '../rabbitmq/erlang-terms.ts'
 import { family, optional, single } from '../setting.ts'
 import type { SettingValues } from '../setting-source.ts'
-import { BOOLEAN, PORT, type SettingType, text, withWords } from '../setting-type.ts'
+import { BOOLEAN, PORT, type SettingType, text, wholeNumber, withWords } from '../setting-type.ts'
 import { type OutgoingTls, outgoingTlsOf, outgoingTlsSettings } from '../tls/outgoing-tls.ts'
 import { HOST } from '../values/address.ts'
 import { duration } from '../values/amount.ts'
@@ -12,6 +12,10 @@ const LDAP_PORT = 389
 /** Stands for the name that a client logs in with. */
 const USERNAME = '\u0024{username}'
 const TIMEOUT_MS = 15_000
+/** RabbitMQ's defaults. */
+const POOL_SIZE = 64
+const IDLE_MS = 300_000
+const DAY_MS = 86_400_000
 
 const DN = text('a distinguished name', 'ou=people,dc=example,dc=org')
 const BIND: SettingType<'as_user' | 'anon'> = {
@@ -20,11 +24,11 @@ const BIND: SettingType<'as_user' | 'anon'> = {
   parse: (value) => (value === 'as_user' || value === 'anon' ? ok(value) : fail('not one of the words')),
 }
 const QUERY: SettingType<ErlangTerm> = {
-  right: 'a query of RabbitMQ: an Erlang term',
+  right: 'an LDAP query, written as an Erlang term',
   example: '{in_group, "cn=brokers,ou=groups,dc=example,dc=org"}',
   parse(value) {
     const term = parseErlangTerm(`${value.replace(/\.\s*$/, '')}.`)
-    return term === undefined ? fail('no Erlang term') : ok(term)
+    return term === undefined ? fail('not an Erlang term') : ok(term)
   },
 }
 const constant = (allowed: boolean): ErlangTerm => ({ tuple: ['constant', String(allowed)] })
@@ -44,28 +48,41 @@ function serverSettings() {
       key: 'auth_ldap.servers',
       memberName: 'number',
       type: HOST,
-      defaultText: 'none; the backend `ldap` needs one',
-      text: 'Hosts of the directory; the next one is asked when one cannot be reached.',
+      defaultText: 'none; the `ldap` backend needs one',
+      text: 'The LDAP servers. If one is unreachable, the next is tried.',
     }),
-    ldapPort: single({ key: 'auth_ldap.port', type: PORT, default: LDAP_PORT, text: 'Their port.' }),
+    ldapPort: single({ key: 'auth_ldap.port', type: PORT, default: LDAP_PORT, text: 'The port of the LDAP servers.' }),
     ldapUsesTls: single({
       key: 'auth_ldap.use_ssl',
       type: BOOLEAN,
       default: false,
-      text: 'Whether they speak TLS from the start, as on port 636.',
+      text: 'Whether to connect with TLS (LDAPS, usually on port 636).',
     }),
     ldapStartsTls: single({
       key: 'auth_ldap.use_starttls',
       type: BOOLEAN,
       default: false,
-      text: 'Whether a connection goes over to TLS before anything is said.',
+      text: 'Whether to upgrade each connection with StartTLS.',
     }),
     ldapTimeoutMs: single({
       key: 'auth_ldap.timeout',
-      type: withWords(duration('ms', 100, 60_000, TIMEOUT_MS), { infinity: 60_000 }),
+      type: withWords(duration('ms', 1, DAY_MS, TIMEOUT_MS), { infinity: 60_000 }),
       default: TIMEOUT_MS,
       unit: 'milliseconds',
-      text: 'Whoever does not answer within this time has refused.',
+      text: 'The timeout of each request. A login that times out is refused.',
+    }),
+    ldapPoolSize: single({
+      key: 'auth_ldap.connection_pool_size',
+      type: wholeNumber(1, 10_000, POOL_SIZE),
+      default: POOL_SIZE,
+      text: 'The maximum number of connections from one node to the LDAP servers.',
+    }),
+    ldapIdleMs: single({
+      key: 'auth_ldap.idle_timeout',
+      type: withWords(duration('ms', 0, DAY_MS, IDLE_MS), { infinity: DAY_MS }),
+      default: IDLE_MS,
+      unit: 'milliseconds',
+      text: 'How long an unused connection stays open. 0 closes each connection after use.',
     }),
   }
 }
@@ -77,50 +94,54 @@ function userSettings() {
       key: `auth_ldap.${name}.user_dn`,
       type: DN,
       defaultText: 'none',
-      text: 'The same, as this entry.',
+      text: 'The DN of a service account to bind as instead.',
     }),
     password: optional({
       key: `auth_ldap.${name}.password`,
       type: text('a password', 'secret'),
       defaultText: 'none',
-      text: 'Password of that entry.',
+      text: 'The password of the service account.',
       isSecret: true,
     }),
   })
-  const lookup = bind('dn_lookup_bind', 'As whom users are looked for.')
-  const other = bind('other_bind', 'As whom the queries are made.')
+  const lookup = bind('dn_lookup_bind', 'How to bind when looking up the DN of a user.')
+  const other = bind('other_bind', 'How to bind when running the queries.')
   return {
     ldapUserPattern: single({
       key: 'auth_ldap.user_dn_pattern',
       type: text('a pattern', `cn=${USERNAME},ou=people,dc=example,dc=org`),
       default: USERNAME,
-      text: 'Entry of a user; with `dn_lookup_attribute` the value of that attribute.',
+      text: 'The DN of a user or, with `dn_lookup_attribute`, the value of that attribute.',
     }),
     ldapBindPattern: optional({
       key: 'auth_ldap.user_bind_pattern',
       type: text('a pattern', `${USERNAME}@example.org`),
-      defaultText: 'that entry',
-      text: 'What a user logs in to the directory with, if it is not the entry.',
+      defaultText: '`user_dn_pattern`',
+      text: 'The name that a user binds with, if it is not the DN.',
     }),
     ldapLookupAttribute: optional({
       key: 'auth_ldap.dn_lookup_attribute',
       type: text('the name of an attribute', 'userPrincipalName'),
-      defaultText: 'none: the pattern gives the entry',
-      text: 'Attribute that the entry of a user is looked for by.',
+      defaultText: 'none: the pattern gives the DN',
+      text: 'The attribute by which the DN of a user is looked up.',
     }),
     ldapLookupBase: optional({
       key: 'auth_ldap.dn_lookup_base',
       type: DN,
       defaultText: 'none',
-      text: 'Below which entry it is looked for.',
+      text: 'The search base for the DN of a user.',
     }),
-    ...{ ldapLookupBind: lookup.kind, ldapLookupUser: lookup.user, ldapLookupPassword: lookup.password },
-    ...{ ldapOtherBind: other.kind, ldapOtherUser: other.user, ldapOtherPassword: other.password },
+    ldapLookupBind: lookup.kind,
+    ldapLookupUser: lookup.user,
+    ldapLookupPassword: lookup.password,
+    ldapOtherBind: other.kind,
+    ldapOtherUser: other.user,
+    ldapOtherPassword: other.password,
     ldapGroupBase: optional({
       key: 'auth_ldap.group_lookup_base',
       type: DN,
       defaultText: 'dn_lookup_base',
-      text: 'Below which entry groups are looked for, for `in_group_nested`.',
+      text: 'The search base for groups in `in_group_nested`.',
     }),
   }
 }
@@ -132,33 +153,30 @@ function querySettings() {
   return {
     ldapTags: query(
       'tags',
-      'Which users have which tags: `[{administrator, {in_group, "cn=admins,ou=groups,dc=example,dc=org"}}]`.',
+      'The tags of users: `[{administrator, {in_group, "cn=admins,ou=groups,dc=example,dc=org"}}]`.',
       [],
-      'nobody has any',
+      'no tags',
     ),
-    ldapVhostQuery: query('vhost_access', 'Who may enter a vhost.', constant(true), everybody),
-    ldapResourceQuery: query(
-      'resource_access',
-      'Who may do what with a queue or an exchange.',
-      constant(true),
-      everybody,
-    ),
+    ldapVhostQuery: query('vhost_access', 'Decides access to a virtual host.', constant(true), everybody),
+    ldapResourceQuery: query('resource_access', 'Decides access to a queue or exchange.', constant(true), everybody),
     ldapTopicQuery: query(
       'topic_access',
-      'Who may use which routing keys of topic exchanges.',
+      'Decides access to a routing key of a topic exchange.',
       constant(true),
       everybody,
     ),
   }
 }
 
-/** `as_user`: with what the user has logged in with. */
+/** `as_user` binds with the credentials of the user. */
 export type LdapBind = 'as_user' | 'anon' | { readonly dn: string; readonly password: string }
 
 export interface LdapConfig {
   readonly urls: readonly string[]
   readonly startsTls: boolean
   readonly timeoutMs: number
+  readonly poolSize: number
+  readonly idleMs: number
   readonly userPattern: string
   readonly bindPattern: string | undefined
   readonly lookup: { readonly attribute: string; readonly base: string; readonly bind: LdapBind } | undefined
@@ -168,14 +186,16 @@ export interface LdapConfig {
   readonly tls: OutgoingTls
 }
 
-/** `isUsed`: only then something may be missing. */
+/** Missing keys are a problem only if the backend is used. */
 export function ldapOf(
   values: SettingValues,
   { absolute, isUsed, problems }: { absolute: (file: string) => string; isUsed: boolean; problems: string[] },
 ): LdapConfig {
   const servers = [...(values.ldapServers?.values() ?? [])]
   if (isUsed && servers.length === 0) problems.push('auth_backends: ldap needs auth_ldap.servers.1')
-  const { ldapLookupAttribute: attribute, ldapLookupBase: base } = values
+  const [attribute, base, groupBase] = [values.ldapLookupAttribute, values.ldapLookupBase, values.ldapGroupBase].map(
+    (value) => (value === 'none' ? undefined : value),
+  )
   if (attribute !== undefined && base === undefined)
     problems.push('auth_ldap.dn_lookup_attribute needs auth_ldap.dn_lookup_base')
   const bind = (kind: 'as_user' | 'anon', dn: string | undefined, password = ''): LdapBind =>
@@ -184,14 +204,20 @@ export function ldapOf(
   const scheme = values.ldapUsesTls ? 'ldaps' : 'ldap'
   return Object.freeze({
     urls: servers.map((host) => `${scheme}://${host.includes(':') ? `[${host}]` : host}:${values.ldapPort}`),
-    ...{ startsTls: values.ldapStartsTls, timeoutMs: values.ldapTimeoutMs },
-    ...{ userPattern: values.ldapUserPattern, bindPattern: values.ldapBindPattern },
+    startsTls: values.ldapStartsTls,
+    timeoutMs: values.ldapTimeoutMs,
+    poolSize: values.ldapPoolSize,
+    idleMs: values.ldapIdleMs,
+    userPattern: values.ldapUserPattern,
+    bindPattern: values.ldapBindPattern,
     lookup: attribute === undefined || base === undefined ? undefined : { attribute, base, bind: lookupBind },
     otherBind: bind(values.ldapOtherBind, values.ldapOtherUser, values.ldapOtherPassword),
-    groupBase: values.ldapGroupBase ?? base ?? '',
+    groupBase: groupBase ?? base ?? '',
     queries: Object.freeze({
-      ...{ tags: values.ldapTags, vhost: values.ldapVhostQuery },
-      ...{ resource: values.ldapResourceQuery, topic: values.ldapTopicQuery },
+      tags: values.ldapTags,
+      vhost: values.ldapVhostQuery,
+      resource: values.ldapResourceQuery,
+      topic: values.ldapTopicQuery,
     }),
     tls: outgoingTlsOf('ldapTls', values, absolute),
   })

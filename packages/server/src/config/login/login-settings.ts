@@ -1,4 +1,4 @@
-/** How clients prove who they are. */
+/** SASL mechanisms, and the username in a client certificate. */
 import { AUTH_MECHANISMS, type AuthMechanism } from '@warren/broker'
 import type { Findings } from '../config.ts'
 import { family, single } from '../setting.ts'
@@ -21,31 +21,31 @@ export function loginSettings() {
       memberName: 'number',
       type: text('one of PLAIN, AMQPLAIN, EXTERNAL', 'PLAIN'),
       defaultText: 'PLAIN and AMQPLAIN',
-      text: 'How clients may log in, the preferred way first: `auth_mechanisms.1 = EXTERNAL` lets them in by their certificate, on ports with TLS and `ssl_options.verify = verify_peer`.',
+      text: 'The SASL mechanisms, in order of preference. `auth_mechanisms.1 = EXTERNAL` authenticates clients by their certificate, on TLS listeners with `ssl_options.verify = verify_peer`.',
     }),
     certificateNameFrom: single({
       key: 'ssl_cert_login_from',
       type: oneOf(NAME_FROM, 'common_name' as never),
       default: 'distinguishedName' as const,
       defaultText: '`distinguished_name`',
-      text: 'Which name in the certificate is the user, with the mechanism EXTERNAL.',
+      text: 'The part of the client certificate that is the username, with the EXTERNAL mechanism.',
     }),
     alternativeNameType: single({
       key: 'ssl_cert_login_san_type',
       type: oneOf(ALTERNATIVE_NAMES, 'dns'),
       default: 'dns' as const,
-      text: 'For `subject_alternative_name`: of which type.',
+      text: 'For `subject_alternative_name`: the type of the name.',
     }),
     alternativeNameIndex: single({
       key: 'ssl_cert_login_san_index',
       type: wholeNumber(0, 1000, 0),
       default: 0,
-      text: 'For `subject_alternative_name`: which one of that type, counted from 0.',
+      text: 'For `subject_alternative_name`: the index among the names of that type, starting at 0.',
     }),
   }
 }
 
-/** Where the name of a user stands in its certificate. */
+/** The part of a client certificate that is the username. */
 export interface CertificateName {
   readonly from: (typeof NAME_FROM)[keyof typeof NAME_FROM]
   readonly type: (typeof ALTERNATIVE_NAMES)[keyof typeof ALTERNATIVE_NAMES]
@@ -64,8 +64,8 @@ export function mechanismsOf(
   const asked = [...(mechanisms?.values() ?? [])]
   const known = asked.filter((name): name is AuthMechanism => Object.hasOwn(AUTH_MECHANISMS, name))
   const unknown = asked.filter((name) => !Object.hasOwn(AUTH_MECHANISMS, name)).join(', ')
-  const right = `Right: ${Object.keys(AUTH_MECHANISMS).join(', ')}`
-  if (asked.length > 0 && known.length === 0) problems.push(`auth_mechanisms: there is no ${unknown}. ${right}`)
-  else if (unknown !== '') warnings.push(`auth_mechanisms: there is no ${unknown}, and it was passed over. ${right}`)
+  const right = `Supported: ${Object.keys(AUTH_MECHANISMS).join(', ')}`
+  if (asked.length > 0 && known.length === 0) problems.push(`auth_mechanisms: ${unknown} is not supported. ${right}`)
+  else if (unknown !== '') warnings.push(`auth_mechanisms: ${unknown} is not supported and was ignored. ${right}`)
   return Object.freeze(known.length === 0 ? DEFAULT_MECHANISMS : known)
 }

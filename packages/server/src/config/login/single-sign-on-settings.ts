@@ -1,9 +1,9 @@
-/** Signing in to the console by an identity provider: RabbitMQ's keys `management.oauth_*`. */
+/** Single sign-on for the console: RabbitMQ's keys `management.oauth_*`. */
 import { family, optional, single } from '../setting.ts'
 import type { SettingValues } from '../setting-source.ts'
 import { BOOLEAN, text } from '../setting-type.ts'
 import type { OutgoingTls } from '../tls/outgoing-tls.ts'
-import { ADDRESS } from './oauth2-settings.ts'
+import { ADDRESS, DISCOVERY_PATH, discoveryUrl, type Oauth2Config } from './oauth2-settings.ts'
 
 const PARAMETER = text('a text', 'rabbitmq')
 
@@ -14,21 +14,21 @@ export function singleSignOnSettings() {
       aliases: ['management.enable_uaa'],
       type: BOOLEAN,
       default: false,
-      text: 'Whether people sign in to the console by an identity provider. Its tokens are taken as logins by `auth_backends.1 = oauth2`.',
+      text: 'Whether users sign in to the console through an OAuth 2 provider. This needs the `oauth2` backend.',
     }),
     signOnClientId: optional({
       key: 'management.oauth_client_id',
       aliases: ['management.uaa_client_id'],
       type: text('a name', 'rabbitmq-console'),
-      defaultText: 'none; signing in by a provider needs one',
-      text: 'What the console is called there.',
+      defaultText: 'none; single sign-on needs one',
+      text: 'The client ID of the console at the provider.',
     }),
     signOnClientSecret: optional({
       key: 'management.oauth_client_secret',
       aliases: ['management.uaa_client_secret'],
       type: text('a secret', 'secret'),
       defaultText: 'none',
-      text: 'For providers that want one. It stays on the node.',
+      text: 'The client secret, if the provider requires one. It is never sent to the browser.',
       isSecret: true,
     }),
     signOnProvider: optional({
@@ -36,39 +36,39 @@ export function singleSignOnSettings() {
       aliases: ['management.uaa_location'],
       type: ADDRESS,
       defaultText: '`auth_oauth2.issuer`',
-      text: 'Address of the provider. Node and browsers have to reach it.',
+      text: 'The URL of the provider. Both the node and browsers must be able to reach it.',
     }),
     signOnMetadata: optional({
       key: 'management.oauth_metadata_url',
       type: ADDRESS,
-      defaultText: 'that address and `/.well-known/openid-configuration`',
-      text: 'Where the provider says which addresses are for what.',
+      defaultText: 'the URL of the provider followed by `/.well-known/openid-configuration`',
+      text: 'The URL of the discovery document.',
     }),
     signOnScopes: single({
       key: 'management.oauth_scopes',
-      type: text('scopes, with blanks between them', 'openid profile'),
+      type: text('scopes, separated by spaces', 'openid profile'),
       default: 'openid profile',
-      text: 'What the token is asked for: `openid profile rabbitmq.tag:administrator`.',
+      text: 'The scopes to request: `openid profile rabbitmq.tag:administrator`.',
     }),
     hidesPasswordForm: single({
       key: 'management.oauth_disable_basic_auth',
       type: BOOLEAN,
       default: true,
-      text: 'With a provider: whether the console offers no name and password beside it.',
+      text: 'With single sign-on: whether the console hides its username and password form.',
     }),
     signOnParameters: family({
       key: 'management.oauth_authorization_endpoint_params',
       memberName: 'name',
       type: PARAMETER,
       defaultText: 'none',
-      text: 'Further parameters of the address that browsers are sent to.',
+      text: 'Additional parameters of the authorization request. `audience` defaults to the resource server ID.',
     }),
     signOnTokenParameters: family({
       key: 'management.oauth_token_endpoint_params',
       memberName: 'name',
       type: PARAMETER,
       defaultText: 'none',
-      text: 'Further parameters where the node gets the token.',
+      text: 'Additional parameters of the token request.',
     }),
   }
 }
@@ -82,32 +82,43 @@ export interface SingleSignOnConfig {
   readonly hidesPasswordForm: boolean
   readonly parameters: ReadonlyMap<string, string>
   readonly tokenParameters: ReadonlyMap<string, string>
+  /** These override the fields of the same name in the discovery document. */
+  readonly endpoints: Readonly<Record<string, string>>
   readonly tls: OutgoingTls
 }
 
-/** Undefined: names and passwords. `takesTokens`: somebody knows what they allow. */
+/** Returns undefined if single sign-on is off. `takesTokens`: the `oauth2` backend is used. */
 export function singleSignOnOf(
   values: SettingValues,
   {
-    tls,
+    oauth2,
     takesTokens,
     warnings,
-  }: { readonly tls: OutgoingTls; readonly takesTokens: boolean; readonly warnings: string[] },
+  }: { readonly oauth2: Oauth2Config; readonly takesTokens: boolean; readonly warnings: string[] },
 ): SingleSignOnConfig | undefined {
-  const { isSingleSignOn, signOnClientId: clientId, signOnProvider: provider = values.issuer } = values
+  const [server] = oauth2.resourceServers
+  const { issuer, discoveryUrl: issuerMetadata, endpoints, tls } = server?.provider ?? oauth2.defaultProvider
+  const { isSingleSignOn, signOnClientId: clientId, signOnProvider: provider = issuer } = values
   if (!isSingleSignOn) return undefined
-  if (clientId === undefined || provider === undefined) {
+  const providerMetadata = provider === issuer ? issuerMetadata : discoveryUrl(provider, DISCOVERY_PATH)
+  if (clientId === undefined || provider === undefined || providerMetadata === undefined) {
     const missing = clientId === undefined ? 'management.oauth_client_id' : 'management.oauth_provider_url'
-    warnings.push(`management.oauth_enabled: the console asks for names and passwords, for ${missing} is missing`)
+    warnings.push(`management.oauth_enabled: single sign-on is off because ${missing} is missing`)
     return undefined
   }
-  if (!takesTokens)
-    warnings.push('management.oauth_enabled: nobody gets in by a token without auth_backends.1 = oauth2')
+  if (!takesTokens) warnings.push('management.oauth_enabled: tokens are refused unless auth_backends includes oauth2')
+  // Without an audience Auth0 issues an opaque token, which no backend can verify.
+  const audience = server === undefined ? [] : [['audience', server.id] as const]
   return Object.freeze({
-    ...{ clientId, clientSecret: values.signOnClientSecret, provider, scopes: values.signOnScopes, tls },
-    metadata: values.signOnMetadata ?? `${provider.replace(/\/$/, '')}/.well-known/openid-configuration`,
+    clientId,
+    clientSecret: values.signOnClientSecret,
+    provider,
+    metadata: values.signOnMetadata ?? providerMetadata,
+    scopes: values.signOnScopes,
     hidesPasswordForm: values.hidesPasswordForm,
-    parameters: values.signOnParameters ?? new Map<string, string>(),
+    parameters: new Map([...audience, ...(values.signOnParameters ?? [])]),
     tokenParameters: values.signOnTokenParameters ?? new Map<string, string>(),
+    endpoints,
+    tls,
   })
 }

@@ -14,7 +14,6 @@ export const TAKEN_KEYS: Readonly<Record<string, string>> = {
   'deprecated_features.permit.$': 'true',
   'distribution.listener.port_range.max': '*',
   hipe_compile: 'false',
-  initial_frame_max: '*',
   'log.console': 'true',
   'log.console.stdio': 'stdout',
   'log.console.use_colors': 'false',

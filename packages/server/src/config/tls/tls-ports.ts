@@ -90,7 +90,7 @@ export function tlsPortsOf(values: SettingValues, around: Around): TlsPorts {
   const isAsked = values.tlsListeners === undefined && around.fromVariables.clients !== undefined
   const tlsListeners = isAsked ? [{ host: values.amqpHost, port: around.fromVariables.clients ?? AMQPS_PORT }] : named
   if (values.tlsListeners === undefined && !isAsked && values.clientTlsCertFile !== undefined) {
-    around.warnings.push('ssl_options are set, but there is no TLS listener: add listeners.ssl.default = 5671')
+    around.warnings.push('ssl_options are set, but there is no TLS listener: listeners.ssl.default = 5671 opens one')
   }
   const port = (group: TlsGroup, address: Wished): TlsPort | undefined => {
     if (address.port === undefined) return undefined

@@ -6,6 +6,7 @@ import { Oauth2Provider } from '../../backends/oauth2/oauth2-provider.ts'
 import type { Config } from '../../config/load-config.ts'
 import type { TlsPort } from '../../config/tls/tls-ports.ts'
 import { httpSocketsMax } from '../../platform/file-descriptors.ts'
+import { NODE_CLOCK } from '../../platform/node-clock.ts'
 import { openWhenFree } from '../../platform/ports/free-port.ts'
 import { CertificateKeeper } from '../../platform/tls/certificate-keeper.ts'
 import { guardedOptions, guardTls } from '../../platform/tls/tls-guard.ts'
@@ -63,7 +64,7 @@ export async function openHttpPorts(
   const { httpLogDirectory, httpIdleMs: idleMs, https, metricsTls } = config
   const noted = httpLogDirectory === undefined ? undefined : accessLog(httpLogDirectory, log)
   const common = { node, log, idleMs, ...(noted === undefined ? {} : { noted }) }
-  const provider = config.singleSignOn && new Oauth2Provider(config.singleSignOn, log)
+  const provider = config.singleSignOn && new Oauth2Provider(config.singleSignOn, { clock: NODE_CLOCK, log })
   const answering = {
     ...config.httpAnswers,
     bodyBytesMax: config.httpBodyBytesMax,

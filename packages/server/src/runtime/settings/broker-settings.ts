@@ -9,6 +9,7 @@ export function brokerConfig(config: Config): BrokerConfig {
     ...DEFAULT_BROKER_CONFIG,
     channelMax: config.channelMax,
     frameMax: config.frameMax,
+    initialFrameMax: config.initialFrameMax,
     heartbeatSeconds: config.heartbeatSeconds,
     authMechanisms: config.authMechanisms,
     handshakeTimeoutMs: config.handshakeTimeoutMs,

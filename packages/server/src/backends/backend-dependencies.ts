@@ -1,0 +1,17 @@
+/** What every authentication backend needs from the node. */
+import type { Clock, Log } from '@warren/kernel'
+
+export interface BackendDependencies {
+  readonly clock: Clock
+  readonly log: Log
+  /** How long a connection uses an authorization result before the backend is asked again. */
+  readonly holdsMs: number
+  /** Invalidates cached routes, which include the permission to publish. Call it when a permission ends. */
+  readonly changed: () => void
+}
+
+export function reasonOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error)
+  // When every address of a host refuses the connection, Node's error has a code but no message.
+  return error.message || (error as NodeJS.ErrnoException).code || error.name
+}

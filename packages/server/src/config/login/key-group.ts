@@ -1,0 +1,60 @@
+/** The options below a name of the operator's choice, such as `auth_oauth2.oauth_providers.keycloak.*`. */
+import type { Setting } from '../setting.ts'
+import type { SettingType } from '../setting-type.ts'
+
+type ValuesOf<Settings> = { [Field in keyof Settings]: Settings[Field] extends Setting<infer Value> ? Value : never }
+
+export class KeyGroup {
+  static readonly EMPTY = new KeyGroup('', [])
+  /** Includes the name. */
+  readonly key: string
+  readonly #problems: string[]
+  readonly #options = new Map<string, string>()
+
+  private constructor(key: string, problems: string[]) {
+    this.key = key
+    this.#problems = problems
+  }
+
+  /** Groups the members `name.option` of the family `key`. Invalid values are added to `problems` when they are read. */
+  static byName(
+    key: string,
+    members: ReadonlyMap<string, string> | undefined,
+    problems: string[],
+  ): ReadonlyMap<string, KeyGroup> {
+    const groups = new Map<string, KeyGroup>()
+    for (const [member, value] of members ?? []) {
+      const [name = '', ...option] = member.split('.')
+      const group = groups.get(name) ?? new KeyGroup(`${key}.${name}`, problems)
+      group.#options.set(option.join('.'), value)
+      groups.set(name, group)
+    }
+    return groups
+  }
+
+  get<Value>(option: string, type: SettingType<Value>): Value | undefined {
+    const text = this.#options.get(option)
+    const parsed = text === undefined ? undefined : type.parse(text)
+    if (parsed === undefined || parsed.ok) return parsed?.value
+    this.#problems.push(`${this.key}.${option}: ${parsed.error}. Expected ${type.right}`)
+    return undefined
+  }
+
+  /** Returns the options below `option`, or undefined if there are none. */
+  family(option: string): ReadonlyMap<string, string> | undefined {
+    const prefix = `${option}.`
+    const members = [...this.#options].filter(([name]) => name.startsWith(prefix))
+    return members.length === 0
+      ? undefined
+      : new Map(members.map(([name, value]) => [name.slice(prefix.length), value]))
+  }
+
+  /** Reads settings whose keys begin with this group's key. */
+  values<Settings extends Readonly<Record<string, Setting<unknown>>>>(settings: Settings): ValuesOf<Settings> {
+    const entries = Object.entries(settings).map(([field, { key = '', aliases = [], type, default: preset }]) => {
+      const given = [key, ...aliases].map((each) => this.get(each.slice(this.key.length + 1), type))
+      return [field, given.find((value) => value !== undefined) ?? preset]
+    })
+    return Object.fromEntries(entries) as ValuesOf<Settings> // Each value was parsed by the type of its own setting.
+  }
+}
