@@ -1,16 +1,17 @@
-// `npm run compare-http`: sends the requests of test/conformance/http to Debian's RabbitMQ 3.10 and to one Warren node, and prints where
-// the answers differ. Exits with 1 if a difference is not one that is meant (test/conformance/http/deviations.ts).
+// `npm run compare-http`: sends the requests of test/conformance/http to RabbitMQ and to one Warren node, and prints where
+// the responses differ. Exits with 1 if a difference is not listed in test/conformance/http/deviations.ts.
+// RabbitMQ is Debian's 3.10, or the 4.2 whose `sbin` folder COMPARED_RABBITMQ names.
 //
 //   npm run compare-http                  asks both
-//   npm run compare-http -- --record      also writes RabbitMQ's answers to testdata/, for `npm test`
-//   npm run compare-http -- --recorded    takes those instead of asking RabbitMQ
+//   npm run compare-http -- --record      also writes RabbitMQ's responses to testdata/, for `npm test`
+//   npm run compare-http -- --recorded    compares with both recordings instead of starting RabbitMQ
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { unmeant } from '../../test/conformance/http/deviations.ts'
 import { differences } from '../../test/conformance/http/differences.ts'
 import { type HttpAnswer, playRequests } from '../../test/conformance/http/play.ts'
-import { readAnswers, writeAnswers } from '../../test/conformance/http/recorded.ts'
+import { RELEASES, type Release, readAnswers, releaseOf, writeAnswers } from '../../test/conformance/http/recorded.ts'
 import { warrenTarget } from '../../test/conformance/http/warren-target.ts'
 import { freePort } from '../local-node.ts'
 import { RabbitmqNode, rabbitmqInstalled } from '../rabbitmq-node.ts'
@@ -30,23 +31,31 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.once(signal, () => void stop().finally(() => process.exit(130)))
 }
 
-const theirs = isRecorded ? readAnswers() : await askRabbitmq()
-if (process.argv.includes('--record')) writeAnswers(theirs)
+const recordings = isRecorded
+  ? RELEASES.map((release) => ({ release, answers: readAnswers(release) }))
+  : [await askRabbitmq()]
+if (process.argv.includes('--record')) for (const { release, answers } of recordings) writeAnswers(release, answers)
 const warren = await warrenTarget()
 stop = warren.close
 const ours = await playRequests(warren.target).finally(stop)
-const found = differences(theirs, ours)
-const unexplained = unmeant(found)
-let request = ''
-for (const one of unexplained) {
-  if (one.request !== request) console.log(`\n${one.request}`)
-  request = one.request
-  console.log(`  ${one.at}\n    RabbitMQ ${one.rabbitmq}\n    Warren   ${one.warren}`)
+let unexplainedCount = 0
+for (const { release, answers } of recordings) {
+  const found = differences(answers, ours)
+  const unexplained = unmeant(found)
+  let request = ''
+  for (const one of unexplained) {
+    if (one.request !== request) console.log(`\n${one.request}`)
+    request = one.request
+    console.log(`  ${one.at}\n    RabbitMQ ${one.rabbitmq}\n    Warren   ${one.warren}`)
+  }
+  console.log(
+    `\nRabbitMQ ${release}: ${answers.length} requests, ${found.length} differences, ${unexplained.length} unexplained`,
+  )
+  unexplainedCount += unexplained.length
 }
-console.log(`\n${theirs.length} requests, ${found.length} differences, ${unexplained.length} of them not meant`)
-process.exit(unexplained.length === 0 ? 0 : 1)
+process.exit(unexplainedCount === 0 ? 0 : 1)
 
-async function askRabbitmq(): Promise<readonly HttpAnswer[]> {
+async function askRabbitmq(): Promise<{ readonly release: Release; readonly answers: readonly HttpAnswer[] }> {
   const folder = mkdtempSync(join(tmpdir(), 'warren-compare-'))
   const [amqpPort, distributionPort, httpPort] = [await freePort(), await freePort(), await freePort()]
   const name = `compare${process.pid}@localhost`
@@ -61,7 +70,9 @@ async function askRabbitmq(): Promise<readonly HttpAnswer[]> {
   try {
     await node.start()
     const url = `http://127.0.0.1:${httpPort}`
-    return await playRequests({ name: 'RabbitMQ', url, node: name, amqpPort, folder, statisticsMs: STATISTICS_MS })
+    const release = releaseOf(node.release)
+    const target = { name: 'RabbitMQ', url, node: name, amqpPort, folder, statisticsMs: STATISTICS_MS }
+    return { release, answers: await playRequests(target, release !== '3.10') }
   } finally {
     await stop()
   }

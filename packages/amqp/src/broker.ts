@@ -1,37 +1,35 @@
 /** One node's broker: puts its parts together, accepts connections, knows them, closes them. */
 
-import type {
-  BackendStep,
-  ChannelConsumerFacts,
-  ChannelFacts,
-  ConnectionFacts,
-  Credentials,
-  ExchangeCount,
-  HeldDelivery,
-  LoginError,
-  NoteLogin,
-  OwnerUsage,
-  Principal,
-  SpanSink,
-} from '@warren/broker'
 import {
   Authenticator,
+  type BackendStep,
+  type ChannelConsumerFacts,
+  type ChannelFacts,
+  type ConnectionFacts,
+  type Credentials,
   Doorkeeper,
+  type ExchangeCount,
   FailedLogins,
+  type HeldDelivery,
   LimitTable,
   LoginDesk,
+  type LoginError,
   limitUsage,
   loginErrorText,
+  type NoteLogin,
+  type OwnerUsage,
   type PasswordHash,
+  type Principal,
   PublishMeters,
   QueueDirectory,
   type QueueHandle,
   RouteCache,
+  type SpanSink,
   Tracer,
   Turn,
 } from '@warren/broker'
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
-import { ByteWriter } from '@warren/codec'
+import { type BasicProperties, ByteWriter } from '@warren/codec'
 import type { Clock, Log, NodeId, NodeName, QueueUid, Random, Result, Secrets, Timers, VhostName } from '@warren/kernel'
 import type { MetadataEvent, QueueRecord, UserRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
@@ -42,6 +40,7 @@ import { BrokerCounters } from './broker-counters.ts'
 import { channelSums } from './channel/channel-sums.ts'
 import { DirectReplies } from './channel/delivering/direct-replies.ts'
 import { tellHeld } from './channel/delivering/held-deliveries.ts'
+import { contentError } from './channel/publishing/check-content.ts'
 import { Connection } from './connection/connection.ts'
 import { type AlarmKind, Alarms } from './connection/flow/alarms.ts'
 import { OutboxPool } from './connection/flow/outbox-pool.ts'
@@ -259,6 +258,11 @@ export class Broker {
       for (const channel of connection.session?.channels.all() ?? []) facts.push(...channel.consumerFacts())
     }
     return facts
+  }
+
+  /** The error with which a channel would refuse this content from `user`. */
+  contentError(user: Principal, properties: BasicProperties, bodyBytes: number): Error | undefined {
+    return contentError(this.#context.config.messageBytesMax, user, properties, bodyBytes)
   }
 
   /** Of clients of this node. O(channels + exchanges). */

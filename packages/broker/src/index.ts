@@ -1,5 +1,6 @@
 export { type Ask, AskedRights, type Question } from './auth/asked-rights.ts'
 export { Authenticator, type LoginError, loginErrorText } from './auth/authenticator.ts'
+export * from './auth/authorize.ts'
 export type { Attempt, AuthBackend, BackendAnswer, BackendStep } from './auth/backend.ts'
 export { AUTH_MECHANISMS, type AuthMechanism, type Credentials, readCredentials } from './auth/credentials.ts'
 export { FailedLogins } from './auth/failed-logins.ts'

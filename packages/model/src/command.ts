@@ -43,6 +43,8 @@ export interface DeclareExchange {
   readonly autoDelete: boolean
   readonly internal: boolean
   readonly arguments: FieldTable
+  /** Messages in the exchange's internal queue count against the limits of this user. See `exchangeDeclarer`. */
+  readonly user?: UserName
 }
 
 export interface DeleteExchange {

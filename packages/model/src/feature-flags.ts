@@ -150,6 +150,19 @@ export function declarer(enabled: ReadonlySet<string>, user: UserName): { readon
   return enabled.has(QUEUE_DECLARERS.name) ? { user } : {}
 }
 
+/** Older members would not record the user on the exchange's internal queue. */
+const EXCHANGE_DECLARERS: FeatureFlag = {
+  name: 'exchange_declarers',
+  description: 'Delayed messages count against the limits of the user who declared the exchange',
+  stability: 'stable',
+  commands: [],
+}
+
+/** The `user` field of a command that declares an exchange. */
+export function exchangeDeclarer(enabled: ReadonlySet<string>, user: UserName): { readonly user?: UserName } {
+  return enabled.has(EXCHANGE_DECLARERS.name) ? { user } : {}
+}
+
 /** Without it a pattern that RE2 does not know is refused: older members could not compile it. */
 export const LOOK_AROUND: FeatureFlag = {
   name: 'look_around',
@@ -235,6 +248,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   FENCED_DELETIONS,
   DELAYED_EXCHANGE,
   QUEUE_DECLARERS,
+  EXCHANGE_DECLARERS,
   SHOVELS,
   FEDERATION,
   DELAYED_RETRY,

@@ -40,7 +40,14 @@ export * from './record.ts'
 export { hashText } from './routing/chosen/text-hash.ts'
 export type { ExplainedMessage, ExplainedRoute, RouteStep } from './routing/explained/explain-route.ts'
 export { delayOf, keptHeaders, routedHeaders } from './routing/kept/delay-headers.ts'
-export { delayQueueName, historyQueueName, isDelayQueue, isHistoryQueue, isOwnQueue } from './routing/kept/own-queue.ts'
+export {
+  delayQueueName,
+  historyQueueName,
+  isDelayQueue,
+  isHistoryQueue,
+  isOwnQueue,
+  servedResource,
+} from './routing/kept/own-queue.ts'
 export {
   declareRetentionQueue,
   isRetaining,

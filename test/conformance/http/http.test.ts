@@ -8,7 +8,7 @@ import { warrenTarget } from './warren-target.ts'
 
 /** Some hundred requests, one after the other, on a machine that may be busy. */
 const PLAY_MS = 240_000
-const recorded = readAnswers()
+const recorded = readAnswers('3.10')
 let found: readonly Difference[] = []
 
 beforeAll(async () => {

@@ -4,7 +4,7 @@ import { connect } from 'node:net'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Broker } from '../../../packages/server/src/embedded/api.ts'
 import { startBroker } from '../../../packages/server/src/embedded/start-broker.ts'
-import { type ApiClient, type ApiResponse, apiClient } from './api-client.ts'
+import { type ApiClient, type ApiResponse, apiClient } from '../../support/api/api-client.ts'
 
 let broker: Broker
 let api: ApiClient
@@ -72,6 +72,68 @@ describe('values', () => {
     expectRefusal(await api('PUT', '/cluster-name', { name }), '"name" must be a string')
     expectRefusal(await api('PUT', '/users/u', { password: name, tags: '' }), '"password" must be a string')
     expectRefusal(await apiClient(broker, null)('POST', '/session', { username: name }), '"username" must be a string')
+  })
+})
+
+describe('publishing', () => {
+  const good = { routing_key: 'batch', payload: 'good' }
+  const publishBatch = (...messages: readonly object[]) =>
+    api('POST', '/exchanges/%2F/amq.default/messages', { messages })
+  const payloadsOf = async (queue: string) =>
+    ((await api('GET', `/queues/%2F/${queue}/messages`)).json as { items: { payload: string }[] }).items.map(
+      ({ payload }) => payload,
+    )
+
+  beforeAll(async () => {
+    await api('PUT', '/queues/%2F/batch', { durable: true })
+  })
+
+  test.each([
+    [{ properties: { priority: 300 } }, 'priority must be an integer from 0 to 255'],
+    [{ properties: { delivery_mode: 258 } }, 'delivery_mode must be an integer from 0 to 255'],
+    [{ properties: { delivery_mode: 3 } }, 'delivery_mode_unknown'],
+    [{ properties: { expiration: 'soon' } }, 'invalid expiration'],
+    [{ properties: { user_id: 'other' } }, 'user_id property'],
+    [{ properties: { reply_to: 'amq.rabbitmq.reply-to' } }, 'reply consumer'],
+    [{ properties: { message_id: 'ü'.repeat(128) } }, '255 bytes'],
+    [{ properties: { headers: { ['h'.repeat(256)]: 1 } } }, '255 bytes'],
+    [{ properties: { headers: { CC: 'one' } } }, 'unacceptable_type_in_header'],
+    [{ properties: { headers: { big: 'x'.repeat(140_000) } } }, 'limit of 131072 bytes'],
+    [{ properties: { headers: JSON.parse(`${'{"a":'.repeat(70)}1${'}'.repeat(70)}`) } }, '64 levels'],
+    [{ routing_key: 'k'.repeat(256) }, '255 bytes'],
+    [{ payload: 'x'.repeat(100_001) }, 'larger than configured max size'],
+  ])('an invalid message is refused, and its batch publishes nothing (%#)', async (fault, reason) => {
+    const single = { ...good, payload_encoding: 'string', properties: {}, ...fault }
+    expectRefusal(await api('POST', '/exchanges/%2F/amq.default/publish', single), reason)
+    expectRefusal(await publishBatch(good, { ...good, ...fault }), reason)
+    expect(await payloadsOf('batch')).toEqual([])
+  })
+
+  test('a misspelt property refuses the batch', async () => {
+    const misspelt = { ...good, properties: { expires: '1' } }
+    expectRefusal(await publishBatch(good, misspelt), 'unknown field "messages.1.properties.expires"')
+    expect(await payloadsOf('batch')).toEqual([])
+  })
+
+  test('a header and a timestamp keep their digits in a batch', async () => {
+    await api('PUT', '/queues/%2F/digits', {})
+    const properties = '{"timestamp":9007199254740995,"headers":{"id":9007199254740993}}'
+    const body = `{"messages":[{"routing_key":"digits","payload":"","properties":${properties}}]}`
+    await api('POST', '/exchanges/%2F/amq.default/messages', body)
+    expect((await api('POST', '/queues/%2F/digits/messages/take')).text).toContain(properties.slice(1))
+  })
+
+  test('a long poll leaves an auto-delete queue and its other messages', async () => {
+    await api('PUT', '/queues/%2F/auto', { durable: true, auto_delete: true })
+    expect((await api('POST', '/queues/%2F/auto/messages/take', { wait_ms: 1 })).json).toMatchObject({ token: null })
+    const emptyGets = async () => /"get_empty":(\d+)/.exec((await api('GET', '/overview')).text)?.[1]
+    const before = await emptyGets()
+    const polling = api('POST', '/queues/%2F/auto/messages/take', { wait_ms: 50_000 })
+    await expect.poll(emptyGets, { timeout: 30_000 }).not.toBe(before)
+    await publishBatch(...['a', 'b', 'c'].map((payload) => ({ routing_key: 'auto', payload })))
+    const { token } = (await polling).json as { token: string }
+    expect((await api('POST', `/taken/${token}`)).json).toEqual({ left: 0 })
+    expect(await payloadsOf('auto')).toEqual(['b', 'c'])
   })
 })
 

@@ -1,6 +1,8 @@
 // Sends the requests to one broker and writes down its answers, with a word in place of what differs from start to start.
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect } from 'amqplib'
+import { NEWER_REQUESTS } from './newer-requests.ts'
 import { type HttpRequest, requestText } from './request-forms.ts'
 import { LIVE_REQUESTS, REQUESTS } from './requests.ts'
 
@@ -27,7 +29,8 @@ export interface HttpAnswer {
 const HEADERS = ['allow', 'content-type', 'location', 'www-authenticate', 'x-frame-options']
 const ANSWER_MS = 30_000
 
-export async function playRequests(target: HttpTarget): Promise<readonly HttpAnswer[]> {
+/** `hasNewer`: the broker has the routes of RabbitMQ 4.2. */
+export async function playRequests(target: HttpTarget, hasNewer = true): Promise<readonly HttpAnswer[]> {
   const answers: HttpAnswer[] = []
   for (const request of REQUESTS) answers.push(await ask(target, request, ''))
   const client = await connect(`amqp://guest:guest@127.0.0.1:${target.amqpPort}`, {
@@ -41,10 +44,27 @@ export async function playRequests(target: HttpTarget): Promise<readonly HttpAns
   await channel.consume('watched', () => undefined, { consumerTag: 'watcher', arguments: { 'x-priority': 3 } })
   for (let i = 0; i < 5; i += 1) channel.sendToQueue('watched', Buffer.from('12345'), { persistent: true })
   await channel.waitForConfirms()
+  answers.push(...(await askWithClient(target, LIVE_REQUESTS)))
+  return hasNewer ? [...answers, ...(await playNewer(target))] : answers
+}
+
+async function playNewer(target: HttpTarget): Promise<readonly HttpAnswer[]> {
+  const client = await connect(`amqp://guest:guest@127.0.0.1:${target.amqpPort}`)
+  const channel = await client.createConfirmChannel()
+  await channel.assertQueue('exclusive', { exclusive: true })
+  channel.sendToQueue('exclusive', Buffer.from('12345'))
+  await channel.waitForConfirms()
+  await channel.get('exclusive', { noAck: true })
+  return askWithClient(target, NEWER_REQUESTS).finally(() => client.close())
+}
+
+/** `{connection}` stands for the one connection that is open. */
+async function askWithClient(target: HttpTarget, requests: readonly HttpRequest[]): Promise<readonly HttpAnswer[]> {
   await sleep(target.statisticsMs)
   const listed = await ask(target, { method: 'GET', path: '/connections?columns=name' }, '', false)
   const names = listed.body as readonly { readonly name: string }[]
-  for (const request of LIVE_REQUESTS) answers.push(await ask(target, request, names[0]?.name ?? 'none'))
+  const answers: HttpAnswer[] = []
+  for (const request of requests) answers.push(await ask(target, request, names.at(-1)?.name ?? 'none'))
   return answers
 }
 

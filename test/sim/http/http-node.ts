@@ -85,8 +85,9 @@ export class HttpNode {
   serve({ method, path, parameters, body, user }: Request): Served {
     const socket = new EventEmitter()
     const call = {
-      ...{ node: { name: this.#name }, app: this.#app, parameters, vhost: '/', request: { socket } },
-      visitor: { user: { name: user }, password: undefined, peerHost: '127.0.0.1' },
+      ...{ node: { name: this.#name }, app: this.#app, parameters, vhost: '/', request: { socket, method } },
+      query: new URLSearchParams(),
+      visitor: { user: { name: user, tags: [] }, password: undefined, peerHost: '127.0.0.1' },
       body: () => body,
     } as unknown as Call // All that these endpoints ask of it.
     const respond = async (): Promise<Response> => {

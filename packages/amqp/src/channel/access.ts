@@ -1,6 +1,6 @@
 /** Checks that come before a method is carried out. Each throws what RabbitMQ answers. */
 
-import { mayAccess, mayAccessTopic, type QueueHandle } from '@warren/broker'
+import { mayAccess, mayAccessTopic, type QueueHandle, type RequiredPermission } from '@warren/broker'
 import { AmqpError, ReplyCode } from '@warren/codec'
 import type { ExchangeName, QueueName } from '@warren/kernel'
 import type { Access, QueueRecord } from '@warren/model'
@@ -22,6 +22,13 @@ export function checkExchangeAccess(scope: ChannelScope, access: Access, name: s
   if (mayAccess(scope.broker.metadata.metadata, principal, { vhost, kind: 'exchange', name }, access)) return
   const resource = name === '' ? DEFAULT_EXCHANGE_RESOURCE : name
   throw domainErrorToAmqp({ kind: 'accessRefused', entity: 'exchange', name: resource, vhost, user })
+}
+
+export function checkPermissions(scope: ChannelScope, required: readonly RequiredPermission[]): void {
+  for (const { access, kind, name } of required) {
+    if (kind === 'queue') checkQueueAccess(scope, access, name)
+    else checkExchangeAccess(scope, access, name)
+  }
 }
 
 /** The read right on a topic exchange is also a matter of the binding's key. */

@@ -3,7 +3,7 @@
  * refused first; `settle` asks it then, and whatever was refused is tried once more, as behind a barrier.
  */
 import type { ExchangeName, UserName, VhostName } from '@warren/kernel'
-import type { Access, Metadata } from '@warren/model'
+import { type Access, type Metadata, servedResource } from '@warren/model'
 
 export type ResourceKind = 'queue' | 'exchange'
 
@@ -31,13 +31,15 @@ export function mayEnter(metadata: Metadata, { name, rights }: Principal, vhost:
   return rights === undefined ? metadata.access.mayEnter(name, vhost) : rights.mayEnter(vhost)
 }
 
+/** An internal queue (`amq.delayed.X`, `amq.dropped.X`) has the permissions of the exchange or queue that it serves. */
 export function mayAccess(
   metadata: Metadata,
   { name: user, rights }: Principal,
   resource: { readonly vhost: VhostName; readonly kind: ResourceKind; readonly name: string },
   access: Access,
 ): boolean {
-  const { vhost, kind, name } = resource
+  const { vhost } = resource
+  const { kind, name } = (resource.kind === 'queue' ? servedResource(resource.name) : undefined) ?? resource
   if (rights === undefined) return metadata.access.mayAccess(user, vhost, access, name)
   return rights.mayAccess(vhost, access, kind, name === '' ? 'amq.default' : name)
 }

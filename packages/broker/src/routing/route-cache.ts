@@ -8,7 +8,8 @@ import { contentExchange, contentRoutingKey } from '@warren/codec'
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import { type HeadersSource, isHistoryQueue, type Metadata, type QueueRecord, type RouteOutcome } from '@warren/model'
 import { LRUCache } from 'lru-cache'
-import { mayAccess, mayAccessTopic, type Principal } from '../auth/principal.ts'
+import { publishRefusal } from '../auth/authorize.ts'
+import type { Principal } from '../auth/principal.ts'
 import type { QueueHandle } from '../queues/queue-handle.ts'
 import { isAnyTraced } from '../tracing/traced-publish.ts'
 import { isReplyName } from './reply-names.ts'
@@ -90,7 +91,12 @@ export class RouteCache {
     const metadata = this.#source.metadata.metadata
     const exchange = exchangeText as ExchangeName // Only looked up: an unknown one is no exchange.
     let dependsOnHeaders = false
-    let outcome = this.#checkRights(metadata, exchange, routingKey)
+    let outcome: Route['outcome'] | undefined = publishRefusal(
+      metadata,
+      this.#user,
+      { vhost: this.#vhost, name: exchange },
+      routingKey,
+    )
     if (outcome === undefined) {
       const noteHeaders = (): undefined => {
         dependsOnHeaders = true
@@ -114,16 +120,6 @@ export class RouteCache {
       metadataGeneration: isRefusal(outcome) ? NEVER : metadata.generation,
       directoryGeneration: this.#source.directory.generation,
     }
-  }
-
-  #checkRights(metadata: Metadata, exchange: ExchangeName, routingKey: string): Route['outcome'] | undefined {
-    const resource = { vhost: this.#vhost, kind: 'exchange', name: exchange } as const
-    if (!mayAccess(metadata, this.#user, resource, 'write')) return 'accessRefused'
-    const record = metadata.exchange(this.#vhost, exchange)
-    if (record === undefined) return 'noExchange'
-    if (record.internal) return 'internal'
-    if (record.type !== 'topic') return undefined
-    return mayAccessTopic(metadata, this.#user, resource, 'write', routingKey) ? undefined : 'topicAccessRefused'
   }
 
   #handles(): readonly QueueHandle[] {

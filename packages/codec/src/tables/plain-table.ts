@@ -1,5 +1,5 @@
 /** Field tables to and from plain JSON values, for the management API, the CLI and tests. Types are lost on the way. */
-import { assertNever } from '@warren/kernel'
+import { assertNever, exactJsonInteger } from '@warren/kernel'
 import type { FieldEntry, FieldTable, FieldValue } from './field-table.ts'
 
 export type PlainValue = null | boolean | number | bigint | string | readonly PlainValue[] | PlainTable
@@ -16,8 +16,7 @@ export function tableToPlain(table: FieldTable, large: (value: bigint) => PlainV
 
 /** An object that JSON.stringify writes as that number, with all its digits. */
 export function exactInteger(value: bigint): PlainValue {
-  // Of this language, and not known to its declarations.
-  return (Reflect.get(JSON, 'rawJSON') as (text: string) => PlainTable)(String(value))
+  return exactJsonInteger(value) as PlainValue
 }
 
 export function fieldToPlain(field: FieldValue, large: (value: bigint) => PlainValue = Number): PlainValue {

@@ -30,7 +30,7 @@ const INTEGER = /^-?\d{16,19}$/
  * a double, and integers beyond 64 bits that a double would round. `__proto__` is an ordinary key.
  */
 export function parseJson(text: string, limits: Partial<JsonLimits> = {}): Result<ExactJson, JsonProblem> {
-  const scan = scanJson(text, { ...JSON_LIMITS, ...limits })
+  const scan = scanJson(text, { ...JSON_LIMITS, ...limits }, rawJson() !== undefined)
   if (!scan.ok) return fail(scan.error)
   return ok(scan.value.hasLargeIntegers ? JSON.parse(text, reviveInteger) : JSON.parse(text))
 }
@@ -60,6 +60,18 @@ function reviveInteger(_name: string, value: unknown, context?: { readonly sourc
 }
 
 function replaceInteger(_name: string, value: unknown): unknown {
-  // TypeScript's library does not declare JSON.rawJSON yet.
-  return typeof value === 'bigint' ? (Reflect.get(JSON, 'rawJSON') as (text: string) => unknown)(String(value)) : value
+  return typeof value === 'bigint' ? exactJsonInteger(value) : value
+}
+
+/** A value that `JSON.stringify` writes with all the digits of the integer; before Node.js 22, as a string. */
+export function exactJsonInteger(value: bigint): unknown {
+  return rawJson()?.(String(value)) ?? String(value)
+}
+
+/**
+ * An embedded broker may run on Node.js 20, which has neither JSON.rawJSON nor the source text in a reviver. There,
+ * `parseJson` refuses integers beyond 2^53.
+ */
+function rawJson(): ((text: string) => unknown) | undefined {
+  return Reflect.get(JSON, 'rawJSON') // TypeScript's library does not declare it yet.
 }

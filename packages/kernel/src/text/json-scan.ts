@@ -17,8 +17,13 @@ export interface JsonProblem {
   readonly message: string
 }
 
-export function scanJson(text: string, limits: JsonLimits): Result<{ hasLargeIntegers: boolean }, JsonProblem> {
-  const scanner = new Scanner(text, limits)
+/** `isExact`: the parser can keep integers beyond 2^53. */
+export function scanJson(
+  text: string,
+  limits: JsonLimits,
+  isExact: boolean,
+): Result<{ hasLargeIntegers: boolean }, JsonProblem> {
+  const scanner = new Scanner(text, limits, isExact)
   try {
     scanner.document()
     return ok({ hasLargeIntegers: scanner.hasLargeIntegers })
@@ -54,9 +59,11 @@ class Scanner {
   hasLargeIntegers = false
   readonly #text: string
   readonly #limits: JsonLimits
+  readonly #isExact: boolean
   #values = 0
 
-  constructor(text: string, limits: JsonLimits) {
+  constructor(text: string, limits: JsonLimits, isExact: boolean) {
+    this.#isExact = isExact
     this.#text = text
     this.#limits = limits
   }
@@ -115,7 +122,9 @@ class Scanner {
     const isInteger = !/[.eE]/.test(source)
     if (isInteger && source.length <= LONG_LENGTH_MAX && BigInt.asIntN(64, BigInt(source)) === BigInt(source)) {
       this.hasLargeIntegers = true
-      return
+      if (this.#isExact) return
+      this.at = start
+      throw new ScanError('badNumber', 'JSON integer beyond 2^53 requires Node.js 22 or later')
     }
     // A double below 1e21 is written without an exponent. It is accepted when it is written back with the same digits.
     if (isInteger ? String(value) === source : Number.isFinite(value)) return

@@ -2,6 +2,7 @@
  * One channel of an AMQP client inside this process. What the HTTP API does to queues and exchanges it does as the user who asks,
  * with the checks, rights and texts that every client meets.
  */
+import type { Principal } from '@warren/broker'
 import {
   type BasicProperties,
   ByteWriter,
@@ -25,6 +26,7 @@ import { AmqpRefusal } from './amqp-refusal.ts'
 
 const FRAME_MAX = 131_072
 const CHANNEL = 1
+const CONNECTION_FORCED = 320
 const SHORT_BYTES_MAX = 255
 /** The broker has deadlines of its own for what waits for other nodes; an alarm may hold a publish for ever. */
 const ANSWER_MS = 30_000
@@ -93,9 +95,18 @@ export class AmqpSession {
     }
   }
 
-  /** What it holds goes back to its queue. */
+  /** Unacknowledged messages are requeued. Does not wait for `close-ok`: a resource alarm may have blocked the link. */
   close(): void {
-    this.#link?.close()
+    this.#write(0, { kind: 'connection.close', replyCode: 200, replyText: 'OK', classId: 0, methodId: 0 })
+    this.#timers.soon(() => this.#link?.close())
+  }
+
+  /** Why the broker would refuse the content of `message`; undefined if it would not. Nothing is sent. */
+  contentRefusal(user: Principal, { properties, body }: OutgoingMessage): string | undefined {
+    const header = new ByteWriter()
+    encodeContentHeader(properties, body.length, CHANNEL, header)
+    if (header.length > this.#frameMax) return `properties and headers exceed the limit of ${this.#frameMax} bytes`
+    return this.#link?.contentRefusal(user, properties, body.length)
   }
 
   /** Sends a method and resolves to the next one that comes. */
@@ -124,7 +135,9 @@ export class AmqpSession {
     if (received !== undefined) return Promise.resolve(received)
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
     return new Promise((resolve, reject) => {
-      const late = this.#timers.after(ANSWER_MS, () => this.#fail(new Error('the broker did not answer in time')))
+      const late = this.#timers.after(ANSWER_MS, () =>
+        this.#fail(new AmqpRefusal(CONNECTION_FORCED, `the broker did not respond within ${ANSWER_MS} ms`)),
+      )
       const settled =
         <Value>(settle: (value: Value) => void) =>
         (value: Value): void => {
@@ -162,15 +175,19 @@ export class AmqpSession {
       peerHost,
       vouchedUser: password === undefined ? user : undefined,
       received: (bytes) => this.#read(bytes),
-      closed: () => this.#fail(new Error('the broker closed the connection')),
+      closed: () => this.#fail(new AmqpRefusal(CONNECTION_FORCED, 'the broker closed the connection')),
     })
-    if (this.#link === undefined) throw new AmqpRefusal(320, 'CONNECTION_FORCED - the node lets no clients in')
+    if (this.#link === undefined)
+      throw new AmqpRefusal(CONNECTION_FORCED, 'CONNECTION_FORCED - the node does not accept client connections')
     this.#link.send(Buffer.from(PROTOCOL_HEADER))
     await this.next()
     const response = Buffer.from(`\0${user}\0${password ?? ''}`)
     this.#write(0, {
-      ...{ kind: 'connection.start-ok', clientProperties: CLIENT_PROPERTIES, mechanism: 'PLAIN' },
-      ...{ response, locale: 'en_US' },
+      kind: 'connection.start-ok',
+      clientProperties: CLIENT_PROPERTIES,
+      mechanism: 'PLAIN',
+      response,
+      locale: 'en_US',
     })
     const { method: tune } = await this.next()
     if (tune.kind !== 'connection.tune') throw new Error(`the broker answered a login with ${tune.kind}`)

@@ -22,7 +22,7 @@ export async function asUser<Value>(
     return await AmqpSession.run(call.app, loginOf(call), work)
   } catch (error) {
     if (!(error instanceof AmqpRefusal)) throw error
-    throw refuse(error)
+    throw error.code === CONNECTION_FORCED ? unavailable(error.text) : refuse(error)
   }
 }
 

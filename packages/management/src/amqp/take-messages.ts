@@ -5,11 +5,14 @@ import type { AmqpSession, Received } from './amqp-session.ts'
 /** Bodies in one batch: it ends with the message that goes beyond. */
 const BATCH_BYTES_MAX = 16 * 1024 ** 2
 const CONSUMER = 'http'
+const POLL_MS = 200
 
 export interface TakeOptions {
   readonly queue: string
   readonly count: number
   readonly waitMs: number
+  /** Cancelling a consumer would delete the queue, so the queue is polled instead. */
+  readonly isAutoDelete: () => boolean
   /** Nobody waits any more. */
   readonly gone: AbortSignal
 }
@@ -19,9 +22,16 @@ export async function takeMessages(session: AmqpSession, options: TakeOptions): 
   const messages = await getMessages(session, options, [])
   if (messages.length > 0 || waitMs === 0 || gone.aborted) return messages
   await session.call({ kind: 'basic.qos', prefetchSize: 0, prefetchCount: 1, global: false })
+  if (options.isAutoDelete()) return pollMessages(session, options)
   await session.call({
-    ...{ kind: 'basic.consume', queue, consumerTag: CONSUMER, noLocal: false, noAck: false },
-    ...{ exclusive: false, noWait: false, arguments: [] },
+    kind: 'basic.consume',
+    queue,
+    consumerTag: CONSUMER,
+    noLocal: false,
+    noAck: false,
+    exclusive: false,
+    noWait: false,
+    arguments: [],
   })
   const first = await session.nextWithin(waitMs, gone)
   const delivered = first === undefined ? [] : [first]
@@ -31,6 +41,16 @@ export async function takeMessages(session: AmqpSession, options: TakeOptions): 
     delivered.push(next)
   const wanted = delivered.filter(({ method }) => method.kind === 'basic.deliver') // Else the queue has been deleted.
   return wanted.length === 0 ? [] : getMessages(session, options, wanted)
+}
+
+async function pollMessages(session: AmqpSession, options: TakeOptions): Promise<readonly Received[]> {
+  const { waitMs, gone } = options
+  for (let leftMs = waitMs; leftMs > 0 && !gone.aborted; leftMs -= POLL_MS) {
+    await session.nextWithin(Math.min(POLL_MS, leftMs), gone) // Nothing arrives without a consumer: this only waits.
+    const messages = gone.aborted ? [] : await getMessages(session, options, [])
+    if (messages.length > 0) return messages
+  }
+  return []
 }
 
 /** Those that are there, behind `taken`. */
@@ -81,7 +101,7 @@ export class HeldBatch implements TakenBatch {
   async #settle({ ack, requeue, reject }: TakenAnswer): Promise<number | string> {
     const named = [ack, requeue, reject].flatMap((tags) => (tags === 'all' ? [] : tags))
     const strange = named.find((tag, at) => !this.#left.has(tag) || named.indexOf(tag) !== at)
-    if (strange !== undefined) return `there is no message ${strange} left, or it is named twice`
+    if (strange !== undefined) return `message tag ${strange} is unknown, already settled or given twice`
     this.#each(ack, named, (deliveryTag) => this.#session.send({ kind: 'basic.ack', deliveryTag, multiple: false }))
     this.#each(requeue, named, (deliveryTag) =>
       this.#session.send({ kind: 'basic.reject', deliveryTag, requeue: true }),

@@ -15,10 +15,10 @@ export function nameMatcher(pattern: string, refuse: (reason: string) => HttpRef
   let start: NodeJS.CpuUsage | undefined
   let names = 0
   return (name) => {
-    start ??= process.threadCpuUsage()
+    start ??= process.cpuUsage()
     names += 1
     if (names % NAMES_PER_CHECK === 0) {
-      const { user, system } = process.threadCpuUsage(start)
+      const { user, system } = process.cpuUsage(start)
       if ((user + system) / 1000 > BUDGET_MS + names * BUDGET_MS_PER_NAME)
         throw badRequest(`matching the pattern exceeds the limit of ${BUDGET_MS} ms of CPU time: use a simpler pattern`)
     }

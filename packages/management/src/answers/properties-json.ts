@@ -1,26 +1,66 @@
-/** The properties of a message from a request's JSON. */
-import { type BasicProperties, plainToTable } from '@warren/codec'
-import type { Json } from '@warren/model'
+/** Reads the properties of a message from a request. A value that AMQP cannot carry is refused, never wrapped or cut. */
+import { type BasicProperties, type FieldTable, plainToTable } from '@warren/codec'
+import { type Json, tableProblem } from '@warren/model'
 import { NUMBER_PROPERTIES, TEXT_PROPERTIES } from '@warren/operations'
+import { z } from 'zod'
 import { badRequest } from '../http/refusal.ts'
-import { isObject } from '../http/request-body.ts'
+import { isObject, type JsonObject, textOf } from '../http/request-body.ts'
+import { FREE_OBJECT } from '../http/strict-endpoint.ts'
 
-/** Unknown ones are passed over, wrong ones refused. */
+const SHORT_STRING_BYTES_MAX = 255
+const NUMBER_MAX: { readonly [name in keyof typeof NUMBER_PROPERTIES]: bigint } = {
+  delivery_mode: 255n,
+  priority: 255n,
+  timestamp: 2n ** 63n - 1n,
+}
+
+const TEXT = z.union([z.string(), z.number(), z.bigint()], 'expected a string')
+const NUMBER = z.union([z.number(), z.bigint(), z.string()], 'expected a number')
+
+/** For Warren's own routes. The API shows a message without properties as `[]`, so that is accepted too. */
+export const PROPERTIES = z.preprocess(
+  (value) => (Array.isArray(value) && value.length === 0 ? {} : value),
+  z.strictObject({
+    ...Object.fromEntries(Object.keys(TEXT_PROPERTIES).map((name) => [name, TEXT.nullish()])),
+    ...Object.fromEntries(Object.keys(NUMBER_PROPERTIES).map((name) => [name, NUMBER.nullish()])),
+    headers: FREE_OBJECT.nullish(),
+  }),
+) as unknown as z.ZodType<JsonObject> // The fields are read by `readProperties`.
+
+/** Unknown properties are ignored, as in RabbitMQ. */
 export function readProperties(json: Json | undefined): BasicProperties {
   if (!isObject(json)) return {}
   const read: Record<string, unknown> = {}
   for (const [name, field] of Object.entries(TEXT_PROPERTIES)) {
     const value = json[name]
-    if (value !== undefined && value !== null) read[field] = String(value)
+    if (value !== undefined && value !== null) read[field] = shortString(textOf(value, name), name)
   }
   for (const [name, field] of Object.entries(NUMBER_PROPERTIES)) {
     const value = json[name]
-    if (value === undefined || value === null) continue
-    const number = Number(value)
-    if (!Number.isSafeInteger(number) || number < 0) throw badRequest(['not_int', name])
-    read[field] = number
+    if (value !== undefined && value !== null) read[field] = numberProperty(value, name as keyof typeof NUMBER_MAX)
   }
   const { headers } = json
-  if (isObject(headers)) read['headers'] = plainToTable(headers)
+  if (isObject(headers)) read['headers'] = readTable(headers, 'headers')
   return read as BasicProperties // Each field has its type.
+}
+
+export function readTable(json: JsonObject, field: string): FieldTable {
+  const table = plainToTable(json)
+  const problem = tableProblem(table)
+  if (problem !== undefined) throw badRequest(`${field} ${problem}`)
+  return table
+}
+
+export function shortString(text: string, field: string): string {
+  const bytes = Buffer.byteLength(text)
+  if (bytes <= SHORT_STRING_BYTES_MAX) return text
+  throw badRequest(`${field} must not be longer than ${SHORT_STRING_BYTES_MAX} bytes, but has ${bytes}`)
+}
+
+function numberProperty(value: Json, name: keyof typeof NUMBER_MAX): number | bigint {
+  const digits = typeof value === 'object' ? '' : String(value)
+  if (!/^\d{1,20}$/.test(digits)) throw badRequest(['not_int', name])
+  const exact = BigInt(digits)
+  if (exact > NUMBER_MAX[name]) throw badRequest(`${name} must be an integer from 0 to ${NUMBER_MAX[name]}`)
+  return exact > Number.MAX_SAFE_INTEGER ? exact : Number(exact)
 }

@@ -1,13 +1,15 @@
 /** Queues: lists, declare, delete, purge, mirrors. Their messages are in message-routes.ts. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { plainToTable } from '@warren/codec'
+import { permissionsToDeclareQueue } from '@warren/broker'
+import type { FieldTable } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import { declarer, domainErrorText, type QueueRecord, withDefaultType } from '@warren/model'
 import { isQueueDown, messagesIn, PEER_TIMEOUT_MS, type QueueView, queueNumbers } from '@warren/operations'
-import { demandAccess } from '../access/visitor.ts'
 import { asUser } from '../amqp/as-user.ts'
 import { bindingJson, defaultBindingJson } from '../answers/binding-json.ts'
 import { queueConsumerJson } from '../answers/live-json.ts'
+import { readTable } from '../answers/properties-json.ts'
 import { queueJson, queueWithoutStatistics } from '../answers/queue-json.ts'
 import { inOrder, type QueueOrder, queueOrder } from '../answers/queue-order.ts'
 import {
@@ -22,6 +24,7 @@ import {
 } from '../answers/selection.ts'
 import { type Answer, CREATED, DONE, json, list } from '../http/answer.ts'
 import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
+import { demandPermissions } from '../http/permissions.ts'
 import { badRequest, unavailable } from '../http/refusal.ts'
 import { isObject, type JsonObject, requireKeys, textOf } from '../http/request-body.ts'
 import { membersOf, queueOf, queuesOf, queueViews } from './queue-lookup.ts'
@@ -160,13 +163,14 @@ async function declareQueue(call: Call): Promise<Answer> {
 async function declareOn(
   call: Call,
   node: string,
-  queue: { durable: boolean; autoDelete: boolean; arguments: ReturnType<typeof plainToTable> },
+  queue: { durable: boolean; autoDelete: boolean; arguments: FieldTable },
 ): Promise<void> {
   const { app, visitor, vhost } = call
   const name = parameter(call, 'name') as QueueName // Checked by the metadata.
   const member = [...app.metadata.members()].find((one) => one.name === node && one.running)
   if (member === undefined) throw badRequest(`Node ${node} could not be contacted`)
-  await demandAccess(app, visitor, { vhost, name }, 'configure')
+  const isNew = app.metadata.queue(vhost, name) === undefined
+  await demandPermissions(call, permissionsToDeclareQueue(name, queue.arguments, isNew))
   const type = app.metadata.defaultQueueType(vhost)
   const typed = withDefaultType(queue.arguments, type, { ...queue, exclusive: false })
   const outcome = await app.propose({
@@ -225,7 +229,7 @@ export function flag(body: JsonObject, name: string): boolean {
   throw badRequest(['not_boolean', value])
 }
 
-export function tableOf(body: JsonObject): ReturnType<typeof plainToTable> {
+export function tableOf(body: JsonObject): FieldTable {
   const { arguments: table } = body
-  return isObject(table) ? plainToTable(table) : []
+  return isObject(table) ? readTable(table, 'arguments') : []
 }

@@ -68,7 +68,7 @@ export function decideDeclareExchange(state: MetadataState, command: DeclareExch
     }
     target.addExchange(exchange)
     const own = declareOwnQueue(state, exchange)
-    if (own !== undefined) addQueue(target, own)
+    if (own !== undefined) addQueue(target, command.user === undefined ? own : { ...own, user: command.user })
   })
 }
 

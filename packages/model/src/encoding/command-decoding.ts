@@ -199,6 +199,7 @@ function readDeclareExchange(message: Read<'DeclareExchange'>): DeclareExchange 
     autoDelete,
     internal,
     arguments: declared,
+    ...(message.user == null ? {} : { user: message.user as UserName }),
   }
 }
 

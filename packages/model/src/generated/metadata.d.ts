@@ -577,6 +577,9 @@ export namespace warren {
             /** DeclareExchange arguments. */
             arguments: Uint8Array;
 
+            /** DeclareExchange user. */
+            user?: (string|null);
+
             /**
              * Creates a new DeclareExchange instance using the specified properties.
              * @param [properties] Properties to set
@@ -629,6 +632,9 @@ export namespace warren {
 
                 /** DeclareExchange arguments */
                 "arguments"?: (Uint8Array|null);
+
+                /** DeclareExchange user */
+                user?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -1396,6 +1396,7 @@ export const warren = $root.warren = (() => {
              * @property {boolean|null} [autoDelete] DeclareExchange autoDelete
              * @property {boolean|null} [internal] DeclareExchange internal
              * @property {Uint8Array|null} ["arguments"] DeclareExchange arguments
+             * @property {string|null} [user] DeclareExchange user
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -1484,6 +1485,23 @@ export const warren = $root.warren = (() => {
             DeclareExchange.prototype["arguments"] = $util.newBuffer([]);
 
             /**
+             * DeclareExchange user.
+             * @member {string|null|undefined} user
+             * @memberof warren.metadata.DeclareExchange
+             * @instance
+             */
+            DeclareExchange.prototype.user = null;
+
+            // OneOf field names bound to virtual getters and setters
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(DeclareExchange.prototype, "_user", {
+                get: $util.oneOfGetter($oneOfFields = ["user"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            /**
              * Creates a new DeclareExchange instance using the specified properties.
              * @function create
              * @memberof warren.metadata.DeclareExchange
@@ -1529,6 +1547,8 @@ export const warren = $root.warren = (() => {
                     writer.uint32(/* id 6, wireType 0 =*/48).bool(message.internal);
                 if (message["arguments"] != null && $Object.hasOwnProperty.call(message, "arguments") && message["arguments"].length)
                     writer.uint32(/* id 7, wireType 2 =*/58).bytes(message["arguments"]);
+                if (message.user != null && $Object.hasOwnProperty.call(message, "user"))
+                    writer.uint32(/* id 8, wireType 2 =*/66).string(message.user);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1634,6 +1654,13 @@ export const warren = $root.warren = (() => {
                                 message["arguments"] = value;
                             else
                                 delete message["arguments"];
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            message.user = reader.stringVerify();
+                            message._user = "user";
                             continue;
                         }
                     }

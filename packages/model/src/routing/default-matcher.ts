@@ -1,5 +1,7 @@
 /** The default exchange: every queue is bound by its name, without a binding. */
+
 import { assert, type QueueName } from '@warren/kernel'
+import { servedResource } from './kept/own-queue.ts'
 import type { BindingNode, Matcher, QueueNode, RouteVisitor } from './node.ts'
 
 export interface NamedQueues {
@@ -28,6 +30,7 @@ export class DefaultMatcher implements Matcher {
 
   match(key: string, visitor: RouteVisitor): void {
     const queue = this.#queues.queue(key as QueueName) // A look-up only: any text may be asked for.
-    if (queue !== undefined) visitor.reach(queue)
+    // An exchange's internal queue forwards its messages, so publishing to it would bypass the exchange's permissions.
+    if (queue !== undefined && servedResource(key)?.kind !== 'exchange') visitor.reach(queue)
   }
 }

@@ -19,10 +19,11 @@ const QUEUES_MAX = 100
 const QUEUES_AT_ONCE = 500
 const HOLDERS_MAX = 20
 
-/** The first finding is the answer to why it grows. */
+/** The first finding is the answer to why it grows. `seesUser`: whether the caller may see that user's connections. */
 export async function diagnoseQueue(
   place: Place,
   record: QueueRecord,
+  seesUser: (user: string) => boolean = () => true,
 ): Promise<Result<readonly Finding[], Unavailable>> {
   const { node, app } = place
   const members = membersOf(app)
@@ -36,16 +37,31 @@ export async function diagnoseQueue(
   if (!answer.ok) return answer
   const flow = answer.value as unknown as readonly Finding[] // The leader's own ledFindings.
   const [stopping, lacking] = [ofReplicas.filter(isError), ofReplicas.filter((one) => !isError(one))]
-  const found = [...stopping, ...flow, ...lacking]
+  const found = [...stopping, ...flow.map((one) => withoutHiddenConsumer(one, seesUser)), ...lacking]
   if (!found.some(({ code }) => code === 'stuck')) return ok(found)
-  const holders = (await holdersOf(place, record.uid)).slice(0, HOLDERS_MAX)
+  const holders = (await holdersOf(place, record.uid)).filter(({ user }) => seesUser(user)).slice(0, HOLDERS_MAX)
   return ok(found.map((one) => (one.code === 'stuck' ? { ...one, facts: { ...one.facts, holders } } : one)))
 }
 
-/** Worst first. `sees`: vhosts whose queues are asked for; `isWhole`: nodes, too. */
+function withoutHiddenConsumer(finding: Finding, seesUser: (user: string) => boolean): Finding {
+  const consumer = finding.facts['last_consumer'] as { readonly user: string } | null | undefined // See `no_consumers`.
+  if (consumer === undefined || consumer === null || seesUser(consumer.user)) return finding
+  return { ...finding, facts: { ...finding.facts, last_consumer: null } }
+}
+
+export interface AttentionScope {
+  /** Whether findings about the queues of a vhost are included. */
+  readonly sees: (vhost: VhostName) => boolean
+  /** Whether findings about nodes are included. */
+  readonly isWhole: boolean
+  /** Whether the caller may see a user's connections. Default: all. */
+  readonly seesUser?: (user: string) => boolean
+}
+
+/** Worst first. */
 export async function clusterAttention(
   place: Place,
-  { sees, isWhole }: { readonly sees: (vhost: VhostName) => boolean; readonly isWhole: boolean },
+  { sees, isWhole, seesUser = () => true }: AttentionScope,
 ): Promise<readonly Finding[]> {
   const { node, app } = place
   const running = [...app.metadata.members()].filter((member) => member.running)
@@ -60,7 +76,7 @@ export async function clusterAttention(
     ({ object }) => object.kind === 'queue' && sees(object.vhost as VhostName), // A name that the metadata had.
   )
   const ofNodes = isWhole ? await ofCluster(place) : []
-  return worstFirst([...ofNodes, ...ofQueues]).slice(0, FINDINGS_MAX)
+  return worstFirst([...ofNodes, ...ofQueues.map((one) => withoutHiddenConsumer(one, seesUser))]).slice(0, FINDINGS_MAX)
 }
 
 /** Of a queue that is led here. */

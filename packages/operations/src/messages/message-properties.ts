@@ -29,7 +29,7 @@ export function propertiesJson(properties: BasicProperties): Json {
   }
   for (const [name, field] of Object.entries(NUMBER_PROPERTIES)) {
     const value = properties[field]
-    if (value !== undefined) shown[name] = Number(value)
+    if (value !== undefined) shown[name] = typeof value === 'bigint' ? (exactInteger(value) as Json) : value
   }
   if (properties.headers !== undefined) shown['headers'] = tableToPlain(properties.headers, exactInteger) as Json // Without bigints.
   return Object.keys(shown).length === 0 ? [] : shown

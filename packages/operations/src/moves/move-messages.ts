@@ -17,13 +17,13 @@ import { forecastMove, MoveJob } from './move-job.ts'
 import type { JobFacts, MoveForecast, MoveOrder } from './move-order.ts'
 
 export type MoveRefusal =
-  | { readonly kind: 'noTarget' | 'sameQueue'; readonly name: string }
+  | { readonly kind: 'noTarget' | 'sameQueue' | 'internalExchange'; readonly name: string }
   | { readonly kind: 'copyOfNothing' | 'keyTooLong' | 'tooManyJobs' | 'notLed' }
   | Unavailable
 
 /** Whether the request itself is wrong, so that retrying cannot help. */
 export function isInvalidMove({ kind }: MoveRefusal): boolean {
-  return kind === 'sameQueue' || kind === 'copyOfNothing' || kind === 'keyTooLong'
+  return kind === 'sameQueue' || kind === 'internalExchange' || kind === 'copyOfNothing' || kind === 'keyTooLong'
 }
 
 export function moveRefusalText(refusal: MoveRefusal): string {
@@ -32,6 +32,8 @@ export function moveRefusalText(refusal: MoveRefusal): string {
       return `destination '${refusal.name}' does not exist`
     case 'sameQueue':
       return `the destination '${refusal.name}' is the source queue`
+    case 'internalExchange':
+      return `cannot publish to internal exchange '${refusal.name}'`
     case 'copyOfNothing':
       return 'messages cannot be both copied and deleted'
     case 'keyTooLong':
@@ -73,6 +75,8 @@ export async function moveMessages(
       ? metadata.queue(record.vhost, to.name as QueueName)
       : metadata.exchange(record.vhost, to.name as ExchangeName)) !== undefined // Looked up.
   if (!isThere) return fail({ kind: 'noTarget', name: to.name })
+  if (to.kind === 'exchange' && metadata.exchange(record.vhost, to.name as ExchangeName)?.internal === true)
+    return fail({ kind: 'internalExchange', name: to.name })
   const kind = select.kind === 'first' && select.filter !== undefined ? 'moveFirstMatching' : 'move'
   const asked: MoveOrder = { ...order, kind, uid: record.uid }
   const answer =

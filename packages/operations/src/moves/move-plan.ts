@@ -1,5 +1,5 @@
 /** Where one message goes, and what it tells of its move. */
-import type { MoveTarget, SeenMessage } from '@warren/broker'
+import { type MoveTarget, mayAccess, publishRefusal, type SeenMessage } from '@warren/broker'
 import {
   contentRoutingKey,
   type FieldTable,
@@ -75,20 +75,17 @@ function placeOf(
   }
 }
 
-/** At the queue that is named, or at the exchange. */
+/** The permissions of a publish. A move to a queue also requires the write permission on that queue. */
 function mayWrite(
-  { access }: Metadata,
+  metadata: Metadata,
   vhost: VhostName,
   { to, user, isLimited }: Pick<MoveOrder, 'to' | 'user' | 'isLimited'>,
   { exchange, routingKey }: Omit<MoveTarget, 'headers'>,
 ): boolean {
   if (user === undefined || !isLimited) return true
-  const name = user as UserName // Looked up.
-  if (to.kind !== 'exchange') return access.mayAccess(name, vhost, 'write', routingKey)
-  return (
-    access.mayAccess(name, vhost, 'write', exchange) &&
-    access.mayAccessTopic(name, vhost, exchange, 'write', routingKey)
-  )
+  const principal = { name: user as UserName, tags: [] } // Looked up.
+  if (publishRefusal(metadata, principal, { vhost, name: exchange }, routingKey) !== undefined) return false
+  return to.kind === 'exchange' || mayAccess(metadata, principal, { vhost, kind: 'queue', name: routingKey }, 'write')
 }
 
 function withMove(headers: FieldTable, queue: string, user: string | undefined, nowMs: number): FieldTable {

@@ -3,6 +3,7 @@
  * the control commands and their tests know nothing else. The runtime outlives the application: what needs the
  * application (metadata, broker, peers) is reached through `app()`, which is undefined while it does not run.
  */
+
 import type {
   ChannelConsumerFacts,
   ChannelFacts,
@@ -24,6 +25,7 @@ import type {
   SeenFacts,
 } from '@warren/broker'
 import type { ForgetError, Unavailable } from '@warren/cluster'
+import type { BasicProperties } from '@warren/codec'
 import type { Incarnation, NodeId, NodeName, QueueUid, Result, Timers } from '@warren/kernel'
 import type {
   Command,
@@ -154,6 +156,8 @@ export interface ClientLink {
   pause(): void
   resume(): void
   close(): void
+  /** The reply text with which the broker would refuse this content from `user`. Nothing is published. */
+  contentRefusal(user: Principal, properties: BasicProperties, bodyBytes: number): string | undefined
 }
 
 export interface ShovelControl {

@@ -1,6 +1,6 @@
 /** Whether a user may do something, and by which line; and what patterns would let a user do. */
 import { type ExchangeName, fail, ok, type Result, type UserName, type VhostName } from '@warren/kernel'
-import { type Access, compilePattern, type Metadata } from '@warren/model'
+import { type Access, compilePattern, type Metadata, servedResource } from '@warren/model'
 
 export interface PermissionQuestion {
   readonly user: string
@@ -32,7 +32,8 @@ export function checkPermission(metadata: Metadata, question: PermissionQuestion
   if (metadata.vhost(vhost) === undefined) return refused('no_vhost')
   const permission = metadata.permission(user, vhost)
   if (permission === undefined) return refused('no_permission')
-  if (!metadata.access.mayAccess(user, vhost, action, object)) return refused('permission', permission[action])
+  if (!metadata.access.mayAccess(user, vhost, action, servedResource(object)?.name ?? object))
+    return refused('permission', permission[action])
   const isTopic = metadata.exchange(vhost, exchange)?.type === 'topic' && action !== 'configure'
   const topic = [...metadata.topicPermissions()].find(
     (one) => one.user === user && one.vhost === vhost && one.exchange === exchange,
@@ -64,7 +65,7 @@ export function matchedObjects(metadata: Metadata, vhost: VhostName, pattern: st
     for (const { name } of names) {
       if (left === 0) break
       left -= 1
-      if (compiled.value.matches(name === '' ? 'amq.default' : name)) found.push(name)
+      if (compiled.value.matches(servedResource(name)?.name ?? (name || 'amq.default'))) found.push(name)
     }
     return found.sort()
   }

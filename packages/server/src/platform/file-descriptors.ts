@@ -1,5 +1,7 @@
 /** Files and sockets: how many this process has open, how many it may have, and how many of those clients may take. */
+
 import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 /** For the log, Raft, the other nodes and ctl (RabbitMQ's RESERVED_FOR_OTHERS). */
 const RESERVED = 100
@@ -35,4 +37,27 @@ const HTTP_SOCKETS_MAX = 1_000
 export function httpSocketsMax(ports: number, limit = descriptorLimit()): number {
   if (limit === 0) return HTTP_SOCKETS_MAX
   return Math.max(1, Math.min(HTTP_SOCKETS_MAX, Math.trunc(((limit - RESERVED) * 0.1) / ports)))
+}
+
+export function isOutOfDescriptors(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && (error.code === 'EMFILE' || error.code === 'ENFILE')
+}
+
+/** Long enough not to spin, short enough to catch a descriptor that a closing connection frees. */
+const RETRY_MS = 100
+
+/** Retries `opening` while the process has no free descriptor. That is safe: a failed open has changed nothing. */
+export function whenDescriptorFree<Args extends unknown[], Value>(
+  opening: (...args: Args) => Promise<Value>,
+): (...args: Args) => Promise<Value> {
+  return async (...args) => {
+    for (;;) {
+      try {
+        return await opening(...args)
+      } catch (error) {
+        if (!isOutOfDescriptors(error)) throw error
+        await sleep(RETRY_MS)
+      }
+    }
+  }
 }

@@ -2,12 +2,14 @@
  * The Disk port over node:fs. A write with its sync is one callback from the thread pool, without a promise per batch; the rest is
  * rare and uses promises. A disk is one directory; its files have plain names.
  */
+
 import { constants, fdatasync, writev } from 'node:fs'
 import { type FileHandle, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { assert, type Disk, type DiskDone, type DiskFile, DiskFullError, type Log } from '@warren/kernel'
 import { DiskCounts } from './disk-counts.ts'
 import { fileError, RoomWaiter, readError } from './disk-trouble.ts'
+import { whenDescriptorFree } from './file-descriptors.ts'
 import { freeDiskSpace } from './resources/free-disk-space.ts'
 
 /** Zeroes go to the disk in pieces of this size, each synced: a sync of messages waits behind one of them, not behind a segment. */
@@ -16,6 +18,10 @@ const ZERO_BYTES = 512 * 1024
 const ZERO_HURRY_MS = 500
 const ZERO_HURRY_BYTES = 4 * 1024 * 1024
 const TEMPORARY = '.tmp'
+
+const openFile = whenDescriptorFree(open)
+const readWhole = whenDescriptorFree((path: string) => readFile(path))
+const listEntries = whenDescriptorFree((path: string) => readdir(path, { withFileTypes: true }))
 
 export class NodeDisk implements Disk {
   /** Of it and of all directories below it. */
@@ -33,7 +39,8 @@ export class NodeDisk implements Disk {
 
   static async #open(path: string, room: RoomWaiter, counts: DiskCounts): Promise<NodeDisk> {
     await mkdir(path, { recursive: true, mode: 0o700 })
-    for (const name of await readdir(path)) if (name.endsWith(TEMPORARY)) await rm(join(path, name), { force: true })
+    for (const { name } of await listEntries(path))
+      if (name.endsWith(TEMPORARY)) await rm(join(path, name), { force: true })
     await syncDirectoryAt(path, counts)
     await syncDirectoryAt(join(path, '..'), counts)
     return new NodeDisk(path, room, counts)
@@ -46,18 +53,18 @@ export class NodeDisk implements Disk {
   }
 
   async list(): Promise<readonly string[]> {
-    const entries = await readdir(this.#path, { withFileTypes: true })
+    const entries = await listEntries(this.#path)
     const files = entries.filter((entry) => entry.isFile() && !entry.name.endsWith(TEMPORARY))
     return files.map((entry) => entry.name).sort()
   }
 
   async open(name: string, mode: 'create' | 'existing'): Promise<DiskFile> {
     const path = this.#pathOf(name)
-    const handle = await open(path, mode === 'create' ? 'w+' : 'r+', 0o600).catch((error: unknown) => {
+    const handle = await openFile(path, mode === 'create' ? 'w+' : 'r+', 0o600).catch((error: unknown) => {
       throw readError(path, error)
     })
     try {
-      const writing = await open(path, constants.O_WRONLY | SYNCED_WRITES)
+      const writing = await openFile(path, constants.O_WRONLY | SYNCED_WRITES)
       return new NodeDiskFile({ path, handle, writing, counts: this.counts })
     } catch (error) {
       await handle.close()
@@ -68,7 +75,7 @@ export class NodeDisk implements Disk {
   async readFile(name: string): Promise<Uint8Array | undefined> {
     try {
       const startedMs = performance.now()
-      const content = await readFile(this.#pathOf(name))
+      const content = await readWhole(this.#pathOf(name))
       this.counts.reads.add(startedMs, content.length)
       return content
     } catch (error) {
@@ -81,7 +88,7 @@ export class NodeDisk implements Disk {
     const target = this.#pathOf(name)
     const temporary = target + TEMPORARY
     try {
-      const handle = await open(temporary, 'w', 0o600)
+      const handle = await openFile(temporary, 'w', 0o600)
       try {
         const startedMs = performance.now()
         await handle.writeFile(parts)
@@ -285,7 +292,7 @@ function rest(buffers: readonly Uint8Array[], written: number): Uint8Array[] {
 async function syncDirectoryAt(path: string, counts: DiskCounts): Promise<void> {
   let handle: FileHandle
   try {
-    handle = await open(path, 'r')
+    handle = await openFile(path, 'r')
   } catch (error) {
     if (hasCode(error, 'EACCES')) return
     throw error

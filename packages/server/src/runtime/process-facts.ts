@@ -1,4 +1,5 @@
 /** What `status` shows of this process and its machine. Read on demand; what a system does not tell is 0. */
+
 import { availableParallelism, release, type } from 'node:os'
 import type { Disk } from '@warren/kernel'
 import type { ListenerSnapshot, NodeSnapshot } from '@warren/operations'
@@ -6,6 +7,7 @@ import type { Config } from '../config/load-config.ts'
 import { clientSocketsMax, descriptorLimit, openDescriptors } from '../platform/file-descriptors.ts'
 import type { LoopMonitor } from '../platform/loop-monitor.ts'
 import { NodeDisk } from '../platform/node-disk.ts'
+import { memoryUsage } from '../platform/resources/process-memory.ts'
 import { RABBITMQ_VERSION, VERSION } from '../version.ts'
 import type { Application } from './application.ts'
 import { diskFreeLimitBytes, memoryLimitBytes, type ResourceLimits } from './resource-monitor.ts'
@@ -85,7 +87,7 @@ function shownHost(host: string | undefined): string {
 }
 
 function memory(application: Application | undefined): NodeSnapshot['memory'] {
-  const { rss, heapUsed, external, arrayBuffers } = process.memoryUsage()
+  const { rss, heapUsed, external, arrayBuffers } = memoryUsage()
   const parts: (readonly [string, number])[] = [
     ['heap', heapUsed],
     ['external', external - arrayBuffers],

@@ -3,6 +3,7 @@
  * is heard (RabbitMQ: memory and disk alarms). When the disk is full, no node makes or sets anything new in the metadata either: what is
  * left is for what the cluster cannot do without.
  */
+
 import { totalmem } from 'node:os'
 import type { Broker } from '@warren/amqp'
 import type { Alarm } from '@warren/cluster'
@@ -12,6 +13,7 @@ import type { Config } from '../config/load-config.ts'
 import { collectGarbage } from '../platform/heap/collect-garbage.ts'
 import { cgroupMemoryLimitBytes } from '../platform/resources/cgroup-memory-limit.ts'
 import { freeDiskSpace } from '../platform/resources/free-disk-space.ts'
+import { memoryUsage, residentBytes } from '../platform/resources/process-memory.ts'
 
 const SAMPLE_MS = 250
 /** A collection stops the node for some tenths of a second: not more often, and not for less than this. */
@@ -115,20 +117,20 @@ export class ResourceMonitor {
   /** What has been freed since may stay with the process, which uses it again before it takes more from the system. */
   #isMemoryScarce(): boolean {
     const limit = memoryLimitBytes(this.#limits)
-    if (process.memoryUsage.rss() <= limit) {
+    if (residentBytes() <= limit) {
       this.#usedBytesMax = 0
       return false
     }
     this.#usedBytesMax = Math.max(this.#usedBytesMax, usedBytes())
     this.#collectGarbage()
-    return process.memoryUsage.rss() - (this.#usedBytesMax - usedBytes()) > limit
+    return residentBytes() - (this.#usedBytesMax - usedBytes()) > limit
   }
 
   /** While publishers are blocked little is allocated: V8 by itself would not free for hours what consumed messages took. */
   #collectGarbage(): void {
     const nowMs = performance.now()
     if (nowMs - this.#collectedAtMs < COLLECT_AGAIN_MS) return
-    if (process.memoryUsage().arrayBuffers - this.#stores.memoryBytes < GARBAGE_BYTES_MIN) return
+    if (memoryUsage().arrayBuffers - this.#stores.memoryBytes < GARBAGE_BYTES_MIN) return
     this.#collectedAtMs = nowMs
     collectGarbage()
   }
@@ -177,7 +179,7 @@ export class ResourceMonitor {
 }
 
 function usedBytes(): number {
-  const { heapTotal, external } = process.memoryUsage()
+  const { heapTotal, external } = memoryUsage()
   return heapTotal + external
 }
 

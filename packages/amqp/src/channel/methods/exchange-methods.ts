@@ -10,7 +10,13 @@ import type {
 } from '@warren/codec'
 import { tableLookup } from '@warren/codec'
 import type { ExchangeName, RoutingKey } from '@warren/kernel'
-import { type BindingDestination, isExchangeType, isReservedName, stripLineBreaks } from '@warren/model'
+import {
+  type BindingDestination,
+  exchangeDeclarer,
+  isExchangeType,
+  isReservedName,
+  stripLineBreaks,
+} from '@warren/model'
 import { domainErrorToAmqp } from '../../errors/domain-errors.ts'
 import {
   checkExchangeAccess,
@@ -37,8 +43,9 @@ export function declareExchange(scope: ChannelScope, method: ExchangeDeclare): v
   if (scope.broker.metadata.metadata.exchange(vhost, name) === undefined)
     checkNewExchange(scope, name, method.arguments)
   const { durable, autoDelete, internal } = method
+  const user = exchangeDeclarer(scope.broker.metadata.metadata.featureFlags, scope.host.user)
   scope.change(
-    { kind: 'declareExchange', vhost, name, type, durable, autoDelete, internal, arguments: method.arguments },
+    { kind: 'declareExchange', vhost, name, type, durable, autoDelete, internal, arguments: method.arguments, ...user },
     `exchange '${name}' in vhost '${vhost}'`,
     () => {
       if (!method.noWait) scope.reply({ kind: 'exchange.declare-ok' })

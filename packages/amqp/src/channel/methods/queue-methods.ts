@@ -1,7 +1,7 @@
 /** queue.declare, delete and purge (RabbitMQ 3.10's order of checks). Bindings are beside the exchanges. */
 
-import { isReplyName, type QueueHandle, REPLY_QUEUE } from '@warren/broker'
-import { type FieldTable, type QueueDeclare, type QueueDelete, type QueuePurge, tableLookup } from '@warren/codec'
+import { isReplyName, permissionsToDeclareQueue, type QueueHandle, REPLY_QUEUE } from '@warren/broker'
+import type { QueueDeclare, QueueDelete, QueuePurge } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import {
   type CommandOk,
@@ -16,7 +16,7 @@ import {
 } from '@warren/model'
 import { domainErrorToAmqp } from '../../errors/domain-errors.ts'
 import { operationTimedOut, queueFailure } from '../../errors/queue-errors.ts'
-import { checkExchangeAccess, checkQueueAccess, leaderName, lookUpQueue, openQueue, queueNameOf } from '../access.ts'
+import { checkPermissions, checkQueueAccess, leaderName, lookUpQueue, openQueue, queueNameOf } from '../access.ts'
 import type { ChannelScope } from '../channel-scope.ts'
 import { randomName } from '../random-name.ts'
 import { placeQueue } from './queue-placement.ts'
@@ -42,9 +42,9 @@ export function declareQueue(scope: ChannelScope, declare: QueueDeclare): void {
   if (isServerNamed && queueType === 'quorum') throw domainErrorToAmqp({ kind: 'serverNamedQueue', queueType })
   if (isReservedName(given)) throw domainErrorToAmqp({ kind: 'reservedPrefix', entity: 'queue', name: given })
   const name = (isServerNamed ? randomName('amq.gen-', scope.broker.secrets) : given) as QueueName // Not empty.
-  checkQueueAccess(scope, 'configure', name)
   const { metadata } = broker.metadata
-  if (metadata.queue(host.vhost, name) === undefined) checkDeadLetterRights(scope, name, method.arguments)
+  const isNew = metadata.queue(host.vhost, name) === undefined
+  checkPermissions(scope, permissionsToDeclareQueue(name, method.arguments, isNew))
   if (method.exclusive) host.ownsQueue()
   scope.change(
     {
@@ -172,14 +172,6 @@ function answerWithCounts(
       scope.reply({ kind: 'queue.declare-ok', queue: name, messageCount: messagesReady, consumerCount: consumers })
     })
   })
-}
-
-/** Dead letters are published in the name of the queue's maker, who needs the rights for it. */
-function checkDeadLetterRights(scope: ChannelScope, name: QueueName, declareArguments: FieldTable): void {
-  const exchange = tableLookup(declareArguments, 'x-dead-letter-exchange')
-  if (exchange?.type !== 'longstr') return // Of another type: the metadata refuses it.
-  checkQueueAccess(scope, 'read', name)
-  checkExchangeAccess(scope, 'write', exchange.value)
 }
 
 function notFound(name: string, vhost: string): Error {

@@ -21,6 +21,14 @@ export function checkExpiration(expiration: string): void {
   throw new AmqpError(ReplyCode.preconditionFailed, `invalid expiration '${expiration}': ${reason}`)
 }
 
+export function checkBodySize(bodyBytes: number, bytesMax: number): void {
+  if (bodyBytes <= bytesMax) return
+  throw new AmqpError(
+    ReplyCode.preconditionFailed,
+    `message size ${bodyBytes} is larger than configured max size ${bytesMax}`,
+  )
+}
+
 export function checkDeliveryMode(mode: number): void {
   if (mode === 1 || mode === 2) return
   throw new AmqpError(ReplyCode.preconditionFailed, `invalid message: {delivery_mode_unknown,${mode}}`)

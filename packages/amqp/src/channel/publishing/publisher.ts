@@ -44,7 +44,7 @@ import { routeError } from '../../errors/route-errors.ts'
 import type { ChannelScope } from '../channel-scope.ts'
 import { ConfirmTracker } from './confirm-tracker.ts'
 import { copyContent } from './copy-content.ts'
-import { checkDeliveryMode } from './message-checks.ts'
+import { checkBodySize, checkDeliveryMode } from './message-checks.ts'
 import { writeReturn } from './message-return.ts'
 import { examineMessage } from './special-message.ts'
 import type { Transaction } from './transaction.ts'
@@ -138,7 +138,7 @@ export class Publisher {
       this.#assembler.begin(buffer, start, bits)
       return
     }
-    this.#checkSize(scanner.bodyBytes)
+    checkBodySize(scanner.bodyBytes, this.#scope.broker.config.messageBytesMax)
     this.#publish(buffer, start, bits, scanner.contentEnd)
   }
 
@@ -150,7 +150,7 @@ export class Publisher {
       if (scanner.type !== FRAME_HEADER) throw expectedContentHeader()
       const error = assembler.header(scanner.buffer, scanner.payloadStart, scanner.payloadEnd)
       if (error !== undefined) throw error
-      this.#checkSize(assembler.bodyBytes)
+      checkBodySize(assembler.bodyBytes, this.#scope.broker.config.messageBytesMax)
     } else {
       if (scanner.type !== FRAME_BODY) throw expectedContentBody()
       const error = assembler.body(scanner.buffer, scanner.payloadStart, scanner.payloadEnd)
@@ -334,15 +334,6 @@ export class Publisher {
   #checkMode(): void {
     const { flags, deliveryMode } = this.#properties
     if ((flags & FLAG_DELIVERY_MODE) !== 0) checkDeliveryMode(deliveryMode)
-  }
-
-  #checkSize(bodyBytes: number): void {
-    const bytesMax = this.#scope.broker.config.messageBytesMax
-    if (bodyBytes <= bytesMax) return
-    throw new AmqpError(
-      ReplyCode.preconditionFailed,
-      `message size ${bodyBytes} is larger than configured max size ${bytesMax}`,
-    )
   }
 
   #accountForAssembly(): void {

@@ -1,41 +1,46 @@
 /** What RabbitMQ's API has no path for: the cluster as its nodes see it, and the way of a message before it is sent. */
-import { plainToTable } from '@warren/codec'
+
 import { routingProperties } from '@warren/model'
 import { clusterFacts, followRoute } from '@warren/operations'
-import { readProperties } from '../../answers/properties-json.ts'
+import { z } from 'zod'
+import { PROPERTIES, readProperties, readTable, shortString } from '../../answers/properties-json.ts'
 import { type Answer, json } from '../../http/answer.ts'
-import { type Call, endpoint, type Resources } from '../../http/call.ts'
+import type { Call, Resources } from '../../http/call.ts'
 import { badRequest, notFound } from '../../http/refusal.ts'
-import { isObject, type JsonObject } from '../../http/request-body.ts'
+import { FREE_OBJECT, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { exchangeOf } from '../queue-lookup.ts'
 
+/** Also takes the body of a publish, so that a form can show the route of the message that it is about to send. */
+const ROUTE_BODY = z.strictObject({
+  routing_key: z.string().default(''),
+  headers: FREE_OBJECT.optional(),
+  properties: PROPERTIES.optional(),
+  payload: z.string().optional(),
+  payload_encoding: z.enum(['string', 'base64']).optional(),
+  payload_bytes: z.int().min(0).optional(),
+})
+
 export const CLUSTER_ROUTES: Resources = {
-  '/cluster': { GET: endpoint('monitoring', async (call) => json(await clusterFacts(call))) },
-  '/exchanges/:vhost/:name/route': { POST: endpoint('management', route) },
+  '/cluster': { GET: strictEndpoint('monitoring', {}, async (call) => json(await clusterFacts(call))) },
+  '/exchanges/:vhost/:name/route': { POST: strictEndpoint('management', { body: ROUTE_BODY }, route) },
 }
 
-/** Takes what `publish` takes, too: a form can show the way of what it is about to send. */
-async function route(call: Call): Promise<Answer> {
-  const body = call.body()
+async function route(call: Call, body: z.infer<typeof ROUTE_BODY>): Promise<Answer> {
   const { name: exchange } = exchangeOf(call)
-  const properties = readProperties(body['properties'])
-  const { headers } = body
+  const properties = readProperties(body.properties)
+  if (body.headers !== undefined && properties.headers !== undefined)
+    throw badRequest('"headers" cannot be combined with "properties.headers"')
+  if (body.payload !== undefined && body.payload_bytes !== undefined)
+    throw badRequest('"payload" cannot be combined with "payload_bytes"')
+  const encoding = body.payload_encoding === 'base64' ? 'base64' : 'utf8'
   const followed = await followRoute(call, call.vhost, {
     exchange,
-    routingKey: String(body['routing_key'] ?? ''),
-    headers: isObject(headers) ? plainToTable(headers) : (properties.headers ?? []),
+    routingKey: shortString(body.routing_key, 'routing_key'),
+    headers: body.headers === undefined ? (properties.headers ?? []) : readTable(body.headers, 'headers'),
     properties: routingProperties(properties),
-    bodyBytes: payloadBytes(body),
+    bodyBytes: body.payload_bytes ?? Buffer.byteLength(body.payload ?? '', encoding),
     ttlMs: properties.expiration === undefined ? undefined : Number(properties.expiration),
   })
   if (followed === undefined) throw notFound()
   return json(followed)
-}
-
-function payloadBytes({ payload_bytes: bytes, payload, payload_encoding: encoding }: JsonObject): number {
-  if (bytes !== undefined) {
-    if (typeof bytes !== 'number' || !(bytes >= 0)) throw badRequest(['not_integer', 'payload_bytes'])
-    return bytes
-  }
-  return Buffer.byteLength(String(payload ?? ''), encoding === 'base64' ? 'base64' : 'utf8')
 }

@@ -4,6 +4,7 @@ import { clusterAlarms, clusterAttention, diagnoseQueue } from '@warren/operatio
 import { has, maySee } from '../../access/visitor.ts'
 import { type Answer, json, list } from '../../http/answer.ts'
 import type { Call, Resources } from '../../http/call.ts'
+import { seesUser } from '../../http/permissions.ts'
 import { unavailable } from '../../http/refusal.ts'
 import { strictEndpoint } from '../../http/strict-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
@@ -25,12 +26,12 @@ async function attention(call: Call): Promise<Answer> {
   const { app, visitor } = call
   const seesAll = has(visitor, 'monitoring')
   const sees = (vhost: Parameters<typeof maySee>[2]): boolean =>
-    call.vhost === '' ? seesAll || maySee(app, visitor, vhost) : vhost === call.vhost
-  return list(await clusterAttention(call, { sees, isWhole: seesAll }))
+    call.vhost === '' ? maySee(app, visitor, vhost) : vhost === call.vhost
+  return list(await clusterAttention(call, { sees, isWhole: seesAll, seesUser: seesUser(call) }))
 }
 
 async function diagnosis(call: Call): Promise<Answer> {
-  const findings = await diagnoseQueue(call, queueOf(call))
+  const findings = await diagnoseQueue(call, queueOf(call), seesUser(call))
   if (!findings.ok) throw unavailable(findings.error.text)
   return json(findings.value)
 }

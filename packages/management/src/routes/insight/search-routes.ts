@@ -6,6 +6,7 @@ import { channelEnds, nodeOf } from '../../answers/live-json.ts'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, list } from '../../http/answer.ts'
 import type { Call, Resources } from '../../http/call.ts'
+import { seesUser } from '../../http/permissions.ts'
 import { badRequest } from '../../http/refusal.ts'
 import { QUERY_TEXT, RATES_QUERY, SORT_QUERY, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
@@ -30,10 +31,10 @@ async function search(call: Call): Promise<Answer> {
     throw badRequest(`the search text exceeds the limit of ${QUESTION_LENGTH_MAX} characters`)
   const seesNodes = has(visitor, 'monitoring')
   const found = await findObjects(call, text, {
-    sees: (vhost) => seesNodes || maySee(app, visitor, vhost),
+    sees: (vhost) => maySee(app, visitor, vhost),
     seesNodes,
     seesUsers: has(visitor, 'administrator'),
-    seesConnection: (user) => seesNodes || user === visitor.user.name,
+    seesConnection: seesUser(call),
   })
   return list(found)
 }

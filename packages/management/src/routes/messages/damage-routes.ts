@@ -1,7 +1,7 @@
 /** Messages that were damaged on disk. */
 
 import { forgetDamaged, listDamaged } from '@warren/operations'
-import { has, maySee } from '../../access/visitor.ts'
+import { maySee } from '../../access/visitor.ts'
 import { type Answer, DONE, list } from '../../http/answer.ts'
 import type { Call, Resources } from '../../http/call.ts'
 import { unavailable } from '../../http/refusal.ts'
@@ -20,8 +20,7 @@ export const DAMAGE_ROUTES: Resources = {
 async function all(call: Call): Promise<Answer> {
   const { app, visitor } = call
   const { rows } = await listDamaged(call)
-  const seesAll = has(visitor, 'monitoring')
-  return list(rows.filter(({ vhost }) => seesAll || maySee(app, visitor, vhost as Parameters<typeof maySee>[2]))) // Of a queue.
+  return list(rows.filter(({ vhost }) => maySee(app, visitor, vhost as Parameters<typeof maySee>[2]))) // Of a queue.
 }
 
 async function ofQueue(call: Call): Promise<Answer> {

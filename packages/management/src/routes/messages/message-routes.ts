@@ -8,7 +8,7 @@ import { readProperties } from '../../answers/properties-json.ts'
 import { type Answer, json, list } from '../../http/answer.ts'
 import { type Call, endpoint, parameter, type Resources } from '../../http/call.ts'
 import { badRequest, HttpRefusal, missing } from '../../http/refusal.ts'
-import { type JsonObject, requireKeys } from '../../http/request-body.ts'
+import { type JsonObject, requireKeys, textOf } from '../../http/request-body.ts'
 import { exchangeName } from '../queue-lookup.ts'
 
 export const MESSAGE_ROUTES: Resources = {
@@ -21,6 +21,7 @@ export const MESSAGE_ROUTES: Resources = {
 const ANSWER_BYTES_MAX = 64 * 1024 ** 2
 const ALIVENESS_QUEUE = 'aliveness-test'
 const NOT_FOUND = 404
+const QUOTED_LENGTH_MAX = 100
 const ACK_MODES: ReadonlySet<Json | undefined> = new Set([
   ...['ack_requeue_true', 'ack_requeue_false', 'reject_requeue_true', 'reject_requeue_false'],
 ])
@@ -31,29 +32,32 @@ async function publish(call: Call): Promise<Answer> {
   requireKeys(body, ['routing_key', 'properties', 'payload', 'payload_encoding'])
   const message: OutgoingMessage = {
     exchange: exchangeName(parameter(call, 'name')),
-    routingKey: String(body['routing_key']),
+    routingKey: textOf(body['routing_key'], 'routing_key'),
     properties: readProperties(body['properties']),
     body: payload(body),
   }
   const isRouted = await asUser(
     call,
-    (session) => confirmed(session, message),
+    (session) => confirmed(call, session, message),
     ({ code, text }) => badRequest(`${code} ${text}`),
   )
   return json({ routed: isRouted })
 }
 
 export function payload(body: JsonObject): Buffer {
-  const text = String(body['payload'])
+  const text = textOf(body['payload'], 'payload')
   if (body['payload_encoding'] === 'string') return Buffer.from(text)
   if (body['payload_encoding'] === 'base64') {
-    if (!/^[A-Za-z0-9+/\s]*={0,2}\s*$/.test(text)) throw badRequest(['not_base64', text])
+    if (!/^[A-Za-z0-9+/\s]*(?:={1,2}\s*)?$/.test(text))
+      throw badRequest(['not_base64', text.slice(0, QUOTED_LENGTH_MAX)])
     return Buffer.from(text, 'base64')
   }
   throw badRequest(['unsupported_encoding', body['payload_encoding'] ?? ''])
 }
 
-async function confirmed(session: AmqpSession, message: OutgoingMessage): Promise<boolean> {
+async function confirmed({ visitor }: Call, session: AmqpSession, message: OutgoingMessage): Promise<boolean> {
+  const refusal = session.contentRefusal(visitor.user, message)
+  if (refusal !== undefined) throw badRequest(`406 ${refusal}`)
   await session.call({ kind: 'confirm.select', noWait: false })
   session.publish(message)
   const first = await session.next()
@@ -67,12 +71,13 @@ async function getMessages(call: Call): Promise<Answer> {
   const body = call.body()
   requireKeys(body, ['ackmode', 'count', 'encoding'])
   const mode = body['ackmode']
-  if (!ACK_MODES.has(mode)) throw badRequest(`unknown ackmode: ${String(mode)}`)
+  if (!ACK_MODES.has(mode)) throw badRequest(`unknown ackmode: ${textOf(mode, 'ackmode')}`)
   const { count, encoding } = body
-  const wanted = Number(count)
+  const wanted = Number(textOf(count, 'count'))
   if (!Number.isSafeInteger(wanted) || wanted < 0) throw badRequest(['not_integer', count ?? ''])
   if (encoding !== 'auto' && encoding !== 'base64') throw badRequest(['unsupported_encoding', encoding ?? ''])
-  const truncate = body['truncate'] === undefined ? Number.POSITIVE_INFINITY : Number(body['truncate'])
+  const truncate =
+    body['truncate'] === undefined ? Number.POSITIVE_INFINITY : Number(textOf(body['truncate'], 'truncate'))
   const messages = await asUser(
     call,
     (session) => take(session, parameter(call, 'name'), wanted, String(mode)),
@@ -127,6 +132,6 @@ async function testAliveness(call: Call): Promise<Answer> {
     const got = await session.call({ kind: 'basic.get', queue: ALIVENESS_QUEUE, noAck: true })
     return got.method.kind === 'basic.get-ok'
   })
-  if (!isAlive) throw new HttpRefusal(503, { status: 'failed', reason: 'the message did not come' })
+  if (!isAlive) throw new HttpRefusal(503, { status: 'failed', reason: 'the test message was not received' })
   return json({ status: 'ok' })
 }

@@ -1,5 +1,6 @@
 /** Moves messages of a queue elsewhere, as a job. */
-import type { ExchangeName } from '@warren/kernel'
+
+import type { ExchangeName, VhostName } from '@warren/kernel'
 import {
   isInvalidMove,
   type JobFacts,
@@ -10,10 +11,11 @@ import {
   moveRefusalText,
   stopJob,
 } from '@warren/operations'
-import { demandAccess, has } from '../../access/visitor.ts'
+import { demandAccess, has, maySee } from '../../access/visitor.ts'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, DONE, json } from '../../http/answer.ts'
 import { type Call, parameter, type Resources } from '../../http/call.ts'
+import { demandPublish, seesUser } from '../../http/permissions.ts'
 import { badRequest, type HttpRefusal, missing, notAuthorised, notFound, unavailable } from '../../http/refusal.ts'
 import { PAGE_QUERY, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { readableQueue } from './look-routes.ts'
@@ -43,12 +45,17 @@ async function move(call: Call, body: MoveBody): Promise<Answer> {
   return json(outcome.value)
 }
 
-async function demandTarget({ app, visitor, vhost }: Call, to: MoveDestination): Promise<void> {
+/** A move publishes: to the exchange, or through the default exchange to a queue. The job checks each message again. */
+export async function demandTarget(call: Call, to: MoveDestination): Promise<void> {
   if (to.kind === 'nowhere') return
-  if (to.kind !== 'origin') await demandAccess(app, visitor, { vhost, kind: to.kind, name: to.name }, 'write')
-  const exchange = to.kind === 'exchange' ? app.metadata.exchange(vhost, to.name as ExchangeName) : undefined // Looked up only.
-  if (visitor.user.rights === undefined || (to.kind !== 'origin' && exchange?.type !== 'topic')) return
-  throw badRequest('of a user of another backend it is not known beforehand where each message may go: name a queue')
+  const { app, visitor, vhost } = call
+  const exchange = (to.kind === 'exchange' ? to.name : '') as ExchangeName // Looked up only.
+  await demandPublish(call, exchange, to.kind === 'exchange' && to.routingKey !== undefined ? [to.routingKey] : [])
+  if (to.kind === 'queue') await demandAccess(app, visitor, { vhost, name: to.name }, 'write')
+  const dependsOnMessage = to.kind === 'origin' || app.metadata.exchange(vhost, exchange)?.type === 'topic'
+  // The job runs on the queue's leader, which cannot ask an authentication backend about this user.
+  if (dependsOnMessage && visitor.user.rights !== undefined)
+    throw badRequest('a user of an authentication backend cannot move to the origin or a topic exchange: name a queue')
 }
 
 export function moveRefused(refusal: MoveRefusal): HttpRefusal {
@@ -58,8 +65,10 @@ export function moveRefused(refusal: MoveRefusal): HttpRefusal {
 }
 
 async function visibleJobs(call: Call): Promise<readonly JobFacts[]> {
-  const { user } = call.visitor
-  return (await listJobs(call)).filter((job) => has(call.visitor, 'monitoring') || job.user === user.name)
+  const isVisible = seesUser(call)
+  return (await listJobs(call)).filter(
+    (job) => isVisible(job.user) && maySee(call.app, call.visitor, job.vhost as VhostName),
+  )
 }
 
 async function jobOf(call: Call): Promise<JobFacts> {

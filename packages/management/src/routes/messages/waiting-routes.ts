@@ -10,7 +10,7 @@ import { PAGE_QUERY, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { exchangeOf, queuesOf } from '../queue-lookup.ts'
 import { MESSAGES_QUERY, messagesPage, readableQueue } from './look-routes.ts'
 import { JOB_BODY, type JobBody, jobOptions, RESTORE_BODY } from './move-input.ts'
-import { moveRefused } from './move-routes.ts'
+import { demandTarget, moveRefused } from './move-routes.ts'
 
 export const WAITING_ROUTES: Resources = {
   '/dropped': { GET: strictEndpoint('management', { query: PAGE_QUERY }, list) },
@@ -32,7 +32,7 @@ async function list(call: Call): Promise<Answer> {
 
 async function restore(call: Call, body: JobBody): Promise<Answer> {
   const record = await readableQueue(call)
-  await demandAccess(call.app, call.visitor, record, 'write')
+  await demandTarget(call, { kind: 'queue', name: record.name })
   const { name: user, rights } = call.visitor.user
   const order = { ...jobOptions(body), user, isLimited: rights === undefined, isCopy: false }
   const outcome = await restoreRetained(call, record, order)

@@ -1,50 +1,61 @@
 /** Queues that change in place: name, type and arguments. */
+
+import { permissionsToChangeQueue } from '@warren/broker'
 import { domainErrorText } from '@warren/model'
 import { changeQueue, isSpread, joinQueue, parseSpreadBy, type QueueWishes, spreadQueue } from '@warren/operations'
+import { z } from 'zod'
 import { demandAccess } from '../../access/visitor.ts'
+import { readTable, shortString } from '../../answers/properties-json.ts'
 import { type Answer, json } from '../../http/answer.ts'
-import { type Call, endpoint, type Resources } from '../../http/call.ts'
+import type { Call, Resources } from '../../http/call.ts'
+import { demandPermissions } from '../../http/permissions.ts'
 import { badRequest, unavailable } from '../../http/refusal.ts'
-import { isObject, type JsonObject } from '../../http/request-body.ts'
+import { FREE_OBJECT, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
 
+const CHANGE_BODY = z.strictObject({
+  name: z.string().optional(),
+  type: z.string().optional(),
+  arguments: FREE_OBJECT.optional(),
+  forget: z.boolean().default(false),
+})
+const SPREAD_BODY = z.strictObject({ by: z.string() })
+
 export const CHANGE_ROUTES: Resources = {
-  '/queues/:vhost/:name/change': { POST: endpoint('management', change) },
+  '/queues/:vhost/:name/change': { POST: strictEndpoint('management', { body: CHANGE_BODY }, change) },
   '/queues/:vhost/:name/spread': {
-    GET: endpoint('management', (call) => json({ spread: isSpread(queueOf(call)) })),
-    POST: endpoint('management', spread),
+    GET: strictEndpoint('management', {}, (call) => json({ spread: isSpread(queueOf(call)) })),
+    POST: strictEndpoint('management', { body: SPREAD_BODY }, spread),
   },
-  '/queues/:vhost/:name/join': { POST: endpoint('management', join) },
+  '/queues/:vhost/:name/join': { POST: strictEndpoint('management', {}, join) },
 }
 
-/** It takes the right to configure the queue, under its new name as well, and what a declaration with the arguments takes. */
-async function change(call: Call): Promise<Answer> {
-  const { app, visitor, vhost } = call
+async function change(call: Call, body: z.infer<typeof CHANGE_BODY>): Promise<Answer> {
   const record = queueOf(call)
-  const wishes = wishesOf(call.body())
-  const { name = record.name } = wishes
-  await demandAccess(app, visitor, { vhost, name: record.name }, 'configure')
-  await demandAccess(app, visitor, { vhost, name }, 'configure')
-  const exchange = wishes.arguments?.['x-dead-letter-exchange']
-  if (typeof exchange === 'string') {
-    await demandAccess(app, visitor, { vhost, name }, 'read')
-    await demandAccess(app, visitor, { vhost, kind: 'exchange', name: exchange }, 'write')
-  }
-  return answered(call, name, await changeQueue(app, record, wishes))
+  const { name = record.name, type, forget } = body
+  const wanted = body.arguments ?? {}
+  const typeArgument = wanted['x-queue-type']
+  if (type !== undefined && typeArgument !== undefined && typeArgument !== type)
+    throw badRequest('"type" differs from the argument "x-queue-type"')
+  const wishes: QueueWishes = { name, ...(type === undefined ? {} : { type }), arguments: wanted, forgets: forget }
+  await demandPermissions(
+    call,
+    permissionsToChangeQueue(record, shortString(name, 'name'), readTable(wanted, 'arguments')),
+  )
+  return answered(call, name, await changeQueue(call.app, record, wishes))
 }
 
-async function spread(call: Call): Promise<Answer> {
-  const { app, visitor, vhost } = call
+async function spread(call: Call, body: z.infer<typeof SPREAD_BODY>): Promise<Answer> {
   const record = queueOf(call)
-  const by = parseSpreadBy(String(call.body()['by'] ?? ''))
-  if (by === undefined) throw badRequest('by has to be header:NAME or routing-key')
-  await demandAccess(app, visitor, { vhost, name: record.name }, 'configure')
-  return answered(call, record.name, await spreadQueue(app, record, by))
+  const by = parseSpreadBy(body.by)
+  if (by === undefined) throw badRequest('"by" must be header:NAME or routing-key')
+  await demandAccess(call.app, call.visitor, record, 'configure')
+  return answered(call, record.name, await spreadQueue(call.app, record, by))
 }
 
 async function join(call: Call): Promise<Answer> {
   const record = queueOf(call)
-  await demandAccess(call.app, call.visitor, { vhost: call.vhost, name: record.name }, 'configure')
+  await demandAccess(call.app, call.visitor, record, 'configure')
   return answered(call, record.name, await joinQueue(call.app, record))
 }
 
@@ -54,20 +65,4 @@ function answered({ vhost }: Call, name: string, outcome: Awaited<ReturnType<typ
   if (error.kind === 'unavailable') throw unavailable(error.text)
   if (error.kind === 'notSpread') throw badRequest('the queue is not spread')
   throw badRequest(error.kind === 'invalidName' ? 'a queue name has 1 to 255 bytes' : domainErrorText(error).text)
-}
-
-function wishesOf(body: JsonObject): QueueWishes {
-  const { name, type, arguments: wanted, forget } = body
-  const unknown = Object.keys(body).find((key) => !['name', 'type', 'arguments', 'forget'].includes(key))
-  if (unknown !== undefined) throw badRequest(`${unknown} is none of name, type, arguments and forget`)
-  if (name !== undefined && typeof name !== 'string') throw badRequest('name has to be a text')
-  if (type !== undefined && typeof type !== 'string') throw badRequest('type has to be a text')
-  if (wanted !== undefined && !isObject(wanted)) throw badRequest('arguments has to be an object')
-  if (forget !== undefined && typeof forget !== 'boolean') throw badRequest('forget has to be true or false')
-  return {
-    ...(name === undefined ? {} : { name }),
-    ...(type === undefined ? {} : { type }),
-    ...(wanted === undefined ? {} : { arguments: wanted }),
-    forgets: forget === true,
-  }
 }

@@ -39,6 +39,15 @@ export function isOwnQueue(name: string): boolean {
   return isHistoryQueue(name) || isDelayQueue(name) || name.startsWith(RETENTION)
 }
 
+/** The exchange or queue that an internal queue serves, and whose permissions it takes. Undefined for other queues. */
+export function servedResource(
+  name: string,
+): { readonly kind: 'queue' | 'exchange'; readonly name: string } | undefined {
+  if (name.startsWith(RETENTION)) return { kind: 'queue', name: name.slice(RETENTION.length) }
+  if (isDelayQueue(name)) return { kind: 'exchange', name: name.slice(DELAYED.length) }
+  return isHistoryQueue(name) ? { kind: 'exchange', name: name.slice(HISTORY.length) } : undefined
+}
+
 /** Undefined for an exchange of a type that has none. */
 export function ownQueueName({ type, name }: Pick<ExchangeRecord, 'type' | 'name'>): QueueName | undefined {
   const prefix = PREFIXES[type]

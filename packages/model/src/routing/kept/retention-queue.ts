@@ -23,11 +23,13 @@ export function isRetaining({ name, durable, settings }: Pick<QueueRecord, 'name
   return retention !== undefined && deadLetterExchange === undefined && durable && !isOwnQueue(name)
 }
 
-/** On the node that leads `queue`. */
-export function declareRetentionQueue({ vhost, name, leader, arguments: declared }: QueueRecord): DeclareQueue {
+/** On the node that leads `queue`. Its messages count against the limits of the user who declared `queue`. */
+export function declareRetentionQueue(queue: QueueRecord): DeclareQueue {
+  const { vhost, name, leader, arguments: declared, declaredBy } = queue
   return {
     ...{ kind: 'declareQueue', vhost, name: retentionQueueName(name), durable: true, autoDelete: false },
     ...{ exclusive: false, serverNamed: true, leader, mirrors: [] },
     arguments: retentionQueueArguments(name, declared),
+    ...(declaredBy === undefined ? {} : { user: declaredBy }),
   }
 }

@@ -2,7 +2,9 @@
  * Gives back what a crowd has left. V8 collects its whole heap once that has grown enough, which the heap of a node at rest does not: what
  * clients took that are gone would stay for hours. So it is collected when it has grown, and next to nothing has happened for some seconds.
  */
+
 import { performance } from 'node:perf_hooks'
+import { memoryUsage } from '../resources/process-memory.ts'
 import { collectGarbage } from './collect-garbage.ts'
 
 const SAMPLE_MS = 5_000
@@ -43,13 +45,13 @@ export class CalmCollection {
     const loop = performance.eventLoopUtilization()
     const { utilization } = performance.eventLoopUtilization(loop, this.#loop)
     this.#loop = loop
-    if (!this.#heap.isDue(process.memoryUsage().heapUsed, usedBytes(), utilization)) return
+    if (!this.#heap.isDue(memoryUsage().heapUsed, usedBytes(), utilization)) return
     collectGarbage()
     this.#heap.collected(usedBytes())
   }
 }
 
 function usedBytes(): number {
-  const { heapUsed, external } = process.memoryUsage()
+  const { heapUsed, external } = memoryUsage()
   return heapUsed + external
 }

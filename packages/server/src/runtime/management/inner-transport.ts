@@ -1,11 +1,13 @@
 /** Both ends of a connection inside this process: the broker has one as its transport, an inner client the other. */
+
 import type { Broker, Transport } from '@warren/amqp'
 import type { Principal, TransportFacts } from '@warren/broker'
+import type { BasicProperties } from '@warren/codec'
 import type { Timers } from '@warren/kernel'
 import type { ClientLink, InnerClient } from '@warren/operations'
 
 export function connectInside(broker: Broker, client: InnerClient, timers: Timers): ClientLink {
-  const transport = new InnerTransport(client, timers)
+  const transport = new InnerTransport(broker, client, timers)
   const connection = broker.accept(transport)
   transport.onBytes = (bytes) => connection.receive(bytes, bytes.length)
   transport.onClosed = () => connection.transportClosed(undefined)
@@ -20,6 +22,7 @@ class InnerTransport implements Transport, ClientLink {
   readonly insider: Principal | undefined
   onBytes: (bytes: Buffer) => void = () => undefined
   onClosed: () => void = () => undefined
+  readonly #broker: Broker
   readonly #client: InnerClient
   readonly #timers: Timers
   readonly #toBroker: Buffer[] = []
@@ -31,7 +34,8 @@ class InnerTransport implements Transport, ClientLink {
   #isClientPaused = false
   #isClosed = false
 
-  constructor(client: InnerClient, timers: Timers) {
+  constructor(broker: Broker, client: InnerClient, timers: Timers) {
+    this.#broker = broker
     this.#client = client
     this.#timers = timers
     this.vouchedUser = client.vouchedUser
@@ -94,6 +98,10 @@ class InnerTransport implements Transport, ClientLink {
 
   close(): void {
     this.destroy()
+  }
+
+  contentRefusal(user: Principal, properties: BasicProperties, bodyBytes: number): string | undefined {
+    return this.#broker.contentError(user, properties, bodyBytes)?.message
   }
 
   #deliver(): void {

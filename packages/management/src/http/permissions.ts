@@ -1,0 +1,48 @@
+/** Applies the broker's authorization rules to a request that does not go through an AMQP channel. */
+
+import { missingPermission, publishRefusal, type RequiredPermission } from '@warren/broker'
+import type { ExchangeName } from '@warren/kernel'
+import { has } from '../access/visitor.ts'
+import type { Call } from './call.ts'
+import { missing, notAuthorised } from './refusal.ts'
+
+type Caller = Pick<Call, 'app' | 'visitor' | 'vhost'>
+
+/** A backend is asked about the exchange first, and then about the routing keys. */
+const BACKEND_ROUNDS_MAX = 2
+
+export async function demandPermissions(call: Caller, required: readonly RequiredPermission[]): Promise<void> {
+  const lacking = await settled(call, () =>
+    missingPermission(call.app.metadata, call.visitor.user, call.vhost, required),
+  )
+  if (lacking !== undefined) throw notAuthorised('Access refused.')
+}
+
+/** Throws HttpRefusal unless the user may publish to the exchange with each of the routing keys. */
+export async function demandPublish(call: Caller, name: ExchangeName, routingKeys: Iterable<string>): Promise<void> {
+  const { app, visitor, vhost } = call
+  const keys = [undefined, ...new Set(routingKeys)]
+  const refusal = await settled(call, () =>
+    keys.map((key) => publishRefusal(app.metadata, visitor.user, { vhost, name }, key)).find(Boolean),
+  )
+  if (refusal === 'noExchange') throw missing(`no exchange '${name}' in vhost '${vhost}'`)
+  if (refusal === 'internal') throw notAuthorised(`cannot publish to internal exchange '${name}' in vhost '${vhost}'`)
+  if (refusal !== undefined) throw notAuthorised('Access refused.')
+}
+
+/** An authentication backend refuses what it has not looked up yet, so `check` is repeated after the lookup. */
+async function settled<Refusal>({ visitor }: Caller, check: () => Refusal | undefined): Promise<Refusal | undefined> {
+  const { rights } = visitor.user
+  let refusal = check()
+  for (let round = 0; round < BACKEND_ROUNDS_MAX && refusal !== undefined && rights !== undefined; round += 1) {
+    await new Promise<void>((done) => rights.settle(done))
+    refusal = check()
+  }
+  return refusal
+}
+
+/** A user sees their own connections, channels and consumers; the `monitoring` tag shows those of all users. */
+export function seesUser({ visitor }: Pick<Call, 'visitor'>): (user: unknown) => boolean {
+  const seesAll = has(visitor, 'monitoring')
+  return (user) => seesAll || user === visitor.user.name
+}

@@ -1,0 +1,49 @@
+import { ok } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import { expect, test } from 'vitest'
+import type { Place } from '../peers/gather.ts'
+import { clusterAttention, diagnoseQueue } from './diagnosis.ts'
+
+const QUEUE = {
+  uid: 1,
+  vhost: '/',
+  name: 'q',
+  leader: 'b',
+  state: 'running',
+  settings: {},
+  mirrors: [],
+  syncSet: ['b'],
+  quorum: [],
+}
+const OBJECT = { kind: 'queue', vhost: '/', name: 'q' }
+const FINDINGS = [
+  {
+    code: 'no_consumers',
+    severity: 'warning',
+    object: OBJECT,
+    facts: { last_consumer: { channel: 'c', user: 'amy' } },
+  },
+  { code: 'stuck', severity: 'error', object: OBJECT, facts: {} },
+]
+const HOLDERS = ['amy', 'bob'].map((user) => ({ user, channel: user, consumer_tag: '', messages: 1, held_ms: 1 }))
+
+/** A node that asks the queue's leader, `b`, for everything. */
+const PLACE = {
+  node: { id: 'a' },
+  app: {
+    metadata: { members: () => [{ id: 'b', name: 'b', running: true }], queues: () => [] },
+    askPeer: async (_id: string, { kind }: { kind: string }) => ok(kind === 'heldByConsumer' ? HOLDERS : FINDINGS),
+  },
+} as unknown as Place
+
+test.each([
+  ['amy', 'bob'],
+  ['bob', 'amy'],
+])('findings for %s name no consumer of %s', async (own, other) => {
+  const seesUser = (user: string): boolean => user === own
+  const diagnosis = JSON.stringify(await diagnoseQueue(PLACE, QUEUE as unknown as QueueRecord, seesUser))
+  expect(diagnosis).toContain(`"user":"${own}"`)
+  expect(diagnosis).not.toContain(other)
+  const attention = JSON.stringify(await clusterAttention(PLACE, { sees: () => true, isWhole: false, seesUser }))
+  expect(attention.includes('amy')).toBe(own === 'amy')
+})

@@ -1,0 +1,274 @@
+// What each route and method of the HTTP API requires. A route without a row here fails permissions.test.ts.
+
+export type Tag = 'nobody' | 'management' | 'monitoring' | 'policymaker' | 'administrator'
+
+export interface Row {
+  /** `GET /queues/:vhost` */
+  readonly route: string
+  readonly tag: Tag
+  /** Warren's own routes refuse unknown input; RabbitMQ's ignore it. */
+  readonly isOwn: boolean
+  /** `read q`: each is necessary, and together they suffice. */
+  readonly permissions: readonly string[]
+  readonly body?: unknown
+  /** Path parameters other than the usual ones. */
+  readonly parameters?: Readonly<Record<string, string>>
+}
+
+/** Each line is `METHOD... PATH`. */
+function rows(tag: Tag, isOwn: boolean, lines: string): Row[] {
+  return lines
+    .trim()
+    .split('\n')
+    .flatMap((line) => {
+      const words = line.trim().split(' ')
+      return words.slice(0, -1).map((method) => ({ route: `${method} ${words.at(-1)}`, tag, isOwn, permissions: [] }))
+    })
+}
+
+const BY_TAG: readonly Row[] = [
+  ...rows(
+    'management',
+    false,
+    `GET /overview
+    GET /cluster-name
+    GET /extensions
+    GET /whoami
+    GET /queues
+    GET /queues/:vhost
+    GET /queues/:vhost/:name
+    GET /queues/:vhost/:name/bindings
+    GET /queues/quorum/:vhost/:name/status
+    GET /exchanges
+    GET /exchanges/:vhost
+    GET /exchanges/:vhost/:name
+    GET /exchanges/:vhost/:name/bindings/source
+    GET /exchanges/:vhost/:name/bindings/destination
+    GET /bindings
+    GET /bindings/:vhost
+    GET /bindings/:vhost/e/:source/:kind/:destination
+    GET /bindings/:vhost/e/:source/:kind/:destination/:props
+    GET /connections
+    GET DELETE /connections/:name
+    GET /connections/:name/channels
+    GET /connections/username/:user
+    GET /channels
+    GET /channels/:name
+    GET /consumers
+    GET /consumers/:vhost
+    GET /vhosts
+    GET /vhosts/:vhost/connections
+    GET /vhosts/:vhost/channels
+    GET /vhost-limits
+    GET /vhost-limits/:vhost
+    GET /policies
+    GET /policies/:vhost
+    GET /policies/:vhost/:name
+    GET /operator-policies
+    GET /operator-policies/:vhost
+    GET /operator-policies/:vhost/:name
+    GET /health/checks/alarms
+    GET /health/checks/local-alarms
+    GET /health/checks/port-listener/:port
+    GET /health/checks/protocol-listener/:protocol
+    GET /health/checks/virtual-hosts
+    GET /health/checks/certificate-expiration/:within/:unit
+    GET /health/checks/node-is-mirror-sync-critical
+    GET /health/checks/node-is-quorum-critical
+    GET /healthchecks/node
+    GET /healthchecks/node/:node`,
+  ),
+  ...rows(
+    'management',
+    true,
+    `GET /vhosts/:vhost/overview
+    GET /alarms
+    GET /attention
+    GET /attention/:vhost
+    GET /applications
+    GET /applications/:vhost
+    GET /limits/vhosts
+    GET /limits/vhosts/:vhost
+    GET /search
+    GET /rights
+    GET /jobs
+    GET DELETE /jobs/:id
+    POST DELETE /taken/:token
+    GET /dropped
+    GET /dropped/:vhost
+    GET /damaged-messages
+    GET /damaged-messages/:vhost/:name
+    GET /queues/:vhost/:name/diagnosis
+    GET /queues/:vhost/:name/rights
+    GET /queues/:vhost/:name/publishers
+    GET /queues/:vhost/:name/holders
+    GET /queues/:vhost/:name/dead-letter-sources
+    GET /queues/:vhost/:name/spread
+    GET /exchanges/:vhost/:name/rights
+    POST /exchanges/:vhost/:name/route
+    POST /permission-check`,
+  ),
+  ...rows(
+    'monitoring',
+    false,
+    `GET /nodes
+    GET /nodes/:node
+    GET /nodes/:node/memory
+    GET /nodes/:node/memory/relative
+    GET DELETE /auth/attempts/:node
+    GET DELETE /auth/attempts/:node/source
+    GET /shovels
+    GET /shovels/:vhost
+    GET /shovels/:vhost/:name
+    GET /shovels/vhost/:vhost/:name
+    GET /federation-links
+    GET /federation-links/state/down
+    GET /federation-links/:vhost
+    GET /federation-links/:vhost/state/down`,
+  ),
+  ...rows('monitoring', true, 'GET /cluster'),
+  ...rows(
+    'policymaker',
+    false,
+    `PUT DELETE /policies/:vhost/:name
+    GET /parameters
+    GET /parameters/:component
+    GET /parameters/:component/:vhost
+    GET PUT DELETE /parameters/:component/:vhost/:name
+    GET /global-parameters
+    GET PUT DELETE /global-parameters/:name
+    DELETE /shovels/:vhost/:name
+    DELETE /shovels/vhost/:vhost/:name
+    DELETE /shovels/vhost/:vhost/:name/restart
+    DELETE /federation-links/vhost/:vhost/:id/:node/restart`,
+  ),
+  ...rows('policymaker', true, 'POST /policy-preview/:vhost'),
+  ...rows(
+    'administrator',
+    false,
+    `PUT /cluster-name
+    DELETE /reset
+    DELETE /reset/:node
+    GET /feature-flags
+    PUT /feature-flags/:name/enable
+    POST /rebalance/queues
+    POST /queues/:vhost/:name/actions
+    POST /queues/quorum/:vhost/:name/replicas/add
+    DELETE /queues/quorum/:vhost/:name/replicas/delete
+    POST /queues/quorum/replicas/on/:node/grow
+    DELETE /queues/quorum/replicas/on/:node/shrink
+    GET PUT DELETE /vhosts/:name
+    POST DELETE /vhosts/:name/deletion/protection
+    POST /vhosts/:vhost/start/:node
+    GET /vhosts/:vhost/permissions
+    GET /vhosts/:vhost/topic-permissions
+    GET /users
+    GET /users/without-permissions
+    POST /users/bulk-delete
+    GET PUT DELETE /users/:user
+    GET /users/:user/permissions
+    GET /users/:user/topic-permissions
+    GET /permissions
+    GET PUT DELETE /permissions/:vhost/:user
+    GET /topic-permissions
+    GET PUT DELETE /topic-permissions/:vhost/:user
+    DELETE /topic-permissions/:vhost/:user/:exchange
+    PUT DELETE /operator-policies/:vhost/:name
+    PUT DELETE /vhost-limits/:vhost/:limit
+    GET /user-limits
+    GET /user-limits/:user
+    PUT DELETE /user-limits/:user/:limit
+    GET POST /definitions
+    GET POST /definitions/:of
+    GET POST /all-configuration`,
+  ),
+  ...rows(
+    'administrator',
+    true,
+    `GET PUT DELETE /migration
+    POST /migration/plan
+    GET /migration/proof
+    GET /limits/users
+    GET /limits/users/:user
+    POST /permission-preview
+    POST /definitions-compare
+    POST /definitions-compare/:of`,
+  ),
+]
+
+type Details = Pick<Row, 'body' | 'parameters'>
+
+function needs(route: string, permissions: string, details: Details = {}): Row {
+  return { route, tag: 'management', isOwn: false, permissions: permissions.split(', '), ...details }
+}
+
+function ownNeeds(route: string, permissions: string, details: Details = {}): Row {
+  return { ...needs(route, permissions, details), isOwn: true }
+}
+
+const QUEUE = '/queues/:vhost/:name'
+const EXCHANGE = '/exchanges/:vhost/:name'
+const BINDING = '/bindings/:vhost/e/:source/:kind/:destination'
+const MESSAGE = { routing_key: '', payload: '', payload_encoding: 'string', properties: {} }
+const NEW = { name: 'new' }
+const DEAD_LETTERING = { 'x-dead-letter-exchange': 'x' }
+
+/** The vhost has the queues `q`, `other` and `lettering` (which dead-letters to `x`), and the exchanges `x` and `y`. */
+const BY_PERMISSION: readonly Row[] = [
+  needs(`PUT ${QUEUE}`, 'configure new', { parameters: NEW }),
+  needs(`PUT ${QUEUE}`, 'configure new, read new, write x', { parameters: NEW, body: { arguments: DEAD_LETTERING } }),
+  needs(`PUT ${QUEUE}`, 'configure new, read new, write x', {
+    parameters: NEW,
+    body: { arguments: DEAD_LETTERING, node: '{other node}' },
+  }),
+  needs(`DELETE ${QUEUE}`, 'configure q'),
+  needs(`DELETE ${QUEUE}/contents`, 'read q'),
+  needs(`POST ${QUEUE}/get`, 'read q', { body: { ackmode: 'ack_requeue_true', count: 1, encoding: 'auto' } }),
+  needs(`PUT ${EXCHANGE}`, 'configure new', { parameters: NEW }),
+  needs(`PUT ${EXCHANGE}`, 'configure new, read new, write x', {
+    parameters: NEW,
+    body: { arguments: { 'alternate-exchange': 'x' } },
+  }),
+  needs(`DELETE ${EXCHANGE}`, 'configure x'),
+  needs(`POST ${EXCHANGE}/publish`, 'write x', { body: MESSAGE }),
+  needs(`POST ${BINDING}`, 'read x, write q'),
+  needs(`POST ${BINDING}`, 'read x, write y', { parameters: { kind: 'e', destination: 'y' } }),
+  needs(`DELETE ${BINDING}/:props`, 'read x, write q'),
+  needs('GET /aliveness-test/:vhost', 'configure aliveness-test, write amq.default, read aliveness-test'),
+  {
+    route: 'DELETE /connections/username/:user',
+    tag: 'management',
+    isOwn: false,
+    permissions: [],
+    parameters: { user: 'management' },
+  },
+  { route: 'DELETE /connections/username/:user', tag: 'administrator', isOwn: false, permissions: [] },
+
+  ownNeeds(`POST ${EXCHANGE}/messages`, 'write x', { body: { messages: [MESSAGE] } }),
+  ownNeeds(`GET ${EXCHANGE}/scheduled`, 'read y', { parameters: { name: 'y' } }),
+  ownNeeds(`POST ${EXCHANGE}/scheduled/cancel`, 'read y', { parameters: { name: 'y' }, body: { select: 'all' } }),
+  ownNeeds(`POST ${QUEUE}/messages/take`, 'read q'),
+  ownNeeds(`GET ${QUEUE}/messages`, 'read q'),
+  ownNeeds(`GET ${QUEUE}/messages`, 'read y', { parameters: { name: 'amq.delayed.y' } }),
+  ownNeeds(`GET ${QUEUE}/messages/:index`, 'read q'),
+  ownNeeds(`DELETE ${QUEUE}/pauses`, 'read q'),
+  ownNeeds('DELETE /damaged-messages/:vhost/:name', 'read q'),
+  ownNeeds(`POST ${QUEUE}/messages/move`, 'read q', { body: { select: 'all', to: { nowhere: true } } }),
+  ownNeeds(`POST ${QUEUE}/messages/move`, 'read q, write x', { body: { select: 'all', to: { exchange: 'x' } } }),
+  ownNeeds(`POST ${QUEUE}/messages/move`, 'read q, write other, write amq.default', {
+    body: { select: 'all', to: { queue: 'other' } },
+  }),
+  ownNeeds(`POST ${QUEUE}/messages/move`, 'read q, write amq.default', { body: { select: 'all', to: 'origin' } }),
+  ownNeeds(`POST ${QUEUE}/dropped/restore`, 'read q, write q, write amq.default'),
+  ownNeeds(`POST ${QUEUE}/change`, 'configure q', { body: { arguments: { 'x-max-length': 5 } } }),
+  ownNeeds(`POST ${QUEUE}/change`, 'configure q, read q, write x', { body: { arguments: DEAD_LETTERING } }),
+  ownNeeds(`POST ${QUEUE}/change`, 'configure lettering, read lettering, write x', {
+    parameters: { name: 'lettering' },
+    body: { arguments: { 'x-dead-letter-routing-key': 'mine' } },
+  }),
+  ownNeeds(`POST ${QUEUE}/change`, 'configure q, write q, read q, configure new, write new, read new', { body: NEW }),
+  ownNeeds(`POST ${QUEUE}/spread`, 'configure q', { body: { by: 'routing-key' } }),
+  ownNeeds(`POST ${QUEUE}/join`, 'configure q'),
+]
+
+export const ROWS: readonly Row[] = [...BY_TAG, ...BY_PERMISSION]
