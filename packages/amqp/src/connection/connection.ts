@@ -201,6 +201,7 @@ export class Connection implements HandshakeHost {
       raise: (error, channelNumber) => this.#raise(error, channelNumber),
     })
     this.#journal.opened()
+    this.#broker.events.connection('created', this)
   }
 
   refuseSilently(reason: string): void {
