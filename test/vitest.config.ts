@@ -7,8 +7,20 @@ type TestOptions = NonNullable<TestProjectInlineConfiguration['test']>
 const root = resolve(import.meta.dirname, '..')
 
 const UNIT = ['packages/*/src/**/*.test.ts', 'scripts/**/*.test.ts']
-/** These replace modules with `vi.mock`, so they cannot share a process with other test files. */
-const MOCKING = ['packages/rpc/src/registry/node-registry.test.ts']
+/** These replace modules or the global clock, so they cannot share a process with other test files. */
+const MOCKING = [
+  'packages/rpc/src/registry/node-registry.test.ts',
+  'packages/server/src/control/commands/links/migrate-command.test.ts',
+  'packages/server/src/control/control-commands.test.ts',
+  'packages/server/src/platform/fence.test.ts',
+]
+/** Exhaustive searches that take ten seconds or more each. */
+const EXHAUSTIVE = [
+  'packages/amqp/src/channel/delivering/failover.property.test.ts',
+  'packages/broker/src/queues/lane-break.test.ts',
+  'packages/sim/src/disk/message-log-crash.test.ts',
+  'test/sim/**/*.test.ts',
+]
 const PROCESSES = ['test/cluster/**/*.test.ts', 'test/conformance/**/*.test.ts']
 /** The real-process tests that `npm test` runs: joining, kill -9, failover, stored data, TLS, clients and HTTP. */
 const ESSENTIAL = [
@@ -21,12 +33,12 @@ const SHARED: TestOptions = { isolate: false, experimental: { viteModuleRunner: 
 const WITH_NODES: TestOptions = { globalSetup: ['test/support/suite/build-bundle.ts'], testTimeout: 180_000 }
 
 const FAST_PROJECTS = [
-  project('unit', { ...SHARED, include: UNIT, exclude: MOCKING, testTimeout: 30_000 }),
+  project('unit', { ...SHARED, include: UNIT, exclude: [...MOCKING, ...EXHAUSTIVE], testTimeout: 30_000 }),
   project('mocking', { include: MOCKING, testTimeout: 30_000 }),
-  project('sim', { ...SHARED, include: ['test/sim/**/*.test.ts'], testTimeout: 120_000 }),
   project('essential', { ...WITH_NODES, include: ESSENTIAL }),
 ]
 const SLOW_PROJECTS = [
+  project('exhaustive', { ...SHARED, include: EXHAUSTIVE, testTimeout: 120_000 }),
   project('browser', { ...WITH_NODES, include: ['test/browser/**/*.test.ts'] }),
   project('processes', { ...WITH_NODES, include: PROCESSES, exclude: ESSENTIAL }),
 ]
