@@ -9,6 +9,7 @@ export interface ApiCluster {
   readonly folder: string
   /** From 1 on, as in all that follows. */
   node(number: number): LocalNode
+  httpPort(number: number): number
   /** `path` is below /api; `user`: whose password is the same, `guest` when absent. */
   fetch(
     via: number,
@@ -48,7 +49,11 @@ export async function startApiCluster(count: number, flags: readonly string[] = 
     throw error
   }
   return {
-    ...{ folder, node, close, fetch: send },
+    folder,
+    node,
+    close,
+    fetch: send,
+    httpPort: (number) => nodeNumber(ports, number),
     async ask(via, path, method = 'GET', body) {
       const response = await send(via, path, { method, body })
       const text = await response.text()

@@ -6,6 +6,7 @@ import type { UserName, VhostName } from '@warren/kernel'
 import {
   type BindingRecord,
   DEFAULT_QUEUE_TYPE,
+  EVENT_EXCHANGE_PARAMETER,
   type ExchangeRecord,
   type MemberRecord,
   type PermissionRecord,
@@ -15,7 +16,6 @@ import {
   TRACING,
   VHOST_DESCRIPTION,
   VHOST_LIMITS,
-  EVENT_EXCHANGE_PARAMETER,
   VHOST_PROTECTION,
   VHOST_TAGS,
 } from '@warren/model'
