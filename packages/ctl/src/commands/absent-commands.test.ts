@@ -9,7 +9,7 @@ test('of a command that only RabbitMQ has it is said what to do instead', async 
   expect(await typed('schema_info')).toEqual({
     exitCode: 64,
     out: '',
-    err: "\nCommand 'schema_info' is one of RabbitMQ's that Warren does not have. It is about Erlang, which Warren does not run on.\n",
+    err: "\nCommand 'schema_info' is a RabbitMQ command that Warren does not support. It is specific to the Erlang runtime, which Warren does not use.\n",
   })
 })
 
@@ -18,5 +18,5 @@ test('one that nobody has is answered with those that there are', async () => {
 })
 
 test('what a node does by itself is said as well', async () => {
-  expect(await typed('discover_peers')).toMatchObject({ exitCode: 64, err: expect.stringContaining('by itself') })
+  expect(await typed('discover_peers')).toMatchObject({ exitCode: 64, err: expect.stringContaining('automatically') })
 })

@@ -1,21 +1,36 @@
 /** Commands of RabbitMQ's tools that Warren does not have, and what does their work here: better than a page of those that there are. */
 
-const BY_ERLANG = 'It is about Erlang, which Warren does not run on.'
-const STREAMS = 'There are no streams.'
-const PLUGINS = "It is one of rabbitmq-plugins: 'ctl rabbitmq-plugins COMMAND'."
+const BY_ERLANG = 'It is specific to the Erlang runtime, which Warren does not use.'
+const STREAMS = 'Warren has no streams.'
+const PLUGINS = "It belongs to rabbitmq-plugins: 'ctl rabbitmq-plugins COMMAND'."
 
 const ABSENT: readonly (readonly [names: string, instead: string])[] = [
   ['stream_status add_replica delete_replica set_stream_retention_policy list_stream_connections', STREAMS],
+  ['restart_stream coordinator_status', STREAMS],
+  ['metadata_store_status', "Use 'ctl cluster' to see the metadata leader and the state of each member."],
+  [
+    'activate_free_disk_space_monitoring deactivate_free_disk_space_monitoring',
+    'Free disk space is always monitored. Use set_disk_free_limit to change the threshold.',
+  ],
+  ['force_checkpoint', 'Quorum queues need no checkpoints in Warren.'],
+  ['message_size_stats', 'Use list_queues with the columns messages and message_bytes.'],
+  [
+    'check_if_cluster_has_classic_queue_mirroring_policy list_policies_with_classic_queue_mirroring list_operator_policies_with_classic_queue_mirroring remove_classic_queue_mirroring_from_policies',
+    'Warren keeps supporting mirrored queues, so their policies do not have to be removed.',
+  ],
   ['enable disable is_enabled directories list set', PLUGINS],
   ['eval_file exec encode decode schema_info observer remote_shell', BY_ERLANG],
   ['erlang_version runtime_thread_stats maybe_stuck', BY_ERLANG],
   ['list_ciphers list_hashes', BY_ERLANG],
-  ['discover_peers', 'A blank node looks for its peers by itself, and its log says whom it finds.'],
-  ['resolver_info', 'resolve_hostname shows what the node finds.'],
-  ['erlang_cookie_sources', 'erlang_cookie_hash shows whether two secrets are the same.'],
-  ['consume_event_stream', 'log_tail_stream shows what happens on a node.'],
-  ['enable_auth_attempt_source_tracking disable_auth_attempt_source_tracking', 'The log says who could not log in.'],
-  ['reset_stats_db', 'Statistics are kept by each node for itself, and begin anew with it.'],
+  ['discover_peers', 'A new node discovers its peers automatically and logs the result.'],
+  ['resolver_info', 'Use resolve_hostname to test name resolution.'],
+  ['erlang_cookie_sources', 'Use erlang_cookie_hash to compare cookies.'],
+  ['consume_event_stream', 'Use log_tail_stream to follow the log of a node.'],
+  [
+    'enable_auth_attempt_source_tracking disable_auth_attempt_source_tracking',
+    'Failed authentication attempts are logged with their source.',
+  ],
+  ['reset_stats_db', 'Each node keeps its own statistics and resets them when it restarts.'],
 ]
 
 const INSTEAD: ReadonlyMap<string, string> = new Map(

@@ -3,6 +3,7 @@ import { listenerText } from '../output/cluster-status-text.ts'
 import { type Facts, factList, factText, isFacts } from '../output/facts.ts'
 import { positiveInteger } from './cluster-specs.ts'
 import type { CommandSpec, Invocation } from './command-spec.ts'
+import { list } from './list-specs.ts'
 
 const CHECK_TIMEOUT_SECONDS = 60
 const HEALTH_CHECK_TIMEOUT_SECONDS = 70
@@ -45,7 +46,7 @@ export const HEALTH_SPECS: readonly CommandSpec[] = [
   }),
   facts({
     name: 'check_running',
-    summary: 'Exits with a non-zero code if the application of the target node does not run',
+    summary: 'Exits with a non-zero code if the application is not running on the target node',
     needs: 'node',
     banner: ({ node }) => `Checking if RabbitMQ is running on node ${node} ...`,
   }),
@@ -54,22 +55,71 @@ export const HEALTH_SPECS: readonly CommandSpec[] = [
     summary: 'Checks that all virtual hosts run on the target node',
     banner: ({ node }) => `Checking if all vhosts are running on node ${node} ...`,
   }),
+  ...['check_if_metadata_store_is_initialized', 'check_if_metadata_store_is_initialized_with_data'].map((name) =>
+    check({
+      name,
+      summary: 'Exits with a non-zero code until the target node has loaded the cluster metadata',
+      needs: 'node',
+      banner: ({ node }) => `Checking if metadata store on node ${node} has finished initializing ...`,
+    }),
+  ),
+  check({
+    name: 'check_if_new_quorum_queue_replicas_have_finished_initial_sync',
+    summary: 'Exits with a non-zero code if the target node has quorum queue replicas that are not in sync',
+    banner: ({ node }) => `Checking if node ${node} runs promotable replicas of any queues ...`,
+  }),
+  {
+    ...check({
+      name: 'check_for_quorum_queues_without_an_elected_leader',
+      summary: 'Exits with a non-zero code if a matching quorum queue has no running leader',
+      argument: { name: 'pattern', text: 'regular expression to match queue names' },
+      banner: ({ vhost, arguments: [pattern], options }) =>
+        `Checking leader replicas of quorum queues matching '${pattern}' in ${options['across-all-vhosts'] === true ? 'all vhosts' : `vhost ${vhost}`} ...`,
+    }),
+    options: [{ flags: '--across-all-vhosts', text: 'checks the queues of all virtual hosts' }],
+  },
+  check({
+    name: 'check_if_any_deprecated_features_are_used',
+    summary: 'Always succeeds: Warren has no deprecated features',
+    banner: () => 'Checking if any deprecated features are used ...',
+  }),
+  list({
+    name: 'list_deprecated_features',
+    section: 'Feature flags',
+    summary: 'Prints an empty list: Warren has no deprecated features',
+    usage: '[--used] [<column> ...]',
+    banner: () => ['Listing deprecated features ...'],
+    preset: 'name deprecation_phase state',
+    columns: 'name deprecation_phase state provided_by desc doc_url',
+    options: [{ flags: '--used', text: 'only features that are in use' }],
+  }),
+  {
+    name: 'reconcile_vhosts',
+    section: 'Virtual hosts',
+    summary: 'Has no effect: every virtual host runs on every running node',
+    usage: '',
+    arguments: [],
+    options: [],
+    needs: 'app',
+    banner: () => ['Will try to initiate virtual host reconciliation on all reachable cluster nodes...'],
+    result: { kind: 'done' },
+  },
   facts({
     name: 'erlang_cookie_hash',
-    summary: 'Displays a hash of the shared secret, to compare between nodes and command lines',
+    summary: 'Displays a hash of the Erlang cookie, for comparison between nodes',
     needs: 'node',
     banner: ({ node }) => `Asking node ${node} its Erlang cookie hash...`,
     text: (value) => factText(value, 'value'),
   }),
   facts({
     name: 'is_booting',
-    summary: 'Tells whether the application of the target node is booting; the exit code is 0 either way',
+    summary: 'Reports whether the application is booting on the target node; the exit code is 0 either way',
     needs: 'node',
     banner: ({ node }) => `Asking node ${node} for its boot status ...`,
   }),
   facts({
     name: 'is_running',
-    summary: 'Tells whether the application of the target node runs; the exit code is 0 either way',
+    summary: 'Reports whether the application is running on the target node; the exit code is 0 either way',
     needs: 'node',
     banner: ({ node }) => `Asking node ${node} for its status ...`,
   }),
@@ -86,7 +136,7 @@ export const HEALTH_SPECS: readonly CommandSpec[] = [
   {
     name: 'node_health_check',
     section: 'Monitoring, observability and health checks',
-    summary: 'DEPRECATED. Use the checks above instead',
+    summary: 'DEPRECATED. Use the check_* commands instead',
     usage: '[--timeout <timeout>]',
     arguments: [],
     options: [],
@@ -104,7 +154,7 @@ export const HEALTH_SPECS: readonly CommandSpec[] = [
   {
     name: 'report',
     section: 'Monitoring, observability and health checks',
-    summary: 'Displays status, cluster_status, environment and all lists, for a request for support',
+    summary: 'Displays status, cluster_status, environment and all lists, for a support request',
     usage: '',
     arguments: [],
     options: [],

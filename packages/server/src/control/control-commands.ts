@@ -30,6 +30,7 @@ import { MACHINE_COMMANDS } from './commands/node/machine-commands.ts'
 import { MAINTENANCE_COMMANDS } from './commands/node/maintenance-commands.ts'
 import { NODE_COMMANDS } from './commands/node/node-commands.ts'
 import { PROCESS_COMMANDS } from './commands/node/process-commands.ts'
+import { READINESS_COMMANDS } from './commands/node/readiness-commands.ts'
 import { SETTING_COMMANDS } from './commands/node/setting-commands.ts'
 import { MIRROR_COMMANDS } from './commands/queues/mirror-commands.ts'
 import { PARAMETER_COMMANDS } from './commands/queues/parameter-commands.ts'
@@ -72,6 +73,7 @@ const COMMANDS: ControlCommandTable = {
   ...MIRROR_COMMANDS,
   ...CONNECTION_COMMANDS,
   ...HEALTH_COMMANDS,
+  ...READINESS_COMMANDS,
   ...MAINTENANCE_COMMANDS,
 }
 

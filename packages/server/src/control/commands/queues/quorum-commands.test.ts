@@ -71,3 +71,26 @@ test('a vhost may have quorum queues by default', async () => {
   const { rows } = await run(node, 'list_vhosts', [], { columns: ['name', 'default_queue_type'] })
   expect(rows).toContainEqual({ name: 'v1', default_queue_type: 'quorum' })
 })
+
+test('the initial sync check fails on a node until its new replica is in sync', async () => {
+  startMember(node, 'b')
+  await reply('add_member', 'q', NAMES.b)
+  const replica = Object.assign(new FakeNode('b'), { running: node.running })
+  const check = async () => (await run(replica, 'check_if_new_quorum_queue_replicas_have_finished_initial_sync')).reply
+  expect(await check()).toEqual(refused(`queue 'q' in vhost '/' has a replica on node ${NAMES.b} that is not in sync`))
+  synchronise(node, 'q', 'b')
+  expect(await check()).toMatchObject(DONE)
+})
+
+test('the leader check names matching quorum queues whose leader is down', async () => {
+  const command = 'check_for_quorum_queues_without_an_elected_leader'
+  expect(await reply(command, '.*')).toMatchObject(DONE)
+  node.running.do({ kind: 'nodeDown', node: IDS.a, incarnation: node.running.incarnation })
+  expect(await reply(command, '.*')).toEqual(refused("queue 'q' in vhost '/' has no leader"))
+  expect(await reply(command, '^other')).toMatchObject(DONE)
+})
+
+test('the metadata store check fails while the application is starting', async () => {
+  node.appState = 'booting'
+  expect(await reply('check_if_metadata_store_is_initialized')).toMatchObject({ exitCode: 69 })
+})
