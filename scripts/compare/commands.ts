@@ -1,16 +1,16 @@
-// `npm run compare-commands`: types the lines of test/conformance/commands/testdata/walk.txt on three nodes of Debian's RabbitMQ 3.10 and
-// on three Warren nodes, and prints where a script would notice a difference. Exits with 1 if one is not meant
-// (test/conformance/commands/deviations.ts).
+// `npm run compare-commands`: runs the lines of test/conformance/commands/testdata/walk.txt on three RabbitMQ nodes (3.10 or 4.2; see
+// COMPARED_RABBITMQ in scripts/rabbitmq-node.ts) and on three Warren nodes, and prints the differences that a script would notice.
+// Exits with 1 if a difference is not listed in test/conformance/commands/deviations.ts.
 //
-//   npm run compare-commands                    asks both
-//   npm run compare-commands -- --record        also writes RabbitMQ's answers to testdata/, for the tests
-//   npm run compare-commands -- --recorded      takes those instead of asking RabbitMQ
+//   npm run compare-commands                    runs both brokers
+//   npm run compare-commands -- --record        also saves RabbitMQ's answers as the recording of its release
+//   npm run compare-commands -- --recorded      compares with the recordings of both releases instead of running RabbitMQ
 import type { StartedTarget } from '../../test/conformance/commands/command-target.ts'
 import { unmeantDifferences } from '../../test/conformance/commands/deviations.ts'
 import { commandDifferences } from '../../test/conformance/commands/differences.ts'
 import { type WalkedLine, walk } from '../../test/conformance/commands/play.ts'
 import { rabbitmqTarget } from '../../test/conformance/commands/rabbitmq-target.ts'
-import { readWalk, writeWalk } from '../../test/conformance/commands/recorded.ts'
+import { linesFor, RELEASES, readWalk, releaseOf, writeWalk } from '../../test/conformance/commands/recorded.ts'
 import { warrenTarget } from '../../test/conformance/commands/warren-target.ts'
 import { rabbitmqInstalled } from '../rabbitmq-node.ts'
 
@@ -26,14 +26,17 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.once(signal, () => void close().finally(() => process.exit(130)))
 }
 
-const theirs = isRecorded ? readWalk() : await walkThrough(rabbitmqTarget)
-if (process.argv.includes('--record')) writeWalk(theirs)
-const found = commandDifferences(theirs, await walkThrough(warrenTarget))
-const unexplained = unmeantDifferences(found)
-for (const { line, at, rabbitmq, warren } of unexplained) {
-  console.log(`\n${line}: ${at}\n  RabbitMQ ${indented(rabbitmq)}\n  Warren   ${indented(warren)}`)
+const references = isRecorded ? RELEASES.map(readWalk) : [await walkThrough(rabbitmqTarget)]
+if (process.argv.includes('--record')) {
+  for (const lines of references) writeWalk(releaseOf(lines), linesFor(releaseOf(lines), lines))
 }
-console.log(`\n${theirs.length} command lines, ${found.length} differences, ${unexplained.length} of them not meant`)
+const ours = await walkThrough(warrenTarget)
+const found = references.flatMap((theirs) => commandDifferences(theirs, ours))
+const unexplained = unmeantDifferences(found)
+for (const { release, line, at, rabbitmq, warren } of unexplained) {
+  console.log(`\n${line}: ${at} (${release})\n  RabbitMQ ${indented(rabbitmq)}\n  Warren   ${indented(warren)}`)
+}
+console.log(`\n${ours.length} command lines, ${found.length} differences, ${unexplained.length} of them unintended`)
 process.exit(unexplained.length === 0 ? 0 : 1)
 
 async function walkThrough(start: () => Promise<StartedTarget>): Promise<readonly WalkedLine[]> {

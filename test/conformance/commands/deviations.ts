@@ -1,76 +1,179 @@
-// Where Warren means to answer a command line otherwise than RabbitMQ 3.10, and why. Everything else that differs is a fault.
+// The intended differences between Warren's command line and RabbitMQ's. Any other difference fails the tests.
+// packages/docs/compatibility.md lists each `why`, which a test checks.
 import type { CommandDifference } from './differences.ts'
+import type { Release } from './recorded.ts'
 
 export interface CommandDeviation {
   readonly why: string
   readonly line: RegExp
-  /** Undefined: in whatever way. */
+  /** Absent: the exit code, the output and the errors may all differ. */
   readonly at?: readonly CommandDifference['at'][]
+  /** Absent: any release. */
+  readonly release?: Release
 }
 
 const OUTPUT = ['output'] as const
 const ERRORS = ['errors'] as const
+const TEXTS = ['output', 'errors'] as const
 
-export const COMMAND_DEVIATIONS: readonly CommandDeviation[] = [
+const FROM_ANY_RELEASE: readonly CommandDeviation[] = [
   {
-    why: 'what is about Erlang, its database and its encrypted values is not there, and the refusal says what is instead',
+    why: 'Commands for the Erlang runtime, its database and encrypted values are refused, with a pointer to the alternative.',
     line: /-diagnostics (?:erlang_version|resolver_info|erlang_cookie_sources|discover_peers|runtime_thread_stats|maybe_stuck|schema_info|consume_event_stream)|(?:en|dis)able_auth_attempt_source_tracking|ctl (?:list_ciphers|list_hashes|encode|decode|exec|eval_file)/,
   },
-  { why: 'there are no streams', line: /stream_status/ },
-  { why: 'Erlang is not evaluated', line: /eval '1 \+'/ },
+  { why: 'Stream commands are refused.', line: /stream_status/ },
+  { why: '`eval` supports only a fixed set of expressions.', line: /eval '1 \+'/ },
   {
-    why: 'each program knows all commands but those of rabbitmq-plugins',
+    why: 'Every program name accepts every command, except that `rabbitmq-plugins` has its own commands.',
     line: /-(?:queues|upgrade|plugins) list_queues/,
   },
-  { why: 'there is no epmd', line: / ping/, at: OUTPUT },
+  { why: '`status` and `memory_breakdown` both accept the units mib, gib, tb and tib.', line: /(?:status|memory_breakdown) --unit bogus/, at: ERRORS },
+  { why: '`--version` together with other options is reported as an invalid option.', line: /--version/, at: ERRORS },
+  { why: '`ping` does not mention epmd.', line: / ping/, at: OUTPUT },
   {
-    why: 'a node has other parts, files, settings and feature flags, and is another program',
+    why: "Status, environment, memory, log, TLS and feature flag reports describe Warren's own components.",
     line: /(?:ctl (?:-n \w+ )?(?:status|cluster_status|environment|report|list_feature_flags)|-diagnostics (?:memory_breakdown|os_env|command_line_arguments|list_network_interfaces|tls_versions|cipher_suites|certificates|erlang_cookie_hash|log_location|log_tail|log_tail_stream))\b/,
     at: OUTPUT,
   },
   {
-    why: 'the nodes of this comparison have no port for HTTP, and none for AMQP 1.0',
+    why: "Listener reports show Warren's own listeners, without AMQP 1.0.",
     line: /-diagnostics (?:listeners|check_port_connectivity|check_port_listener|check_protocol_listener)/,
-    at: ['output', 'errors'],
+    at: TEXTS,
   },
-  { why: 'an answer in JSON says which node it is about, and why', line: /check_\w+ --formatter json/, at: OUTPUT },
-  { why: 'the nodes are listed in another order', line: /cluster_nodes\(running\)|cluster_state/, at: OUTPUT },
+  { why: 'Health checks in JSON include the node name and a message.', line: /check_\w+ --formatter json/, at: OUTPUT },
+  { why: 'Nodes may be listed in a different order.', line: /cluster_nodes\(running\)|cluster_state/, at: OUTPUT },
   {
-    why: 'the reader of patterns has words of its own',
+    why: 'Errors in regular expressions are worded differently.',
     line: /set_(?:topic_)?permissions .*'\*'|set_policy broken '\('/,
     at: ERRORS,
   },
-  { why: 'without a user the limits of all are listed, not those of guest', line: /list_user_limits$/, at: OUTPUT },
-  { why: 'the fields of a limit come as they were set', line: /list_vhost_limits/, at: OUTPUT },
-  { why: 'the name of the cluster is no parameter: see cluster_status', line: /list_global_parameters/, at: OUTPUT },
-  { why: 'what is wrong with a limit is said as for vhosts', line: /set_user_limits bob/, at: ERRORS },
-  { why: 'a type that cannot be is a bad argument', line: /--default-queue-type bananas/ },
-  { why: 'a vhost that is not there is refused', line: /(?:clear_vhost_limits|trace_on) -p nope/ },
-  { why: 'there are no Erlang terms to be written', line: /--format bananas/, at: ERRORS },
+  { why: '`list_user_limits` without a user lists all users, not guest.', line: /list_user_limits$/, at: OUTPUT },
   {
-    why: 'tags that came with add_vhost are shown as any others',
-    line: /list_vhosts name description tags/,
+    why: '`list_vhost_limits` shows limits in the order in which they were set.',
+    line: /list_vhost_limits/,
     at: OUTPUT,
   },
-  { why: 'the node refuses it, when it has been asked', line: /set_log_level loud/, at: OUTPUT },
-  { why: 'no links are no line', line: /federation_status/, at: OUTPUT },
-  { why: 'the leaders that moved are not listed', line: /post_upgrade/, at: OUTPUT },
-  { why: 'a node that cannot be reached is told nothing', line: /nobody@localhost drain/, at: OUTPUT },
-  { why: 'a flag that does not fit is explained', line: /forget_cluster_node node3 --offline/ },
-  { why: 'the reason is not wrapped into the name of the application', line: /node3 start_app/, at: ERRORS },
-  { why: '--version is an option of its own', line: /--version/, at: ERRORS },
-  { why: 'it has been imported when the command ends', line: /import_definitions/, at: OUTPUT },
-  { why: 'the leader of each queue is shown, not only of quorum queues', line: /list_queues name leader/, at: OUTPUT },
-  { why: 'an option is named by its short form', line: /--timeout soon/, at: ERRORS },
-  { why: 'a log of its own has other indexes', line: /quorum_status ledger/, at: OUTPUT },
-  { why: 'other leaders were there before', line: /rebalance /, at: OUTPUT },
-  { why: 'other plugins are there, and all are enabled', line: /^rabbitmq-plugins/, at: ['output', 'errors'] },
+  { why: '`list_global_parameters` omits the cluster name and id.', line: /list_global_parameters/, at: OUTPUT },
+  { why: '`set_user_limits` reports invalid limits like `set_vhost_limits`.', line: /set_user_limits bob/, at: ERRORS },
+  { why: 'An unknown default queue type is a bad argument (exit code 65).', line: /--default-queue-type bananas/ },
+  {
+    why: '`clear_vhost_limits` and `trace_on` fail for a virtual host that does not exist.',
+    line: /(?:clear_vhost_limits|trace_on) -p nope/,
+  },
+  { why: '`export_definitions` writes only JSON.', line: /--format bananas/, at: ERRORS },
+  { why: '`list_vhosts` shows all tags in the same notation.', line: /list_vhosts name description tags$/, at: OUTPUT },
+  {
+    why: '`set_log_level` prints its banner before it refuses an unknown level.',
+    line: /set_log_level loud/,
+    at: OUTPUT,
+  },
+  { why: '`federation_status` prints nothing if there are no links.', line: /federation_status/, at: OUTPUT },
+  { why: '`post_upgrade` does not list the leaders that it moved.', line: /post_upgrade/, at: OUTPUT },
+  { why: '`drain` prints no banner for an unreachable node.', line: /nobody@localhost drain/, at: OUTPUT },
+  {
+    why: '`forget_cluster_node --offline` on a running node explains the refusal.',
+    line: /forget_cluster_node node3 --offline/,
+  },
+  {
+    why: '`start_app` reports the cause of a failure without Erlang terms around it.',
+    line: /node3 start_app/,
+    at: ERRORS,
+  },
+  { why: '`import_definitions` returns only when the import is complete.', line: /import_definitions/, at: OUTPUT },
+  { why: '`list_queues leader` shows the leader of classic queues too.', line: /list_queues name leader/, at: OUTPUT },
+  { why: 'An invalid option is named by its short form.', line: /--timeout soon/, at: ERRORS },
+  { why: "`quorum_status` shows the indexes of Warren's own log.", line: /quorum_status ledger/, at: OUTPUT },
+  { why: '`rebalance` may place leaders differently.', line: /rebalance /, at: OUTPUT },
+  {
+    why: '`rabbitmq-plugins` lists the built-in plugins, which need no restart.',
+    line: /^(?:4\.2: )?rabbitmq-plugins/,
+    at: TEXTS,
+  },
+]
+
+const FROM_3_10: readonly CommandDeviation[] = [
+  { why: '`join_cluster` works on a running node.', line: /^rabbitmqctl -n node3 join_cluster node1$/ },
+]
+
+const FROM_4_2: readonly CommandDeviation[] = [
+  {
+    why: 'Mirrored queues are supported, with their policy keys, columns, synchronisation commands and checks.',
+    line: /ha-all|sync_queue|slave_pids|mirror_sync_critical|await_online_synchronized_mirror|rebalance (?:classic|bananas)|list_policies$/,
+  },
+  { why: 'Ram nodes are supported.', line: /change_cluster_node_type (?:ram|disc)|join_cluster --ram/ },
+  {
+    why: '`update_cluster_nodes`, `rename_cluster_node`, `node_health_check` and `hipe_compile` behave as in 3.10.',
+    line: /update_cluster_nodes (?:node1|nobody)|rename_cluster_node node3 rabbit4|node_health_check|hipe_compile/,
+  },
+  { why: '`list_deprecated_features` lists nothing.', line: /list_deprecated_features/, at: OUTPUT },
+  {
+    why: '`metadata_store_status` and the commands that switch disk monitoring on and off are refused.',
+    line: /metadata_store_status|activate_free_disk_space_monitoring/,
+  },
+  {
+    why: 'Deleting an unknown user, or clearing permissions of an unknown user or virtual host, fails as in 3.10; 4.2 succeeds.',
+    line: /clear_(?:topic_)?permissions (?:nobody|-p \/nope)|delete_user eve/,
+  },
+  {
+    why: 'An unknown queue fails with exit code 69 as in 3.10; 4.2 uses 65.',
+    line: /(?:purge_queue|quorum_status|_member) no\.such\.queue/,
+    at: ['exit code', 'errors'],
+  },
+  {
+    why: '`delete_queue` fails with exit code 64 as in 3.10 if the queue is in use or not empty; 4.2 uses 69.',
+    line: /delete_queue \w+ --if-empty/,
+    at: ['exit code', 'errors'],
+  },
+  {
+    why: 'For a node that is unknown or down, `add_member` exits with 69 and `grow` reports each queue, as in 3.10; 4.2 exits with 64.',
+    line: /add_member ledger (?:nobody|node3)|grow nobody/,
+  },
+  {
+    why: 'Changing the type of a node deletes the queues that only that node held; 4.2 cannot change the type.',
+    line: /(?:purge|delete)_queue far/,
+  },
+  {
+    why: 'A forgotten node must be reset before it starts again, as in 3.10; 4.2 resets it automatically.',
+    line: /^rabbitmqctl -n node3 (?:start_app|force_reset)$/,
+  },
+  {
+    why: 'Banners and messages that 4.2 has reworded keep the wording of 3.10.',
+    line: /check_certificate_expiration|check_if_node_is_quorum_critical|await_online_quorum_plus_one|node3 join_cluster node1$/,
+    at: TEXTS,
+  },
+  {
+    why: 'Error texts that 4.2 has reworded keep the wording of 3.10.',
+    line: /nonsense$|team rabbits|--apply-to bananas|delete_queue |delete_member orders|delete_shovel|forget_cluster_node|join_cluster nobody/,
+    at: ERRORS,
+  },
+  { why: '`list_users --formatter csv` works; 4.2.5 crashes.', line: /list_users --formatter csv/ },
+  {
+    why: '`list_vhosts` leaves `default_queue_type` empty unless it was set for the virtual host.',
+    line: /list_vhosts .*default_queue_type/,
+    at: OUTPUT,
+  },
+  {
+    why: '`list_queues arguments` does not add `x-queue-type` to classic queues.',
+    line: /list_queues name type durable/,
+    at: OUTPUT,
+  },
+  { why: 'The exchange `amq.rabbitmq.log` does not exist.', line: /list_exchanges/, at: OUTPUT },
+]
+
+export const COMMAND_DEVIATIONS: readonly CommandDeviation[] = [
+  ...FROM_ANY_RELEASE,
+  ...FROM_3_10.map((deviation) => ({ ...deviation, release: '3.10' as const })),
+  ...FROM_4_2.map((deviation) => ({ ...deviation, release: '4.2' as const })),
 ]
 
 export function unmeantDifferences(found: readonly CommandDifference[]): readonly CommandDifference[] {
   return found.filter((one) => !COMMAND_DEVIATIONS.some((deviation) => isMeantBy(deviation, one)))
 }
 
-export function isMeantBy({ line, at }: CommandDeviation, difference: CommandDifference): boolean {
-  return line.test(difference.line) && (at === undefined || at.includes(difference.at))
+export function isMeantBy({ line, at, release }: CommandDeviation, difference: CommandDifference): boolean {
+  return (
+    (release === undefined || release === difference.release) &&
+    line.test(difference.line) &&
+    (at === undefined || at.includes(difference.at))
+  )
 }

@@ -1,8 +1,10 @@
 // What a script would notice of how two brokers answer one command line: exit codes, rows, fields, messages. Left out is what differs from
 // machine to machine, and what is only for reading: usages, diagnostics, the order of rows.
 import type { WalkedLine } from './play.ts'
+import { linesFor, type Release, releaseOf } from './recorded.ts'
 
 export interface CommandDifference {
+  readonly release: Release
   readonly line: string
   readonly at: 'exit code' | 'output' | 'errors'
   readonly rabbitmq: string
@@ -23,22 +25,23 @@ export function commandDifferences(
   rabbitmq: readonly WalkedLine[],
   warren: readonly WalkedLine[],
 ): readonly CommandDifference[] {
-  const theirs = new Map(rabbitmq.map((one, place) => [`${place} ${one.line}`, one]))
-  return warren.flatMap((ours, place) => {
+  const release = releaseOf(rabbitmq)
+  const theirs = new Map(linesFor(release, rabbitmq).map((one, place) => [`${place} ${one.line}`, one]))
+  return linesFor(release, warren).flatMap((ours, place) => {
     const known = theirs.get(`${place} ${ours.line}`)
     if (known === undefined) throw new Error(`'${ours.line}' is not recorded: npm run compare-commands -- --record`)
-    return differencesOf(known, ours)
+    return differencesOf(release, known, ours)
   })
 }
 
-function differencesOf(theirs: WalkedLine, ours: WalkedLine): readonly CommandDifference[] {
+function differencesOf(release: Release, theirs: WalkedLine, ours: WalkedLine): readonly CommandDifference[] {
   const { line } = ours
   const compared = [
     { at: 'exit code', rabbitmq: String(theirs.exitCode), warren: String(ours.exitCode) },
     { at: 'output', rabbitmq: essence(theirs.stdout), warren: essence(ours.stdout) },
     { at: 'errors', rabbitmq: essence(theirs.stderr), warren: essence(ours.stderr) },
   ] as const
-  return compared.filter(({ rabbitmq, warren }) => rabbitmq !== warren).map((one) => ({ line, ...one }))
+  return compared.filter(({ rabbitmq, warren }) => rabbitmq !== warren).map((one) => ({ release, line, ...one }))
 }
 
 function essence(lines: readonly string[]): string {

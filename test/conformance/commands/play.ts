@@ -14,6 +14,8 @@ export interface WalkedLine {
 
 /** Of what `report` and its like say, the rest is about the machine. */
 const LINES_MAX = 60
+/** Marks a line whose command or behaviour RabbitMQ 3.10 does not have. */
+export const ONLY_4_2 = '4.2: '
 
 export async function walk(target: CommandTarget): Promise<readonly WalkedLine[]> {
   const client = await prepare(target)
@@ -64,7 +66,7 @@ async function prepare({ nodes }: CommandTarget): Promise<ChannelModel> {
 }
 
 async function type(target: CommandTarget, line: string): Promise<WalkedLine> {
-  const [typed = '', input = ''] = line.split(' < ')
+  const [typed = '', input = ''] = line.replace(ONLY_4_2, '').split(' < ')
   const [program = '', ...words] = splitWords(await filled(target, typed))
   const first = target.nodes[0]?.name ?? ''
   const args = words.includes('-n') || words.length === 0 ? words : ['-n', first, ...words]

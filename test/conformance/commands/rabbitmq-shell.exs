@@ -24,7 +24,9 @@ run = fn program, input, arguments ->
   # It ends by leaving its process with the exit code.
   code =
     try do
-      RabbitMQCtl.main(["--script-name", program | arguments])
+      # RabbitMQ 4 has renamed the function that takes the arguments as strings.
+      main = if function_exported?(RabbitMQCtl, :main1, 1), do: :main1, else: :main
+      apply(RabbitMQCtl, main, [["--script-name", program | arguments]])
       0
     catch
       :exit, {:shutdown, code} -> code

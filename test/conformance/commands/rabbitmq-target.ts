@@ -1,7 +1,7 @@
-// Three nodes of Debian's RabbitMQ, and its command line in one process.
+// Three RabbitMQ nodes, and its command line in one process.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { freePort, nodeNumber } from '../../../scripts/local-node.ts'
 import { RabbitmqNode } from '../../../scripts/rabbitmq-node.ts'
 import type { CommandTarget, StartedTarget } from './command-target.ts'
@@ -33,11 +33,16 @@ export async function rabbitmqTarget(): Promise<StartedTarget> {
     }
     const started = await RabbitmqShell.start(nodeNumber(nodes, 1))
     shell = started
+    // The recording must not depend on where RabbitMQ is installed.
+    const prefix = resolve(nodeNumber(nodes, 1).programOf('rabbitmqctl')[0], '../../..')
     const target: CommandTarget = {
       name: 'RabbitMQ',
       nodes: nodes.map(({ name, uri, amqpPort }) => ({ name, uri, amqpPort })),
       folder,
-      run: (program, args, input) => started.run(program, args, input),
+      run: async (program, args, input) => {
+        const outcome = await started.run(program, args, input)
+        return { ...outcome, stdout: outcome.stdout.replaceAll(prefix, 'PREFIX') }
+      },
       down: (number) => nodeNumber(nodes, number).kill(),
       up: async (number) => {
         nodeNumber(nodes, number).launch()
