@@ -46,7 +46,7 @@ test('members say whom they hear, and which of them may be stopped', async () =>
     })
     expect(names).toContain((value as { readonly metadata_leader: string }).metadata_leader)
   }
-  expect(await cluster.node(2).mustCtl('cluster', '-q')).toContain('2 of 2 disc nodes run, 2 are needed')
+  expect(await cluster.node(2).mustCtl('cluster', '-q')).toContain('2 of 2 disc nodes are running, 2 are required')
 })
 
 test('whose dead letters come to a queue is told, by argument and by policy', async () => {

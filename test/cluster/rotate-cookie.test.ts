@@ -57,7 +57,7 @@ test('the old one opens nothing, and a node that is started again comes back wit
   await third().kill()
   await until('it is seen gone', async () => (await clusterStatus(first())).running.length === 2)
   const away = await first().ctl('rotate_cookie')
-  expect(away.stderr).toContain(`${third().name} would not hear of the new cookie`)
+  expect(away.stderr).toContain(`${third().name} would not receive the new cookie`)
   third().start()
   await third().ready()
   await until('all three run', async () => (await clusterStatus(first())).running.length === 3)

@@ -73,7 +73,10 @@ test('what only the losing side has declared, deleted and confirmed is so in the
     (await one.mustCtl('list_bindings', '--silent')).split('\n').filter((line) => line.startsWith('on two')),
   ).toHaveLength(1)
   expect(await one.mustCtl('list_users', '--silent')).toMatch(/^bob\t/m)
-  await until('nothing is kept aside', async () => !(await one.mustCtl('cluster_status')).includes('Kept aside'))
+  await until(
+    'nothing is kept aside',
+    async () => !(await one.mustCtl('cluster_status')).includes('saved for republishing'),
+  )
   await client.close()
 })
 

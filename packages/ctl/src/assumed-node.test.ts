@@ -32,7 +32,7 @@ test('of several it is the one with the usual name; else they are listed', async
   expect(await asked(['rabbit1@localhost', 'rabbit2@localhost'], 'list_users')).toEqual({
     node: undefined,
     exitCode: 64,
-    err: 'Error: 2 nodes run on this machine. Say which one is meant:\n  ctl -n rabbit1@localhost list_users\n  ctl -n rabbit2@localhost list_users\n',
+    err: 'Error: 2 nodes are running on this machine. Select one with -n:\n  ctl -n rabbit1@localhost list_users\n  ctl -n rabbit2@localhost list_users\n',
   })
 })
 

@@ -295,9 +295,9 @@ test.each([
   ],
   [{ kind: 'unreachable', reason: 'unknownHost' }, /nxdomain \(non-existing domain\)/],
   [{ kind: 'unreachable', reason: 'noAnswer' }, /timeout/],
-  [{ kind: 'unreachable', reason: 'notWarren' }, /not a node/],
+  [{ kind: 'unreachable', reason: 'notWarren' }, /not a Warren node/],
   [{ kind: 'cookieMismatch' }, /authentication failed\n.*check if the Erlang cookie is identical for all server nodes/],
-  [{ kind: 'versionMismatch' }, /another version/],
+  [{ kind: 'versionMismatch' }, /different version/],
 ] as const)('%j is explained, 69', async (facts, text) => {
   const failure = { ...facts, host: 'hare', port: 25672, text: '' } as ControlFailure
   const { exitCode, out, err } = await ctl(['list_users'], { rows: [], failure })

@@ -59,7 +59,7 @@ test('a directory that is not there, is not its own, or is in use', async () => 
   node = undefined
   expect(await ctl('force_boot')).toMatchObject({
     exitCode: 69,
-    err: 'Error:\nnode rabbit@a does not answer, and /home/op/.warren/rabbit@a holds no node; name its data directory with --data-dir or WARREN_DATA_DIR\n',
+    err: 'Error:\nnode rabbit@a is not responding, and /home/op/.warren/rabbit@a contains no node data; specify its data directory with --data-dir or WARREN_DATA_DIR\n',
   })
   node = { name: 'rabbit@z', role: 'disc', others: [], lacksMetadata: false }
   expect((await ctl('force_boot')).err).toContain('belongs to node rabbit@z, not to rabbit@a')
@@ -78,7 +78,7 @@ test('a node that answers, or does not answer in time, is asked itself', async (
 })
 
 test('another node at that address is not the one that was meant', async () => {
-  const text = 'another node answers there: rabbit@z'
+  const text = 'a different node is listening on that port: rabbit@z'
   failure = { kind: 'unreachable', host: 'a', port: 25672, reason: 'otherNode', text }
   expect(await ctl('status')).toMatchObject({ exitCode: 69, err: expect.stringContaining(text) })
   expect((await ctl('force_boot')).exitCode).toBe(0)
@@ -115,7 +115,7 @@ test('forget_cluster_node --offline is for disc nodes, members, and while all ot
 test('a node that has joined and never started has nothing to go on with', async () => {
   node = { name: 'rabbit@a', role: 'disc', others: ['rabbit@b:25672'], lacksMetadata: true }
   for (const argv of [['force_boot'], ['forget_cluster_node', '--offline', 'rabbit@b']]) {
-    expect(await ctl(...argv)).toMatchObject({ exitCode: 69, err: expect.stringContaining('has no metadata') })
+    expect(await ctl(...argv)).toMatchObject({ exitCode: 69, err: expect.stringContaining('has no cluster metadata') })
   }
   expect(left).toEqual([])
 })

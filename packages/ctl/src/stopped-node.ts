@@ -35,7 +35,7 @@ interface Refusal {
 const EXIT_BAD_DATA = 65
 const EXIT_UNAVAILABLE = 69
 const NO_METADATA =
-  'this node has no metadata that it could go on with; run force_boot on a disc node that has run in the cluster'
+  'this node has no cluster metadata to start from; run force_boot on a disc node that has run in the cluster'
 
 /** Resolves to the exit code. */
 export async function runWhileDown(invocation: Invocation, run: DownRun): Promise<number> {
@@ -121,10 +121,10 @@ function directoryRefusal(error: StoppedNodeError, name: string, directory: stri
   switch (error.kind) {
     case 'notThere':
       return unavailable(
-        `node ${name} does not answer, and ${directory} holds no node; name its data directory with --data-dir or WARREN_DATA_DIR`,
+        `node ${name} is not responding, and ${directory} contains no node data; specify its data directory with --data-dir or WARREN_DATA_DIR`,
       )
     case 'inUse':
-      return unavailable(`node ${name} does not answer, but ${directory} is in use by ${error.holder}`)
+      return unavailable(`node ${name} is not responding, but ${directory} is in use by ${error.holder}`)
     case 'unreadable':
       return unavailable(`${directory}: ${error.text}`)
   }

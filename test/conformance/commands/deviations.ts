@@ -27,7 +27,11 @@ const FROM_ANY_RELEASE: readonly CommandDeviation[] = [
     why: 'Every program name accepts every command, except that `rabbitmq-plugins` has its own commands.',
     line: /-(?:queues|upgrade|plugins) list_queues/,
   },
-  { why: '`status` and `memory_breakdown` both accept the units mib, gib, tb and tib.', line: /(?:status|memory_breakdown) --unit bogus/, at: ERRORS },
+  {
+    why: '`status` and `memory_breakdown` both accept the units mib, gib, tb and tib.',
+    line: /(?:status|memory_breakdown) --unit bogus/,
+    at: ERRORS,
+  },
   { why: '`--version` together with other options is reported as an invalid option.', line: /--version/, at: ERRORS },
   { why: '`ping` does not mention epmd.', line: / ping/, at: OUTPUT },
   {

@@ -9,7 +9,7 @@ const EXIT_USAGE = 64
 
 const DATA_DIRECTORY: OptionSpec = {
   flags: '--data-dir <directory>',
-  text: 'of a node whose process is down; without it WARREN_DATA_DIR, then .warren/<node> below the working directory',
+  text: 'data directory of a stopped node (default: WARREN_DATA_DIR, then .warren/<node> in the working directory)',
 }
 
 export const CLUSTER_SPECS: readonly CommandSpec[] = [
@@ -52,7 +52,7 @@ export const CLUSTER_SPECS: readonly CommandSpec[] = [
   {
     name: 'force_reset',
     section: 'Nodes',
-    summary: 'Forcefully returns a node to its virgin state; the others go on listing it until they forget it',
+    summary: 'Resets a node without notifying its cluster; the other nodes list it until forget_cluster_node is run',
     usage: '',
     arguments: [],
     options: [],
@@ -63,13 +63,13 @@ export const CLUSTER_SPECS: readonly CommandSpec[] = [
   {
     name: 'forget_cluster_node',
     section: 'Cluster',
-    summary: 'Removes a node from the cluster whose application is stopped; durable queues that only it holds go too',
+    summary: 'Removes a stopped node from the cluster, and deletes the durable queues that have no other replica',
     usage: '[--offline] <existing_cluster_member_node>',
     arguments: [{ name: 'existing_cluster_member_node', text: 'The node to be removed' }],
     options: [
       {
         flags: '--offline',
-        text: 'on a disc node that is stopped or waits for the others, all of which have to be down: its next start goes on without them',
+        text: 'runs on a disc node that is stopped or waiting while all other nodes are down; it then starts without them',
       },
       DATA_DIRECTORY,
     ],
@@ -81,7 +81,7 @@ export const CLUSTER_SPECS: readonly CommandSpec[] = [
   {
     name: 'force_boot',
     section: 'Cluster',
-    summary: 'Makes the next start of a node, or the one that waits, go on without the members that it knew',
+    summary: 'Makes a stopped or waiting node start without the other cluster members',
     usage: '[--data-dir <directory>]',
     arguments: [],
     options: [DATA_DIRECTORY],
@@ -92,9 +92,9 @@ export const CLUSTER_SPECS: readonly CommandSpec[] = [
   {
     name: 'rename_cluster_node',
     section: 'Cluster',
-    summary: 'Renames members of the cluster in the data directory of a node whose process is down',
+    summary: 'Renames cluster members in the data directory of a stopped node',
     usage: '[--data-dir <directory>] <oldnode1> <newnode1> [oldnode2] [newnode2] ...',
-    arguments: [{ name: 'nodes', text: 'Names now and from the next start on, in pairs', isVariadic: true }],
+    arguments: [{ name: 'nodes', text: 'Pairs of old and new node names', isVariadic: true }],
     options: [DATA_DIRECTORY],
     needs: 'app',
     banner: ({ arguments: names }) => renameBanner(names),
@@ -126,12 +126,12 @@ export const CLUSTER_SPECS: readonly CommandSpec[] = [
   {
     name: 'update_cluster_nodes',
     section: 'Cluster',
-    summary: 'Takes over the list of members from another one, before a start',
+    summary: 'Updates the member list of a stopped node from another cluster member',
     usage: '<seed_node>',
     arguments: [
       {
         name: 'seed_node',
-        text: 'A member that runs: name@host, or name@host:port with its inter-node port',
+        text: 'A running member: name@host, or name@host:port with its inter-node port',
         isNode: true,
       },
     ],

@@ -42,9 +42,9 @@ const HELP: CommandSpec = {
 const AUTOCOMPLETE: CommandSpec = {
   name: 'autocomplete',
   section: 'Help',
-  summary: 'Prints what makes a shell complete commands: source <(ctl autocomplete bash)',
-  usage: 'bash | zsh | <begun>',
-  arguments: [{ name: 'shell', text: 'bash or zsh; or the beginning of a command, which is completed' }],
+  summary: 'Prints a shell completion script: source <(ctl autocomplete bash)',
+  usage: 'bash | zsh | <prefix>',
+  arguments: [{ name: 'shell', text: 'bash or zsh, or a command prefix to complete' }],
   options: [],
   needs: 'nothing',
   result: { kind: 'done' },
@@ -53,7 +53,7 @@ const AUTOCOMPLETE: CommandSpec = {
 const VERSION: CommandSpec = {
   name: 'version',
   section: 'Help',
-  summary: 'Displays the version of the command line',
+  summary: 'Displays the version of ctl',
   usage: '',
   arguments: [],
   options: [],

@@ -3,7 +3,7 @@ import type { CellKind } from '../output/cell.ts'
 import type { ArgumentSpec, CommandSpec, Invocation, OptionSpec, Section } from './command-spec.ts'
 
 const LIST_TIMEOUT_SECONDS = 60
-const LOCAL: OptionSpec = { flags: '--local', text: 'only what lives on the target node' }
+const LOCAL: OptionSpec = { flags: '--local', text: 'lists only objects on the target node' }
 const HEADERS = '[--no-table-headers]'
 const TIMEOUT = '[--timeout <timeout>]'
 
@@ -68,13 +68,16 @@ export const LIST_SPECS: readonly CommandSpec[] = [
   list({
     name: 'list_unresponsive_queues',
     section: 'Monitoring, observability and health checks',
-    summary: 'Lists queues that should answer, and do not',
+    summary: 'Lists queues whose leader does not respond',
     usage: `[--vhost <vhost>] [--local] [--queue-timeout <queue-timeout>] ${HEADERS} [<column>, ...] ${TIMEOUT}`,
     banner: ({ vhost }) => [`Listing unresponsive queues for vhost ${vhost} ...`],
     preset: 'name',
     columns: 'name durable auto_delete arguments pid recoverable_slaves',
     kinds: { arguments: 'table', pid: 'pid', recoverable_slaves: 'pids' },
-    options: [LOCAL, { flags: '--queue-timeout <queue-timeout>', text: 'accepted, and of no effect', isNumber: true }],
+    options: [
+      LOCAL,
+      { flags: '--queue-timeout <queue-timeout>', text: 'accepted for compatibility; has no effect', isNumber: true },
+    ],
   }),
   list({
     name: 'list_exchanges',

@@ -11,7 +11,7 @@ export const MAINTENANCE_SPECS: readonly CommandSpec[] = [
     ...PLAIN,
     name: 'drain',
     summary:
-      'Puts the node in maintenance mode: it serves no clients, and leads no queue that a synchronised mirror can lead',
+      'Puts the node in maintenance mode: closes client connections and moves queue leaders to synchronised replicas',
     usage: '',
     banner: ({ node }) => [
       `Will put node ${node} into maintenance mode. The node will no longer serve any client traffic!`,
@@ -43,7 +43,7 @@ export const MAINTENANCE_SPECS: readonly CommandSpec[] = [
   }),
   waiting({
     name: 'await_online_quorum_plus_one',
-    summary: 'Waits until no quorum queue would lose its majority if the target node went',
+    summary: 'Waits until no quorum queue would lose its majority if the target node stopped',
     awaited: 'a quorum + 1 of nodes to be online for all quorum queues',
   }),
   check({

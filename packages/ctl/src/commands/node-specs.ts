@@ -39,13 +39,12 @@ export const NODE_SPECS: readonly CommandSpec[] = [
   {
     name: 'shutdown',
     section: 'Nodes',
-    summary:
-      'Stops the application and the process of a node, and waits for its end. Needs no file with the process id',
+    summary: 'Stops a node and waits for its process to exit. Does not require a PID file',
     usage: '[--wait|--no-wait] [--timeout <timeout>]',
     arguments: [],
     options: [
-      { flags: '--no-wait', text: 'does not wait for the end of the process; for nodes of other machines' },
-      { flags: '--wait', text: 'waits for the end of the process; the default' },
+      { flags: '--no-wait', text: 'does not wait for the process to exit; required for remote nodes' },
+      { flags: '--wait', text: 'waits for the process to exit (default)' },
     ],
     needs: 'node',
     timeoutSeconds: SHUTDOWN_TIMEOUT_SECONDS,
@@ -60,7 +59,7 @@ export const NODE_SPECS: readonly CommandSpec[] = [
     ...NO_ARGUMENTS,
     name: 'start_app',
     section: 'Nodes',
-    summary: 'Starts the application (broker, listeners, replica of the metadata) of a node whose process runs',
+    summary: 'Starts the application (broker, listeners, metadata replica) in a running node process',
     usage: '',
     needs: 'node',
     banner: ({ node }) => [`Starting node ${node} ...`],
@@ -74,7 +73,7 @@ export const NODE_SPECS: readonly CommandSpec[] = [
     arguments: [
       {
         name: 'pidfile',
-        text: 'file with the process id of the node: waits until that process has ended',
+        text: 'PID file of the node; ctl waits until that process exits',
         isOptional: true,
       },
     ],
@@ -101,10 +100,10 @@ export const NODE_SPECS: readonly CommandSpec[] = [
   {
     name: 'wait',
     section: 'Nodes',
-    summary: "Waits for the application of a node of this machine by its process id. See also 'ctl await_startup'",
+    summary: "Waits for a local node to start, given its PID file or process id. See also 'ctl await_startup'",
     usage: '[<pidfile>] [--pid|-P <pid>] [--timeout <timeout>]',
     arguments: [
-      { name: 'pidfile', text: 'file with the process id, such as node.pid in the data directory', isOptional: true },
+      { name: 'pidfile', text: 'PID file: RABBITMQ_PID_FILE, or node.pid in the data directory', isOptional: true },
     ],
     options: [{ flags: '-P, --pid <pid>', text: 'process id of the node', isNumber: true }],
     needs: 'node',
@@ -221,10 +220,10 @@ export const NODE_SPECS: readonly CommandSpec[] = [
     ...NO_ARGUMENTS,
     name: 'rotate_cookie',
     section: 'Configuration and Environment',
-    summary: 'Gives all nodes of the cluster another Erlang cookie, while they run',
+    summary: 'Replaces the Erlang cookie on all cluster nodes without a restart',
     usage: '',
     needs: 'app',
-    banner: ({ node }) => [`Giving node ${node} and the rest of its cluster another cookie ...`],
+    banner: ({ node }) => [`Rotating the Erlang cookie of node ${node} and its cluster ...`],
     result: { kind: 'done' },
   },
 ]

@@ -8,7 +8,7 @@ export const POLICY_SPECS: readonly CommandSpec[] = [
     name: 'set_policy',
     summary: 'Sets or updates a policy',
     setBanner: 'Setting policy',
-    definition: 'what the policy sets: a JSON document',
+    definition: 'policy definition, a JSON document',
   }),
   clearing({ name: 'clear_policy', summary: 'Clears (removes) a policy', clearBanner: 'Clearing policy' }),
   setting({
@@ -42,19 +42,19 @@ function setting({
       NAME,
       {
         name: 'pattern',
-        text: 'regular expression that names of queues and exchanges are searched for; the empty one matches every name',
+        text: 'regular expression matched against queue and exchange names; an empty pattern matches all',
       },
       { name: 'definition', text },
     ],
     options: [
       {
         flags: '--priority <priority>',
-        text: 'of the policies that match, the one with the highest applies; a whole number, by default 0',
+        text: 'an integer (default: 0); of all matching policies, the one with the highest priority applies',
         isInteger: true,
       },
       {
         flags: '--apply-to <queues | exchanges | all>',
-        text: 'what the policy is for, or classic_queues or quorum_queues; by default all',
+        text: 'queues, classic_queues, quorum_queues, exchanges or all (default: all)',
       },
     ],
     needs: 'app',

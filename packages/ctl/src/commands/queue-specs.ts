@@ -5,7 +5,7 @@ import { listWriter } from '../output/list-writer.ts'
 import type { CommandSpec } from './command-spec.ts'
 import { named } from './user-specs.ts'
 
-const REASON = { name: 'explanation', text: 'What the client is told' } as const
+const REASON = { name: 'explanation', text: 'Reason that is sent to the client' } as const
 
 /** By the node's name for it. */
 const LEADER_COLUMNS = {
@@ -57,8 +57,7 @@ export const QUEUE_SPECS: readonly CommandSpec[] = [
   {
     name: 'sync_queue',
     section: 'Queues',
-    summary:
-      'Fills the mirrors of a queue that are not synchronised, and waits until they are; the queue goes on meanwhile',
+    summary: 'Synchronises the mirrors of a queue and waits until they are in sync; the queue stays available',
     usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
     options: [],
@@ -70,7 +69,7 @@ export const QUEUE_SPECS: readonly CommandSpec[] = [
   {
     name: 'cancel_sync_queue',
     section: 'Queues',
-    summary: 'Stops the filling of mirrors that sync_queue or a policy has begun',
+    summary: 'Cancels a mirror synchronisation that sync_queue or a policy started',
     usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
     options: [],
@@ -82,11 +81,11 @@ export const QUEUE_SPECS: readonly CommandSpec[] = [
   {
     name: 'transfer_leader',
     section: 'Queues',
-    summary: 'Has another node lead a mirrored queue, one that has a synchronised mirror of it',
+    summary: 'Moves the leader of a replicated queue to a node with a synchronised replica',
     usage: '[--vhost <vhost>] <queue> <node> [--timeout <timeout>]',
     arguments: [
       { name: 'queue', text: 'Name of the queue' },
-      { name: 'node', text: 'Name of the node that is to lead it' },
+      { name: 'node', text: 'Name of the new leader node' },
     ],
     options: [],
     needs: 'app',
@@ -144,9 +143,13 @@ export const CONNECTION_SPECS: readonly CommandSpec[] = [
     usage: '[--vhost <vhost> --limit <limit>] [-n <node> --global] [--per-connection-delay <delay>] <explanation>',
     arguments: [REASON],
     options: [
-      { flags: '--global', text: 'all connections of the target node, in whatever vhost' },
-      { flags: '--limit <limit>', text: 'so many at most', isNumber: true },
-      { flags: '--per-connection-delay <delay>', text: 'milliseconds between one and the next', isNumber: true },
+      { flags: '--global', text: 'all connections of the target node, in all virtual hosts' },
+      { flags: '--limit <limit>', text: 'maximum number of connections to close', isNumber: true },
+      {
+        flags: '--per-connection-delay <delay>',
+        text: 'delay between two connections, in milliseconds',
+        isNumber: true,
+      },
     ],
     needs: 'app',
     banner: ({ node, vhost, arguments: [reason], options }) => [
@@ -164,7 +167,7 @@ export const CONNECTION_SPECS: readonly CommandSpec[] = [
     section: 'Operations',
     summary: 'Instructs the broker to close all connections of the specified user',
     usage: '<username> <explanation>',
-    arguments: [{ name: 'username', text: 'whose connections are closed, on every node' }, REASON],
+    arguments: [{ name: 'username', text: 'user whose connections are closed on all nodes' }, REASON],
     options: [],
     needs: 'app',
     banner: ({ arguments: [user, reason] }) => [`Closing connections of user ${user}, reason: ${reason}...`],
@@ -176,7 +179,7 @@ export const CONNECTION_SPECS: readonly CommandSpec[] = [
     summary:
       'Instructs the broker to close the connection associated with a process id, as list_connections pid shows it',
     usage: '<connection pid> <explanation>',
-    arguments: [{ name: 'connection pid', text: 'As list_connections shows it in the column pid' }, REASON],
+    arguments: [{ name: 'connection pid', text: 'Connection id, as list_connections pid shows it' }, REASON],
     options: [],
     needs: 'app',
     banner: ({ arguments: [pid, reason] }) => [`Closing connection ${pid}, reason: ${reason}...`],

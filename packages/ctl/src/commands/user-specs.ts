@@ -60,7 +60,7 @@ export const USER_SPECS: readonly CommandSpec[] = [
   {
     name: 'hash_password',
     section: 'Users',
-    summary: 'Hashes a password as definitions have it',
+    summary: 'Hashes a password for use in a definitions file',
     usage: '<cleartext_password>',
     arguments: [{ name: 'cleartext_password', text: 'the password' }],
     options: [],
@@ -102,7 +102,7 @@ export const USER_SPECS: readonly CommandSpec[] = [
       USER,
       {
         name: 'tag',
-        text: 'Tags that take the place of all there were; none clears them',
+        text: 'Tags that replace all existing tags; omit them to clear the tags',
         isOptional: true,
         isVariadic: true,
       },
@@ -137,7 +137,7 @@ export const PERMISSION_SPECS: readonly CommandSpec[] = [
     section: 'Access Control',
     summary: 'Clears user topic permissions for a vhost or exchange',
     usage: '[--vhost <vhost>] <username> [<exchange>]',
-    arguments: [USER, { name: 'exchange', text: 'Only those for this exchange', isOptional: true }],
+    arguments: [USER, { name: 'exchange', text: 'Clears only the permissions for this exchange', isOptional: true }],
     options: [],
     needs: 'app',
     banner: (invocation) => {
@@ -170,7 +170,7 @@ export const PERMISSION_SPECS: readonly CommandSpec[] = [
   {
     name: 'set_permissions_globally',
     section: 'Access Control',
-    summary: 'Sets user permissions for all virtual hosts that there are',
+    summary: 'Sets user permissions in all existing virtual hosts',
     usage: '<username> <conf> <write> <read>',
     arguments: [
       USER,
@@ -251,7 +251,7 @@ export const VHOST_SPECS: readonly CommandSpec[] = [
       VHOST,
       {
         name: 'tag',
-        text: 'Tags that take the place of all there were; none clears them',
+        text: 'Tags that replace all existing tags; omit them to clear the tags',
         isOptional: true,
         isVariadic: true,
       },
@@ -290,7 +290,7 @@ export const VHOST_SPECS: readonly CommandSpec[] = [
   {
     name: 'restart_vhost',
     section: 'Virtual hosts',
-    summary: 'Says that the virtual host runs: nothing of its own could have stopped',
+    summary: 'Has no effect: in Warren a virtual host cannot stop separately from its node',
     usage: '[--vhost <vhost>]',
     arguments: [],
     options: [],
@@ -303,15 +303,15 @@ export const VHOST_SPECS: readonly CommandSpec[] = [
   },
   tracing({
     name: 'trace_on',
-    summary: 'Copies what is published and delivered in the virtual host to amq.rabbitmq.trace, on all nodes',
+    summary: 'Enables the firehose tracer on all nodes: copies published and delivered messages to amq.rabbitmq.trace',
     verb: 'Starting',
     done: 'enabled',
   }),
-  tracing({ name: 'trace_off', summary: 'Ends what trace_on began', verb: 'Stopping', done: 'disabled' }),
+  tracing({ name: 'trace_off', summary: 'Disables the firehose tracer', verb: 'Stopping', done: 'disabled' }),
   {
     name: 'delete_vhost',
     section: 'Virtual hosts',
-    summary: 'Deletes a virtual host with all that is in it',
+    summary: 'Deletes a virtual host and everything in it',
     usage: '<vhost>',
     arguments: [VHOST],
     options: [],

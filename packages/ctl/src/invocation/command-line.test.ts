@@ -27,7 +27,7 @@ test.each([
   [['list_queues', '-e'], 64, 'Invalid options for this command:\n-e : '],
   [['close_all_connections', '--limit', 'many', 'bye'], 64, 'Invalid options for this command:\n--limit : many'],
   [['join_cluster', 'a@b', '--ram', '--disc'], 65, 'Bad argument: The node type must be either disc or ram.'],
-  [['status', '--unit', 'foo'], 64, "unit 'foo' is not supported. Please use one of: bytes, mb, gb"],
+  [['status', '--unit', 'foo'], 64, "unit 'foo' is not supported. Please use one of: bytes, mb, mib, gb, gib, tb, tib"],
 ])('%j is refused', (argv, exitCode, text) => {
   expect(misuse(...argv)).toMatchObject({
     kind: 'invalid',

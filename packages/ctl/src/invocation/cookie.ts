@@ -27,7 +27,7 @@ export function findCookie(sources: CookieSources): Result<Buffer, string> {
   const home = sources.homeDirectory
   if (given === undefined && home === undefined) {
     return fail(
-      'No cookie: this user has no home directory (HOME is not set) to look for one. Name its file with --cookie-file',
+      'No cookie file: this user has no home directory (HOME is not set). Specify the file with --cookie-file',
     )
   }
   const file = resolve(given ?? join(home ?? '', '.erlang.cookie'))
@@ -37,7 +37,7 @@ export function findCookie(sources: CookieSources): Result<Buffer, string> {
     const code = error instanceof Error && 'code' in error ? error.code : undefined
     if (code !== 'ENOENT')
       return fail(`Cookie file ${file} cannot be read: ${error instanceof Error ? error.message : error}`)
-    const advice = 'A node makes one when it starts; copy it here, or name it with --cookie-file'
+    const advice = 'A node creates the file at its first start; copy it here, or specify it with --cookie-file'
     return fail(
       given === undefined
         ? `The node does not run on this machine as this user, and there is no cookie file ${file}. ${advice}`

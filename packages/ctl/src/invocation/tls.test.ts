@@ -48,7 +48,7 @@ test('the files of a node of this machine do, and when they cannot be read that 
   expect(find({}, {}, { tls }).ok).toBe(true)
   const failed = find({}, {}, { tls: { ...tls, keyFile: '/no/key.pem' } })
   expect(!failed.ok && failed.error).toMatch(
-    /These are the files of rabbit@hare itself; name others with --tls-cacertfile/,
+    /These are the files of rabbit@hare itself; specify others with --tls-cacertfile/,
   )
 })
 

@@ -38,7 +38,7 @@ export function findTls({ options, environment, location }: TlsSources): Result<
   if (read.ok) return read
   const advice =
     given.value === undefined
-      ? `\nThese are the files of ${location.name} itself; name others with --tls-cacertfile, --tls-certfile and --tls-keyfile`
+      ? `\nThese are the files of ${location.name} itself; specify others with --tls-cacertfile, --tls-certfile and --tls-keyfile`
       : ''
   return fail(`${read.error.join('\n')}${advice}`)
 }

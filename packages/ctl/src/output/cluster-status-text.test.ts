@@ -109,7 +109,7 @@ test('what a lost side of a partition held is named where there is any', () => {
     ...{ vhost: '/', queue: 'orders', messages: 3, file: 'kept-aside/1-7-1.messages' },
     ...{ state: 'waiting', reason: 'there is no such queue', published: 0 },
   }
-  expect(clusterStatusText(FACTS, { isBold: false })).not.toContain('Kept aside')
+  expect(clusterStatusText(FACTS, { isBold: false })).not.toContain('saved for republishing')
   expect(clusterStatusText({ ...FACTS, kept_aside: { 'rabbit@a': [kept] } }, { isBold: false })).toContain(
     'Node: rabbit@a, queue: orders in /, messages: 3, waiting (there is no such queue), file: kept-aside/1-7-1.messages',
   )

@@ -56,11 +56,11 @@ function keptAside(facts: Facts): (readonly [string, readonly string[]])[] {
       const [vhost, queue, file] = ['vhost', 'queue', 'file'].map((name) => factText(each, name))
       const [messages, state, reason] = ['messages', 'state', 'reason'].map((name) => factText(each, name))
       const why = reason === '' ? state : `${state} (${reason})`
-      const where = queue === '' ? 'a queue without a name' : `queue: ${queue} in ${vhost}`
+      const where = queue === '' ? 'an unnamed queue' : `queue: ${queue} in ${vhost}`
       return `Node: ${node}, ${where}, messages: ${messages}, ${why}, file: ${file}`
     }),
   )
-  return lines.length === 0 ? [] : [['Kept aside after a partition', lines]]
+  return lines.length === 0 ? [] : [['Messages saved for republishing after a partition', lines]]
 }
 
 export function alarmLine(alarm: Facts): string {

@@ -53,7 +53,7 @@ In addition to the diagnostics info below:
 
  * Consult server logs on node ${node}
  * If target node is configured to use long node names, don't forget to use --longnames with CLI tools
- * If target node has another inter-node port than 25672, name it: -n ${node}:<port>
+ * If target node uses an inter-node port other than 25672, specify it: -n ${node}:<port>
 
 DIAGNOSTICS
 ===========
@@ -93,13 +93,13 @@ function findings({ node, host, port, reason, text }: Unreachable, { localNodes 
     case 'notWarren':
       return [
         ...connected,
-        'what answers there is not a node',
+        'the service on that port is not a Warren node',
         'suggestion: check the port; it is the inter-node port, not the AMQP one',
       ]
     case 'otherNode':
       return [
         ...connected,
-        text ?? 'another node answers there',
+        text ?? 'a different node is listening on that port',
         `node '${node.split('@')[0]}' not running at all, or on another port`,
       ]
     case 'cookieMismatch':
@@ -112,13 +112,13 @@ function findings({ node, host, port, reason, text }: Unreachable, { localNodes 
     case 'versionMismatch':
       return [
         ...connected,
-        'the node speaks another version of the control protocol',
+        'the node uses a different version of the control protocol',
         'suggestion: use the ctl of the same release',
       ]
     case 'tlsMismatch':
       return [
         ...connected,
-        `TCP connection succeeded but TLS failed: ${text ?? 'the log of the node says more'}`,
+        `TCP connection succeeded but TLS failed: ${text ?? 'see the log of the node'}`,
         'suggestion: nodes with cluster.ssl_options need --tls-cacertfile, --tls-certfile and --tls-keyfile here',
         'suggestion: nodes without them need none of these options, nor WARREN_CLUSTER_TLS_* in the environment',
       ]

@@ -22,14 +22,14 @@ short            | long          | description
                  |               | virtual host to use
                  | --formatter   | alternative result formatter to use
                                  | if supported: json, json_stream, pretty_table, table, csv, erlang
-                 | --cookie-file | file with the secret that nodes and command line share;
+                 | --cookie-file | file with the Erlang cookie;
                                  | default: .erlang.cookie in the home directory
                  | --tls-cacertfile, --tls-certfile, --tls-keyfile
-                                 | for nodes that speak TLS: trusted authorities, own
-                                 | certificate and its key; default: those of the node,
+                                 | for nodes that use TLS: CA certificates, client
+                                 | certificate and key; default: the files of the node,
                                  | when it runs on this machine
                  | --no-tls-hostname-check
-                                 | accept certificates for any host
+                                 | skip hostname verification
 `
 
 export function generalHelp(style: TextStyle, program: Program = 'ctl'): string {

@@ -3,7 +3,7 @@ import { alarmLine, listenerText, orNone } from './cluster-status-text.ts'
 import { type Facts, factList, factNumber, factsBelow, factText, isFacts } from './facts.ts'
 import { sections, type TextStyle } from './heading.ts'
 
-export const UNITS = { bytes: 1, mb: 1e6, gb: 1e9 } as const
+export const UNITS = { bytes: 1, mb: 1e6, mib: 2 ** 20, gb: 1e9, gib: 2 ** 30, tb: 1e12, tib: 2 ** 40 } as const
 export type Unit = keyof typeof UNITS
 
 export function statusText(facts: Facts, unit: Unit, style: TextStyle): string {

@@ -9,8 +9,8 @@ const PLUGINS = {
   isOptional: true,
   isVariadic: true,
 } as const
-const OFFLINE = { flags: '--offline', text: 'asks no node: what this release has' }
-const ONLINE = { flags: '--online', text: 'fails where the node does not answer' }
+const OFFLINE = { flags: '--offline', text: 'does not contact the node' }
+const ONLINE = { flags: '--online', text: 'fails if the node is unreachable' }
 const ALL = { flags: '-a, --all', text: 'all plugins' }
 const PLAIN = {
   section: 'Plugins',
@@ -28,12 +28,12 @@ export const PLUGIN_SPECS: readonly CommandSpec[] = [
     name: 'list',
     summary: 'Lists plugins and their state',
     usage: '[pattern] [--verbose] [--minimal] [--enabled] [--implicitly-enabled] [--silent]',
-    arguments: [{ name: 'pattern', text: 'only those whose names it matches', isOptional: true }],
+    arguments: [{ name: 'pattern', text: 'regular expression matched against plugin names', isOptional: true }],
     options: [
       { flags: '-v, --verbose', text: 'with descriptions' },
       { flags: '-m, --minimal', text: 'names only' },
-      { flags: '-E, --enabled', text: 'only those that somebody asks for by themselves' },
-      { flags: '-e, --implicitly-enabled', text: 'all that are enabled' },
+      { flags: '-E, --enabled', text: 'only explicitly enabled plugins' },
+      { flags: '-e, --implicitly-enabled', text: 'explicitly and implicitly enabled plugins' },
       OFFLINE,
       ONLINE,
     ],
@@ -42,7 +42,7 @@ export const PLUGIN_SPECS: readonly CommandSpec[] = [
   {
     ...PLAIN,
     name: 'enable',
-    summary: 'Says whether plugins are there: those that are built in are enabled',
+    summary: 'Enables plugins. Built-in plugins are always enabled; other plugins are refused',
     usage: '<plugin1> [ <plugin2>] | --all [--offline] [--online]',
     check: namesSome,
     options: [ALL, OFFLINE, ONLINE],
@@ -51,7 +51,7 @@ export const PLUGIN_SPECS: readonly CommandSpec[] = [
   {
     ...PLAIN,
     name: 'disable',
-    summary: 'Refuses for plugins that are built in',
+    summary: 'Disables plugins. Built-in plugins that are always enabled are refused',
     usage: '<plugin>|--all [--offline] [--online]',
     check: namesSome,
     options: [ALL, OFFLINE, ONLINE],
@@ -60,14 +60,14 @@ export const PLUGIN_SPECS: readonly CommandSpec[] = [
   {
     ...PLAIN,
     name: 'set',
-    summary: 'Says whether plugins are there; the others that are built in stay enabled',
+    summary: 'Like enable: built-in plugins that are not listed stay enabled',
     usage: '[<plugin1> [ <plugin2>]] [--offline] [--online]',
     banner: ({ node, arguments: names }) => [`Enabling plugins on node ${node}:`, ...names],
   },
   {
     ...PLAIN,
     name: 'is_enabled',
-    summary: 'Exits with a non-zero code if a plugin is not there',
+    summary: 'Exits with a non-zero code if a plugin is not enabled',
     usage: '<plugin1> [ <plugin2>] [--offline] [--online]',
     check: namesSome,
     banner: ({ node, arguments: names }) => [
@@ -79,7 +79,7 @@ export const PLUGIN_SPECS: readonly CommandSpec[] = [
   {
     ...PLAIN,
     name: 'directories',
-    summary: 'Says that there are none: nothing is loaded from outside',
+    summary: 'Reports that there are no plugin directories, because all plugins are built in',
     usage: '[--offline] [--online]',
     arguments: [],
     banner: ({ node }) => [`Listing plugin directories used by node ${node}`],

@@ -44,7 +44,7 @@ export async function runPlugins(
     case 'list':
       return said(listText(invocation, installed))
     case 'directories':
-      return said('There are none: plugins are built in, and nothing is loaded from outside')
+      return said('There are no plugin directories: all plugins are built in')
     case 'is_enabled':
       return isEnabled(invocation, unknown, known)
     case 'disable':

@@ -45,7 +45,7 @@ export async function showFailure(
       // The process has ended before its answer went out: what was asked for.
       if (spec.name === 'stop' || spec.name === 'shutdown') return 0
       output.writeError(
-        `Error:\nthe connection to node ${node} broke, and whether it has carried out the command is not known: ${failure.text}\n`,
+        `Error:\nthe connection to node ${node} was lost. Check whether the command was applied before retrying: ${failure.text}\n`,
       )
       return EXIT_SOFTWARE
     case 'unreachable':

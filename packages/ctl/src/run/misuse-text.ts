@@ -16,7 +16,7 @@ export function showMisuse(misuse: Misuse, { argv, output, program }: CtlRun): n
       const { command, nearest } = misuse
       const instead = insteadOf(command)
       if (instead !== undefined) {
-        output.writeError(`\nCommand '${command}' is one of RabbitMQ's that Warren does not have. ${instead}\n`)
+        output.writeError(`\nCommand '${command}' is a RabbitMQ command that Warren does not support. ${instead}\n`)
         return EXIT_USAGE
       }
       const rest = nearest === undefined ? generalHelp(output.style, program) : `Did you mean '${nearest}'? \n\n`

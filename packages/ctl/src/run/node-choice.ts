@@ -19,6 +19,6 @@ export async function withNode(invocation: Invocation, run: CtlRun): Promise<Inv
   if (names.length === 1) return { ...invocation, node: only, target: only }
   if (head !== '') return invocation
   const list = names.map((name) => `  ctl -n ${name} ${spec.name}\n`).join('')
-  run.output.writeError(`Error: ${names.length} nodes run on this machine. Say which one is meant:\n${list}`)
+  run.output.writeError(`Error: ${names.length} nodes are running on this machine. Select one with -n:\n${list}`)
   return EXIT_USAGE
 }

@@ -78,7 +78,7 @@ export function unknownCommand(command: string): Failure {
 }
 
 export function internalError(): Failure {
-  return refused('the node failed to carry out the command; its log says why', EXIT_SOFTWARE)
+  return refused('The command failed with an internal error. See the log of the node.', EXIT_SOFTWARE)
 }
 
 export function timedOut(operation: string, node: string, timeoutMs: number): Failure {
@@ -141,7 +141,7 @@ export function changeRefused(error: DomainError | Unavailable, inPermissions = 
     case 'diskFull':
       return refused(domainErrorText(error).text)
     case 'outcomeUnknown':
-      return refused('the change was handed in, but its outcome is not known; look before you repeat it')
+      return refused('The change was submitted but not confirmed. Check whether it was applied before retrying.')
     case 'unavailable':
       return refused(error.text)
     default:

@@ -58,7 +58,7 @@ export function statusFacts(snapshot: NodeSnapshot, totals: ClusterFacts): Json 
 
 /** `ctl` prints them beside the facts. */
 export function wayOutWarnings(wayOut: string | undefined): readonly string[] {
-  return wayOut === undefined ? [] : [`the cluster decides nothing: ${wayOut}`]
+  return wayOut === undefined ? [] : [`no metadata quorum: ${wayOut}`]
 }
 
 export function alarmFact(alarm: string, node: string): Json {

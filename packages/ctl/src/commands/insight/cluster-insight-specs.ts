@@ -7,7 +7,7 @@ export const CLUSTER_INSIGHT_SPECS: readonly CommandSpec[] = [
   {
     name: 'cluster',
     section: 'Cluster',
-    summary: 'Shows the members, who hears whom, and which may be stopped',
+    summary: 'Shows the cluster members, their connectivity, and whether each can be stopped safely',
     usage: '',
     arguments: [],
     options: [],
@@ -18,19 +18,23 @@ export const CLUSTER_INSIGHT_SPECS: readonly CommandSpec[] = [
   {
     name: 'route',
     section: 'Queues',
-    summary: 'Shows the way of a message before it is sent: nothing is published',
+    summary: 'Shows how a message would be routed, without publishing it',
     usage: '[--vhost <vhost>] <exchange> <routing key> [--header <name=value>] [--payload-bytes <bytes>]',
     arguments: [
-      { name: 'exchange', text: 'Name of the exchange; amq.default is the default one' },
-      { name: 'routing key', text: 'Its routing key' },
+      { name: 'exchange', text: 'Name of the exchange; amq.default is the default exchange' },
+      { name: 'routing key', text: 'Routing key of the message' },
     ],
     options: [
       { flags: '--header <name=value>', text: 'a header of the message' },
-      { flags: '--payload-bytes <bytes>', text: 'its size, for queues with a limit', isNumber: true },
+      {
+        flags: '--payload-bytes <bytes>',
+        text: 'payload size, for queues with a length limit in bytes',
+        isNumber: true,
+      },
     ],
     needs: 'app',
     banner: ({ vhost, arguments: [exchange, key] }) => [
-      `Following '${key}' from exchange '${exchange}' in vhost '${vhost}' ...`,
+      `Tracing routing key '${key}' from exchange '${exchange}' in vhost '${vhost}' ...`,
     ],
     result: { kind: 'facts', text: routeText },
   },
@@ -50,14 +54,16 @@ function clusterText(value: Json): string {
       ...[String(member['type']), member['running'] === true ? 'running' : 'down'],
       ...(member['maintenance'] === true ? ['in maintenance'] : []),
       `leads ${member['queues_led']} queues`,
-      `${member['mirrors_in_step']} of ${member['mirrors']} mirrors in step`,
+      `${member['mirrors_in_step']} of ${member['mirrors']} mirrors in sync`,
       ...(member['running'] === true ? [`hears ${view.join(', ') || 'nobody'}`] : []),
-      member['may_be_stopped'] === true ? 'may be stopped' : `${member['queues_stopping']} queues would stop with it`,
+      member['may_be_stopped'] === true
+        ? 'may be stopped'
+        : `${member['queues_stopping']} queues would become unavailable if it stopped`,
     ]
     return `${member['name']}: ${facts.join('; ')}\n`
   })
-  const majorities = `${running} of ${total} disc nodes run, ${majority} are needed`
-  return `${majorities}; ${value['metadata_leader'] ?? 'nobody'} leads the metadata\n${members.join('')}`
+  const majorities = `${running} of ${total} disc nodes are running, ${majority} are required`
+  return `${majorities}; metadata leader: ${value['metadata_leader'] ?? 'none'}\n${members.join('')}`
 }
 
 function routeText(value: Json): string {
@@ -66,5 +72,5 @@ function routeText(value: Json): string {
     return `${matched === true ? '+' : '-'} ${exchange === '' ? 'amq.default' : exchange}${to}: ${why}\n`
   })
   const queues = rowsOf(value, 'queues').map(({ name, outcome }) => `${name}: ${outcome}\n`)
-  return `${steps.join('')}${queues.length === 0 ? 'It reaches no queue.\n' : queues.join('')}`
+  return `${steps.join('')}${queues.length === 0 ? 'The message is unroutable.\n' : queues.join('')}`
 }

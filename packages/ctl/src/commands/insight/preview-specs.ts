@@ -6,34 +6,38 @@ import { named } from '../user-specs.ts'
 
 const PATTERN = { name: 'pattern', text: 'regular expression for names' } as const
 const POLICY_OPTIONS: readonly OptionSpec[] = [
-  { flags: '--priority <priority>', text: 'the highest one holds', isInteger: true },
+  { flags: '--priority <priority>', text: 'the matching policy with the highest priority applies', isInteger: true },
   { flags: '--apply-to <apply-to>', text: 'queues, exchanges or all' },
-  { flags: '--operator', text: 'as an operator policy' },
+  { flags: '--operator', text: 'previews an operator policy' },
 ]
 
 export const PREVIEW_SPECS: readonly CommandSpec[] = [
   list({
     name: 'policy_preview',
     section: 'Policies',
-    summary: 'Shows what set_policy would change, queue by queue; nothing is set',
+    summary: 'Shows the effect of set_policy on each queue and exchange, without setting the policy',
     usage:
       '[--vhost <vhost>] [--priority <priority>] [--apply-to <apply-to>] [--operator] <name> <pattern> <definition>',
-    banner: ({ vhost, arguments: [name] }) => [`Looking at what policy "${name}" would change in vhost "${vhost}" ...`],
+    banner: ({ vhost, arguments: [name] }) => [`Previewing policy "${name}" in vhost "${vhost}" ...`],
     preset: 'kind name before after effects',
-    arguments: [{ name: 'name', text: 'of the policy' }, PATTERN, { name: 'definition', text: 'in JSON' }],
+    arguments: [
+      { name: 'name', text: 'policy name' },
+      PATTERN,
+      { name: 'definition', text: 'policy definition, a JSON document' },
+    ],
     options: POLICY_OPTIONS,
   }),
   {
     name: 'permission_check',
     section: 'Access Control',
-    summary: 'Tells whether a user may configure, write or read an object, and which pattern says so',
+    summary: 'Checks whether a user has a permission on a queue or exchange, and shows the pattern that decides',
     usage: '[--vhost <vhost>] <username> <configure | write | read> <object> [--routing-key <key>]',
     arguments: [
-      { name: 'username', text: 'who is to do it' },
+      { name: 'username', text: 'name of the user' },
       { name: 'action', text: 'configure, write or read' },
       { name: 'object', text: 'a queue or an exchange' },
     ],
-    options: [{ flags: '--routing-key <key>', text: 'with which it is published or bound' }],
+    options: [{ flags: '--routing-key <key>', text: 'routing key, for topic permissions' }],
     needs: 'app',
     banner: ({ vhost, arguments: [user, action, object] }) => [
       `Checking whether user "${user}" may ${action} "${object}" in vhost "${vhost}" ...`,
@@ -44,34 +48,34 @@ export const PREVIEW_SPECS: readonly CommandSpec[] = [
   list({
     name: 'permission_preview',
     section: 'Access Control',
-    summary: 'Lists the queues and exchanges that a pattern of set_permissions matches now',
+    summary: 'Lists the existing queues and exchanges that a permission pattern matches',
     usage: '[--vhost <vhost>] <pattern>',
-    banner: ({ vhost, arguments: [pattern] }) => [`Listing what "${pattern}" matches in vhost "${vhost}" ...`],
+    banner: ({ vhost, arguments: [pattern] }) => [`Listing objects that match "${pattern}" in vhost "${vhost}" ...`],
     preset: 'kind name',
     arguments: [PATTERN],
   }),
   list({
     name: 'compare_definitions',
     section: 'Configuration and Environment',
-    summary: 'Shows what import_definitions would create, change, keep and refuse; nothing is imported',
+    summary: 'Lists the objects that import_definitions would create, change, keep or refuse, without importing',
     usage: '<file_path | "-">',
     banner: ({ arguments: [file] }) => [`Comparing the definitions of "${file}" ...`],
     preset: 'outcome section name before after reason',
-    arguments: [{ name: 'file_path', text: 'of the file; - is standard input' }],
+    arguments: [{ name: 'file_path', text: 'file to read; - is standard input' }],
   }),
   list({
     name: 'search',
     section: 'Monitoring, observability and health checks',
-    summary: 'Finds up to twenty objects of all kinds by a part of their names',
+    summary: 'Finds up to 20 objects of any kind by name',
     usage: '<text>',
     banner: ({ arguments: [text] }) => [`Searching for "${text}" ...`],
     preset: 'kind vhost name',
-    arguments: [{ name: 'text', text: 'a part of the name, in whatever case' }],
+    arguments: [{ name: 'text', text: 'part of a name, case-insensitive' }],
   }),
   list({
     name: 'list_applications',
     section: 'Monitoring, observability and health checks',
-    summary: 'Lists who is connected, by what clients call themselves, without the number of each instance',
+    summary: 'Lists connected applications, grouped by client-provided connection name',
     usage: '[<column> ...]',
     banner: () => ['Listing applications ...'],
     preset: 'name user vhosts connections channels blocked clients',
@@ -80,7 +84,7 @@ export const PREVIEW_SPECS: readonly CommandSpec[] = [
   list({
     name: 'list_limits',
     section: 'Monitoring, observability and health checks',
-    summary: 'Lists the limits of all vhosts and users with how much of each is used, the fullest first',
+    summary: 'Lists the limits of all virtual hosts and users with their usage, highest usage first',
     usage: '[<column> ...]',
     banner: () => ['Listing limits ...'],
     preset: 'kind name limit used max',
@@ -106,7 +110,7 @@ export const PREVIEW_SPECS: readonly CommandSpec[] = [
     ...list({
       name: 'publishers',
       section: 'Queues',
-      summary: 'Lists the channels whose last message had an address that leads to the queue',
+      summary: 'Lists the channels whose most recent message was routed to the queue',
       usage: '[--vhost <vhost>] <queue>',
       banner: ({ vhost, arguments: [queue] }) => [`Listing publishers of queue '${queue}' in vhost '${vhost}' ...`],
       preset: 'channel user exchange routing_key published',

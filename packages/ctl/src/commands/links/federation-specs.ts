@@ -22,7 +22,7 @@ export const FEDERATION_SPECS: readonly CommandSpec[] = [
     section: 'Operations',
     summary: 'Restarts a federation link',
     usage: '<id>',
-    arguments: [{ name: 'id', text: 'As federation_status shows it' }],
+    arguments: [{ name: 'id', text: 'Link id, as federation_status shows it' }],
     options: [],
     needs: 'app',
     banner: ({ node, arguments: [id] }) => [`Restarting federation link ${id} on node ${node}`],

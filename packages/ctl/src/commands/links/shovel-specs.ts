@@ -8,7 +8,7 @@ export const SHOVEL_SPECS: readonly CommandSpec[] = [
   list({
     name: 'shovel_status',
     section: 'Monitoring, observability and health checks',
-    summary: 'Displays the shovels of all nodes, and what keeps those that do not run',
+    summary: 'Displays the shovels of all nodes, with the termination reason of those that are not running',
     usage: '',
     banner: ({ node }) => [`Shovel status on node ${node}`],
     preset:

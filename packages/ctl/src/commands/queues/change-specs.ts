@@ -6,15 +6,17 @@ export const CHANGE_SPECS: readonly CommandSpec[] = [
   {
     name: 'change_queue',
     section: 'Queues',
-    summary:
-      'Changes the name, the type and the arguments of a queue, which keeps its messages, bindings and consumers',
+    summary: 'Changes the name, type or arguments of a queue, keeping its messages, bindings and consumers',
     usage: '[--vhost <vhost>] <queue> [--name <name>] [--type <type>] [--arguments <json>] [--forget]',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
     options: [
-      { flags: '--name <name>', text: 'what it is called from now on; the present name goes on to work' },
+      { flags: '--name <name>', text: 'new name; the old name keeps working as an alias' },
       { flags: '--type <type>', text: 'classic or quorum' },
-      { flags: '--arguments <json>', text: 'those that change, as {"x-max-priority":5}; null takes one away' },
-      { flags: '--forget', text: 'former names and arguments do not work any more' },
+      {
+        flags: '--arguments <json>',
+        text: 'arguments to change, such as {"x-max-priority":5}; null removes an argument',
+      },
+      { flags: '--forget', text: 'stops accepting the former names and arguments of the queue' },
     ],
     needs: 'app',
     banner: ({ vhost, arguments: [queue] }) => [`Changing queue '${queue}' in vhost '${vhost}' ...`],
@@ -24,10 +26,10 @@ export const CHANGE_SPECS: readonly CommandSpec[] = [
   {
     name: 'spread_queue',
     section: 'Queues',
-    summary: 'Lets any number of consumers share the backlog of a queue, in order by key',
+    summary: 'Splits a queue into message groups, so that many consumers can share it while order is kept per key',
     usage: '[--vhost <vhost>] <queue> --by <key>',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
-    options: [{ flags: '--by <key>', text: 'what stays in order: header:<name>, or routing-key' }],
+    options: [{ flags: '--by <key>', text: 'group key: header:<name> or routing-key' }],
     needs: 'app',
     banner: ({ vhost, arguments: [queue] }) => [`Spreading queue '${queue}' in vhost '${vhost}' ...`],
     check: named('queue name'),

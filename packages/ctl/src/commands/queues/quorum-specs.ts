@@ -26,9 +26,9 @@ export const QUORUM_SPECS: readonly CommandSpec[] = [
     ...PLAIN,
     name: 'peek',
     summary:
-      'Shows a message of a quorum queue, which stays in it as it is; list_messages shows more, and of any queue',
+      'Shows a message of a quorum queue without consuming it. See also list_messages, which works for any queue',
     usage: '[--vhost <vhost>] <queue> <position> [--timeout <timeout>]',
-    arguments: [QUEUE, { name: 'position', text: 'in the queue, from 1' }],
+    arguments: [QUEUE, { name: 'position', text: 'position in the queue, starting at 1' }],
     banner: ({ node, arguments: [queue, position] }) => [
       `Peeking at quorum queue ${queue} at position ${position} on node ${node} ...`,
     ],
@@ -41,7 +41,7 @@ export const QUORUM_SPECS: readonly CommandSpec[] = [
   {
     ...PLAIN,
     name: 'reclaim_quorum_memory',
-    summary: 'Does nothing to a quorum queue: what has been consumed takes no memory',
+    summary: 'Has no effect: Warren frees the memory of consumed messages automatically',
     usage: '[--vhost <vhost>] <queue>',
     arguments: [QUEUE],
     banner: ({ arguments: [queue] }) => [`Will flush Raft WAL of quorum queue ${queue} ...`],

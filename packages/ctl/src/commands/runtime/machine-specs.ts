@@ -26,7 +26,7 @@ function machine({ name, summary, banner }: Words): CommandSpec {
 export const MACHINE_SPECS: readonly CommandSpec[] = [
   machine({
     name: 'os_env',
-    summary: 'Lists the variables of the environment that the configuration of the node knows, without secrets',
+    summary: 'Lists the environment variables that configure the node, without secrets',
     banner: ({ node }) => `Listing RabbitMQ-specific environment variables defined on node ${node}...`,
   }),
   machine({
@@ -36,38 +36,40 @@ export const MACHINE_SPECS: readonly CommandSpec[] = [
   }),
   machine({
     name: 'tls_versions',
-    summary: 'Lists the versions of TLS that the node speaks',
+    summary: 'Lists the TLS versions that the node supports',
     banner: () => 'Listing all TLS versions supported by the runtime...',
   }),
   {
     ...machine({
       name: 'cipher_suites',
-      summary: 'Lists the cipher suites that the node knows',
+      summary: 'Lists the cipher suites that the node supports',
       banner: () => 'Listing available cipher suites in OpenSSL format',
     }),
     usage: '[--format <openssl>] [--all]',
     options: [
-      { flags: '--format <format>', text: 'openssl; RabbitMQ knows notations of Erlang as well' },
-      { flags: '--all', text: 'taken as given: all are listed' },
+      { flags: '--format <format>', text: 'only openssl is supported' },
+      { flags: '--all', text: 'has no effect: all suites are always listed' },
     ],
     check: ({ options: { format = 'openssl' } }) =>
-      format === 'openssl' ? undefined : badArgument(`format ${format} is not known. The only one is openssl`),
+      format === 'openssl'
+        ? undefined
+        : badArgument(`format ${format} is not supported. The only supported format is openssl`),
   },
   machine({
     name: 'list_network_interfaces',
-    summary: 'Lists the network interfaces of the machine of the node',
+    summary: 'Lists the network interfaces of the host of the node',
     banner: ({ node }) => `Asking node ${node} to report its network interfaces ...`,
   }),
   {
     ...machine({
       name: 'resolve_hostname',
-      summary: 'Resolves a name as the node does',
+      summary: 'Resolves a hostname on the node',
       banner: ({ node, arguments: [name], options }) =>
         `Asking node ${node} to resolve hostname ${name} to ${options['address-family'] ?? 'IPv4'} addresses...`,
     }),
     usage: '<hostname> [--address-family <ipv4 | ipv6>]',
     arguments: [{ name: 'hostname', text: 'the name' }],
-    options: [{ flags: '--address-family <family>', text: 'ipv4, which is the default, or ipv6' }],
+    options: [{ flags: '--address-family <family>', text: 'ipv4 (default) or ipv6' }],
     check: ({ options: { 'address-family': family = 'ipv4' } }) =>
       /^ipv[46]$/i.test(String(family))
         ? undefined
@@ -76,18 +78,18 @@ export const MACHINE_SPECS: readonly CommandSpec[] = [
   {
     ...machine({
       name: 'list_node_auth_attempt_stats',
-      summary: 'Lists how often somebody has logged in on the node, or tried to',
+      summary: 'Lists the number of successful and failed authentication attempts on the node',
       banner: ({ node }) => `Listing authentication\n attempts for node "${node}" ...`,
     }),
     needs: 'app',
     usage: '[--by-source]',
-    options: [{ flags: '--by-source', text: 'by address and user, which is not kept' }],
+    options: [{ flags: '--by-source', text: 'lists nothing: attempts are not tracked by source' }],
     result: { kind: 'facts', text: (value, { invocation }) => (isFacts(value) ? loginsText(value, invocation) : '') },
   },
   {
     ...machine({
       name: 'reset_node_auth_attempt_metrics',
-      summary: 'Has them counted anew',
+      summary: 'Resets the authentication attempt counters of the node',
       banner: ({ node }) => `Reset auth attempt metrics on node ${node} ...`,
     }),
     needs: 'app',

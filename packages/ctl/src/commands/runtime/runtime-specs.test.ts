@@ -77,7 +77,7 @@ test.each([
   [
     'memory_breakdown --unit xx',
     64,
-    `Error (argument validation): "unit 'xx' is not supported. Please use one of: bytes, mb, gb"`,
+    `Error (argument validation): "unit 'xx' is not supported. Please use one of: bytes, mb, mib, gb, gib, tb, tib"`,
   ],
   [
     'check_certificate_expiration --within 4 --unit foo',

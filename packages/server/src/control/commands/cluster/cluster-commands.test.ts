@@ -69,7 +69,7 @@ test('a member that is down is known but not running, and nobody asks it', async
 test('where the cluster decides nothing, status and cluster_status say what helps', async () => {
   node.running.wayOut = 'start rabbit@b'
   for (const command of ['status', 'cluster_status']) {
-    const warnings = ['the cluster decides nothing: start rabbit@b']
+    const warnings = ['no metadata quorum: start rabbit@b']
     expect((await run(node, command)).reply).toMatchObject({ value: { warnings } })
   }
 })
@@ -129,8 +129,8 @@ test.each<[QueueError, string, string]>([
   ],
   [
     { kind: 'timeout' },
-    'the node of the queue did not answer in time; look before you repeat the command',
-    'the node of the queue did not answer in time; look before you repeat the command',
+    'The queue leader did not respond in time. Check whether the command was applied before retrying.',
+    'The queue leader did not respond in time. Check whether the command was applied before retrying.',
   ],
   [{ kind: 'unavailable', text: 'no majority' }, 'no majority', 'no majority'],
 ])('the queue refuses: %j', async (error, deleteText, purgeText) => {

@@ -16,7 +16,7 @@ async function rotateCookie({ node, app, request, log }: AppContext): Promise<Co
   const away = members.filter(({ running }) => !running).map(({ name }) => name)
   if (away.length > 0) {
     return refused(
-      `${away.join(', ')} would not hear of the new cookie. Start it, or take it out with forget_cluster_node`,
+      `${away.join(', ')} would not receive the new cookie. Start it, or remove it with forget_cluster_node`,
     )
   }
   const sealed = node.cookie.invent()
@@ -37,9 +37,9 @@ async function rotateCookie({ node, app, request, log }: AppContext): Promise<Co
   }
   const left = (await tell('use')) ?? (await tell('settle'))
   if (left !== undefined) {
-    return refused(`Both cookies are taken until this is done again: ${left}`)
+    return refused(`Both cookies are accepted until the rotation is repeated: ${left}`)
   }
-  log.info('the cluster has another cookie', { nodes: members.length })
+  log.info('Erlang cookie rotated', { nodes: members.length })
   return DONE
 }
 

@@ -41,7 +41,8 @@ export const LIFECYCLE_COMMANDS: ControlCommandTable = {
 
 /** A start that finds the others takes a few seconds. */
 const WAIT_TOLD_MS = 10_000
-const WAY_OUT = "'stop_app' ends the wait; if the missing nodes are gone for good, 'force_boot' goes on without them."
+const WAY_OUT =
+  "'stop_app' cancels the wait; if the missing nodes are permanently lost, 'force_boot' starts without them."
 
 const RESET_ADVICE = "run 'stop_app', 'reset', 'join_cluster' and 'start_app'."
 
@@ -189,7 +190,7 @@ function startRefused(refusal: StartRefusal, self: string): Failure {
     case 'bootFailed':
       return refused(`BOOT FAILED\n${refusal.text}`)
     case 'stopped':
-      return refused('BOOT FAILED\nthe start was stopped')
+      return refused('BOOT FAILED\nthe start was cancelled')
     case 'nameTaken':
       return inconsistent(refusal.thinks, refusal.clusteredWith, refusal.clusteredWith)
     default:
@@ -223,7 +224,7 @@ function changeTypeRefused(refusal: ChangeRoleRefusal): Failure {
       )
     case 'notTakenBack':
       return refused(
-        `the node has left its cluster, but could not join it again (${refusal.reason}): it is a blank standalone node now. Use join_cluster.`,
+        `the node has left its cluster, but could not rejoin it (${refusal.reason}): it is now an empty standalone node. Use join_cluster.`,
       )
     case 'unavailable':
       return refused(refusal.text)

@@ -170,7 +170,7 @@ test.each<[ChangeRoleRefusal, string]>([
   ],
   [
     { kind: 'notTakenBack', reason: 'unavailable' },
-    'the node has left its cluster, but could not join it again (unavailable): it is a blank standalone node now. Use join_cluster.',
+    'the node has left its cluster, but could not rejoin it (unavailable): it is now an empty standalone node. Use join_cluster.',
   ],
 ])('change_cluster_node_type refuses: %j', async (error, text) => {
   node.appState = 'stopped'

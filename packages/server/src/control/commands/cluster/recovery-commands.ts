@@ -53,7 +53,7 @@ async function updateClusterNodes({ node, request }: CommandContext): Promise<Co
 
 async function forceBoot({ node, log, request }: CommandContext): Promise<ControlReply> {
   exactArguments(request, 0)
-  log.warn('force_boot asked for by ctl')
+  log.warn('force_boot requested by ctl')
   const outcome = await node.forceBoot()
   return outcome.ok ? DONE : forceRefused(outcome.error)
 }
@@ -67,7 +67,7 @@ export async function forgetFromOffline({ node, log, request }: CommandContext, 
       'You are trying to remove a node from an offline node. That is dangerous, but can be done with the --offline flag. Please consult the manual for rabbitmqctl for more information.',
     )
   }
-  log.warn('forget_cluster_node --offline asked for by ctl', { forget: name })
+  log.warn('forget_cluster_node --offline requested by ctl', { forget: name })
   const outcome = await node.forceBoot(name)
   return outcome.ok ? DONE : forceRefused(outcome.error)
 }
@@ -83,7 +83,7 @@ function forceRefused(refusal: ForceRefusal): Failure {
   switch (refusal.kind) {
     case 'noMetadata':
       return refused(
-        'this node has no metadata that it could go on with; run force_boot on a disc node that has run in the cluster',
+        'this node has no cluster metadata to start from; run force_boot on a disc node that has run in the cluster',
       )
     case 'notMember':
       return notClusterNode()

@@ -41,7 +41,7 @@ test("the health check of Docker's image passes unless there is an alarm", async
 test('for any other expression there is advice', async () => {
   expect(await evaluated('application:set_env(rabbit, consumer_timeout, 36000000).')).toEqual([
     65,
-    'Error:\nErlang is not evaluated here. The key consumer-timeout of a policy holds at once: see set_policy.',
+    'Error:\nWarren does not evaluate Erlang. The policy key consumer-timeout takes effect immediately: see set_policy.',
   ])
   expect(await evaluated('constructor')).toEqual([65, expect.stringContaining("See 'ctl help'")])
 })

@@ -52,10 +52,10 @@ const HEALTH_CHECK =
 const INSTEAD: readonly (readonly [RegExp, string])[] = [
   [/^rabbit_amqqueue:delete/, 'delete_queue deletes a queue.'],
   [/^rabbit_amqqueue:info|^rabbit_amqqueue:list/, 'list_queues shows queues.'],
-  [/^rabbit_amqqueue:declare/, "'rabbitmqadmin declare queue' declares a queue, as any client does."],
-  [/^rabbit_exchange:/, "'rabbitmqadmin declare exchange' and 'delete exchange' do that, as any client does."],
-  [/^rabbit_binding:/, "'rabbitmqadmin declare binding' does that, as any client does."],
-  [/set_env\(rabbit,consumer_timeout/, 'The key consumer-timeout of a policy holds at once: see set_policy.'],
+  [/^rabbit_amqqueue:declare/, "'rabbitmqadmin declare queue' declares a queue."],
+  [/^rabbit_exchange:/, "'rabbitmqadmin declare exchange' and 'delete exchange' do that."],
+  [/^rabbit_binding:/, "'rabbitmqadmin declare binding' does that."],
+  [/set_env\(rabbit,consumer_timeout/, 'The policy key consumer-timeout takes effect immediately: see set_policy.'],
   [/set_env\(rabbit,vm_memory_high_watermark/, 'set_vm_memory_high_watermark does that.'],
   [/set_env\(rabbit,disk_free_limit/, 'set_disk_free_limit does that.'],
   [/set_env/, 'The configuration file sets it for the next start.'],
@@ -76,7 +76,7 @@ async function evaluate(context: AppContext): Promise<ControlReply> {
   if (answer !== undefined) return done({ term: answer })
   const instead = INSTEAD.find(([pattern]) => pattern.test(expression))?.[1]
   return refused(
-    `Erlang is not evaluated here. ${instead ?? "See 'ctl help' for the command that does it."}`,
+    `Warren does not evaluate Erlang. ${instead ?? "See 'ctl help' for the command that does it."}`,
     EXIT_BAD_DATA,
   )
 }

@@ -43,7 +43,7 @@ async function drain(context: AppContext): Promise<ControlReply> {
   const left = mirrorCriticalQueues(context).length
   log.warn('node is under maintenance: its listeners are closed', { connections, queuesWithoutMirror: left })
   if (left === 0) return DONE
-  const warning = `${left} of the mirrored queues have no synchronised mirror yet, and are led here until they have (see await_online_synchronized_mirror)`
+  const warning = `${left} of the mirrored queues have no synchronised mirror yet; their leaders stay on this node until they do (see await_online_synchronized_mirror)`
   return done({ warnings: [warning] })
 }
 
@@ -54,7 +54,7 @@ async function revive(context: AppContext): Promise<ControlReply> {
   if (refusal !== undefined) return refusal
   const opened = await context.app.openToClients()
   if (!opened.ok) return refused(opened.error.text)
-  context.log.info('node is under maintenance no longer')
+  context.log.info('node left maintenance mode')
   return DONE
 }
 

@@ -40,7 +40,7 @@ async function setMemoryWatermark({ node, request, log }: AppContext): Promise<C
 async function setDiskFreeLimit({ node, request, log }: AppContext): Promise<ControlReply> {
   const amount = amountOf(request.arguments, 'mem_relative', Number.MAX_SAFE_INTEGER)
   node.settings.setDiskFreeLimit(amount)
-  log.info('limit of free disk space changed', { ...amount })
+  log.info('disk free limit changed', { ...amount })
   return DONE
 }
 
@@ -79,7 +79,7 @@ async function forceCollection({ node, request }: AppContext): Promise<ControlRe
 async function suspendListeners({ app, request, log }: AppContext): Promise<ControlReply> {
   exactArguments(request, 0)
   app.suspendListeners()
-  log.warn('listeners are suspended: nobody new is let in')
+  log.warn('listeners suspended: new client connections are refused')
   return DONE
 }
 
@@ -87,6 +87,6 @@ async function resumeListeners({ app, request, log }: AppContext): Promise<Contr
   exactArguments(request, 0)
   const resumed = await app.resumeListeners()
   if (!resumed.ok) return refused(resumed.error.text)
-  log.info('listeners are suspended no longer')
+  log.info('listeners resumed')
   return DONE
 }

@@ -28,7 +28,7 @@ export async function spread(context: AppContext): Promise<ControlReply> {
   const { app, request } = context
   exactArguments(request, 1)
   const by = parseSpreadBy(textOption(request, 'by') ?? '')
-  if (by === undefined) return badArgument('--by has to be header:NAME or routing-key')
+  if (by === undefined) return badArgument('--by must be header:NAME or routing-key')
   const record = await findQueue(context)
   if (record === undefined) return queueRefusal('Queue not found')
   const outcome = await spreadQueue(app, record, by)
@@ -47,7 +47,7 @@ function wishesOf(request: ControlRequest): QueueWishes {
   const [name, type, json] = ['name', 'type', 'arguments'].map((option) => textOption(request, option))
   const forgets = flagOption(request, 'forget')
   if (name === undefined && type === undefined && json === undefined && !forgets)
-    throw new CommandRefusal(badArgument('one of --name, --type, --arguments and --forget has to be given'))
+    throw new CommandRefusal(badArgument('specify at least one of --name, --type, --arguments and --forget'))
   return {
     ...(name === undefined ? {} : { name }),
     ...(type === undefined ? {} : { type }),
@@ -63,7 +63,7 @@ function argumentsIn(json: string): { readonly [name: string]: unknown } {
   } catch {
     // Answered like any other text that is no object.
   }
-  throw new CommandRefusal(badArgument('the arguments have to be a JSON object, as {"x-max-length":1000}'))
+  throw new CommandRefusal(badArgument('--arguments must be a JSON object, such as {"x-max-length":1000}'))
 }
 
 function textOf(error: SpreadRefusal): string {

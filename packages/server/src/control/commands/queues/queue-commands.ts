@@ -34,7 +34,8 @@ async function deleteQueue(context: AppContext): Promise<ControlReply> {
   exactArguments(request, 1)
   const record = await findQueue(context)
   if (record === undefined) return queueRefusal('Queue not found')
-  if (isDelayQueue(record.name)) return queueRefusal('What it holds is yet to be sent. It goes with its exchange')
+  if (isDelayQueue(record.name))
+    return queueRefusal('This queue holds the scheduled messages of an exchange, and is deleted with that exchange')
   const options = { ifUnused: flagOption(request, 'if-unused'), ifEmpty: flagOption(request, 'if-empty') }
   const outcome = await app.deleteQueue(record, options)
   return outcome.ok ? done({ ready_messages: outcome.value }) : queueRefusal(describe(outcome.error, record, context))
@@ -94,7 +95,7 @@ function describe(error: QueueError, record: QueueRecord, { app }: AppContext): 
       return `home node '${home}' of queue '${record.name}' in vhost '${record.vhost}' is down or inaccessible`
     }
     case 'timeout':
-      return 'the node of the queue did not answer in time; look before you repeat the command'
+      return 'The queue leader did not respond in time. Check whether the command was applied before retrying.'
     case 'unavailable':
       return error.text
     default:
