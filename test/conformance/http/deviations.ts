@@ -13,6 +13,7 @@ export const DEVIATIONS: readonly Deviation[] = [
     why: 'numbers of the Erlang machine, its database and its files have no counterpart',
     at: /\.(?:reductions|garbage_collection|gc_\w+|context_switches|io_\w+|mnesia_\w+|msg_store_\w+|queue_index_\w+|ra_open_file_metrics|metrics_gc_queue_length|disk_reads)(?:_details)?$/,
   },
+  { why: 'a JSON syntax error also names its line and column', at: /^body\.detail$/ },
   { why: 'a queue is one piece in memory', at: /\.backing_queue_status\.\w+$/ },
   { why: 'memory has other parts', request: /\/memory/, at: /^body\.memory\.\w+$/ },
   {
