@@ -39,6 +39,8 @@ export interface LocalNodeOptions {
   readonly isPublic?: boolean
   /** The node speaks TLS with these files, and so do those who command it here. */
   readonly tls?: TlsFiles
+  /** Entry points of another version of Warren; this checkout's when absent. */
+  readonly programs?: { readonly server: string; readonly ctl: string } | undefined
 }
 
 export interface CtlOutcome {
@@ -89,7 +91,7 @@ export class LocalNode {
       ...[
         '--import',
         pathToFileURL(END_WITH_STARTER).href,
-        MAIN,
+        this.options.programs?.server ?? MAIN,
         '--name',
         name,
         '--data-dir',
@@ -145,7 +147,7 @@ export class LocalNode {
   ctl(...args: readonly string[]): Promise<CtlOutcome> {
     const { cookieFile, clusterPort, name } = this.options
     const node = ['-n', `${name}:${clusterPort}`, '--cookie-file', cookieFile, ...this.#tlsFlags('--tls')]
-    const [program, rest] = this.#commandLine([CTL, ...node, ...args])
+    const [program, rest] = this.#commandLine([this.options.programs?.ctl ?? CTL, ...node, ...args])
     const child = spawn(program, rest, { env: this.#environment })
     let stdout = ''
     let stderr = ''

@@ -1,0 +1,175 @@
+// Upgrades a cluster of the released version to this checkout, node by node, with the commands of the manual.
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type ConfirmChannel, connect } from 'amqplib'
+import { expect, onTestFinished, test } from 'vitest'
+import { LocalNode, localNodes, nodeNumber } from '../../scripts/local-node.ts'
+import { withChannel } from '../conformance/links/two-brokers.ts'
+import { until } from '../support/process-cluster.ts'
+import { extractRelease, hasReleasedCommit, RELEASED_COMMIT } from '../support/stored-data/released-version.ts'
+
+const ROOT = resolve(import.meta.dirname, '../..')
+const TYPES = { mirrored: {}, quorum: { 'x-queue-type': 'quorum' } }
+/** One queue of each type is declared through each node, so that every node leads both. */
+const QUEUES = Object.keys(TYPES).flatMap((type) => [1, 2, 3].map((number) => `${type}.${number}`))
+/** Nobody consumes these until the end: their messages are written by both versions and survive every restart. */
+const BACKLOGS = Object.keys(TYPES).map((type) => `${type}.backlog`)
+/** Pause between two rounds of publishes, which bounds the load. */
+const PACE_MS = 20
+const WAIT_MS = 90_000
+const TEST_MS = 900_000
+
+/** The shell block of the manual that upgrades one node. */
+function upgradeCommands(): readonly string[] {
+  const docs = join(ROOT, 'packages/docs')
+  const pages = readdirSync(docs).filter((name) => name.endsWith('.md'))
+  const blocks = pages.flatMap((name) => readFileSync(join(docs, name), 'utf8').split('```'))
+  const found = blocks.find((block) => block.startsWith('sh') && block.includes('ctl drain\nsystemctl stop'))
+  if (found === undefined) throw new Error('the manual has no commands for a rolling upgrade')
+  return found.split('\n')
+}
+
+/** Publishes with confirms to every queue and consumes, through one node at a time. */
+class Load {
+  readonly confirmed = new Map<string, string[]>([...QUEUES, ...BACKLOGS].map((queue) => [queue, []]))
+  readonly received = new Set<string>()
+  readonly failures: string[] = []
+  #serial = 0
+
+  /** Keeps the load running through `node` for as long as `work` takes. */
+  async during(node: LocalNode, work: () => Promise<void>): Promise<void> {
+    const connection = await connect(node.uri)
+    connection.on('error', (error: Error) => this.failures.push(error.message))
+    const channel = await connection.createConfirmChannel()
+    channel.on('error', (error: Error) => this.failures.push(error.message))
+    for (const queue of QUEUES) await this.#consume(channel, queue)
+    let isOver = false
+    const publishing = (async () => {
+      for (; !isOver && this.failures.length === 0; await sleep(PACE_MS))
+        await Promise.all([...this.confirmed.keys()].map((queue) => this.#publish(channel, queue)))
+    })()
+    try {
+      await work()
+    } finally {
+      isOver = true
+      await publishing
+    }
+    expect(this.failures).toEqual([])
+    const isConsumed = (): boolean =>
+      QUEUES.every((queue) => this.confirmed.get(queue)?.every((id) => this.received.has(id)))
+    await until('every confirmed message is delivered', isConsumed, WAIT_MS)
+    await connection.close()
+  }
+
+  /** Resolves once every queue has confirmed more messages. */
+  async progress(): Promise<void> {
+    const target = this.#serial + 10 * this.confirmed.size
+    await until('publishes are confirmed', () => this.#serial > target || this.failures.length > 0, WAIT_MS)
+  }
+
+  async #consume(channel: ConfirmChannel, queue: string): Promise<void> {
+    await channel.consume(queue, (message) => {
+      if (message === null) this.failures.push(`the consumer of ${queue} was cancelled`)
+      else {
+        this.received.add(message.content.toString())
+        channel.ack(message)
+      }
+    })
+  }
+
+  #publish(channel: ConfirmChannel, queue: string): Promise<void> {
+    this.#serial += 1
+    const id = String(this.#serial)
+    return new Promise((done) => {
+      channel.sendToQueue(queue, Buffer.from(id), { persistent: true, messageId: id }, (error) => {
+        if (error) this.failures.push(`message ${id} to ${queue} was nacked`)
+        else this.confirmed.get(queue)?.push(id)
+        done()
+      })
+    })
+  }
+}
+
+/** Changes metadata and dead-letters a message between two nodes, which may run different versions. */
+async function deadLetter(name: string, first: LocalNode, second: LocalNode): Promise<void> {
+  await withChannel({ url: first.uri }, (channel) => channel.assertQueue(`${name}.dead`, { arguments: TYPES.quorum }))
+  await withChannel({ url: second.uri }, async (channel) => {
+    await channel.assertQueue(name, { messageTtl: 0, deadLetterExchange: '', deadLetterRoutingKey: `${name}.dead` })
+    channel.sendToQueue(name, Buffer.from(name), { persistent: true })
+    await channel.waitForConfirms()
+    await until(
+      `${name} is dead-lettered`,
+      async () => (await channel.checkQueue(`${name}.dead`)).messageCount === 1,
+      WAIT_MS,
+    )
+  })
+}
+
+test('the Kubernetes manifest waits for the same queues as the manual before it drains a node', () => {
+  const steps = (text: string): readonly string[] =>
+    text.match(/await_online_(?:quorum|synchronized)\w+|\bdrain$/gm) ?? []
+  const expected = ['await_online_quorum_plus_one', 'await_online_synchronized_mirror', 'drain']
+  expect(steps(upgradeCommands().join('\n'))).toEqual(expected)
+  expect(steps(readFileSync(join(ROOT, 'deploy/kubernetes/warren.yaml'), 'utf8'))).toEqual(expected)
+})
+
+test('a rolling upgrade from the released version nacks and loses nothing', { timeout: TEST_MS }, async (context) => {
+  context.skip(
+    !hasReleasedCommit(),
+    `this clone lacks the released commit ${RELEASED_COMMIT}: run git fetch --unshallow`,
+  )
+  const folder = mkdtempSync(join(tmpdir(), 'warren-upgrade-'))
+  writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
+  const programs = extractRelease(folder)
+  const nodes = (await localNodes(3, folder)).map(({ options }) => new LocalNode({ ...options, programs }))
+  const node = (number: number): LocalNode => nodeNumber(nodes, ((number - 1) % 3) + 1)
+  onTestFinished(async () => {
+    await Promise.all(nodes.map((each) => each.kill()))
+    rmSync(folder, { recursive: true, force: true })
+  })
+  for (const each of nodes) each.start()
+  await Promise.all(nodes.map((each) => each.ready(WAIT_MS)))
+  for (const each of nodes.slice(1)) await each.join(node(1))
+  await node(1).mustCtl('set_policy', 'ha', '^mirrored', '{"ha-mode":"all","ha-sync-mode":"automatic"}')
+  for (const number of [1, 2, 3])
+    await withChannel({ url: node(number).uri }, async (channel) => {
+      for (const [type, settings] of Object.entries(TYPES))
+        for (const name of [number, 'backlog']) await channel.assertQueue(`${type}.${name}`, { arguments: settings })
+    })
+
+  const load = new Load()
+  for (const number of [1, 2, 3])
+    await load.during(node(number + 1), async () => {
+      await load.progress()
+      for (const line of upgradeCommands()) {
+        const { options } = node(number)
+        if (line.startsWith('ctl '))
+          await node(number).mustCtl(...line.replace('/var/lib/warren', options.folder).split(' ').slice(1))
+        else if (line.startsWith('systemctl stop')) expect(await node(number).stop()).toBe(0)
+        else if (line.startsWith('systemctl start')) {
+          await load.progress()
+          nodes[number - 1] = new LocalNode({ ...options, programs: undefined })
+          node(number).start()
+        }
+      }
+      await deadLetter(`forward.${number}`, node(number), node(number + 1))
+      await deadLetter(`backward.${number}`, node(number + 1), node(number))
+    })
+  await load.during(node(1), async () => {
+    await node(1).mustCtl('enable_feature_flag', 'all')
+    await load.progress()
+  })
+
+  expect(await node(2).mustCtl('list_feature_flags')).not.toContain('disabled')
+  await withChannel({ url: node(3).uri }, async (channel) => {
+    for (const queue of BACKLOGS) {
+      const { messageCount } = await channel.checkQueue(queue)
+      const stored: string[] = []
+      await channel.consume(queue, (message) => stored.push(String(message?.content)), { noAck: true })
+      await until(`${queue} is read`, () => stored.length === messageCount, WAIT_MS)
+      expect(stored).toEqual(load.confirmed.get(queue))
+    }
+  })
+})
