@@ -210,24 +210,24 @@ describe.runIf(hasBrowser)('in a browser', () => {
     expect(visited.complaints).toEqual([])
   })
 
-  test('definitions are compared before they are taken in', async () => {
+  test('definitions are compared before they are imported', async () => {
     const { page } = visited
     const queue = { name: 'imported', vhost: '/', durable: true, auto_delete: false, arguments: {} }
     const wrong = { ...queue, name: 'wrong', arguments: { 'x-max-priority': 'x' } }
     const content = Buffer.from(JSON.stringify({ queues: [queue, wrong] }))
     await page.goto(`${base}#/definitions`)
     await page.getByLabel('File').setInputFiles({ name: 'some.json', mimeType: 'application/json', buffer: content })
-    const comparison = page.getByRole('region', { name: 'What it would do' })
+    const comparison = page.getByRole('region', { name: 'Import preview' })
     await comparison.getByText('will be refused').waitFor()
     await comparison.getByText('will be created').click()
     await comparison.getByText('imported').waitFor()
     expect(await console.api('GET', 'queues?name=imported&page=1')).toMatchObject({ filtered_count: 0 })
-    const right = Buffer.from(JSON.stringify({ queues: [queue] }))
+    const right = Buffer.from(`\uFEFF${JSON.stringify({ queues: [queue] })}`, 'utf16le')
     await page.getByLabel('File').setInputFiles({ name: 'right.json', mimeType: 'application/json', buffer: right })
     await comparison.getByText('will be refused').waitFor({ state: 'detached' })
-    await page.getByRole('button', { name: 'Take in …' }).click()
-    await page.getByRole('dialog').getByRole('button', { name: 'Take in' }).click()
-    await page.getByText('All of it has been taken in.').waitFor()
+    await page.getByRole('button', { name: 'Import …' }).click()
+    await page.getByRole('dialog').getByRole('button', { name: 'Import' }).click()
+    await page.getByText('The definitions have been imported.').waitFor()
     expect(await console.api('GET', 'queues/%2F/imported')).toMatchObject({ durable: true })
     await console.api('DELETE', 'queues/%2F/imported')
     await page.getByLabel('With the hashes of passwords').uncheck()

@@ -92,7 +92,7 @@ test('a permission is checked, and the line named that decides', async () => {
 test('definitions are compared before they are imported', async () => {
   const document = {
     vhosts: [{ name: '/' }, { name: 'new' }],
-    users: [{ name: 'anna', password_hash: 'x', tags: 'management' }],
+    users: [{ name: 'anna', password: 'another', tags: 'management' }],
     permissions: [{ user: 'anna', vhost: 'new', configure: '', write: '', read: '' }],
     policies: [{ vhost: '/', name: 'old', pattern: 'us$', 'apply-to': 'queues', definition: { expires: 60_000 } }],
     queues: [

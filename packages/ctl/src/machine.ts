@@ -1,5 +1,5 @@
 /** What a run of `ctl` finds around it on this machine: files, processes, and the nodes that it may ask. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -29,6 +29,8 @@ export function thisMachine(writeText: (text: string) => void): Machine {
     processes: { readFile: readIfThere, isAlive, sleep: (delayMs) => sleep(delayMs) },
     definitionFiles: {
       read: (file) => readIfThere(file === '-' ? STANDARD_INPUT : file),
+      readBytes: (file) => bytesIfThere(file === '-' ? STANDARD_INPUT : file),
+      filesIn,
       hasFolder: (folder) => existsSync(folder),
       write: (file, text) => writeDefinitions(file, text, writeText),
     },
@@ -62,9 +64,25 @@ function writeDefinitions(file: string, text: string, writeText: (text: string) 
   }
 }
 
-function readIfThere(file: string | number): string | undefined {
+function filesIn(folder: string): readonly string[] | undefined {
   try {
-    return readFileSync(file, 'utf8')
+    const files = readdirSync(folder)
+      .filter((name) => !name.startsWith('.'))
+      .sort()
+      .map((name) => join(folder, name))
+    return files.filter((file) => statSync(file, { throwIfNoEntry: false })?.isDirectory() !== true)
+  } catch {
+    return undefined // It is not a folder that can be read.
+  }
+}
+
+function readIfThere(file: string | number): string | undefined {
+  return bytesIfThere(file)?.toString()
+}
+
+function bytesIfThere(file: string | number): Buffer | undefined {
+  try {
+    return readFileSync(file)
   } catch {
     return undefined // Whatever the reason: there is nothing to be had from it.
   }

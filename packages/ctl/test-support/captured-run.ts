@@ -32,7 +32,7 @@ export async function captureRun(
     },
     password: { readLine: async () => undefined },
     processes: { readFile: () => undefined, isAlive: () => false, sleep: async () => undefined },
-    definitionFiles: { hasFolder: () => true, read: () => undefined, write: () => 'read-only' },
+    definitionFiles: { ...filesWith(() => undefined), write: () => 'read-only' },
     stoppedNodes: {
       workingDirectory: '/home/op',
       readNode: async () => fail({ kind: 'notThere' }),
@@ -44,4 +44,18 @@ export async function captureRun(
     ...rest,
   })
   return { exitCode, out, err }
+}
+
+/** Files whose content `contentOf` gives. There are no folders to list, and writing succeeds. */
+export function filesWith(contentOf: (file: string) => string | Buffer | undefined): CtlRun['definitionFiles'] {
+  return {
+    read: (file) => contentOf(file)?.toString(),
+    readBytes(file) {
+      const content = contentOf(file)
+      return typeof content === 'string' ? Buffer.from(content) : content
+    },
+    filesIn: () => undefined,
+    hasFolder: () => true,
+    write: () => undefined,
+  }
 }

@@ -83,6 +83,12 @@ export const DEVIATIONS: readonly Deviation[] = [
     request: /^POST \/definitions \{"queues":\[\{"name":"dq","vhost":"\/"\}/,
     at: /./,
   },
+  { why: 'an error also names the line of invalid JSON, or the object of a refused import', at: /^body\.detail$/ },
+  {
+    why: 'the export of one vhost names its product, as in RabbitMQ 4, so that an import does not translate its policies',
+    request: /^GET \/definitions\//,
+    at: /^body\.(?:rabbitmq_version|product_name|product_version)$/,
+  },
   { why: 'the hash of the arguments is another one', request: /^POST \/bindings/, at: /^headers\.location$/ },
   {
     why: 'what is wrong with a pattern or a value is said in other words',

@@ -21,12 +21,12 @@ export const DEFINITION_SPECS: readonly CommandSpec[] = [
   {
     name: 'import_definitions',
     section: 'Configuration and Environment',
-    summary: 'Imports definitions in JSON from a file, or from standard input. Nothing that is there is removed',
+    summary: 'Imports definitions in JSON from a file, a folder or standard input. Nothing is deleted',
     usage: '<file_path | "-"> [--format <json>] [--skip-if-unchanged]',
-    arguments: [{ name: 'file_path', text: 'of the file; - is standard input' }],
+    arguments: [{ name: 'file_path', text: 'of a file or a folder of files; - is standard input' }],
     options: [
       FORMAT,
-      { flags: '--skip-if-unchanged', text: 'taken as given: what is there as it should be is never changed' },
+      { flags: '--skip-if-unchanged', text: 'accepted for compatibility: an unchanged object is never written' },
     ],
     needs: 'app',
     check: onlyJson,

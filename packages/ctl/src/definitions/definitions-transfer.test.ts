@@ -1,15 +1,14 @@
-import { ok } from '@warren/kernel'
+import { fail, ok } from '@warren/kernel'
 import type { ControlRequest } from '@warren/rpc/client'
 import { expect, test } from 'vitest'
-import { captureRun } from '../../test-support/captured-run.ts'
+import { captureRun, filesWith } from '../../test-support/captured-run.ts'
 
 test('what the node sends in parts is one file', async () => {
   const written: string[] = []
   const outcome = await captureRun({
     argv: ['--erlang-cookie', 'X', 'export_definitions', '/tmp/d.json'],
     definitionFiles: {
-      hasFolder: () => true,
-      read: () => undefined,
+      ...filesWith(() => undefined),
       write: (file, text) => void written.push(file, text),
     },
     async executeControl({ onRow }) {
@@ -25,11 +24,11 @@ test('what the node sends in parts is one file', async () => {
   })
 })
 
-async function imported(text: string | undefined) {
+async function imported(text: string | Buffer | undefined) {
   const requests: ControlRequest[] = []
   const outcome = await captureRun({
     argv: ['--erlang-cookie', 'X', 'import_definitions', 'd.json'],
-    definitionFiles: { hasFolder: () => true, read: () => text, write: () => undefined },
+    definitionFiles: filesWith(() => text),
     async executeControl({ request, onRow }) {
       requests.push(request)
       onRow(null)
@@ -39,17 +38,18 @@ async function imported(text: string | undefined) {
   return { ...outcome, requests: requests.map((request) => JSON.parse(request.arguments[0] ?? '') as object) }
 }
 
-test('a file is sent in parts, what is needed first at first', async () => {
-  const queues = Array.from({ length: 1_500 }, (_, i) => ({ name: `q${i}` }))
+test('a file that is too large for one request is sent in parts, in the order of import', async () => {
+  const queues = Array.from({ length: 1_500 }, (_, i) => ({ name: `q${i}`, padding: 'x'.repeat(6_000) }))
   const { exitCode, out, requests } = await imported(
     JSON.stringify({ queues, vhosts: [{ name: 'v' }], rabbit_version: '4' }),
   )
   expect(exitCode).toBe(0)
   expect(out).toBe('Importing definitions in JSON from a file at "d.json" ...\nSuccessfully imported definitions.\n')
   expect(requests).toEqual([
-    { vhosts: [{ name: 'v' }] },
-    { queues: queues.slice(0, 1_000) },
-    { queues: queues.slice(1_000) },
+    { rabbit_version: '4' },
+    { rabbit_version: '4', vhosts: [{ name: 'v' }] },
+    { rabbit_version: '4', queues: queues.slice(0, 1_000) },
+    { rabbit_version: '4', queues: queues.slice(1_000) },
   ])
 })
 
@@ -61,18 +61,35 @@ test('a file that is missing, or holds no JSON, is refused with 65', async () =>
   expect(await imported('zz')).toMatchObject({ exitCode: 65, err: expect.stringContaining('Failed to deserialise') })
 })
 
-test('a byte order mark is passed over', async () => {
-  expect((await imported('\uFEFF{"vhosts":[{"name":"v"}]}')).requests).toEqual([{ vhosts: [{ name: 'v' }] }])
+test.each(['utf8', 'utf16le'] as const)('a file in %s with a byte order mark is read', async (encoding) => {
+  const { requests } = await imported(Buffer.from('\uFEFF{"vhosts":[{"name":"ä"}],"queues":[]}', encoding))
+  expect(requests).toEqual([{ vhosts: [{ name: 'ä' }], queues: [] }])
+})
+
+test('the files of a folder are sent in order with exact numbers, and an error names its file', async () => {
+  const contents: Record<string, string> = { 'd/README': 'text', 'd/a': '{"n":9007199254740993}', 'd/b.json': '{}' }
+  const sent: string[] = []
+  const outcome = await captureRun({
+    argv: ['--erlang-cookie', 'X', 'import_definitions', 'd'],
+    definitionFiles: { ...filesWith((file) => contents[file]), filesIn: () => Object.keys(contents) },
+    async executeControl({ request }) {
+      const isFirst = sent.push(...request.arguments) === 1
+      return isFirst ? ok(undefined) : fail({ kind: 'commandFailed', exitCode: 65, text: 'Error:\nwhy' })
+    },
+  })
+  expect(sent).toEqual(['{"n":9007199254740993}', '{}'])
+  expect(outcome).toMatchObject({ exitCode: 65, err: expect.stringContaining('d/b.json: why') })
+  expect(outcome.err).toContain('d/README is skipped')
 })
 
 test.each([
   ['{\n"queues": [],\n}', 'line 3'],
   ['\n', 'the file is empty'],
-  [Buffer.from('\uFEFF{}', 'utf16le').toString(), 'save it as UTF-8'],
+  [Buffer.from('{"name":"ä"}', 'latin1'), 'd.json: invalid UTF-8 at line 1'],
 ])('a migration says why %j is no JSON', async (text, cause) => {
   const outcome = await captureRun({
     argv: ['--erlang-cookie', 'X', 'migrate', 'plan', 'd.json'],
-    definitionFiles: { hasFolder: () => true, read: () => text, write: () => undefined },
+    definitionFiles: filesWith(() => text),
     executeControl: async () => ok(undefined),
   })
   expect(outcome).toMatchObject({ exitCode: 65, err: expect.stringContaining(cause) })

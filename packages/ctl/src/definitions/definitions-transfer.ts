@@ -1,9 +1,9 @@
 /**
- * export_definitions and import_definitions: the file is on this machine, wherever the node is. What is imported goes in parts, in the
- * order in which it is needed, so that no request grows with the file.
+ * export_definitions and import_definitions: the file is on this machine, wherever the node is. A file that fits into one
+ * request is sent whole, so that the node checks all of it first. A larger one is sent in parts, in the order of import.
  */
 import { dirname } from 'node:path'
-import { fail, ok, type Result } from '@warren/kernel'
+import { decodeText, fail, ok, parseJson, type Result, stringifyJson } from '@warren/kernel'
 import type { ControlFailure, Json } from '@warren/rpc/client'
 import type { Invocation } from '../commands/command-spec.ts'
 import { withMigrationPassword } from '../commands/links/migrate-password.ts'
@@ -13,6 +13,10 @@ import type { CtlRun } from '../run/ctl-run.ts'
 export interface DefinitionFiles {
   /** `-` is standard input. Undefined when it cannot be read. */
   read(file: string): string | undefined
+  /** As `read`, before the text is decoded. */
+  readBytes(file: string): Uint8Array | undefined
+  /** The paths of the files in a folder, except hidden ones, sorted by name. Undefined if it is not a folder. */
+  filesIn(folder: string): readonly string[] | undefined
   hasFolder(folder: string): boolean
   /** `-` is standard output. The reason when it cannot be written. */
   write(file: string, text: string): string | undefined
@@ -22,8 +26,8 @@ type Execute = CtlRun['executeControl']
 
 /** Objects in one request. */
 const ITEMS_AT_ONCE = 1_000
-/** Below what a request may have. */
-const COMPARED_LENGTH_MAX = 8 * 1024 ** 2
+/** Half of the limit on a control request. */
+const REQUEST_BYTES_MAX = 8 * 1024 ** 2
 const EXIT_BAD_DATA = 65
 const TOO_LARGE = 'Error:\nthe file is too large to be compared; import_definitions takes it in parts'
 const HOW = '; the address of a RabbitMQ is http://USER:PASSWORD@HOST:15672'
@@ -55,8 +59,8 @@ function isFile([step = '', source = '']: readonly string[]): boolean {
 async function migrateFrom(file: string, options: Parameters<Execute>[0], run: CtlRun): ReturnType<Execute> {
   const document = definitionsIn(file, run, true)
   if (!document.ok) return document
-  const definitions = JSON.stringify(document.value)
-  if (definitions.length > COMPARED_LENGTH_MAX) return refused(EXIT_BAD_DATA, TOO_LARGE)
+  const definitions = stringifyJson(document.value)
+  if (Buffer.byteLength(definitions) > REQUEST_BYTES_MAX) return refused(EXIT_BAD_DATA, TOO_LARGE)
   const { request } = options
   return run.executeControl({
     ...options,
@@ -68,21 +72,23 @@ async function migrateFrom(file: string, options: Parameters<Execute>[0], run: C
 async function compareWith(file: string, options: Parameters<Execute>[0], run: CtlRun): ReturnType<Execute> {
   const document = definitionsIn(file, run)
   if (!document.ok) return document
-  const text = JSON.stringify(document.value)
-  if (text.length > COMPARED_LENGTH_MAX) return refused(EXIT_BAD_DATA, TOO_LARGE)
+  const text = stringifyJson(document.value)
+  if (Buffer.byteLength(text) > REQUEST_BYTES_MAX) return refused(EXIT_BAD_DATA, TOO_LARGE)
   return run.executeControl({ ...options, request: { ...options.request, arguments: [text] } })
 }
 
-/** Commands of RabbitMQ keep to its words; a migration says more. */
 function definitionsIn(file: string, run: CtlRun, isMigration = false): Result<Json, ControlFailure> {
-  const text = run.definitionFiles.read(file)
+  const bytes = run.definitionFiles.readBytes(file)
   const hint = isMigration ? HOW : ''
-  if (text === undefined)
+  if (bytes === undefined)
     return refused(EXIT_BAD_DATA, `Error (argument validation): Bad argument: File ${file} does not exist${hint}`)
-  const document = parsed(text)
+  const document = parsed(bytes)
   if (document.ok) return document
-  const cause = isMigration ? `: ${document.error}` : ''
-  return refused(EXIT_BAD_DATA, `Error:\nFailed to deserialise input (format: JSON)${cause}`)
+  return refused(EXIT_BAD_DATA, `Error:\nFailed to deserialise input (format: JSON): ${named(file)}: ${document.error}`)
+}
+
+function named(file: string): string {
+  return file === '-' ? 'standard input' : file
 }
 
 async function exportTo(file: string, options: Parameters<Execute>[0], run: CtlRun): ReturnType<Execute> {
@@ -103,37 +109,51 @@ async function exportTo(file: string, options: Parameters<Execute>[0], run: CtlR
   return reason === undefined ? outcome : refused(EXIT_UNAVAILABLE, `the file cannot be written: ${reason}`)
 }
 
-async function importFrom(file: string, options: Parameters<Execute>[0], run: CtlRun): ReturnType<Execute> {
-  const document = definitionsIn(file, run)
-  if (!document.ok) return document
-  const parts = partsOf(document.value)
+async function importFrom(path: string, options: Parameters<Execute>[0], run: CtlRun): ReturnType<Execute> {
   let outcome: Awaited<ReturnType<Execute>> | undefined
-  for (const part of parts) {
-    const request = { ...options.request, arguments: [JSON.stringify(part)] }
-    const isFirst = outcome === undefined
-    outcome = await run.executeControl({
-      ...{ ...options, request },
-      onRow: (row) => {
-        if (isFirst || row !== null) options.onRow(row)
-      },
-    })
-    if (!outcome.ok) return outcome
+  for (const file of run.definitionFiles.filesIn(path) ?? [path]) {
+    const document = definitionsIn(file, run)
+    if (!document.ok && file !== path && !file.endsWith('.json')) {
+      run.output.writeError(`Warning: ${file} is skipped: it is not JSON\n`)
+      continue
+    }
+    if (!document.ok) return document
+    for (const part of partsOf(document.value)) {
+      const isFirst = outcome === undefined
+      outcome = await run.executeControl({
+        ...options,
+        request: { ...options.request, arguments: [part] },
+        onRow: (row) => {
+          if (isFirst || row !== null) options.onRow(row)
+        },
+      })
+      if (outcome.ok) continue
+      const { error } = outcome
+      if (error.kind !== 'commandFailed') return outcome
+      return refused(
+        error.exitCode,
+        error.text.replace(/^(?:Error:\n)?/, () => `Error:\n${named(file)}: `),
+      )
+    }
   }
-  return outcome ?? refused(EXIT_BAD_DATA, 'Error:\nthe file has no definitions')
+  return outcome ?? refused(EXIT_BAD_DATA, `Error:\nthe folder ${path} has no definitions`)
 }
 
 function refused(exitCode: number, text: string): ReturnType<typeof fail<ControlFailure>> {
   return fail({ kind: 'commandFailed', exitCode, text })
 }
 
-/** Sections keep their order of need, which is the node's to know within one request only. */
-function partsOf(document: Json): readonly Json[] {
-  const parts: Json[] = []
+/** Each part repeats the fields that say who exported the file. The first has whatever else is not a section. */
+function partsOf(document: Json): readonly string[] {
+  const whole = stringifyJson(document)
+  if (Buffer.byteLength(whole) <= REQUEST_BYTES_MAX || !isFacts(document)) return [whole]
+  const others = Object.entries(document).filter(([key, value]) => !ORDER.includes(key) || !Array.isArray(value))
+  const origin = Object.fromEntries(others.filter(([, value]) => typeof value === 'string'))
+  const parts = [stringifyJson(Object.fromEntries(others))]
   for (const section of ORDER) {
-    const items = isFacts(document) ? document[section] : undefined
-    if (!Array.isArray(items)) continue
-    for (let at = 0; at < items.length; at += ITEMS_AT_ONCE) {
-      parts.push({ [section]: items.slice(at, at + ITEMS_AT_ONCE) as Json[] })
+    const items = document[section]
+    for (let at = 0; Array.isArray(items) && at < items.length; at += ITEMS_AT_ONCE) {
+      parts.push(stringifyJson({ ...origin, [section]: items.slice(at, at + ITEMS_AT_ONCE) }))
     }
   }
   return parts
@@ -144,14 +164,12 @@ const ORDER = [
   ...['queues', 'exchanges', 'bindings'],
 ]
 
-/** An object, or why it is none. Editors on Windows put a byte order mark before it. */
-function parsed(text: string): Result<Json, string> {
-  if (text.trim() === '') return fail('the file is empty')
-  if (text.includes('\0')) return fail('it seems to be UTF-16: save it as UTF-8')
-  try {
-    const document = JSON.parse(text.replace(/^\uFEFF/, '')) as Json
-    return isFacts(document) ? ok(document) : fail('it is no object')
-  } catch (error) {
-    return fail(error instanceof Error ? error.message : String(error))
-  }
+function parsed(bytes: Uint8Array): Result<Json, string> {
+  const text = decodeText(bytes)
+  if (!text.ok) return fail(text.error.message)
+  if (text.value.trim() === '') return fail('the file is empty')
+  const document = parseJson(text.value)
+  if (!document.ok) return fail(document.error.message)
+  const value = document.value as Json // A bigint inside is written again with `stringifyJson`.
+  return isFacts(value) ? ok(value) : fail('definitions must be a JSON object')
 }

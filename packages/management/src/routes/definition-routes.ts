@@ -1,12 +1,13 @@
 /** Export and import of definitions, whole and by vhost. */
 
 import type { VhostName } from '@warren/kernel'
-import { domainErrorText, type Json } from '@warren/model'
-import { definitionDocument, type ImportError, importDefinitions } from '@warren/operations'
+import type { Json } from '@warren/model'
+import { definitionDocument, type ImportOptions, importDefinitions, parseDefinitions } from '@warren/operations'
 import { type Answer, DONE } from '../http/answer.ts'
 import { type Call, endpoint, parameter, type Resource, type Resources } from '../http/call.ts'
-import { badRequest, missing, unavailable } from '../http/refusal.ts'
-import { isObject, type JsonObject } from '../http/request-body.ts'
+import { badRequest, HttpRefusal, missing, unavailable } from '../http/refusal.ts'
+import { type JsonObject, parseBodyText } from '../http/request-body.ts'
+import { withWarnings } from '../http/warnings.ts'
 
 const OF_CLUSTER: Resource = {
   GET: endpoint('administrator', exportDefinitions),
@@ -19,11 +20,6 @@ export const DEFINITION_ROUTES: Resources = {
   // Not `:vhost`: one that is missing has an answer of its own here.
   '/definitions/:of': OF_CLUSTER,
 }
-
-const SECTIONS = [
-  ...['users', 'vhosts', 'permissions', 'topic_permissions', 'parameters', 'global_parameters', 'policies'],
-  ...['queues', 'exchanges', 'bindings'],
-]
 
 function vhostOf(call: Call): VhostName | undefined {
   const name = call.parameters['of']
@@ -46,43 +42,42 @@ function exportDefinitions(call: Call): Answer {
 }
 
 async function importBody(call: Call): Promise<Answer> {
-  const { app, node } = call
-  const vhost = vhostOf(call)
-  if (vhost !== undefined && app.metadata.vhost(vhost) === undefined) throw missing('vhost_not_found')
-  const outcome = await importDefinitions(app, documentOf(call), {
-    leader: node.id,
-    ...(vhost === undefined ? {} : { vhost }),
-    onPassedOver: (section, name) => call.log.warn('a definition was passed over', { section, name }),
-  })
-  if (outcome.ok) return DONE
-  throw importRefused(outcome.error)
+  const outcome = await importDefinitions(call, documentOf(call), importOptions(call))
+  if (outcome.ok) return withWarnings(call, DONE, outcome.value.warnings)
+  const { text, cause } = outcome.error
+  if (cause?.kind === 'unavailable') throw unavailable(text)
+  throw cause?.kind === 'noSuchVhost' ? detailed(['no_such_vhost', cause.vhost], text) : badRequest(text)
 }
 
-/** JSON, or a form with a file (the console, and `curl -F file=@...`). */
+export function importOptions(call: Call): ImportOptions {
+  const vhost = vhostOf(call)
+  if (vhost !== undefined && call.app.metadata.vhost(vhost) === undefined) throw missing('vhost_not_found')
+  return { user: call.visitor.user.name, ...(vhost === undefined ? {} : { vhost }) }
+}
+
+/** The body is the file itself, or a form with a field `file` (`curl -F file=@...`). */
 export function documentOf({ request, raw }: Call): JsonObject {
   const boundary = /^multipart\/form-data;.*boundary="?([^";]+)"?/i.exec(request.headers['content-type'] ?? '')?.[1]
-  const text = boundary === undefined ? raw.toString() : fileOf(raw.toString(), boundary)
-  try {
-    const document = JSON.parse(text) as Json
-    if (isObject(document) && SECTIONS.every((section) => Array.isArray(document[section] ?? []))) return document
-  } catch {
-    // Answered like JSON that has no definitions.
-  }
-  throw badRequest('failed_to_parse_json')
+  const document = parseDefinitions(boundary === undefined ? raw : fileOf(raw, boundary), parseBodyText)
+  if (document.ok) return document.value
+  throw detailed('failed_to_parse_json', document.error)
 }
 
-function fileOf(form: string, boundary: string): string {
-  for (const part of form.split(`--${boundary}`)) {
-    const end = part.indexOf('\r\n\r\n')
-    if (end >= 0 && /name="?file"?/i.test(part.slice(0, end))) return part.slice(end + 4).replace(/\r\n$/, '')
+/** Works on bytes, because the file may be UTF-16. */
+function fileOf(form: Buffer, boundary: string): Buffer {
+  const delimiter = `--${boundary}`
+  for (let start = form.indexOf(delimiter); start >= 0; ) {
+    const end = form.indexOf(`\r\n${delimiter}`, start + delimiter.length)
+    const part = form.subarray(start, end < 0 ? form.length : end)
+    const headerEnd = part.indexOf('\r\n\r\n')
+    const isFile = headerEnd >= 0 && /name="?file"?/i.test(part.toString('latin1', 0, headerEnd))
+    if (isFile) return part.subarray(headerEnd + '\r\n\r\n'.length)
+    start = end
   }
-  return ''
+  throw detailed('failed_to_parse_json', 'the form has no field "file"')
 }
 
-function importRefused({ error, section, item }: ImportError): Error {
-  if (error.kind === 'unavailable') return unavailable(error.text)
-  if (error.kind === 'noSuchVhost') return badRequest(['no_such_vhost', error.vhost])
-  return badRequest(
-    `${section} ${String(item['name'] ?? item['source'] ?? item['user'])}: ${domainErrorText(error).text}`,
-  )
+/** Clients compare `reason` with RabbitMQ's, so the explanation has a field of its own. */
+function detailed(reason: Json, detail: string): HttpRefusal {
+  return new HttpRefusal(400, { error: 'bad_request', reason, detail })
 }

@@ -1,11 +1,16 @@
-/** What importing definitions would do, object by object. Nothing is imported. */
+/** What importing a definitions file would do, object by object. Nothing is imported. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { type DomainError, domainErrorText, type Json, type Metadata } from '@warren/model'
-import { isJsonObject, type JsonObject, SECTIONS, sectionOf } from './definition-document.ts'
+import { stringifyJson } from '@warren/kernel'
+import { type DomainError, domainErrorText, EVENT_EXCHANGE, type Json } from '@warren/model'
+import type { Place } from '../peers/gather.ts'
+import { commandsFor, type DefinitionCommands } from './commands/commands-for.ts'
+import type { ImportOptions } from './commands/import-context.ts'
+import { definitionLabel, isJsonObject, type JsonObject, type Section } from './definition-document.ts'
 import { definitionSections } from './export-definitions.ts'
-import { commandsFor, type ImportOptions } from './import-definitions.ts'
+import { abridged } from './import-definitions.ts'
+import { type PreparedImport, prepareImport } from './prepare-import.ts'
 
-/** `name` tells objects of a section apart; secrets are left out of `before` and `after`. */
+/** `name` identifies the object within its section. `before` and `after` contain no passwords. */
 export type ComparedDefinition = {
   readonly section: string
   readonly name: string
@@ -14,20 +19,21 @@ export type ComparedDefinition = {
   readonly reason?: string
 }
 
-const OUTCOMES = ['create', 'change', 'keep', 'refuse'] as const
-type Outcome = (typeof OUTCOMES)[number]
+/** `keep`: the object stays as it is although the file differs. */
+type Outcome = 'create' | 'change' | 'keep' | 'refuse'
+type Verdict = { readonly outcome: Outcome | 'same'; readonly reason?: string }
 
-/** `keep`: it stays as it is although the document has it otherwise. What is the same is only counted. */
+/** Objects that would not change are only counted. */
 export type DefinitionComparison = { readonly [outcome in Outcome]: readonly ComparedDefinition[] } & {
   readonly totals: { readonly [outcome in Outcome | 'same']: number }
+  /** Those that the import would report, except for the objects in `keep`. */
+  readonly warnings: readonly string[]
 }
 
-/** Of each outcome. */
+/** Per outcome. */
 const SHOWN_MAX = 500
-const ITEMS_AT_ONCE = 500
-/** What exists of them is never changed (RabbitMQ). */
-const KEPT_SECTIONS: ReadonlySet<string> = new Set(['queues', 'exchanges'])
-const KEYS = {
+const ITEMS_PER_TURN = 200
+const KEYS: { readonly [section in Section]: readonly string[] } = {
   users: ['name'],
   vhosts: ['name'],
   permissions: ['vhost', 'user'],
@@ -38,111 +44,99 @@ const KEYS = {
   queues: ['vhost', 'name'],
   exchanges: ['vhost', 'name'],
   bindings: ['vhost', 'source', 'destination_type', 'destination', 'routing_key', 'arguments'],
-} as const satisfies { readonly [section in (typeof SECTIONS)[number]]: readonly string[] }
+}
 
 export async function compareDefinitions(
-  metadata: Metadata,
+  place: Place,
   document: JsonObject,
-  options: Pick<ImportOptions, 'leader' | 'vhost'>,
+  given: ImportOptions = {},
 ): Promise<DefinitionComparison> {
+  const { metadata } = place.app
+  const prepared = prepareImport(metadata, document, given)
+  const { sections, options } = prepared
+  const warnings = [...prepared.warnings]
   const found: { [outcome in Outcome]: ComparedDefinition[] } = { create: [], change: [], keep: [], refuse: [] }
   const totals = { create: 0, change: 0, keep: 0, refuse: 0, same: 0 }
-  const inVhost = (item: JsonObject): JsonObject =>
-    options.vhost === undefined ? item : { ...item, vhost: options.vhost }
-  let looked = 0
-  const pause = async (): Promise<void> => {
-    looked += 1
-    if (looked % ITEMS_AT_ONCE === 0) await nextTurn()
+  const isInFile = missingObjectFinder(prepared)
+  let visited = 0
+  const nameOf = async (section: Section, item: JsonObject): Promise<string> => {
+    visited += 1
+    if (visited % ITEMS_PER_TURN === 0) await nextTurn()
+    return definitionName(section, options.vhost === undefined ? item : { ...item, vhost: options.vhost })
   }
-  const present = new Map([...definitionSections(metadata, options.vhost)].map(({ name, items }) => [name, items]))
-  for (const section of SECTIONS) {
-    const items = sectionOf(document, section)
+  const present = new Map(definitionSections(metadata, options.vhost).map(({ name, items }) => [name, items]))
+  for (const [section, items] of sections) {
     const known = new Map<string, JsonObject>()
     for (const item of items.length === 0 ? [] : (present.get(section) ?? [])) {
-      known.set(definitionName(section, inVhost(item)), item)
-      await pause()
+      known.set(await nameOf(section, item), item)
     }
-    for (const item of items) {
-      await pause()
-      const name = definitionName(section, inVhost(item))
+    for (const [index, item] of items.entries()) {
+      const name = await nameOf(section, item)
       const before = known.get(name)
-      const [outcome, reason] = outcomeOf(metadata, { section, item, before, document, options })
+      const read = commandsFor(place, section, item, options)
+      const { outcome, reason }: Verdict = read.ok
+        ? verdictOf(place, read.value, before !== undefined, isInFile)
+        : { outcome: 'refuse', reason: read.error }
+      if (read.ok && outcome !== 'keep') {
+        warnings.push(...read.value.warnings.map((text) => `${definitionLabel(section, item, index)}: ${text}`))
+      }
       totals[outcome] += 1
       if (outcome === 'same' || found[outcome].length === SHOWN_MAX) continue
       found[outcome].push({
-        ...{ section, name },
-        ...(before === undefined ? {} : { before: shown(before, item) }),
-        ...(outcome === 'refuse' ? { reason: reason ?? '' } : { after: shown(item, before) }),
+        section,
+        name,
+        ...(before === undefined ? {} : { before: withoutPassword(before, item) }),
+        ...(reason === undefined ? { after: withoutPassword(item, before) } : { reason }),
       })
     }
   }
-  return { ...found, totals }
+  return { ...found, totals, warnings: abridged(warnings) }
 }
 
-interface Compared {
-  readonly section: string
-  readonly item: JsonObject
-  readonly before: JsonObject | undefined
-  readonly document: JsonObject
-  readonly options: Pick<ImportOptions, 'leader' | 'vhost'>
-}
-
-function outcomeOf(metadata: Metadata, compared: Compared): readonly [outcome: Outcome | 'same', reason?: string] {
-  const { section, item, before, document, options } = compared
-  if (before !== undefined && isSame(before, item)) return ['same']
-  if (before !== undefined && KEPT_SECTIONS.has(section)) return ['keep']
-  const commands = commandsFor(metadata, section, item, { ...options, onPassedOver: () => undefined })
-  if (commands === undefined) return ['refuse', 'there is no place for it here; it is passed over']
+function verdictOf(
+  { app }: Place,
+  { commands, warnings }: DefinitionCommands,
+  exists: boolean,
+  isInFile: (error: DomainError) => boolean,
+): Verdict {
+  if (commands.length === 0) return { outcome: exists && warnings.length > 0 ? 'keep' : 'same' }
+  let isChanged = false
   for (const command of commands) {
-    const answer = metadata.evaluate(command)
-    if (answer === undefined || answer.ok || isToCome(answer.error, document)) continue
-    if (answer.error.kind === 'vhostExists') return ['keep']
-    return ['refuse', domainErrorText(answer.error).text]
+    const answer = app.metadata.evaluate(command)
+    if (answer?.ok === true) continue
+    if (answer !== undefined && !isInFile(answer.error)) {
+      return { outcome: 'refuse', reason: domainErrorText(answer.error).text }
+    }
+    isChanged = true
   }
-  return [before === undefined ? 'create' : 'change']
+  if (!isChanged) return { outcome: 'same' }
+  return { outcome: exists ? 'change' : 'create' }
 }
 
-/** What is missing comes with the document. */
-function isToCome(error: DomainError, document: JsonObject): boolean {
-  const has = (section: string, name: string): boolean =>
-    sectionOf(document, section).some((item) => item['name'] === name)
-  switch (error.kind) {
-    case 'noSuchVhost':
-      return has('vhosts', error.vhost)
-    case 'noSuchUser':
-      return has('users', error.user)
-    case 'notFound':
-      return has(`${error.entity}s`, error.name)
-    default:
-      return false
+/** Returns a test for whether an error is only about an object that the file itself creates. */
+function missingObjectFinder({ sections, options }: PreparedImport): (error: DomainError) => boolean {
+  const keys = new Set<string>()
+  for (const section of ['users', 'vhosts', 'queues', 'exchanges'] as const) {
+    for (const { name, vhost } of sections.get(section) ?? []) {
+      const isInVhost = section === 'queues' || section === 'exchanges'
+      keys.add(stringifyJson(isInVhost ? [section, name, options.vhost ?? vhost] : [section, name]))
+    }
+  }
+  return (error) => {
+    if (error.kind === 'noSuchVhost') return keys.has(stringifyJson(['vhosts', error.vhost]))
+    if (error.kind === 'noSuchUser') return keys.has(stringifyJson(['users', error.user]))
+    if (error.kind === 'notFound' && error.name === EVENT_EXCHANGE) return true // The import enables it.
+    return error.kind === 'notFound' && keys.has(stringifyJson([`${error.entity}s`, error.name, error.vhost]))
   }
 }
 
-/** Tells objects of a section apart. */
-export function definitionName(section: (typeof SECTIONS)[number], item: JsonObject): string {
+/** Identifies an object within its section. */
+export function definitionName(section: Section, item: JsonObject): string {
   const parts = KEYS[section].map((key) => {
     const value = item[key] ?? (key === 'arguments' ? {} : '')
-    return typeof value === 'string' ? value : JSON.stringify(sortedKeys(value))
+    return typeof value === 'string' ? value : stringifyJson(sortedKeys(value))
   })
-  return parts.filter((part) => part !== '{}').join(' ')
-}
-
-/** In all that the present definition says: what the document leaves out has its default. */
-function isSame(before: JsonObject, after: JsonObject): boolean {
-  return Object.entries(before).every(([key, value]) => {
-    const other = after[key] ?? defaultOf(key, value)
-    const listed =
-      Array.isArray(value) && typeof other === 'string' ? other.split(',').filter((one) => one !== '') : other
-    return JSON.stringify(sortedKeys(value)) === JSON.stringify(sortedKeys(listed))
-  })
-}
-
-function defaultOf(key: string, value: Json): Json {
-  if (key === 'apply-to') return 'all'
-  if (key === 'hashing_algorithm' || key === 'vhost') return value
-  if (typeof value === 'boolean') return false
-  if (typeof value === 'number') return 0
-  return typeof value === 'string' ? '' : Array.isArray(value) ? [] : {}
+  return parts.filter((part) => part !== '{}' && part !== '[]').join(' ')
 }
 
 function sortedKeys(value: Json): Json {
@@ -152,9 +146,9 @@ function sortedKeys(value: Json): Json {
   return Object.fromEntries(entries.map(([key, inner]) => [key, sortedKeys(inner)]))
 }
 
-/** A hash says no more than whether it is another one. */
-function shown(item: JsonObject, other: JsonObject | undefined): JsonObject {
-  const { password_hash: hash, ...rest } = item
-  if (hash === undefined) return rest
-  return other === undefined || other['password_hash'] === hash ? rest : { ...rest, password: 'another one' }
+/** Shows no more of a password or its hash than that it may differ from the one in `other`. */
+function withoutPassword(item: JsonObject, other: JsonObject | undefined): JsonObject {
+  const { password_hash: hash, password, ...rest } = item
+  if (other === undefined || (hash === undefined && password === undefined)) return rest
+  return other['password_hash'] === hash ? rest : { ...rest, password: 'another one' }
 }

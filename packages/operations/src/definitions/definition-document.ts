@@ -1,23 +1,88 @@
-/** RabbitMQ's definitions files: everything that a cluster was told, and nothing that it holds. Releases 3.8 to 4.x. */
+/** The format of RabbitMQ's definitions files, releases 3.x and 4.x. */
+import { decodeText, type ExactJson, fail, type JsonProblem, ok, parseJson, type Result } from '@warren/kernel'
 import type { Json } from '@warren/model'
 
 export type JsonObject = { readonly [name: string]: Json }
 
-/** In the order in which they are imported: what comes later may need what comes before. */
+/** In the order in which they are imported: a section may refer to those before it. */
 export const SECTIONS = [
-  ...['users', 'vhosts', 'permissions', 'topic_permissions', 'parameters', 'global_parameters', 'policies'],
-  ...['queues', 'exchanges', 'bindings'],
+  'users',
+  'vhosts',
+  'permissions',
+  'topic_permissions',
+  'parameters',
+  'global_parameters',
+  'policies',
+  'queues',
+  'exchanges',
+  'bindings',
 ] as const
+
+export type Section = (typeof SECTIONS)[number]
 
 /** The component under which operator policies are kept. */
 export const OPERATOR_POLICY = 'operator_policy'
+/** The `product_name` of Warren's own exports. */
+export const PRODUCT_NAME = 'Warren'
+
+/**
+ * Reads a file in UTF-8 or UTF-16. An integer beyond 2^53 becomes a `bigint`. The error names the line where there is
+ * one. `parse` lets the caller apply limits of its own.
+ */
+export function parseDefinitions(
+  content: Uint8Array | string,
+  parse: (text: string) => Result<ExactJson, JsonProblem> = parseJson,
+): Result<JsonObject, string> {
+  const text = typeof content === 'string' ? ok(content) : decodeText(content)
+  if (!text.ok) return fail(text.error.message)
+  const parsed = parse(text.value)
+  if (!parsed.ok) return fail(parsed.error.message)
+  const document = parsed.value as Json // `Json` does not name bigint; every reader of a document handles it.
+  if (!isJsonObject(document)) return fail('definitions must be a JSON object')
+  for (const section of SECTIONS) {
+    const items = document[section] ?? []
+    if (!Array.isArray(items)) return fail(`"${section}" must be an array`)
+    const at = (items as readonly Json[]).findIndex((item) => !isJsonObject(item))
+    if (at >= 0) return fail(`entry ${at + 1} of "${section}" must be an object`)
+  }
+  return ok(document)
+}
 
 export function isJsonObject(value: Json | undefined): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** The objects of a section; an absent one is empty, anything else in it is passed over. */
+/** The objects of a section; an absent section is empty. */
 export function sectionOf(document: JsonObject, name: string): readonly JsonObject[] {
   const section = document[name]
   return Array.isArray(section) ? (section as readonly Json[]).filter(isJsonObject) : []
+}
+
+/** The release of RabbitMQ that exported the document; undefined if Warren exported it or somebody wrote it by hand. */
+export function rabbitmqVersionOf(document: JsonObject): string | undefined {
+  const version = document['rabbitmq_version'] ?? document['rabbit_version']
+  return typeof version === 'string' && document['product_name'] !== PRODUCT_NAME ? version : undefined
+}
+
+/** `rabbitmqctl export_definitions` of RabbitMQ 3.10 writes the objects inside a parameter as lists of pairs. */
+export function withObjects(value: Json): Json {
+  const isPair = (one: Json): boolean => Array.isArray(one) && one.length === 2 && typeof one[0] === 'string'
+  const isPairs = Array.isArray(value) && value.length > 0 && value.every(isPair)
+  const object: Json = isPairs ? Object.fromEntries(value) : value
+  if (!isJsonObject(object)) return value
+  return Object.fromEntries(Object.entries(object).map(([key, inner]) => [key, withObjects(inner)]))
+}
+
+/** Names an object for an error or a warning: `queue 'orders' in vhost '/'`. `index` is its position in the section. */
+export function definitionLabel(section: Section, item: JsonObject, index: number): string {
+  const named = (...keys: readonly string[]): boolean => keys.every((key) => typeof item[key] === 'string')
+  const { name, user, source, destination, component, vhost } = item
+  const place = named('vhost') ? ` in vhost '${vhost}'` : ''
+  if (section === 'bindings' && named('source', 'destination')) {
+    return `binding from '${source}' to '${destination}'${place}`
+  }
+  if (section.endsWith('permissions') && named('user')) return `${section.replace('_', ' ')} of user '${user}'${place}`
+  if (!named('name')) return `entry ${index + 1} of "${section}"${place}`
+  if (section === 'parameters' && named('component')) return `${component} parameter '${name}'${place}`
+  return `${section === 'policies' ? 'policy' : section.replace('_', ' ').slice(0, -1)} '${name}'${place}`
 }

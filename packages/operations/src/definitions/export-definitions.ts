@@ -1,6 +1,6 @@
 /** The definitions of a cluster, or of one vhost, section by section: exclusive queues, predeclared exchanges and implicit bindings are left out. */
 import { type FieldTable, tableToPlain } from '@warren/codec'
-import type { VhostName } from '@warren/kernel'
+import { parseTrustedJson, stringifyJson, type VhostName } from '@warren/kernel'
 import {
   type BindingRecord,
   isOwnQueue,
@@ -9,13 +9,15 @@ import {
   type PolicyRecord,
   type QueueRecord,
   VHOST_LIMITS,
+  type VhostRecord,
 } from '@warren/model'
 import { hashingAlgorithm } from '../lists/password-hashes.ts'
 import { migrationShovel } from '../migration/carrying/carried-queue.ts'
 import type { NodeSnapshot } from '../node/node-snapshot.ts'
 import { COMPONENTS } from '../parameters/components.ts'
 import { limitsOf } from '../parameters/limits.ts'
-import { type JsonObject, OPERATOR_POLICY } from './definition-document.ts'
+import { type VhostFacts, vhostFacts } from '../vhosts/vhost-settings.ts'
+import { type JsonObject, OPERATOR_POLICY, PRODUCT_NAME } from './definition-document.ts'
 
 const LISTED: ReadonlySet<string> = new Set([VHOST_LIMITS, ...COMPONENTS])
 
@@ -30,12 +32,13 @@ export function* definitionDocument(
   { rabbitmqVersion: release, version }: Pick<NodeSnapshot, 'rabbitmqVersion' | 'version'>,
   vhost?: VhostName,
 ): Iterable<string> {
-  const ofCluster = { rabbitmq_version: release, product_name: 'Warren', product_version: version }
-  yield JSON.stringify({ rabbit_version: release, ...(vhost === undefined ? ofCluster : {}) }).slice(0, -1)
+  // An import tells by `product_name` that the policies need no translation.
+  const origin = { rabbitmq_version: release, product_name: PRODUCT_NAME, product_version: version }
+  yield JSON.stringify({ rabbit_version: release, ...origin }).slice(0, -1)
   for (const { name, items } of definitionSections(metadata, vhost)) {
     let separator = `,"${name}":[`
     for (const item of items) {
-      yield separator + JSON.stringify(item)
+      yield separator + stringifyJson(item)
       separator = ','
     }
     yield separator === ',' ? ']' : `${separator}]`
@@ -61,7 +64,12 @@ export function definitionSections(metadata: Metadata, vhost?: VhostName): reado
     .filter((one) => LISTED.has(one.component) && names.some((name) => name === one.vhost))
     // The shovels of a migration are temporary, and hold the password of RabbitMQ's administrator.
     .filter((one) => migrationShovel(one) === undefined)
-    .map(({ component, vhost: of, name, value }) => ({ value: JSON.parse(value) as Json, vhost: of, component, name }))
+    .map(({ component, vhost: of, name, value }) => ({
+      value: parseTrustedJson(value) as Json,
+      vhost: of,
+      component,
+      name,
+    }))
   const policies = names.flatMap((name) => [...metadata.policies(name)])
   // Of one vhost, its name goes without saying but for policies and parameters (RabbitMQ).
   const within = (of: VhostName): JsonObject => (vhost === undefined ? { vhost: of } : {})
@@ -73,29 +81,40 @@ export function definitionSections(metadata: Metadata, vhost?: VhostName): reado
     {
       name: 'queues',
       items: mapped(queues, (queue) => ({
-        ...{ name: queue.name, ...within(queue.vhost), durable: queue.durable, auto_delete: queue.autoDelete },
+        name: queue.name,
+        ...within(queue.vhost),
+        durable: queue.durable,
+        auto_delete: queue.autoDelete,
         arguments: plain(queue.arguments),
       })),
     },
     {
       name: 'exchanges',
       items: mapped(exchanges, (exchange) => ({
-        ...{ name: exchange.name, ...within(exchange.vhost), type: exchange.type, durable: exchange.durable },
-        ...{ auto_delete: exchange.autoDelete, internal: exchange.internal, arguments: plain(exchange.arguments) },
+        name: exchange.name,
+        ...within(exchange.vhost),
+        type: exchange.type,
+        durable: exchange.durable,
+        auto_delete: exchange.autoDelete,
+        internal: exchange.internal,
+        arguments: plain(exchange.arguments),
       })),
     },
     {
       name: 'bindings',
       items: mapped(bindings, (binding) => ({
-        ...{ source: binding.source, ...within(binding.vhost), destination: binding.destination.name },
-        ...{ destination_type: binding.destination.kind, routing_key: binding.routingKey },
+        source: binding.source,
+        ...within(binding.vhost),
+        destination: binding.destination.name,
+        destination_type: binding.destination.kind,
+        routing_key: binding.routingKey,
         arguments: plain(binding.arguments),
       })),
     },
   ]
 }
 
-function accessSections(metadata: Metadata, vhosts: readonly { readonly name: VhostName }[]): DefinitionSection[] {
+function accessSections(metadata: Metadata, vhosts: readonly VhostRecord[]): DefinitionSection[] {
   const users = sorted([...metadata.users()], ({ name }) => name).map(({ name, passwordHash, tags }) => {
     const hashing_algorithm = `rabbit_password_hashing_${hashingAlgorithm(passwordHash)}`
     const limits = limitsOf(metadata, { kind: 'user', name })
@@ -103,7 +122,7 @@ function accessSections(metadata: Metadata, vhosts: readonly { readonly name: Vh
   })
   return [
     { name: 'users', items: users },
-    { name: 'vhosts', items: vhosts.map(({ name }) => vhostDefinition(metadata, name as VhostName)) },
+    { name: 'vhosts', items: vhostFacts(metadata, vhosts).map(vhostDefinition) },
     { name: 'permissions', items: sorted([...metadata.permissions()], accessKey).map((one) => ({ ...one })) },
     {
       name: 'topic_permissions',
@@ -112,18 +131,18 @@ function accessSections(metadata: Metadata, vhosts: readonly { readonly name: Vh
   ]
 }
 
-/** Just its name, as in RabbitMQ 3.10, unless there is something that must not be lost. */
-function vhostDefinition(metadata: Metadata, name: VhostName): JsonObject {
-  const default_queue_type = metadata.defaultQueueType(name)
-  if (default_queue_type === undefined) return { name }
-  const { description = '', tags = [] } = metadata.vhost(name) ?? {}
-  return { name, metadata: { default_queue_type, description, tags } }
+/** A vhost without settings of its own has only its name, as in RabbitMQ 3.10. */
+function vhostDefinition({ name, description, tags, defaultQueueType, isProtected }: VhostFacts): JsonObject {
+  const isDescribed = tags.length > 0 || description !== (name === '/' ? 'Default virtual host' : '')
+  if (!isDescribed && defaultQueueType === undefined && !isProtected) return { name }
+  const type = defaultQueueType === undefined ? {} : { default_queue_type: defaultQueueType }
+  return { name, metadata: { ...type, description, tags, ...(isProtected ? { protected_from_deletion: true } : {}) } }
 }
 
 function globalParameters(metadata: Metadata): JsonObject[] {
   return [...metadata.parameters()]
     .filter(({ component }) => component === '')
-    .map(({ name, value }) => ({ name, value: JSON.parse(value) as Json }))
+    .map(({ name, value }) => ({ name, value: parseTrustedJson(value) as Json }))
 }
 
 function accessKey({ user, vhost }: { readonly user: string; readonly vhost: string }): string {
@@ -153,7 +172,7 @@ function isPredeclared(exchange: string): boolean {
 }
 
 function plain(table: FieldTable): Json {
-  return tableToPlain(table) as Json // Without bigints.
+  return tableToPlain(table, BigInt) as Json // Written with `stringifyJson`, which keeps a bigint exact.
 }
 
 function* mapped<Item>(items: readonly Item[], change: (item: Item) => JsonObject): Iterable<JsonObject> {

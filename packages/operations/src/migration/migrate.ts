@@ -1,7 +1,6 @@
 /** The steps of a migration that change something: start, back and finish. Each can be repeated. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fail, ok, type Result } from '@warren/kernel'
-import { domainErrorText } from '@warren/model'
 import { type JsonObject, SECTIONS, sectionOf } from '../definitions/definition-document.ts'
 import { importDefinitions } from '../definitions/import-definitions.ts'
 import type { Place } from '../peers/gather.ts'
@@ -120,7 +119,7 @@ export async function takeDefinitions(
   if (state === undefined) return fail('the file has no definitions')
   const { plan, document } = await planDefinitions(place, state)
   if (isDryRun || plan.obstacles.length > 0) return ok({ plan, defined: null })
-  const imported = await define(place, document)
+  const imported = await define(place, document, false)
   return imported.ok ? ok({ plan, defined: sectionOf(document, 'queues').length }) : imported
 }
 
@@ -151,13 +150,10 @@ function carriedIn(proof: Awaited<ReturnType<typeof verifyMigration>> | undefine
   return proof.value.totals.carried_here + proof.value.totals.carried_there
 }
 
-async function define(place: Place, document: JsonObject): Promise<Result<void, string>> {
-  const options = { leader: place.node.id, onPassedOver: () => undefined }
-  const imported = await importDefinitions(place.app, document, options)
-  if (imported.ok) return imported
-  const { section, item, error } = imported.error
-  const reason = error.kind === 'unavailable' ? error.text : domainErrorText(error).text
-  return fail(`${section} ${String(item['name'])}: ${reason}; fix that and run the command again`)
+/** Queues of a running RabbitMQ keep their types. Those of a file get the default type, as in any other import. */
+async function define(place: Place, document: JsonObject, isCopy = true): Promise<Result<unknown, string>> {
+  const imported = await importDefinitions(place, document, { isCopy })
+  return imported.ok ? imported : fail(`${imported.error.text}; fix that and run the command again`)
 }
 
 /** An address without credentials gets those of the HTTP API. */

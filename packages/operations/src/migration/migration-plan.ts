@@ -170,9 +170,8 @@ export async function planDefinitions(
   place: Place,
   { from, version, clusterName, definitions, queues }: OldState,
 ): Promise<Pick<PlannedMigration, 'plan' | 'document'>> {
-  const { metadata } = place.app
-  const { document, differences } = adaptDefinitions(metadata, place.node.id, { definitions, version })
-  const compared = await compareDefinitions(metadata, document, { leader: place.node.id })
+  const { document, differences } = adaptDefinitions(place, { definitions, version })
+  const compared = await compareDefinitions(place, document, { isCopy: from !== 'a file' })
   const obstacles = [
     ...compared.keep
       .filter(({ section }) => section !== 'vhosts')

@@ -1,4 +1,5 @@
 /** What can be changed on a node while it runs. It holds until the process ends: the configuration has what lasts. */
+import type { QueueType } from '@warren/model'
 
 /** A part of the machine's memory, or so many bytes. */
 export type MemoryShare = { readonly kind: 'relative'; readonly factor: number }
@@ -9,6 +10,8 @@ export type LogLevelName = 'debug' | 'info' | 'warn' | 'error' | 'silent'
 export interface NodeSettings {
   /** Of the whole cluster, as far as they are added here; undefined is no limit. */
   readonly vhostsMax: number | undefined
+  /** For queues that are declared without a type in a vhost that has no default of its own. */
+  readonly defaultQueueType: QueueType
   /** Resident memory from which on publishers are blocked. */
   setMemoryLimit(amount: Amount): void
   /** Free room on the disk below which publishers are blocked. */

@@ -1,7 +1,16 @@
 /** What a policy would do, queue by queue, before anybody sets it. */
 import { isDeepStrictEqual } from 'node:util'
-import { grouped, ok, type Result } from '@warren/kernel'
-import type { Command, DomainError, Json, PolicyDefinition, PolicyPreview, PreviewedQueue } from '@warren/model'
+import { grouped, ok, parseJson, type Result } from '@warren/kernel'
+import {
+  type Command,
+  type DomainError,
+  isForQueueType,
+  type Json,
+  type PolicyDefinition,
+  type PolicyPreview,
+  type PreviewedQueue,
+  type SetPolicy,
+} from '@warren/model'
 import type { Place } from '../peers/gather.ts'
 import type { StatisticsJson } from '../peers/peer-answers.ts'
 import { queueNumbers } from '../queues/queue-numbers.ts'
@@ -133,4 +142,24 @@ function limitEffects({ before, after }: PreviewedQueue, numbers: StatisticsJson
 
 function plain(definition: PolicyDefinition | undefined): Json {
   return (definition ?? {}) as Json // It was JSON.
+}
+
+const CLASSIC_TARGETS: readonly string[] = ['all', 'queues', 'classic_queues']
+/** With one of these keys, a message that reaches the limit is kept somewhere. */
+const KEEPING_KEYS = ['dead-letter-exchange', 'retain-dropped', 'retain-dropped-bytes']
+
+/**
+ * Warren applies a policy's `delivery-limit` to classic queues too, unlike RabbitMQ. The warning does not depend on which
+ * queues exist, because the policy also covers those that are declared later.
+ */
+export function deliveryLimitWarning(policy: Pick<SetPolicy, 'applyTo' | 'definition'>): string | undefined {
+  const parsed = parseJson(policy.definition)
+  const definition: PolicyDefinition = Object(parsed.ok ? parsed.value : {})
+  const limit = definition['delivery-limit']
+  if (typeof limit !== 'number' || limit < 0 || KEEPING_KEYS.some((key) => key in definition)) return undefined
+  if (!CLASSIC_TARGETS.includes(policy.applyTo) || !isForQueueType('classic', definition)) return undefined
+  return (
+    'delivery-limit also applies to classic queues, unlike in RabbitMQ: without a dead-letter exchange, a message ' +
+    `that is requeued more than ${limit} times is discarded. Apply the policy to quorum_queues to prevent this`
+  )
 }

@@ -1,7 +1,13 @@
 /** Enables and disables `amq.rabbitmq.event` for the whole cluster (RabbitMQ: the plugin `rabbitmq_event_exchange`). */
 import type { Unavailable } from '@warren/cluster'
 import { fail, ok, type Result, type VhostName } from '@warren/kernel'
-import { type DomainError, EVENT_EXCHANGE_PARAMETER, type Metadata, RABBITMQ_4_DEFINITIONS } from '@warren/model'
+import {
+  type Command,
+  type DomainError,
+  EVENT_EXCHANGE_PARAMETER,
+  type Metadata,
+  RABBITMQ_4_DEFINITIONS,
+} from '@warren/model'
 import type { AppControl } from '../node/node-control.ts'
 
 type App = Pick<AppControl, 'metadata' | 'propose'>
@@ -14,6 +20,10 @@ export function eventExchangeVhosts(metadata: Metadata): readonly (VhostName | '
   return [...metadata.parameters()].filter(({ component }) => component === PLACE.component).map(({ vhost }) => vhost)
 }
 
+export function eventExchangeCommand(vhost: VhostName): Command {
+  return { kind: 'setParameter', ...PLACE, vhost, value: 'true' }
+}
+
 /** Creates the vhost if it is missing, as RabbitMQ does. */
 export async function enableEventExchange(app: App, vhost: VhostName): Promise<Outcome> {
   const flag = RABBITMQ_4_DEFINITIONS.name
@@ -22,7 +32,7 @@ export async function enableEventExchange(app: App, vhost: VhostName): Promise<O
     const added = await app.propose({ kind: 'addVhost', name: vhost, description: '', tags: [] })
     if (!added.ok && added.error.kind !== 'vhostExists') return added
   }
-  const set = await app.propose({ kind: 'setParameter', ...PLACE, vhost, value: 'true' })
+  const set = await app.propose(eventExchangeCommand(vhost))
   return set.ok ? ok(undefined) : set
 }
 

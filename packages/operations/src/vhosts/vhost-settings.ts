@@ -49,8 +49,9 @@ export function vhostFacts(metadata: Metadata, records: Iterable<VhostRecord>): 
 /** Why no vhost of that name can be added through this node, in RabbitMQ's words; undefined when it can, or is there. */
 export function vhostLimitReached({ node, app }: Place, name: string): string | undefined {
   const { vhostsMax } = node.settings
+  if (vhostsMax === undefined) return undefined
   const names = [...app.metadata.vhosts()].map((vhost): string => vhost.name)
-  if (vhostsMax === undefined || names.length < vhostsMax || names.includes(name)) return undefined
+  if (names.length < vhostsMax || names.includes(name)) return undefined
   return `cannot create vhost '${name}': vhost limit of ${vhostsMax} is reached`
 }
 

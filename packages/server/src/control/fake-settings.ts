@@ -5,6 +5,7 @@ import type { Json } from '@warren/rpc'
 /** Notes what was set. */
 export class FakeSettings implements NodeSettings {
   vhostsMax: number | undefined = undefined
+  defaultQueueType: NodeSettings['defaultQueueType'] = 'classic'
   readonly changes: Json[] = []
   readonly lines: string[] = []
   readonly #listeners = new Set<(line: string) => void>()

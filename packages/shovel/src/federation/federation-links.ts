@@ -144,9 +144,11 @@ function* subjectsOf(metadata: Metadata): Iterable<LinkSubject> {
       const found = policy === undefined || name === '' || internal ? undefined : policies.get(policy)
       if (found !== undefined) yield* links('exchange', name, found.name, found.definition)
     }
-    for (const { name, policy, exclusiveOwner } of metadata.queues(vhost)) {
+    for (const { name, policy, exclusiveOwner, former } of metadata.queues(vhost)) {
       const found = policy === undefined || exclusiveOwner !== undefined ? undefined : policies.get(policy)
-      if (found !== undefined) yield* links('queue', name, found.name, found.definition)
+      if (found === undefined) continue
+      for (const link of links('queue', name, found.name, found.definition))
+        yield { ...link, formerName: former?.names[0] }
     }
   }
 }

@@ -8,6 +8,8 @@ export interface LinkSubject {
   readonly vhost: string
   /** Of the exchange or queue here. */
   readonly name: string
+  /** Of a queue that was renamed in place: its oldest former name, which is still the queue's name upstream. */
+  readonly formerName?: string | undefined
   readonly upstream: Upstream
   readonly policy: string
 }
@@ -34,6 +36,6 @@ export interface FederationParts extends LinkParts {
   isHungry(vhost: string, queue: string): Promise<boolean>
 }
 
-export function upstreamNameOf({ kind, name, upstream }: LinkSubject): string {
-  return (kind === 'exchange' ? upstream.exchange : upstream.queue) ?? name
+export function upstreamNameOf({ kind, name, formerName, upstream }: LinkSubject): string {
+  return (kind === 'exchange' ? upstream.exchange : upstream.queue) ?? formerName ?? name
 }

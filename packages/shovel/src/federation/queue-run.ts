@@ -5,7 +5,7 @@ import { cancel, consume, ensureQueue } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
 import type { Run, RunNews } from '../shovels/recurring-run.ts'
 import { LinkRun } from './link-run.ts'
-import type { FederationParts, LinkSubject } from './link-subject.ts'
+import { type FederationParts, type LinkSubject, upstreamNameOf } from './link-subject.ts'
 import { receivedFromQueue } from './received-from.ts'
 
 /** How often it is looked whether consumers here wait. */
@@ -37,12 +37,12 @@ export class QueueRun implements Run {
   }
 
   async #begin(): Promise<void> {
-    const { name, upstream } = this.#subject
+    const { name } = this.#subject
     const ends = await this.#link.connect()
     const { source } = ends
     const record = this.#read()
     if (record === undefined) throw new Error('the federated queue was deleted')
-    const queue = upstream.queue ?? name
+    const queue = upstreamNameOf(this.#subject)
     await ensureQueue(source, queue, record.arguments)
     if (this.#link.isOver) return
     const station = { uri: source.address.shown, queue }

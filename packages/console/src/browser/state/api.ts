@@ -19,6 +19,7 @@ export class ApiError extends Error {
 export interface AskOptions {
   readonly method?: 'GET' | 'PUT' | 'POST' | 'DELETE'
   readonly query?: Readonly<Record<string, string | number | boolean | undefined>>
+  /** Sent as JSON. A `Blob` is sent as it is. */
   readonly body?: unknown
   readonly headers?: Readonly<Record<string, string>>
   /** Numbers keep all their digits. */
@@ -57,7 +58,7 @@ export async function ask<Value>(path: string, options: AskOptions = {}): Promis
     method,
     headers: { ...OWN_HEADER, ...headers },
     signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
-    ...(body === undefined ? {} : { body: exactText(body) }),
+    ...(body === undefined ? {} : { body: body instanceof Blob ? body : exactText(body) }),
   }).catch((error: unknown) => {
     if (signal?.aborted === true) throw error
     throw new ApiError(0, 'The node does not answer.')
@@ -86,8 +87,12 @@ function refusal(status: number, text: string): ApiError {
   let reason: unknown = ''
   let kind: unknown = ''
   try {
-    const answer = JSON.parse(text) as { readonly error?: unknown; readonly reason?: unknown }
-    reason = answer.reason ?? answer.error
+    const answer = JSON.parse(text) as {
+      readonly error?: unknown
+      readonly reason?: unknown
+      readonly detail?: unknown
+    }
+    reason = answer.detail ?? answer.reason ?? answer.error
     kind = answer.error
   } catch {
     reason = text.slice(0, 300)

@@ -1,14 +1,14 @@
 import { ok } from '@warren/kernel'
 import type { ControlRequest, Json } from '@warren/rpc/client'
 import { expect, test } from 'vitest'
-import { captureRun } from '../../../test-support/captured-run.ts'
+import { captureRun, filesWith } from '../../../test-support/captured-run.ts'
 
 async function migrate(args: readonly string[], value: Json, file?: string) {
   const requests: ControlRequest[] = []
   const outcome = await captureRun({
     argv: ['--erlang-cookie', 'X', 'migrate', ...args],
     password: { readLine: async () => 'typed in' },
-    definitionFiles: { hasFolder: () => true, read: () => file, write: () => undefined },
+    definitionFiles: filesWith(() => file),
     async executeControl({ request, onRow }) {
       requests.push(request)
       onRow(null)

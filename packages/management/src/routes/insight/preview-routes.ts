@@ -6,11 +6,11 @@ import { checkPermission, compareDefinitions, matchedObjects, policyEffects } fr
 import { z } from 'zod'
 import { has } from '../../access/visitor.ts'
 import { type Answer, json } from '../../http/answer.ts'
-import { type Call, parameter, type Resources } from '../../http/call.ts'
+import type { Call, Resources } from '../../http/call.ts'
 import { badRequest, missing, notAuthorised } from '../../http/refusal.ts'
 import type { JsonObject } from '../../http/request-body.ts'
 import { FREE_OBJECT, strictEndpoint } from '../../http/strict-endpoint.ts'
-import { documentOf } from '../definition-routes.ts'
+import { documentOf, importOptions } from '../definition-routes.ts'
 import { policyRule } from '../rules/policy-routes.ts'
 
 /** Matching a permission takes time in proportion to the name, and no name or routing key is longer. */
@@ -90,9 +90,5 @@ function previewPermissions(call: Call, body: z.infer<typeof PATTERNS_BODY>): An
 }
 
 async function compare(call: Call): Promise<Answer> {
-  const { app, node, parameters } = call
-  const vhost = parameters['of'] === undefined ? undefined : (parameter(call, 'of') as VhostName) // Looked up.
-  if (vhost !== undefined && app.metadata.vhost(vhost) === undefined) throw missing('vhost_not_found')
-  const options = { leader: node.id, ...(vhost === undefined ? {} : { vhost }) }
-  return json(await compareDefinitions(app.metadata, documentOf(call), options))
+  return json(await compareDefinitions(call, documentOf(call), importOptions(call)))
 }

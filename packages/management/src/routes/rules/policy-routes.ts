@@ -1,11 +1,13 @@
 /** Policies, and the operator's beside them. */
 import { type PolicyName, stringifyJson } from '@warren/kernel'
 import { type DomainError, domainErrorText, type Json, type PolicyRecord } from '@warren/model'
+import { deliveryLimitWarning } from '@warren/operations'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../../http/answer.ts'
 import { type Call, endpoint, parameter, type Resource, type Resources } from '../../http/call.ts'
 import { badRequest, escaped, type HttpRefusal, notFound } from '../../http/refusal.ts'
 import { type JsonObject, requireKeys, textOf } from '../../http/request-body.ts'
+import { withWarnings } from '../../http/warnings.ts'
 import { change } from '../change.ts'
 import { vhostsOf } from '../queue-lookup.ts'
 
@@ -60,16 +62,19 @@ async function putPolicy(call: Call, table: Table): Promise<Answer> {
   requireKeys(body, ['pattern', 'definition'])
   const exists = find(call, table) !== undefined
   const isOperators = table === 'operatorPolicies'
+  const rule = policyRule(body, isOperators)
   await change(
     call,
     {
       kind: isOperators ? 'setOperatorPolicy' : 'setPolicy',
-      ...{ vhost: call.vhost, name: parameter(call, 'name') as PolicyName }, // Any text will do.
-      ...policyRule(body, isOperators),
+      vhost: call.vhost,
+      name: parameter(call, 'name') as PolicyName, // Validated with the command.
+      ...rule,
     },
     (error) => policyRefused(error, isOperators),
   )
-  return exists ? DONE : CREATED
+  const warning = deliveryLimitWarning(rule)
+  return withWarnings(call, exists ? DONE : CREATED, warning === undefined ? [] : [warning])
 }
 
 /** The body has a pattern and a definition. */

@@ -2,15 +2,25 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { tableToPlain } from '@warren/codec'
-import type { ExchangeName, NodeId, QueueName, VhostName } from '@warren/kernel'
+import type { ExchangeName, QueueName, VhostName } from '@warren/kernel'
 import { type DomainError, domainErrorText, type Json, type Metadata, VHOST_LIMITS } from '@warren/model'
-import { isJsonObject, type JsonObject, OPERATOR_POLICY, sectionOf } from '../../definitions/definition-document.ts'
-import { commandsFor } from '../../definitions/import-definitions.ts'
+import { commandsFor } from '../../definitions/commands/commands-for.ts'
+import {
+  isJsonObject,
+  type JsonObject,
+  OPERATOR_POLICY,
+  PRODUCT_NAME,
+  type Section,
+  sectionOf,
+  withObjects,
+} from '../../definitions/definition-document.ts'
+import type { TranslatedPolicy } from '../../definitions/rabbitmq-policy.ts'
+import type { Place } from '../../peers/gather.ts'
 import { withoutWays } from '../carrying/way-exchanges.ts'
 import { keyOf } from '../name-key.ts'
 import type { OldState } from '../rabbitmq/old-broker.ts'
 import { isRefusedArgument } from '../rabbitmq/release.ts'
-import { type AdaptedPolicy, adaptOperatorPolicy, adaptPolicy } from './adapted-policy.ts'
+import { adaptPolicy } from './adapted-policy.ts'
 import { argumentsOf, typeOf } from './definitions-file.ts'
 
 export type Difference = {
@@ -36,12 +46,13 @@ const TRIAL = 'warren.migration.trial'
 const PLUGIN_PARAMETER = 'keeps running on RabbitMQ: create it on Warren once its queues have moved'
 
 export function adaptDefinitions(
-  metadata: Metadata,
-  leader: NodeId,
+  place: Place,
   { definitions, version }: Pick<OldState, 'definitions' | 'version'>,
 ): AdaptedDefinitions {
   const original = withoutWays(definitions)
-  const adaption: Adaption = { metadata, leader, version, differences: [], gone: new Set() }
+  const { metadata } = place.app
+  const policyVersion = original['product_name'] === PRODUCT_NAME ? undefined : version
+  const adaption: Adaption = { place, metadata, version, policyVersion, differences: [], gone: new Set() }
   const typed = sectionOf(original, 'queues').map((queue) => withOwnArguments(adaption, queue))
   const queues = fitting(adaption, 'queue', typed)
   const exchanges = fitting(adaption, 'exchange', sectionOf(original, 'exchanges').filter(isDeclared))
@@ -54,7 +65,11 @@ export function adaptDefinitions(
     return isFitting
   })
   const policies = sectionOf(original, 'policies').flatMap((item) => {
-    const adapted = adaptPolicy(item, { version, refusal: (policy) => refusal(adaption, 'policies', policy) })
+    const adapted = adaptPolicy(item, {
+      version: policyVersion,
+      isOperatorPolicy: false,
+      refusal: (policy) => refusal(adaption, 'policies', policy),
+    })
     return noted(adaption, 'policy', item, adapted)
   })
   const parameters = sectionOf(original, 'parameters').flatMap((item) => adaptParameter(adaption, item))
@@ -71,8 +86,10 @@ export function bindingName({ source, destination }: JsonObject): string {
 
 interface Adaption {
   readonly metadata: Metadata
-  readonly leader: NodeId
+  readonly place: Place
   readonly version: string
+  /** Undefined if the policies need no translation. */
+  readonly policyVersion: string | undefined
   readonly differences: Difference[]
   /** By kind, vhost and name. */
   readonly gone: Set<string>
@@ -86,18 +103,20 @@ function noted(
   { differences }: Adaption,
   kind: string,
   { vhost, name }: JsonObject,
-  { policy, changes }: AdaptedPolicy,
+  { policies, changes }: TranslatedPolicy,
 ): readonly JsonObject[] {
-  const [isLeftOut, means] = [policy === undefined, changes.join('; ')]
+  const [isLeftOut, means] = [policies.length === 0, changes.join('; ')]
   if (changes.length > 0) differences.push({ kind, vhost: String(vhost), name: String(name), isLeftOut, means })
-  return policy === undefined ? [] : [policy]
+  return policies
 }
 
 /** What this cluster would say to it in a vhost that it has: its own may be yet to come. */
-function refusal({ metadata, leader }: Adaption, section: string, item: JsonObject): DomainError | undefined {
+function refusal({ place, metadata }: Adaption, section: Section, item: JsonObject): DomainError | undefined {
   const [trialVhost] = metadata.vhosts()
-  const options = { leader, vhost: trialVhost?.name as VhostName, onPassedOver: () => undefined } // Of a cluster without vhosts all are refused.
-  for (const command of commandsFor(metadata, section, { ...item, name: TRIAL }, options) ?? []) {
+  const options = { vhost: trialVhost?.name as VhostName, isCopy: true } // Of a cluster without vhosts all are refused.
+  // The comparison that follows reports an object that cannot be read.
+  const read = commandsFor(place, section, { ...item, name: TRIAL }, options)
+  for (const command of read.ok ? read.value.commands : []) {
     const answer = metadata.evaluate(command)
     if (answer?.ok === false && !PASSING.has(answer.error.kind)) return answer.error
   }
@@ -119,7 +138,7 @@ function withOwnArguments({ metadata, version }: Adaption, queue: JsonObject): J
   const type = typeOf(queue)
   const given = type === 'classic' ? argumentsOf(queue) : { ...argumentsOf(queue), 'x-queue-type': type }
   const present = metadata.queue(queue['vhost'] as VhostName, queue['name'] as QueueName) // Looked up.
-  const own = present === undefined ? given : (tableToPlain(present.arguments) as JsonObject) // Without bigints.
+  const own = present === undefined ? given : (tableToPlain(present.arguments, BigInt) as JsonObject)
   // RabbitMQ 4 names the type of every queue, and has not been given what it refuses.
   const essence = (all: JsonObject): JsonObject =>
     Object.fromEntries(
@@ -147,17 +166,15 @@ function adaptParameter(adaption: Adaption, item: JsonObject): readonly JsonObje
     note(adaption, 'parameter', { ...item, name: `${component} ${name}` }, PLUGIN_PARAMETER)
     return []
   }
-  const adapted = adaptOperatorPolicy(rule, (value) => refusal(adaption, 'parameters', { ...item, value }))
-  return noted(adaption, 'operator policy', item, adapted).map((value) => ({ ...item, value }))
-}
-
-/** `rabbitmqctl export_definitions` of 3.10 writes objects within a parameter as lists of pairs. */
-function withObjects(value: Json): Json {
-  const isPair = (one: Json): boolean => Array.isArray(one) && one.length === 2 && typeof one[0] === 'string'
-  const isPairs = Array.isArray(value) && value.length > 0 && value.every(isPair)
-  const object: Json = isPairs ? Object.fromEntries(value) : value
-  if (!isJsonObject(object)) return value
-  return Object.fromEntries(Object.entries(object).map(([key, inner]) => [key, withObjects(inner)]))
+  const adapted = adaptPolicy(
+    { ...rule, name: name ?? '' },
+    {
+      version: adaption.policyVersion,
+      isOperatorPolicy: true,
+      refusal: (value) => refusal(adaption, 'parameters', { ...item, value }),
+    },
+  )
+  return noted(adaption, 'operator policy', item, adapted).map(({ name = '', ...value }) => ({ ...item, name, value }))
 }
 
 function leftOutText(item: JsonObject, error: DomainError): string {

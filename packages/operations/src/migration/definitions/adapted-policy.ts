@@ -1,59 +1,33 @@
-/** A policy of a RabbitMQ as it can be here: for the same queues, without keys that mean nothing here. */
-import { type DomainError, domainErrorText, isForQueueType, type PolicyDefinition } from '@warren/model'
-import { isJsonObject, type JsonObject } from '../../definitions/definition-document.ts'
-import { isForClassicQueuesOf4, isRelease4 } from '../rabbitmq/release.ts'
-
-/** `policy` is undefined when it is left out; `changes` say why, or what is other. */
-export interface AdaptedPolicy {
-  readonly policy: JsonObject | undefined
-  readonly changes: readonly string[]
-}
+/** Prepares a policy of RabbitMQ for a migration: removes the keys that Warren refuses, and translates the rest. */
+import { stringifyJson } from '@warren/kernel'
+import { type DomainError, domainErrorText } from '@warren/model'
+import type { JsonObject } from '../../definitions/definition-document.ts'
+import { definitionOf, type TranslatedPolicy, translatePolicy } from '../../definitions/rabbitmq-policy.ts'
 
 export interface PolicySetting {
-  /** Of the RabbitMQ. */
-  readonly version: string
-  /** What this cluster would say to it. */
+  /** The release of RabbitMQ; undefined for a file that Warren exported. */
+  readonly version: string | undefined
+  readonly isOperatorPolicy: boolean
+  /** The error with which this cluster would refuse the policy. */
   refusal(policy: JsonObject): DomainError | undefined
 }
 
-const FOR_STREAMS: AdaptedPolicy = { policy: undefined, changes: ['applies to streams, which Warren does not have'] }
-/** A policy with this key is for quorum queues alone, and exchanges. The value is the one that holds without it. */
-const FOR_QUORUM = { 'dead-letter-strategy': 'at-most-once' }
-
-export function adaptPolicy(item: JsonObject, { version, refusal }: PolicySetting): AdaptedPolicy {
-  if (item['apply-to'] === 'streams') return FOR_STREAMS
-  const changes: string[] = []
-  let definition = definitionOf(item)
-  // Its keys say which queues it is for, by other rules than here.
-  const isByKeysOf4 = isRelease4(version) && ['all', 'queues'].includes(String(item['apply-to'] ?? 'all'))
-  const isForQuorum = isByKeysOf4 && !isForClassicQueuesOf4(definition)
-  if (definition['ha-mode'] === 'nodes' && Array.isArray(definition['ha-params'])) {
-    const count = definition['ha-params'].length
-    definition = { ...definition, 'ha-mode': 'exactly', 'ha-params': count }
-    changes.push(`ha-mode nodes names RabbitMQ's nodes and becomes exactly ${count}`)
-  }
-  const { 'queue-leader-locator': locator, ...others } = definition
-  if (locator !== undefined && isByKeysOf4 && !isForQuorum) {
-    definition = others
-    changes.push('queue-leader-locator is removed, because the policy would not apply to classic queues with it')
-  }
-  if (Object.keys(definition).length === 0) return { policy: undefined, changes }
-  const taken = withoutRefused({ ...item, definition }, refusal)
-  if (taken.policy === undefined) return taken
-  changes.push(...taken.changes)
-  definition = definitionOf(taken.policy)
-  // It was taken as one.
-  if (!isForQuorum || !isForQueueType('classic', definition as PolicyDefinition))
-    return { policy: taken.policy, changes }
-  changes.push('dead-letter-strategy at-most-once is added, which limits the policy to quorum queues')
-  return { policy: { ...taken.policy, definition: { ...definition, ...FOR_QUORUM } }, changes }
+/** `policies` is empty if the policy is skipped. */
+export function adaptPolicy(item: JsonObject, { version, isOperatorPolicy, refusal }: PolicySetting): TranslatedPolicy {
+  if (item['apply-to'] === 'streams')
+    return { policies: [], changes: ['applies to streams, which Warren does not have'] }
+  const { policy, changes } = withoutRefused(item, refusal)
+  if (policy === undefined) return { policies: [], changes }
+  if (version === undefined) return { policies: [policy], changes }
+  // Both clusters run at the same time, so a node of RabbitMQ is never a member of this one.
+  const translated = translatePolicy(policy, { version, isOperatorPolicy, isMember: () => false })
+  return { policies: translated.policies, changes: [...changes, ...translated.changes] }
 }
 
-export function adaptOperatorPolicy(rule: JsonObject, refusal: PolicySetting['refusal']): AdaptedPolicy {
-  return rule['apply-to'] === 'streams' ? FOR_STREAMS : withoutRefused(rule, refusal)
-}
-
-function withoutRefused(given: JsonObject, refusal: PolicySetting['refusal']): AdaptedPolicy {
+function withoutRefused(
+  given: JsonObject,
+  refusal: PolicySetting['refusal'],
+): { readonly policy: JsonObject | undefined; readonly changes: readonly string[] } {
   const changes: string[] = []
   for (let policy = given; ; ) {
     const error = refusal(policy)
@@ -80,9 +54,5 @@ function refusedKeys(error: DomainError): readonly string[] {
 function wrongValueText(error: DomainError): string | undefined {
   const wrong = error.kind === 'invalidPolicy' ? error.problems.find(({ kind }) => kind === 'invalidValue') : undefined
   if (wrong?.kind !== 'invalidValue') return undefined
-  return `${wrong.key}: ${JSON.stringify(wrong.value)} is not a valid value on Warren, removed`
-}
-
-export function definitionOf({ definition }: JsonObject): JsonObject {
-  return isJsonObject(definition) ? definition : {}
+  return `${wrong.key}: ${stringifyJson(wrong.value)} is not a valid value on Warren, removed`
 }

@@ -1,11 +1,11 @@
 /** Warren's definitions in the form that a given RabbitMQ accepts, with a report of everything that it cannot do. */
 import type { Json, QueueRecord } from '@warren/model'
 import { type JsonObject, sectionOf } from '../../definitions/definition-document.ts'
+import { definitionOf } from '../../definitions/rabbitmq-policy.ts'
 import { keyOf } from '../name-key.ts'
 import type { OldOverview } from '../rabbitmq/old-broker.ts'
 import { isRefusedArgument, isRelease4, isStrictRelease } from '../rabbitmq/release.ts'
 import { type AdaptedDefinitions, bindingName, type Difference } from './adapted-definitions.ts'
-import { definitionOf } from './adapted-policy.ts'
 import { argumentsOf, typeOf } from './definitions-file.ts'
 
 const UNCHANGED = ['users', 'vhosts', 'permissions', 'topic_permissions'] as const

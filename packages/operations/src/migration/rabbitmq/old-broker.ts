@@ -1,6 +1,6 @@
 /** The RabbitMQ at the other end of a migration, 3.x or 4.x, as its HTTP API tells and takes it. Errors are sentences for operators. */
 
-import { fail, ok, type Result } from '@warren/kernel'
+import { fail, ok, parseTrustedJson, type Result, stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { isJsonObject, type JsonObject } from '../../definitions/definition-document.ts'
 import type { NamedQueue } from '../carrying/way-exchanges.ts'
@@ -122,7 +122,7 @@ export class OldBroker {
 
   /** What is there is kept. */
   async define(definitions: JsonObject): Promise<Result<void, string>> {
-    const answer = await this.#ask('/definitions', { method: 'POST', body: JSON.stringify(definitions) })
+    const answer = await this.#ask('/definitions', { method: 'POST', body: stringifyJson(definitions) })
     return answer.ok ? ok(undefined) : answer
   }
 
@@ -239,7 +239,7 @@ export class OldBroker {
     try {
       const response = await fetch(`${shown}/api${path}`, { ...request, headers, signal })
       const text = await limitedText(response)
-      if (response.ok) return ok(text === '' ? null : (JSON.parse(text) as Json))
+      if (response.ok) return ok(text === '' ? null : (parseTrustedJson(text) as Json))
       return fail(`${shown}: ${this.#refusal(response.status, text)}`)
     } catch (error) {
       return fail(`${shown}: ${reasonOf(error)}`)

@@ -1,12 +1,5 @@
 /** Where releases of RabbitMQ differ, for a migration. A version that is none counts as an old one. */
 import type { Json } from '@warren/model'
-import type { JsonObject } from '../../definitions/definition-document.ts'
-
-/** A policy with one of these is for no classic queue (RabbitMQ 4.2.5, `rabbit_classic_queue:capabilities`). */
-const NOT_FOR_CLASSIC_4 = [
-  ...['max-age', 'stream-max-segment-size-bytes', 'initial-cluster-size', 'delivery-limit', 'dead-letter-strategy'],
-  ...['max-in-memory-length', 'max-in-memory-bytes', 'target-group-size'],
-]
 
 /** It has no mirrored queues, and limits the deliveries of quorum queues by itself. */
 export function isRelease4(version: string): boolean {
@@ -27,8 +20,4 @@ export function isRefusedArgument(version: string, queueType: string, [name, val
   if (name === 'x-queue-leader-locator') return !isRelease4(version)
   if (name.startsWith('x-delayed-retry-') || name === 'x-consumer-timeout') return isStrict
   return isStrict && (name === 'x-queue-mode' || (name === 'x-queue-version' && value === 1))
-}
-
-export function isForClassicQueuesOf4(definition: JsonObject): boolean {
-  return NOT_FOR_CLASSIC_4.every((key) => definition[key] === undefined)
 }

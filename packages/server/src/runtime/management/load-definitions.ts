@@ -2,8 +2,7 @@
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Log, UserName } from '@warren/kernel'
-import { domainErrorText, type Json } from '@warren/model'
-import { type ImportError, importDefinitions, isJsonObject, type NodeControl, sectionOf } from '@warren/operations'
+import { importDefinitions, type NodeControl, parseDefinitions, sectionOf } from '@warren/operations'
 
 const GUEST = 'guest' as UserName
 
@@ -23,28 +22,28 @@ export async function loadDefinitions(
   if (app === undefined) return
   const names = new Set<string>()
   for (const file of await filesOf(path)) {
-    const document = JSON.parse(await readFile(file, 'utf8')) as Json
-    if (!isJsonObject(document)) throw new Error(`${file} holds no definitions`)
-    const outcome = await importDefinitions(app, document, {
-      leader: node.id,
-      onPassedOver: (section, name) => log.warn('a definition was passed over', { file, section, name }),
-    })
-    if (!outcome.ok) throw new Error(`${file}: ${importErrorText(outcome.error)}`)
-    for (const { name } of sectionOf(document, 'users')) names.add(String(name))
+    const document = parseDefinitions(await readFile(file))
+    if (!document.ok && file !== path && !file.endsWith('.json')) {
+      log.warn('file in the definitions folder skipped', { file, reason: document.error })
+      continue
+    }
+    if (!document.ok) throw new Error(`${file}: ${document.error}`)
+    const outcome = await importDefinitions({ node, app }, document.value)
+    if (!outcome.ok) throw new Error(`${file}: ${outcome.error.text}`)
+    for (const warning of outcome.value.warnings) log.warn('definitions imported with a warning', { file, warning })
+    for (const { name } of sectionOf(document.value, 'users')) names.add(String(name))
     log.info('definitions imported', { file })
   }
   if (isFirstBoot && names.size > 0 && !names.has(GUEST)) await app.propose({ kind: 'deleteUser', name: GUEST })
 }
 
+/** Skips hidden files and subfolders, such as those of a Kubernetes volume. Follows symbolic links. */
 async function filesOf(path: string): Promise<readonly string[]> {
   if (!(await stat(path)).isDirectory()) return [path]
-  return (await readdir(path))
-    .filter((name) => name.endsWith('.json'))
-    .sort()
-    .map((name) => join(path, name))
-}
-
-export function importErrorText({ section, item, error }: ImportError): string {
-  const text = error.kind === 'unavailable' ? error.text : domainErrorText(error).text
-  return `${section} ${JSON.stringify(item['name'] ?? item['source'] ?? item['user'] ?? '')}: ${text}`
+  const files: string[] = []
+  for (const name of (await readdir(path)).sort()) {
+    const file = join(path, name)
+    if (!name.startsWith('.') && (await stat(file)).isFile()) files.push(file)
+  }
+  return files
 }

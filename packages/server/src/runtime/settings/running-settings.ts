@@ -11,6 +11,7 @@ export class RunningSettings implements NodeSettings, ResourceLimits {
   diskFreeBytesMin: number
   readonly dataDirectory: string
   readonly vhostsMax: number | undefined
+  readonly defaultQueueType: NodeSettings['defaultQueueType']
   readonly #log: LogControl
 
   constructor(config: Config, log: LogControl) {
@@ -19,6 +20,7 @@ export class RunningSettings implements NodeSettings, ResourceLimits {
     this.diskFreeBytesMin = config.diskFreeBytesMin
     this.dataDirectory = config.dataDirectory
     this.vhostsMax = config.vhostsMax
+    this.defaultQueueType = config.defaultQueueType
     this.#log = log
   }
 

@@ -1,4 +1,4 @@
-/** What taking in a file would do, object by object. */
+/** What importing a file would do, object by object. */
 import type { JSX } from 'preact'
 import { Name } from '../../parts/name.tsx'
 import { Loading, Notice } from '../../parts/notice.tsx'
@@ -6,7 +6,6 @@ import { apiPath } from '../../state/api.ts'
 import { usePreview } from '../../state/preview.ts'
 import { countText } from '../../text/amounts.ts'
 import { exactText } from '../../text/exact-json.ts'
-import type { Definitions } from './definitions.ts'
 
 type Outcome = 'refuse' | 'change' | 'keep' | 'create'
 
@@ -20,29 +19,28 @@ interface Compared {
 
 type Comparisons = Readonly<Record<Outcome, readonly Compared[]>> & {
   readonly totals: Readonly<Record<Outcome | 'same', number>>
+  readonly warnings: readonly string[]
 }
 
 const OUTCOMES: readonly (readonly [Outcome, string])[] = [
   ['refuse', 'will be refused'],
   ['change', 'will be changed'],
-  ['keep', 'stay as they are, although the file has them otherwise'],
+  ['keep', 'exist with other properties and will not be changed'],
   ['create', 'will be created'],
 ]
 const SHOWN_MAX = 100
 
-export function Comparison({
-  vhost,
-  definitions,
-}: {
-  readonly vhost: string
-  readonly definitions: Definitions
-}): JSX.Element {
+/** Needs a new `key` for each file: two files look alike to `usePreview`. */
+export function Comparison({ vhost, file }: { readonly vhost: string; readonly file: Blob }): JSX.Element {
   const path = vhost === '' ? 'api/definitions-compare' : apiPath('definitions-compare', vhost)
-  const { value, error } = usePreview<Comparisons>(path, definitions)
+  const { value, error } = usePreview<Comparisons>(path, file)
   if (error !== undefined) return <Notice tone="bad" title={error.message} />
   if (value === undefined) return <Loading />
   return (
-    <section class="preview" aria-label="What it would do">
+    <section class="preview" aria-label="Import preview">
+      {value.warnings.map((warning) => (
+        <Notice key={warning} tone="fair" title={warning} />
+      ))}
       {OUTCOMES.filter(([outcome]) => value.totals[outcome] > 0).map(([outcome, text]) => (
         <details key={outcome} open={outcome === 'refuse'}>
           <summary>
@@ -63,7 +61,7 @@ export function Comparison({
           </ul>
         </details>
       ))}
-      <p class="quiet">{countText(value.totals.same)} are the same already.</p>
+      <p class="quiet">{countText(value.totals.same)} are unchanged.</p>
     </section>
   )
 }

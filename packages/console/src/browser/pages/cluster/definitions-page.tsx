@@ -1,4 +1,4 @@
-/** Saving all definitions as a file, and taking a file in. */
+/** Exports definitions to a file, and imports them from one. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { save } from '../../parts/download.ts'
@@ -8,8 +8,8 @@ import { askFirst } from '../../parts/question.tsx'
 import { apiPath, ask, reasonOf } from '../../state/api.ts'
 import { clusterName } from '../../state/cluster.ts'
 import { fileName } from '../../text/csv.ts'
-import { exactText, indentedJson, parseExact } from '../../text/exact-json.ts'
-import { contentsOf, type Definitions, withoutPasswords } from './definitions.ts'
+import { exactText, indentedJson } from '../../text/exact-json.ts'
+import { type Definitions, summaryOf, withoutPasswords } from './definitions.ts'
 import { Comparison } from './definitions-comparison.tsx'
 import { ScopeField } from './scope-field.tsx'
 
@@ -20,13 +20,13 @@ export function DefinitionsPage(): JSX.Element {
         <h1>Definitions</h1>
       </header>
       <p class="lead">
-        Users, vhosts, permissions, policies, exchanges, queues and bindings. Messages are no part of them.
+        Users, vhosts, permissions, policies, exchanges, queues and bindings. Messages are not included.
       </p>
       <div class="columns">
-        <Section title="Save as a file">
+        <Section title="Export">
           <Export />
         </Section>
-        <Section title="Take in from a file">
+        <Section title="Import">
           <Import />
         </Section>
       </div>
@@ -67,32 +67,41 @@ function Export(): JSX.Element {
   )
 }
 
+/** The node gets the bytes of the file, so that it reads them exactly as it does for every other entry point. */
+interface ChosenFile {
+  readonly name: string
+  readonly content: Blob
+  readonly summary: readonly string[]
+  readonly chosenAtMs: number
+}
+
 function Import(): JSX.Element {
   const [vhost, setVhost] = useState('')
-  const [file, setFile] = useState<{ readonly name: string; readonly definitions: Definitions } | undefined>(undefined)
+  const [chosen, setChosen] = useState<ChosenFile | undefined>(undefined)
   const [error, setError] = useState('')
   const [isDone, setDone] = useState(false)
-  const read = async (chosen: File | undefined): Promise<void> => {
-    setFile(undefined)
+  const read = async (file: File | undefined): Promise<void> => {
+    setChosen(undefined)
     setDone(false)
     setError('')
-    if (chosen === undefined) return
+    if (file === undefined) return
     try {
-      setFile({ name: chosen.name, definitions: parseExact(await chosen.text()) as Definitions })
-    } catch {
-      setError(`${chosen.name} is no JSON.`)
+      const bytes = new Uint8Array(await file.arrayBuffer())
+      setChosen({ name: file.name, content: new Blob([bytes]), summary: summaryOf(bytes), chosenAtMs: Date.now() })
+    } catch (failure) {
+      setError(`${file.name} cannot be read: ${reasonOf(failure)}`)
     }
   }
   const start = (): void => {
-    if (file === undefined) return
+    if (chosen === undefined) return
     askFirst({
-      title: `Take in ${file.name}?`,
+      title: `Import ${chosen.name}?`,
       lines: [
-        ...contentsOf(file.definitions),
-        'What is there already and can be changed is changed; nothing is deleted',
+        ...chosen.summary,
+        'Existing users, permissions, policies and parameters are replaced. Nothing is deleted',
       ],
-      button: 'Take in',
-      steps: [{ name: file.name, run: () => ask(pathOf(vhost), { method: 'POST', body: file.definitions }) }],
+      button: 'Import',
+      steps: [{ name: chosen.name, run: () => ask(pathOf(vhost), { method: 'POST', body: chosen.content }) }],
       onDone: (failed) => setDone(failed.length === 0),
     })
   }
@@ -108,11 +117,13 @@ function Import(): JSX.Element {
         />
       </label>
       {error === '' ? null : <Notice tone="bad" title={error} />}
-      {file === undefined || isDone ? null : <Comparison vhost={vhost} definitions={file.definitions} />}
-      {isDone ? <Notice tone="good" title="All of it has been taken in." /> : null}
+      {chosen === undefined || isDone ? null : (
+        <Comparison key={chosen.chosenAtMs} vhost={vhost} file={chosen.content} />
+      )}
+      {isDone ? <Notice tone="good" title="The definitions have been imported." /> : null}
       <div class="actions">
-        <button type="button" class="main-action" disabled={file === undefined} onClick={start}>
-          Take in …
+        <button type="button" class="main-action" disabled={chosen === undefined} onClick={start}>
+          Import …
         </button>
       </div>
     </div>

@@ -31,3 +31,14 @@ export function withoutPasswords(definitions: Definitions): Definitions {
   }))
   return { ...definitions, users: bare }
 }
+
+/** As `contentsOf`, for the bytes of a file in UTF-8 or UTF-16. Empty if they are not JSON: the node reports why. */
+export function summaryOf(bytes: Uint8Array): readonly string[] {
+  const [first, second] = bytes
+  const encoding = first === 0xff || second === 0 ? 'utf-16le' : first === 0xfe || first === 0 ? 'utf-16be' : 'utf-8'
+  try {
+    return contentsOf(JSON.parse(new TextDecoder(encoding).decode(bytes)) as Definitions)
+  } catch {
+    return []
+  }
+}

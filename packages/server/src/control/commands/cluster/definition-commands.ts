@@ -1,9 +1,9 @@
-/** Definitions: export_definitions import_definitions. The files are ctl's. */
+/** Definitions: export_definitions import_definitions. ctl reads and writes the files. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { definitionDocument, importDefinitions, isJsonObject } from '@warren/operations'
-import type { ControlReply, Json } from '@warren/rpc'
+import { definitionDocument, importDefinitions, parseDefinitions } from '@warren/operations'
+import type { ControlReply } from '@warren/rpc'
 import { type AppContext, type ControlCommandTable, DONE, exactArguments } from '../../command.ts'
-import { changeRefused, refused } from '../../failures.ts'
+import { refused } from '../../failures.ts'
 
 export const DEFINITION_COMMANDS: ControlCommandTable = {
   export_definitions: { needs: 'running', run: exportDefinitions },
@@ -29,14 +29,16 @@ async function exportDefinitions({ app, node, emitRow }: AppContext): Promise<Co
   return DONE
 }
 
-/** Takes a document, or a part of one. */
-async function importPart({ app, node, request, log }: AppContext): Promise<ControlReply> {
-  const [text = ''] = exactArguments(request, 1)
-  const document = JSON.parse(text) as Json // Written by ctl.
-  if (!isJsonObject(document)) return refused('Failed to deserialise input (format: JSON)', EXIT_BAD_DATA)
-  const outcome = await importDefinitions(app, document, {
-    leader: node.id,
-    onPassedOver: (section, name) => log.warn('a definition was passed over', { section, name }),
-  })
-  return outcome.ok ? DONE : changeRefused(outcome.error.error)
+/** Takes a whole file, or one part of a large one. */
+async function importPart(context: AppContext): Promise<ControlReply> {
+  const [text = ''] = exactArguments(context.request, 1)
+  const document = parseDefinitions(text)
+  if (!document.ok) return refused(`Failed to deserialise input (format: JSON): ${document.error}`, EXIT_BAD_DATA)
+  const outcome = await importDefinitions(context, document.value)
+  if (!outcome.ok) {
+    const { text: reason, cause } = outcome.error
+    return cause?.kind === 'unavailable' ? refused(reason) : refused(reason, EXIT_BAD_DATA)
+  }
+  for (const warning of outcome.value.warnings) context.emitRow({ warning })
+  return DONE
 }

@@ -10,13 +10,13 @@ import {
   findObjects,
   gatherRows,
   holdersOf,
-  isJsonObject,
   limitRows,
   matchedObjects,
+  parseDefinitions,
   policyEffects,
   publishersOf,
 } from '@warren/operations'
-import type { ControlReply, Json } from '@warren/rpc'
+import type { ControlReply } from '@warren/rpc'
 import {
   type AppContext,
   type ControlCommandTable,
@@ -97,15 +97,16 @@ async function previewPermissions({ app, request, emitRow }: AppContext): Promis
   return shown === total ? DONE : done({ warnings: [`${shown} of ${total} are shown`] })
 }
 
-/** The file is ctl's. */
-async function compare({ app, node, request, emitRow }: AppContext): Promise<ControlReply> {
+/** ctl has read the file. */
+async function compare(context: AppContext): Promise<ControlReply> {
+  const { request, emitRow } = context
   const [text = ''] = exactArguments(request, 1)
-  const document = JSON.parse(text) as Json // Written by ctl.
-  if (!isJsonObject(document)) return refused('Failed to deserialise input (format: JSON)')
-  const { totals, ...outcomes } = await compareDefinitions(app.metadata, document, { leader: node.id })
+  const document = parseDefinitions(text)
+  if (!document.ok) return refused(`Failed to deserialise input (format: JSON): ${document.error}`)
+  const { totals, warnings, ...outcomes } = await compareDefinitions(context, document.value)
   for (const [outcome, items] of Object.entries(outcomes)) for (const item of items) emitRow({ outcome, ...item })
   const counts = Object.entries(totals).map(([outcome, count]) => `${outcome} ${count}`)
-  return done({ warnings: [`nothing was imported; ${counts.join(', ')}`] })
+  return done({ warnings: [...warnings, `nothing was imported; ${counts.join(', ')}`] })
 }
 
 async function search(context: AppContext): Promise<ControlReply> {

@@ -1,9 +1,9 @@
 /** migrate: moves definitions and messages from RabbitMQ to Warren step by step, and back. */
 import {
   finishMigration,
-  isJsonObject,
   type MigrationRequest,
   migrationStatus,
+  parseDefinitions,
   prepareMigration,
   type Side,
   startMigration,
@@ -82,9 +82,9 @@ async function plan(context: AppContext, goal: Side): Promise<Outcome> {
 }
 
 async function takeFile(context: AppContext, isDryRun: boolean): Promise<Outcome> {
-  const document = JSON.parse(textOption(context.request, 'definitions') ?? '') as Json // Written by ctl.
-  if (!isJsonObject(document)) return { ok: false, error: 'Failed to deserialise input (format: JSON)' }
-  return takeDefinitions(context, document, { vhost: vhostOption(context.request), isDryRun })
+  const document = parseDefinitions(textOption(context.request, 'definitions') ?? '')
+  if (!document.ok) return { ok: false, error: `Failed to deserialise input (format: JSON): ${document.error}` }
+  return takeDefinitions(context, document.value, { vhost: vhostOption(context.request), isDryRun })
 }
 
 function requestOf(request: ControlRequest, goal: Side): MigrationRequest {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { foundCluster } from '../../fake-cluster.ts'
 import { FakeNode, run } from '../../fake-node.ts'
 
-const USER = { name: 'app', password_hash: 'x', hashing_algorithm: 'rabbit_password_hashing_sha256' }
+const USER = { name: 'app', password_hash: '', hashing_algorithm: 'rabbit_password_hashing_sha256' }
 const QUEUE = { vhost: '/', durable: true, auto_delete: false, arguments: {} }
 const POLICY = { vhost: '/', priority: 0, 'apply-to': 'queues' }
 
@@ -70,6 +70,7 @@ test('of RabbitMQ 4 queues keep their type, streams are left out, and what has n
         differences: [
           { kind: 'queue', name: 'log', isLeftOut: true },
           { kind: 'limit', vhost: '/', means: expect.stringContaining('20 deliveries') },
+          { kind: 'vhost', name: '/' },
         ],
       },
     },

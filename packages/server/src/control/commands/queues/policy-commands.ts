@@ -1,5 +1,6 @@
 /** Policies: set_policy clear_policy set_operator_policy clear_operator_policy. The metadata checks them; the lists are among the lists. */
 import type { PolicyName, VhostName } from '@warren/kernel'
+import { deliveryLimitWarning } from '@warren/operations'
 import type { ControlReply, ControlRequest } from '@warren/rpc'
 import {
   type AppContext,
@@ -20,9 +21,14 @@ export const POLICY_COMMANDS: ControlCommandTable = {
   clear_operator_policy: { needs: 'running', run: (context) => clearPolicy(context, 'clearOperatorPolicy') },
 }
 
-async function setPolicy({ app, request }: AppContext, kind: 'setPolicy' | 'setOperatorPolicy'): Promise<ControlReply> {
-  const outcome = await app.propose({ kind, ...subject(request), ...policyRule(request) })
-  return outcome.ok ? DONE : changeRefused(outcome.error)
+async function setPolicy(context: AppContext, kind: 'setPolicy' | 'setOperatorPolicy'): Promise<ControlReply> {
+  const { app, request, emitRow } = context
+  const rule = policyRule(request)
+  const outcome = await app.propose({ kind, ...subject(request), ...rule })
+  if (!outcome.ok) return changeRefused(outcome.error)
+  const warning = deliveryLimitWarning(rule)
+  if (warning !== undefined) emitRow({ warning })
+  return DONE
 }
 
 /** Behind its name: the pattern, and the definition in JSON. Throws CommandRefusal. */

@@ -1,0 +1,61 @@
+/** Typed access to the fields of one object in a definitions file. A field that is null counts as absent. */
+import { type FieldTable, plainToTable } from '@warren/codec'
+import type { Json } from '@warren/model'
+import { isJsonObject, type JsonObject } from '../definition-document.ts'
+
+/** Thrown while one object is read, and caught by `commandsFor`. */
+export class InvalidDefinition extends Error {
+  override readonly name = 'InvalidDefinition'
+}
+
+export function required(item: JsonObject, key: string): Json {
+  const value = item[key]
+  if (value === undefined || value === null) throw new InvalidDefinition(`"${key}" is missing`)
+  return value
+}
+
+/** The field is required unless there is a `fallback`. `Name` is a brand that command validation checks later. */
+export function textField<Name extends string = string>(item: JsonObject, key: string, fallback?: string): Name {
+  const value = item[key] ?? fallback ?? required(item, key)
+  if (typeof value !== 'string') throw new InvalidDefinition(`"${key}" must be a string`)
+  return value as Name
+}
+
+/** Accepts "true" and "false" as strings too, as the HTTP API does. */
+export function flagField(item: JsonObject, key: string, fallback: boolean): boolean {
+  const value = item[key] ?? fallback
+  if (value === true || value === 'true') return true
+  if (value === false || value === 'false') return false
+  throw new InvalidDefinition(`"${key}" must be true or false`)
+}
+
+/** Accepts digits in a string too, as the HTTP API does. Command validation checks the range. */
+export function integerField(item: JsonObject, key: string, fallback: number): number {
+  const value = item[key] ?? fallback
+  if (typeof value === 'object' || !/^-?\d+$/.test(String(value))) {
+    throw new InvalidDefinition(`"${key}" must be an integer`)
+  }
+  return Number(value)
+}
+
+/** RabbitMQ writes an empty object as an empty list. */
+export function objectField(item: JsonObject, key: string): JsonObject {
+  const value = item[key] ?? {}
+  if (isJsonObject(value)) return value
+  if (Array.isArray(value) && value.length === 0) return {}
+  throw new InvalidDefinition(`"${key}" must be an object`)
+}
+
+export function tableField(item: JsonObject, key: string): FieldTable {
+  return plainToTable(objectField(item, key))
+}
+
+/** A list of strings, or one string with commas, as releases before 3.9 wrote it. */
+export function tagsField(item: JsonObject, key: string): readonly string[] {
+  const value = item[key] ?? []
+  const given = typeof value === 'string' ? value.split(',') : value
+  if (!Array.isArray(given) || !given.every((tag) => typeof tag === 'string')) {
+    throw new InvalidDefinition(`"${key}" must be a string or an array of strings`)
+  }
+  return [...new Set(given.map((tag) => tag.trim()).filter((tag) => tag !== ''))]
+}

@@ -1,0 +1,31 @@
+/** What turning a definition into commands depends on, besides the definition itself. */
+import type { UserName, VhostName } from '@warren/kernel'
+import type { Place } from '../../peers/gather.ts'
+import type { JsonObject } from '../definition-document.ts'
+import { InvalidDefinition, textField } from './definition-fields.ts'
+
+export interface ImportOptions {
+  /** Everything is imported into this vhost, whichever vhost an object names. */
+  readonly vhost?: VhostName
+  /** The user who imports. As in RabbitMQ, this user gets full permissions in each new vhost. */
+  readonly user?: UserName
+  /**
+   * The objects exist on another broker and are copied as they are: a queue without `x-queue-type` stays classic, and a
+   * password hash that cannot be used is accepted.
+   */
+  readonly isCopy?: boolean
+  /** The file names a release of RabbitMQ, which stores any base64 text as a password hash. */
+  readonly isFromRabbitmq?: boolean
+}
+
+export interface ImportContext extends ImportOptions {
+  readonly place: Place
+  /** Reports something about the current object that the operator should know. */
+  warn(text: string): void
+}
+
+export function vhostField({ vhost }: ImportContext, item: JsonObject): VhostName {
+  if (vhost !== undefined) return vhost
+  if (item['vhost'] !== undefined) return textField(item, 'vhost')
+  throw new InvalidDefinition('"vhost" is missing: import the export of a single vhost into that vhost')
+}
