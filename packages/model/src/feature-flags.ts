@@ -211,6 +211,14 @@ export const RABBITMQ_4_DEFINITIONS: FeatureFlag = {
   commands: [],
 }
 
+/** Older members would refuse a policy that has the key, while the others accept it. */
+export const MESSAGE_GROUP_POLICY: FeatureFlag = {
+  name: 'message_group_policy',
+  description: 'Policies can set message-group-key',
+  stability: 'stable',
+  commands: [],
+}
+
 /** All that this software supports. A flag is never removed or renamed: clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   {
@@ -254,6 +262,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   DELAYED_RETRY,
   DROPPED_RETENTION,
   MESSAGE_GROUPS,
+  MESSAGE_GROUP_POLICY,
   DEDUPLICATION_EXCHANGE,
   MESSAGE_TRACES,
   CHANGED_QUEUES,

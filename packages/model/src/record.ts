@@ -203,6 +203,7 @@ export interface PolicyDefinition {
   readonly 'message-ttl'?: number
   readonly 'min-in-sync'?: number
   readonly overflow?: QueueOverflow
+  readonly 'message-group-key'?: string
   readonly 'trace-sampling-rate'?: number
   readonly 'queue-master-locator'?: 'client-local' | 'min-masters' | 'random'
   readonly 'queue-mode'?: 'default' | 'lazy'

@@ -15,11 +15,13 @@ import {
   DROPPED_RETENTION,
   FEDERATION,
   LOOK_AROUND,
+  MESSAGE_GROUP_POLICY,
   MESSAGE_TRACES,
   MIRRORED_QUEUES,
   NEWER_POLICIES,
   RABBITMQ_4_DEFINITIONS,
 } from '../feature-flags.ts'
+import { areOrderedAlike, formerOf } from '../in-place/former-queue.ts'
 import { place, withoutMirrors } from '../mirroring/placement.ts'
 import { DEFAULT_EXCHANGE } from '../names.ts'
 import { alternateExchange, exchangeDeduplication, queueSettings } from '../policies/effective-settings.ts'
@@ -86,6 +88,9 @@ export function checkedPolicy(
   }
   if (definition.value[TRACE_KEY] !== undefined && !state.featureFlags.has(MESSAGE_TRACES.name)) {
     return fail({ kind: 'featureFlagDisabled', flag: MESSAGE_TRACES.name })
+  }
+  if (definition.value['message-group-key'] !== undefined && !state.featureFlags.has(MESSAGE_GROUP_POLICY.name)) {
+    return fail({ kind: 'featureFlagDisabled', flag: MESSAGE_GROUP_POLICY.name })
   }
   const isNewer = NEWER_TARGETS.includes(applyTo) || hasNewerKey(definition.value)
   if (isNewer && !state.featureFlags.has(NEWER_POLICIES.name)) {
@@ -180,7 +185,11 @@ function updateExchange(target: Change, node: ExchangeNode, policy: Policy | und
 function updateQueue(target: Change, queue: QueueRecord): void {
   const { index, state } = target
   const settings = queueSettings(queue.arguments, state.definitionFor(queue), queue.exclusiveOwner !== undefined)
-  const changed = { ...queue, settings }
+  const configured = { ...queue, settings }
+  // A new delivery order is recorded as for change_queue: delivery progress noted under the old order must not be reused.
+  const changed = areOrderedAlike(queue.settings, settings)
+    ? configured
+    : { ...configured, former: formerOf(queue, configured, index, false) }
   const isUnmirrored = queue.settings.mirroring !== undefined && settings.mirroring === undefined
   target.replaceQueue(isUnmirrored ? withoutMirrors(changed, index) : place(state, changed, index))
 }

@@ -1,5 +1,7 @@
 import { plainToTable } from '@warren/codec'
+import type { PolicyName, VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
+import type { SetPolicy } from '../command.ts'
 import { bootstrapped, declareQueue, hare, mirroredCluster } from '../metadata.arbitrary.ts'
 
 const declared = (value: string | number, others: object = {}) => ({
@@ -19,4 +21,41 @@ test.each([
 ])('%s is refused, and taken where older members take it', (_, facts, detail) => {
   expect(mirroredCluster(hare).refuse(declareQueue('q', facts))).toMatchObject({ kind: 'invalidArgument', detail })
   expect(bootstrapped().declareQueue('q', facts).name).toBe('q')
+})
+
+const groupPolicy = (definition: string): SetPolicy => ({
+  kind: 'setPolicy',
+  vhost: '/' as VhostName,
+  name: 'groups' as PolicyName,
+  pattern: '',
+  applyTo: 'queues',
+  definition,
+  priority: 0,
+})
+const BY_CUSTOMER = groupPolicy('{"message-group-key":"customer"}')
+
+test('a policy sets the group key, unless the queue has its own key or priorities', () => {
+  const cluster = mirroredCluster(hare)
+  cluster.do(BY_CUSTOMER)
+  const settingsOf = (name: string, table: object) =>
+    cluster.declareQueue(name, { arguments: plainToTable({ ...table }) }).settings
+  expect(settingsOf('plain', {}).groupKey).toBe('customer')
+  expect(settingsOf('own', { 'x-message-group-key': 'order' }).groupKey).toBe('order')
+  expect(settingsOf('urgent', { 'x-max-priority': 5 })).toMatchObject({ groupKey: undefined, priorityMax: 5 })
+  expect(cluster.refuse(groupPolicy('{"message-group-key":""}'))).toMatchObject({ kind: 'invalidPolicy' })
+})
+
+test('setting and clearing the policy each record a new delivery order', () => {
+  const cluster = mirroredCluster(hare)
+  const { uid } = cluster.declareQueue('q')
+  for (const command of [BY_CUSTOMER, { ...BY_CUSTOMER, kind: 'clearPolicy' } as const]) {
+    cluster.do(command)
+    expect(cluster.metadata.queueByUid(uid)?.former?.reorderedAt).toBe(cluster.metadata.appliedIndex)
+  }
+})
+
+test('the policy key needs its feature flag', () => {
+  const cluster = bootstrapped()
+  cluster.do({ kind: 'enableFeatureFlag', name: 'policies' })
+  expect(cluster.refuse(BY_CUSTOMER)).toEqual({ kind: 'featureFlagDisabled', flag: 'message_group_policy' })
 })

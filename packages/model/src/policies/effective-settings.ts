@@ -79,7 +79,8 @@ function mergedSettings(declared: FieldTable, definition: PolicyDefinition, isEx
     retention: retentionSettings(declared, policy),
     consumerTimeoutMs: smaller(own.consumerTimeoutMs, policy['consumer-timeout']),
     singleActiveConsumer: own.singleActiveConsumer,
-    groupKey: own.groupKey,
+    // A queue cannot have both priorities and groups. Its own x-max-priority takes precedence over a policy.
+    groupKey: own.groupKey ?? (own.priorityMax === undefined ? policy['message-group-key'] : undefined),
     deduplication:
       (own.deduplicates ?? policy[MESSAGE_DEDUPLICATION]) === true
         ? deduplicationSettings(declared, policy)

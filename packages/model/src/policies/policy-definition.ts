@@ -60,6 +60,7 @@ const PLAIN_KEYS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['max-in-memory-length', isCount],
   ['max-length', isCount],
   ['max-length-bytes', isCount],
+  ['message-group-key', (value) => isText(value) && value !== ''],
   ['message-ttl', isCount],
   ['overflow', oneOf(['drop-head', 'reject-publish', 'reject-publish-dlx'])],
   ['queue-leader-locator', oneOf(['client-local', 'balanced', 'random', 'least-leaders'])],

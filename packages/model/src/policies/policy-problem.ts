@@ -56,6 +56,7 @@ const VALUE_NAMES: Readonly<Record<string, string>> = {
   'stream-filter-size-bytes': 'filter size. Valid range is 16-255',
   'stream-max-segment-size-bytes': 'segment size',
   'target-group-size': "size of a quorum queue's group",
+  'message-group-key': 'message group key. Must be the name of a header',
   'trace-sampling-rate': 'trace sampling rate. Must be a number from 0 to 1',
 }
 

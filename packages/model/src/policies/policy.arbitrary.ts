@@ -39,6 +39,7 @@ const definitions = fc.constantFrom(
   '{"delayed-retry-type":"all","delayed-retry-min":5}',
   '{"retain-dropped":500,"retain-dropped-bytes":1000}',
   '{"trace-sampling-rate":0.5}',
+  '{"message-group-key":"customer"}',
   '{"dead-letter-strategy":"at-least-once"}',
   '{"ha-mode":"all"}',
   '{"ha-mode":"all","ha-promote-on-failure":"always","min-in-sync":2}',

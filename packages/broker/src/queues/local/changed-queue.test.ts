@@ -1,6 +1,6 @@
 /** A queue that gets another order while it is used: nothing is lost or handed out anew, and what waits stands as the new order wants it. */
 import { type PlainTable, plainToTable } from '@warren/codec'
-import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
+import type { LogIndex, NodeId, PolicyName, QueueUid } from '@warren/kernel'
 import { GROUPS_BY_ROUTING_KEY } from '@warren/model'
 import { expect, test } from 'vitest'
 import { MemoryDisk } from '../../../../storage/src/testing/memory-disk.ts'
@@ -75,6 +75,26 @@ test('a group that is out when its queue gets groups is nobody else s until it i
   consume(queue, second)
   await cluster.quiet()
   await change(cluster, uid, { 'x-message-group-key': 'group' })
+  second.give(9)
+  await cluster.quiet()
+  expect([first.seen, second.seen]).toEqual([['a1'], ['b1', 'b2']])
+  queue.settle(indexOf(first, 'a1'), 'ack')
+  await cluster.quiet()
+  expect(second.seen).toEqual(['b1', 'b2', 'a2'])
+})
+
+test('a policy gives a queue in use groups, and a group that is out stays with its consumer', async () => {
+  const { cluster, uid, queue, publish } = await open()
+  const [one, other] = [{ group: 'one' }, { group: 'other' }]
+  await publish({ a1: one, a2: one, b1: other, b2: other })
+  const [first, second] = [new TestSink(1), new TestSink(0)]
+  consume(queue, first)
+  consume(queue, second)
+  await cluster.quiet()
+  const policy = { vhost: cluster.record(a, uid).vhost, name: 'groups' as PolicyName }
+  const definition = '{"message-group-key":"group"}'
+  cluster.shared.commit({ kind: 'setPolicy', ...policy, pattern: '', applyTo: 'queues', definition, priority: 0 })
+  await cluster.quiet()
   second.give(9)
   await cluster.quiet()
   expect([first.seen, second.seen]).toEqual([['a1'], ['b1', 'b2']])

@@ -148,6 +148,12 @@ export const POLICY_KEYS: readonly KnownArgument[] = [
   },
   ...BOTH,
   {
+    name: 'message-group-key',
+    title: 'Message group key',
+    kind: 'text',
+    help: 'messages with the same value in this header go to one consumer at a time',
+  },
+  {
     ...{ name: 'federation-upstream-set', title: 'Gets messages from', kind: 'text' },
     help: 'other clusters: a set of upstreams, or all that the vhost has',
   },
