@@ -201,6 +201,16 @@ test('scheduled messages are listed with their due time, and cancelled, by the n
     .map((row) => row.split('\t'))
   expect(rows.map(([state, payload]) => `${state} ${payload}`)).toEqual(['scheduled ann', 'scheduled cid'])
   expect(Math.abs(Date.parse(rows[0]?.[2] ?? '') - dueMs)).toBeLessThan(60_000)
+  const messages = [dueMs, 'tomorrow'].map((at) => ({
+    routing_key: '',
+    payload: 'batch',
+    properties: { headers: { 'x-deliver-at': at } },
+  }))
+  expect((await cluster.ask(2, '/exchanges/%2F/later/messages', 'POST', { messages })).status).toBe(400)
+  await fill('undated', 1, {}, { 'x-deliver-at': 'tomorrow' })
+  expect(await ended(await move('undated', { select: 'all', to: { exchange: 'later' } }))).toMatchObject({
+    skipped_reasons: { invalid_deliver_at: 1 },
+  })
   const path = '/exchanges/%2F/later/scheduled'
   expect((await cluster.ask(2, `${path}/cancel`, 'POST', {})).status).toBe(400)
   const { value: job } = await cluster.ask(2, `${path}/cancel`, 'POST', {

@@ -39,7 +39,7 @@ export { proposerName } from './proposer-sessions.ts'
 export * from './record.ts'
 export { hashText } from './routing/chosen/text-hash.ts'
 export type { ExplainedMessage, ExplainedRoute, RouteStep } from './routing/explained/explain-route.ts'
-export { delayOf, keptHeaders, routedHeaders } from './routing/kept/delay-headers.ts'
+export { delayOf, deliverAtProblem, keptHeaders, routedHeaders } from './routing/kept/delay-headers.ts'
 export {
   delayQueueName,
   historyQueueName,

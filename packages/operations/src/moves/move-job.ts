@@ -184,7 +184,7 @@ export async function forecastMove(app: AppControl, record: QueueRecord, order: 
   const endMs = performance.now() + FORECAST_MS
   let pauseMs = performance.now() + SLICE_MS
   const targets = new Map<string, number>()
-  const skipped = { no_origin: 0, gone: 0, unroutable: 0, refused: 0 }
+  const skipped: { [reason in MoveObstacle]?: number } = { no_origin: 0, gone: 0, unroutable: 0, refused: 0 }
   let deleted = 0
   let [scanned, planned, isEnd] = [0, 0, true]
   for await (const index of selectedIndexes(app, record, order)) {
@@ -205,7 +205,7 @@ export async function forecastMove(app: AppControl, record: QueueRecord, order: 
       })
     })
     scanned += 1
-    if (typeof plan === 'string') skipped[plan] += 1
+    if (typeof plan === 'string') skipped[plan] = (skipped[plan] ?? 0) + 1
     else if (plan !== undefined) {
       planned += 1
       if (plan.target === 'nowhere') deleted += 1

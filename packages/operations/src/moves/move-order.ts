@@ -36,7 +36,7 @@ export type MoveOrder = {
 }
 
 /** Why a message has no destination. `refused`: the user lacks the write permission. */
-export type MoveObstacle = 'no_origin' | 'gone' | 'unroutable' | 'refused'
+export type MoveObstacle = 'no_origin' | 'gone' | 'unroutable' | 'refused' | 'invalid_deliver_at'
 
 /** Why a job left a message in its queue; see `SKIP_REASON_TEXTS`. */
 export type SkipReason = MoveObstacle | 'not_matched' | 'unacked' | 'not_found'
@@ -78,7 +78,7 @@ export type MoveForecast = {
   /** Those that would be dropped. */
   readonly deleted?: number
   /** Without a place to go: no origin, one that is gone, no queue behind the exchange, or no right to write there. */
-  readonly skipped: { readonly [reason in MoveObstacle]: number }
+  readonly skipped: { readonly [reason in MoveObstacle]?: number }
   readonly scanned: number
   /** All were looked at. */
   readonly end: boolean

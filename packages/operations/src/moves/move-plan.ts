@@ -9,7 +9,15 @@ import {
   tableLookup,
 } from '@warren/codec'
 import type { ExchangeName, QueueName, UserName, VhostName } from '@warren/kernel'
-import { delayQueueName, keptHeaders, type Metadata, type QueueRecord, routedHeaders } from '@warren/model'
+import {
+  delayQueueName,
+  deliverAtProblem,
+  isDelayQueue,
+  keptHeaders,
+  type Metadata,
+  type QueueRecord,
+  routedHeaders,
+} from '@warren/model'
 import type { MoveDestination, MoveObstacle, MoveOrder } from './move-order.ts'
 
 /** The newest first: what comes back twice can be seen. */
@@ -45,6 +53,8 @@ export function planMove(
   const reached: QueueRecord[] = []
   metadata.router.routeInternally(vhost, place.exchange, place.routingKey, () => told, reached, place.extraKeys)
   if (reached.length === 0) return 'unroutable'
+  if (reached.some(({ name }) => isDelayQueue(name)) && deliverAtProblem(told) !== undefined)
+    return 'invalid_deliver_at'
   return { target: { ...place, headers: told }, queues: reached.map(({ name }) => name) }
 }
 

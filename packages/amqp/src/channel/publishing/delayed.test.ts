@@ -77,6 +77,7 @@ test.each<[string, FieldTable, number]>([
   ['no number', delay(longstr('soon')), 0],
   ['milliseconds since 1970', [{ name: 'x-deliver-at', value: { type: 'long', value: 1_700_000_002_000 } }], 1_000],
   ['a timestamp', [{ name: 'x-deliver-at', value: { type: 'timestamp', value: 1_700_000_002 } }], 1_000],
+  ['ISO 8601 text', [{ name: 'x-deliver-at', value: longstr('2023-11-14T23:13:22+01:00') }], 1_000],
   ['a time that has passed', [{ name: 'x-deliver-at', value: { type: 'timestamp', value: 1_600_000_000 } }], 0],
 ])('a delay is given as %s', async (_name, headers, delayMs) => {
   const { cluster, client, consumer } = await open()
@@ -87,6 +88,23 @@ test.each<[string, FieldTable, number]>([
   await cluster.pass(1)
   expect(await bodies(consumer)).toEqual(delayMs > 0 ? ['m'] : [])
 })
+
+test.each<FieldValue>([longstr('tomorrow'), longstr('2030-01-01T12:00:00'), { type: 'bool', value: true }])(
+  'an unreadable x-deliver-at %j is refused by a delayed exchange, and is an ordinary header elsewhere',
+  async (value) => {
+    const { cluster, client, consumer } = await open()
+    const headers = [{ name: 'x-deliver-at', value }]
+    await client.call(1, bindOf('q', 'amq.fanout', ''))
+    publish(client, 'plain', headers, 'amq.fanout')
+    expect((await client.all()).map(({ method }) => method.kind)).toEqual(['basic.ack'])
+    publish(client, 'unreadable', headers)
+    expect((await client.all()).map(({ method }) => method)).toMatchObject([
+      { kind: 'channel.close', replyCode: 406, replyText: expect.stringContaining('invalid x-deliver-at') },
+    ])
+    await cluster.pass(10)
+    expect(await bodies(consumer)).toEqual(['plain'])
+  },
+)
 
 test('behind another exchange it waits as well; who gets it at once gets it with its own time to live', async () => {
   const { cluster, client, consumer } = await open('fanout')

@@ -15,15 +15,17 @@ import {
   tracePublish,
 } from '@warren/broker'
 import {
+  AmqpError,
   ByteWriter,
   decodeErrorToAmqp,
   type FieldTable,
   type PropertyScan,
+  ReplyCode,
   readContentHeaders,
   rewriteContent,
 } from '@warren/codec'
 import { NO_TTL } from '@warren/kernel'
-import { type HeadersSource, keptHeaders, routedHeaders } from '@warren/model'
+import { deliverAtProblem, type HeadersSource, keptHeaders, routedHeaders } from '@warren/model'
 import type { ChannelScope } from '../channel-scope.ts'
 import { noReplyConsumer } from '../delivering/reply-consumer.ts'
 import { findSenderSelected, HEADERS_MALFORMED, SENDER_SELECTED_NONE, SENDER_SELECTED_SOME } from './header-names.ts'
@@ -92,7 +94,7 @@ export function examineMessage(
     targets = host.routes.routeMessage(route, partsOf, undefined)
   }
   const delayMs =
-    targets !== route.targets && isAnyDelaying(targets) ? broker.dispatcher.delayFor(headersOf(source, start)) : NO_TTL
+    targets !== route.targets && isAnyDelaying(targets) ? checkedDelay(scope, headersOf(source, start)) : NO_TTL
   const { tracer } = broker
   const traced =
     tracer !== undefined && delayMs !== NO_TTL ? targetsWhenDue(scope, route, source, start, hiddenKeys) : targets
@@ -124,6 +126,12 @@ function targetsWhenDue(
   const headers = routedHeaders(keptHeaders(headersOf(source, start)))
   const partsOf: HeadersSource = (part) => (part === undefined ? headers : routingPart(source, start, part))
   return host.routes.routeMessage(route, partsOf, [...keysIn(headers, 'CC'), ...hiddenKeys])
+}
+
+function checkedDelay({ broker }: ChannelScope, headers: FieldTable): number {
+  const problem = deliverAtProblem(headers)
+  if (problem !== undefined) throw new AmqpError(ReplyCode.preconditionFailed, problem)
+  return broker.dispatcher.delayFor(headers)
 }
 
 /** The name that stands for this channel, when the message asks for a direct reply. */

@@ -1,5 +1,6 @@
 /** For programs that have HTTP alone: publish in batches with confirms, take messages and answer for them. */
 import type { QueueName } from '@warren/kernel'
+import { deliverAtProblem } from '@warren/model'
 import { type SettledBatch, settleTaken, type TakenAnswer, type TakenTags } from '@warren/operations'
 import { z } from 'zod'
 import { AmqpRefusal } from '../../amqp/amqp-refusal.ts'
@@ -64,9 +65,11 @@ async function publishMessages(call: Call, { messages }: z.infer<typeof PUBLISH_
     exchange,
     outgoing.map(({ routingKey }) => routingKey),
   )
+  const isDelaying = call.app.metadata.exchange(call.vhost, exchange)?.type === 'x-delayed-message'
   const { fates, failure } = await asUser(call, (session) => {
     for (const [at, message] of outgoing.entries()) {
-      const refusal = session.contentRefusal(call.visitor.user, message)
+      const delayProblem = isDelaying ? deliverAtProblem(message.properties.headers ?? []) : undefined
+      const refusal = session.contentRefusal(call.visitor.user, message) ?? delayProblem
       if (refusal !== undefined) throw badRequest(`message ${at}: ${refusal}`)
     }
     return publishBatch(session, outgoing)

@@ -1,20 +1,41 @@
 /** How long an exchange of type `x-delayed-message` keeps a message: what its headers say. */
 import { type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
+import { parseIsoTime } from './iso-time.ts'
 
 /** Milliseconds, as a number or as text; from 0 down there is no delay (the plugin of RabbitMQ that had this type first). */
 export const DELAY = 'x-delay'
-/** A point in time: a timestamp, or milliseconds since 1970 as a number or as text. Counts where there is no `x-delay`. */
+/** A timestamp, milliseconds since 1970 as a number or as text, or ISO 8601 text. `x-delay` takes precedence. */
 export const DELIVER_AT = 'x-deliver-at'
 /** Half a century: what is more is meant to stay for ever. */
 const DELAY_MS_MAX = 50 * 366 * 24 * 3_600_000
 const NUMBER = /^\s*[+-]?\d+\s*$/
+
+/** The reply text of a channel error has at most 255 bytes. */
+const QUOTED_LENGTH_MAX = 32
 
 type Lookup = (name: string) => FieldValue | undefined
 
 /** Whether it is kept at all, perhaps for no time. The same on every node, at any time. */
 export function isDelayed(header: Lookup): boolean {
   const delay = header(DELAY)
-  return delay === undefined ? timeOf(header(DELIVER_AT)) !== undefined : (numberOf(delay) ?? 0) > 0
+  return delay === undefined ? isSet(header(DELIVER_AT)) : (numberOf(delay) ?? 0) > 0
+}
+
+/**
+ * Why a delayed-message exchange refuses a publish with these headers; undefined if it accepts it. `isDelayed` is true for
+ * such a message, so only messages that are routed to the queue of a delayed-message exchange need this check.
+ */
+export function deliverAtProblem(headers: FieldTable): string | undefined {
+  const value = tableLookup(headers, DELIVER_AT)
+  if (!isSet(value) || tableLookup(headers, DELAY) !== undefined || timeOf(value) !== undefined) return undefined
+  const shown =
+    value.type === 'longstr' ? `'${value.value.slice(0, QUOTED_LENGTH_MAX).toWellFormed()}'` : `of type ${value.type}`
+  return `invalid ${DELIVER_AT} ${shown}: expected a timestamp, milliseconds since 1970, or ISO 8601 with a time zone such as 2030-01-31T12:00:00Z`
+}
+
+/** Some clients write an absent value as a void field. */
+function isSet(value: FieldValue | undefined): value is FieldValue {
+  return value !== undefined && value.type !== 'void'
 }
 
 /** For how many milliseconds from now, `wallMs`, on. */
@@ -49,5 +70,6 @@ function numberOf(value: FieldValue): number | undefined {
 /** Milliseconds since 1970. */
 function timeOf(value: FieldValue | undefined): number | undefined {
   if (value === undefined) return undefined
-  return value.type === 'timestamp' ? Number(value.value) * 1000 : numberOf(value)
+  if (value.type === 'timestamp') return Number(value.value) * 1000
+  return numberOf(value) ?? (value.type === 'longstr' ? parseIsoTime(value.value) : undefined)
 }

@@ -33,6 +33,7 @@ const SKIPPED: Readonly<Record<string, string>> = {
   no_origin: 'never died anywhere, so there is no place to send them back to',
   gone: 'died in a queue that is gone',
   unroutable: 'would reach no queue',
+  invalid_deliver_at: 'would be refused because of an unreadable x-deliver-at header',
   refused: 'would go where you may not write',
 }
 
@@ -58,6 +59,7 @@ const SKIP_REASONS: Readonly<Record<string, string>> = {
   gone: 'destination queue deleted',
   unroutable: 'unroutable',
   refused: 'no write permission',
+  invalid_deliver_at: 'unreadable x-deliver-at',
   not_matched: 'filter did not match',
   unacked: 'unacknowledged',
   not_found: 'not in the queue',
