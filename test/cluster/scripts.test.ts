@@ -1,5 +1,7 @@
-// What deployment scripts rely on: -detached, the PID file, systemd readiness, and join_cluster on a running node.
+// What deployment scripts rely on: -detached, the PID file, systemd readiness, thresholds, plugins, and
+// join_cluster on a running node.
 import { execFile } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
@@ -47,6 +49,42 @@ test('a running node without data joins, and a second join changes nothing', asy
   expect(await node.mustCtl('join_cluster', addressOf(seed))).toContain('already a member')
   const { stderr } = await node.ctl('join_cluster', `other@localhost:${seed.options.clusterPort}`)
   expect(stderr).toContain(`already clustered with ${seed.name}`)
+})
+
+test.each([
+  ['set_vm_memory_high_watermark', '0', '0.9', 'low on memory'],
+  ['set_disk_free_limit', '1000000GB', '50MB', 'low on disk'],
+])('%s is in force on every node when it returns', async (command, tight, loose, reason) => {
+  const client = await connect(cluster.node(2).uri)
+  const channel = await client.createConfirmChannel()
+  await channel.assertQueue('probe')
+  const blocked = once(client, 'blocked')
+  await cluster.node(1).control(command, [tight])
+  channel.sendToQueue('probe', Buffer.from('x'))
+  const confirmed = channel.waitForConfirms()
+  expect(await Promise.race([blocked, confirmed])).toEqual([reason])
+  await cluster.node(1).control(command, [loose])
+  await confirmed
+  await client.close()
+})
+
+test('the event exchange is enabled and disabled with rabbitmq-plugins', async () => {
+  const plugins = (number: number, command: string) =>
+    cluster.node(number).ctl('--script-name', 'rabbitmq-plugins', command, 'rabbitmq_event_exchange')
+  expect((await plugins(2, 'is_enabled')).exitCode).toBe(69)
+  expect((await plugins(1, 'enable')).exitCode).toBe(0)
+  expect((await plugins(2, 'is_enabled')).exitCode).toBe(0)
+  const client = await connect(cluster.node(2).uri)
+  const channel = await client.createChannel()
+  await channel.bindQueue('probe', 'amq.rabbitmq.event', 'queue.created')
+  await channel.assertQueue('announced')
+  await until('the event arrives', async () => {
+    const message = await channel.get('probe', { noAck: true })
+    return message !== false && message.properties.headers?.['name'] === 'announced'
+  })
+  await client.close()
+  expect((await plugins(2, 'disable')).exitCode).toBe(0)
+  expect(JSON.stringify(await cluster.node(1).list('list_exchanges', ['name']))).not.toContain('amq.rabbitmq.event')
 })
 
 test('a detached node writes its PID file, and is reported ready only when it accepts connections', async () => {

@@ -69,12 +69,13 @@ async function runPluginCommand(invocation: Invocation, run: CtlRun): Promise<nu
   let cookie: Uint8Array = new Uint8Array()
   const outcome = await runPlugins(invocation, {
     ...run,
-    async ask() {
+    async ask(options) {
       const contact = await findContact(invocation, run)
       if (!contact.ok) return contact
       cookie = contact.value.cookie
-      const request = { command: 'plugins', arguments: [], options: {} }
-      return run.executeControl({ ...contact.value, request, timeoutMs: GRACE_MS, onRow: () => undefined })
+      const request = { command: 'plugins', arguments: [], options }
+      const timeoutMs = Object.keys(options).length === 0 ? GRACE_MS : limitSeconds(invocation) * 1000
+      return run.executeControl({ ...contact.value, request, timeoutMs, onRow: () => undefined })
     },
   })
   if ('failure' in outcome) {

@@ -49,6 +49,7 @@ export type * from './moves/move-order.ts'
 export { parseSelection } from './moves/move-selection.ts'
 export { listRetained, type RetainedRow, restoreRetained } from './moves/retained-messages.ts'
 export { scheduleQueue } from './moves/scheduled-messages.ts'
+export { enforceResourceLimits } from './node/enforce-limits.ts'
 export * from './node/health.ts'
 export type * from './node/node-control.ts'
 export type * from './node/node-settings.ts'
@@ -85,4 +86,5 @@ export {
   restartFederationLink,
   restartShovel,
 } from './shovels/cluster-shovels.ts'
+export { disableEventExchange, enableEventExchange, eventExchangeVhosts } from './vhosts/event-exchange.ts'
 export * from './vhosts/vhost-settings.ts'

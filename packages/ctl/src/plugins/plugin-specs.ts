@@ -42,7 +42,7 @@ export const PLUGIN_SPECS: readonly CommandSpec[] = [
   {
     ...PLAIN,
     name: 'enable',
-    summary: 'Enables plugins. Built-in plugins are always enabled; other plugins are refused',
+    summary: 'Enables plugins. All built-in plugins except rabbitmq_event_exchange are always enabled',
     usage: '<plugin1> [ <plugin2>] | --all [--offline] [--online]',
     check: namesSome,
     options: [ALL, OFFLINE, ONLINE],

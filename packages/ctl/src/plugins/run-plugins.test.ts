@@ -21,6 +21,7 @@ test("the list has what the node has, in RabbitMQ's form", async () => {
  Configured: E = explicitly enabled; e = implicitly enabled
  | Status: * = running on rabbit@hare
  |/
+[  ] rabbitmq_event_exchange   3.13.7
 [E*] rabbitmq_management       3.13.7
 [e*] rabbitmq_management_agent 3.13.7
 `,
@@ -50,7 +51,14 @@ test('what is not there cannot be enabled, and what is cannot be disabled', asyn
   expect(await plugins(['-q', 'is_enabled', 'rabbitmq_mqtt'])).toEqual([69, expect.stringContaining('is not enabled')])
   expect(await plugins(['-q', 'disable', 'rabbitmq_management'])).toEqual([
     69,
-    'Error:\nrabbitmq_management: built in; in the configuration management.tcp.port = none closes rabbitmq_management\n',
+    "Error:\nrabbitmq_management: built in and cannot be disabled. Configure 'management.tcp.port = none' to close the port of rabbitmq_management\n",
   ])
   expect(await plugins(['-q', 'disable', 'rabbitmq_mqtt'])).toEqual([0, expect.any(String)])
+})
+
+test('enabling the event exchange fails if no node can apply it', async () => {
+  const argv = ['-q', 'enable', 'rabbitmq_event_exchange']
+  expect(await plugins([...argv, '--offline'])).toEqual([69, expect.stringContaining('against a running node')])
+  // NODE answers like an older release, which ignores the request.
+  expect(await plugins(argv)).toEqual([70, expect.stringContaining('plugins_not_found')])
 })

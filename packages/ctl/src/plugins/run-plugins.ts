@@ -1,5 +1,5 @@
-/** What the commands of rabbitmq-plugins answer. The node is asked what it has; where none runs, this release speaks for it. */
-import { BUILT_IN_PLUGINS, type BuiltInPlugin, type Result } from '@warren/kernel'
+/** Runs the commands of rabbitmq-plugins. Without a running node, the plugins of ctl's own release are reported. */
+import { BUILT_IN_PLUGINS, type BuiltInPlugin, EVENT_EXCHANGE_PLUGIN, type Result } from '@warren/kernel'
 import type { ControlFailure, Json } from '@warren/rpc/client'
 import type { Invocation } from '../commands/command-spec.ts'
 import { factList, factText, isFacts } from '../output/facts.ts'
@@ -8,8 +8,8 @@ import type { Output } from '../result-writer.ts'
 export interface PluginRun {
   readonly output: Output
   readonly version: string
-  /** Names and release, as the node says them. */
-  readonly ask: () => Promise<Result<Json | undefined, ControlFailure>>
+  /** Sends the `plugins` command, which returns the enabled plugins and the version of the node. */
+  readonly ask: (options: { readonly 'event-exchange'?: boolean }) => Promise<Result<Json | undefined, ControlFailure>>
 }
 
 export interface PluginOutcome {
@@ -19,11 +19,13 @@ export interface PluginOutcome {
 }
 
 interface Installed {
+  /** The enabled ones. */
   readonly plugins: readonly BuiltInPlugin[]
   readonly version: string
   readonly isRunning: boolean
 }
 
+const ALL_PLUGINS = [...BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN].sort((a, b) => (a.name < b.name ? -1 : 1))
 const EXIT_UNAVAILABLE = 69
 const EXIT_SOFTWARE = 70
 
@@ -33,7 +35,7 @@ export async function runPlugins(
   run: PluginRun,
 ): Promise<PluginOutcome | { readonly failure: ControlFailure }> {
   const { spec, options, arguments: names } = invocation
-  const answer = options['offline'] === true ? undefined : await run.ask()
+  const answer = options['offline'] === true ? undefined : await run.ask({})
   if (answer?.ok === false && (options['online'] === true || answer.error.kind !== 'unreachable')) {
     return { failure: answer.error }
   }
@@ -48,16 +50,43 @@ export async function runPlugins(
     case 'is_enabled':
       return isEnabled(invocation, unknown, known)
     case 'disable':
-      return disable(invocation, installed)
-    default:
-      return unknown.length > 0 ? notFound(unknown) : said(unchanged(invocation, installed))
+      return refusalToDisable(invocation, installed) ?? setEventExchange(invocation, installed, run)
+    default: {
+      const missing = unknown.filter((name) => name !== EVENT_EXCHANGE_PLUGIN.name)
+      return missing.length > 0 ? notFound(missing) : setEventExchange(invocation, installed, run)
+    }
   }
+}
+
+/** The event exchange is the only plugin that `enable`, `set` and `disable` can change. */
+async function setEventExchange(
+  invocation: Invocation,
+  installed: Installed,
+  run: PluginRun,
+): Promise<PluginOutcome | { readonly failure: ControlFailure }> {
+  const { spec, options, arguments: names, node } = invocation
+  const { name } = EVENT_EXCHANGE_PLUGIN
+  const isWanted = spec.name !== 'disable'
+  const isMeant = names.includes(name) || (options['all'] === true && installed.isRunning)
+  if (!isMeant) return said(unchanged(invocation, installed))
+  if (!installed.isRunning) {
+    const text = `${name} is a setting of the whole cluster. Run this command against a running node, without --offline.`
+    return refused(`Error:\n${text}`, EXIT_UNAVAILABLE)
+  }
+  const answer = await run.ask({ 'event-exchange': isWanted })
+  if (!answer.ok) return { failure: answer.error }
+  const hasEvents = ({ plugins }: Installed): boolean => plugins.includes(EVENT_EXCHANGE_PLUGIN)
+  // An older node ignores the option.
+  if (hasEvents(installedBy(answer.value, run.version)) !== isWanted) return notFound([name])
+  if (hasEvents(installed) === isWanted) return said(unchanged(invocation, installed))
+  const verb = isWanted ? 'enabled' : 'disabled'
+  return said(`Applying plugin configuration to ${node}...\nThe following plugins have been ${verb}:\n  ${name}`)
 }
 
 function installedBy(value: Json | undefined, version: string): Installed {
   if (!isFacts(value)) return { plugins: BUILT_IN_PLUGINS, version, isRunning: false }
   const names = factList(value, 'plugins')
-  const plugins = BUILT_IN_PLUGINS.filter(({ name }) => names.includes(name))
+  const plugins = ALL_PLUGINS.filter(({ name }) => names.includes(name))
   return { plugins, version: factText(value, 'version'), isRunning: true }
 }
 
@@ -66,29 +95,34 @@ function listText(
   all: Installed,
 ): string {
   const matches = new RegExp(pattern)
-  const plugins = all.plugins.filter(({ name, isImplicit }) => {
-    return matches.test(name) && !(options['enabled'] === true && isImplicit)
+  const showsDisabled = options['enabled'] !== true && options['implicitly-enabled'] !== true
+  const plugins = ALL_PLUGINS.filter((plugin) => {
+    const isListed = all.plugins.includes(plugin) || (showsDisabled && plugin === EVENT_EXCHANGE_PLUGIN)
+    return isListed && matches.test(plugin.name) && !(options['enabled'] === true && plugin.isImplicit)
   })
   if (formatter === 'json') return JSON.stringify(listJson(plugins, all))
   if (options['minimal'] === true) return plugins.map(({ name }) => name).join('\n')
   const width = Math.max(0, ...plugins.map(({ name }) => name.length))
   const status = all.isRunning ? `* = running on ${node}` : `[failed to contact ${node} - status not shown]`
   const legend = [' Configured: E = explicitly enabled; e = implicitly enabled', ` | Status: ${status}`, ' |/']
-  const lines = plugins.flatMap(({ name, isImplicit, description }) => {
-    const mark = `[${isImplicit ? 'e' : 'E'}${all.isRunning ? '*' : ' '}] ${name}`
+  const lines = plugins.flatMap((plugin) => {
+    const { name, isImplicit, description } = plugin
+    const state = all.plugins.includes(plugin) ? `${isImplicit ? 'e' : 'E'}${all.isRunning ? '*' : ' '}` : '  '
+    const mark = `[${state}] ${name}`
     if (options['verbose'] !== true) return `${mark.padEnd(width + 5)} ${all.version}`
     return [mark, `     Version:     \t${all.version}`, '     Dependencies:\t[]', `     Description: \t${description}`]
   })
   return [...(isQuiet ? [] : legend), ...lines].join('\n')
 }
 
-function listJson(plugins: readonly BuiltInPlugin[], { version, isRunning }: Installed): Json {
+function listJson(listed: readonly BuiltInPlugin[], { plugins, version, isRunning }: Installed): Json {
   return {
     format: 'normal',
-    plugins: plugins.map(({ name, isImplicit }) => ({
-      ...{ enabled: isImplicit ? 'implicit' : 'enabled', name, running: isRunning },
-      ...{ running_version: isRunning ? version : null, version },
-    })),
+    plugins: listed.map((plugin) => {
+      const enabled = !plugins.includes(plugin) ? 'not_enabled' : plugin.isImplicit ? 'implicit' : 'enabled'
+      const running = isRunning && enabled !== 'not_enabled'
+      return { enabled, name: plugin.name, running, running_version: running ? version : null, version }
+    }),
     status: isRunning ? 'running' : 'node_down',
   }
 }
@@ -107,13 +141,18 @@ function isEnabled(
   return said(`${are(names, 'enabled')} on node ${node}`)
 }
 
-function disable(invocation: Invocation, installed: Installed): PluginOutcome {
-  const { arguments: names, options } = invocation
-  const meant = installed.plugins.filter(({ name }) => names.includes(name) || options['all'] === true)
-  if (meant.length === 0) return said(unchanged(invocation, installed))
-  const how = meant.flatMap(({ name, portKey }) => (portKey === undefined ? [] : `${portKey} = none closes ${name}`))
-  const advice = how.length === 0 ? '' : `; in the configuration ${how.join(', ')}`
-  return refused(`Error:\n${meant.map(({ name }) => name).join(', ')}: built in${advice}`, EXIT_UNAVAILABLE)
+function refusalToDisable({ arguments: names, options }: Invocation, installed: Installed): PluginOutcome | undefined {
+  const fixed = installed.plugins.filter((plugin) => plugin !== EVENT_EXCHANGE_PLUGIN)
+  const meant = fixed.filter(({ name }) => names.includes(name) || options['all'] === true)
+  if (meant.length === 0) return undefined
+  const how = meant.flatMap(({ name, portKey }) =>
+    portKey === undefined ? [] : `'${portKey} = none' to close the port of ${name}`,
+  )
+  const advice = how.length === 0 ? '' : `. Configure ${how.join(', ')}`
+  return refused(
+    `Error:\n${meant.map(({ name }) => name).join(', ')}: built in and cannot be disabled${advice}`,
+    EXIT_UNAVAILABLE,
+  )
 }
 
 function unchanged({ node, options }: Invocation, { plugins, isRunning }: Installed): string {

@@ -42,3 +42,9 @@ export const BUILT_IN_PLUGINS: readonly BuiltInPlugin[] = [
   plugin('shovel_management', 'Shovels in the HTTP API'),
   dependency('web_dispatch', 'HTTP server'),
 ]
+
+/** Built in too, but off until `rabbitmq-plugins enable` turns it on for the whole cluster. */
+export const EVENT_EXCHANGE_PLUGIN: BuiltInPlugin = plugin(
+  'event_exchange',
+  'Publishes broker events to amq.rabbitmq.event',
+)

@@ -226,6 +226,8 @@ export interface AppControl {
   /** A queue that is led here; and those of them that have something to do. */
   ledQueue(uid: QueueUid): QueueSight | undefined
   ledQueues(): Iterable<QueueSight>
+  /** Compares memory and disk space with the current limits now, and blocks or unblocks publishers accordingly. */
+  checkResources(): Promise<void>
   /** What this node is about for operators. */
   readonly jobs: Jobs
   /** For what is done in the name of clients; they keep no process alive. */

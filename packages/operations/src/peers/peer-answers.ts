@@ -10,7 +10,7 @@ import { answerBodies } from '../migration/verifying/find-bodies.ts'
 import { startMove } from '../moves/move-messages.ts'
 import type { AppControl, LeaderStatistics, NodeControl } from '../node/node-control.ts'
 import { heldHere } from '../queues/holders.ts'
-import type { LinkQuery, PeerQuery } from './peer-query.ts'
+import type { JobQuery, LinkQuery, PeerQuery } from './peer-query.ts'
 
 /** Rejects when the application does not run here. */
 export async function answerPeer(node: NodeControl, question: Json): Promise<Json> {
@@ -22,11 +22,9 @@ export async function answerPeer(node: NodeControl, question: Json): Promise<Jso
       return node.snapshot()
     case 'move':
     case 'moveFirstMatching':
-      return startMove(app, query, node.name)
     case 'jobs':
-      return app.jobs.list()
     case 'stopJob':
-      return app.jobs.stop(query.id)
+      return answerJobs(app, query, node.name)
     case 'shovels':
     case 'carried':
     case 'federationLinks':
@@ -67,6 +65,8 @@ export async function answerPeer(node: NodeControl, question: Json): Promise<Jso
       return app.mirrorSync(query.uid as QueueUid, query.action) ?? null // Looked up only.
     case 'cookie':
       return node.cookie.take(query.step, query.sealed) ?? null
+    case 'checkResources':
+      return app.checkResources().then(() => null)
     case 'forgetLogins':
       app.forgetLogins()
       return null
@@ -75,6 +75,11 @@ export async function answerPeer(node: NodeControl, question: Json): Promise<Jso
     default:
       return assertNever(query)
   }
+}
+
+async function answerJobs(app: AppControl, query: JobQuery, node: string): Promise<Json> {
+  if (query.kind === 'jobs') return app.jobs.list()
+  return query.kind === 'stopJob' ? app.jobs.stop(query.id) : startMove(app, query, node)
 }
 
 /** Of shovels and federation links that run here. */

@@ -10,10 +10,7 @@ import type { MoveOrder } from '../moves/move-order.ts'
 import type { CookieStep } from '../node/node-control.ts'
 
 export type PeerQuery =
-  | MoveOrder
-  /** Its jobs; ends one of them. */
-  | { readonly kind: 'jobs' }
-  | { readonly kind: 'stopJob'; readonly id: string }
+  | JobQuery
   | LinkQuery
   /** Of messages that somebody has taken over HTTP there: its SettledBatch, or null. */
   | { readonly kind: 'settleTaken'; readonly token: string; readonly user: string; readonly answer: TakenAnswer }
@@ -43,9 +40,14 @@ export type PeerQuery =
   | { readonly kind: 'mirrorSync'; readonly uid: number; readonly action: 'sync' | 'cancel' }
   /** A step towards another cookie; null, or what stands in the way. */
   | { readonly kind: 'cookie'; readonly step: CookieStep; readonly sealed: string }
+  /** Applies the alarms that the asking node has just reported. Older members refuse it, and follow within 250 ms. */
+  | { readonly kind: 'checkResources' }
   /** Begins to count them anew. */
   | { readonly kind: 'forgetLogins' }
   | { readonly kind: 'closeConnection'; readonly incarnation: number; readonly serial: number; readonly reason: string }
+
+/** Starts a job, lists the jobs of the node, or stops one. */
+export type JobQuery = MoveOrder | { readonly kind: 'jobs' } | { readonly kind: 'stopJob'; readonly id: string }
 
 /** Of shovels and federation links. */
 export type LinkQuery =

@@ -152,6 +152,7 @@ export class FakeApp implements AppControl {
     return this.connections.length
   }
   isSuspended = false
+  async checkResources(): Promise<void> {}
   suspendListeners(): void {
     this.isSuspended = true
   }

@@ -222,6 +222,10 @@ export class RunningApp implements AppControl {
     return opened(this.#application.openToClients())
   }
 
+  checkResources(): Promise<void> {
+    return this.#application.resources.sample()
+  }
+
   suspendListeners(): void {
     this.#application.suspendListeners()
   }

@@ -1,8 +1,11 @@
 /** What a node tells of its process: server_version plugins memory_breakdown certificates check_certificate_expiration. */
-import { BUILT_IN_PLUGINS } from '@warren/kernel'
+import { BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN, type VhostName } from '@warren/kernel'
 import {
   type CertifiedListener,
   certifiedListeners,
+  disableEventExchange,
+  enableEventExchange,
+  eventExchangeVhosts,
   expiringListeners,
   isPeriodUnit,
   PERIOD_UNITS,
@@ -10,25 +13,22 @@ import {
 import type { ControlReply, Json } from '@warren/rpc'
 import {
   type AppContext,
+  type CommandContext,
   type ControlCommandTable,
   done,
   exactArguments,
+  flagOption,
   numberOption,
   textOption,
 } from '../../command.ts'
-import { refused, usage } from '../../failures.ts'
+import { changeRefused, refused, usage, wrongState } from '../../failures.ts'
 
 export const PROCESS_COMMANDS: ControlCommandTable = {
   server_version: {
     needs: 'anything',
     run: async ({ node }) => done({ result: 'ok', value: node.snapshot().rabbitmqVersion }),
   },
-  plugins: {
-    needs: 'anything',
-    run: async ({ node }) => {
-      return done({ plugins: BUILT_IN_PLUGINS.map(({ name }) => name), version: node.snapshot().rabbitmqVersion })
-    },
-  },
+  plugins: { needs: 'anything', run: plugins },
   memory_breakdown: { needs: 'running', run: memoryBreakdown },
   certificates: { needs: 'running', run: certificates },
   check_certificate_expiration: { needs: 'running', run: checkCertificates },
@@ -37,6 +37,23 @@ export const PROCESS_COMMANDS: ControlCommandTable = {
 const WITHIN = 4
 
 /** Resident memory by what it is for, the largest part first. */
+/** Lists the enabled plugins. With the option `event-exchange`, first enables or disables that plugin. */
+async function plugins({ node, request }: CommandContext): Promise<ControlReply> {
+  const app = node.app()
+  if (request.options['event-exchange'] !== undefined) {
+    if (app === undefined) return wrongState('running')
+    const settings = node.environment()
+    const vhost = String(settings['event_exchange.vhost'] ?? settings['default_vhost'] ?? '/') as VhostName // Validated with the command.
+    const outcome = await (flagOption(request, 'event-exchange')
+      ? enableEventExchange(app, vhost)
+      : disableEventExchange(app))
+    if (!outcome.ok) return changeRefused(outcome.error)
+  }
+  const hasEvents = app !== undefined && eventExchangeVhosts(app.metadata).length > 0
+  const enabled = [...BUILT_IN_PLUGINS, ...(hasEvents ? [EVENT_EXCHANGE_PLUGIN] : [])]
+  return done({ plugins: enabled.map(({ name }) => name), version: node.snapshot().rabbitmqVersion })
+}
+
 async function memoryBreakdown({ node, request }: AppContext): Promise<ControlReply> {
   exactArguments(request, 0)
   const { totalBytes, parts } = node.snapshot().memory

@@ -1,5 +1,5 @@
 /** Settings of a node that runs, until its process ends: memory, disk, log, listeners. */
-import type { Amount, LogLevelName } from '@warren/operations'
+import { type Amount, enforceResourceLimits, type LogLevelName } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import { byteCount } from '../../../config/values/amount.ts'
 import {
@@ -30,17 +30,19 @@ const LOG_LEVELS: { readonly [name: string]: LogLevelName } = {
   ...{ critical: 'silent', alert: 'silent', emergency: 'silent', none: 'silent' },
 }
 
-async function setMemoryWatermark({ node, request, log }: AppContext): Promise<ControlReply> {
+async function setMemoryWatermark({ node, app, request, log }: AppContext): Promise<ControlReply> {
   const amount = amountOf(request.arguments, 'absolute', 1)
   node.settings.setMemoryLimit(amount)
   log.info('memory watermark changed', { ...amount })
+  await enforceResourceLimits({ node, app })
   return DONE
 }
 
-async function setDiskFreeLimit({ node, request, log }: AppContext): Promise<ControlReply> {
+async function setDiskFreeLimit({ node, app, request, log }: AppContext): Promise<ControlReply> {
   const amount = amountOf(request.arguments, 'mem_relative', Number.MAX_SAFE_INTEGER)
   node.settings.setDiskFreeLimit(amount)
   log.info('disk free limit changed', { ...amount })
+  await enforceResourceLimits({ node, app })
   return DONE
 }
 
