@@ -116,17 +116,6 @@ export class HeldMessages {
     return this.ready.size === 0 ? undefined : (this.ready.firstPosition as Position)
   }
 
-  /** Of those that are not ready: one whose contents are away, if there is any. O(m log m). */
-  awayOutside(contents: MessageContents): Position | undefined {
-    for (const table of this.#others) {
-      for (const index of table.sortedIndexes()) {
-        if (table.find(index) && !contents.isHere(table.takenPosition as Position))
-          return table.takenPosition as Position
-      }
-    }
-    return undefined
-  }
-
   /** Of the message that goes out next. There must be one. */
   get nextPosition(): Position {
     return this.ready.nextPosition as Position

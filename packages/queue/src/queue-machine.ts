@@ -12,6 +12,7 @@
  * M8 Nothing goes out that `reach` does not allow: whoever comes after this host is yet to hear that it may have been seen.
  * M9 What is to be dead-lettered is leaving until its letter is safe: not ready, but here, in the log, and known to mirrors.
  * M10 A message whose contents are away (`MessageContents`) goes to nobody, nor does one behind it; it may end.
+ * M11 A single active consumer that takes over from a live one gets nothing until all that is unacknowledged is settled.
  *
  * No object, closure or promise per message.
  */
@@ -83,7 +84,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.groups = groups
     this.returns = new Returns(options.host)
     this.endings = new Endings(options.host, this.returns, groups)
-    this.#roster = new ConsumerRoster<Request>(options.singleActiveConsumer)
+    this.#roster = new ConsumerRoster<Request>(options.singleActiveConsumer, options.isQuorum === true)
     this.#ready = ready
     this.reach = new DeliveryReach(levels)
     this.held = new HeldMessages(ready, this.#unacked, this.endings)
@@ -177,7 +178,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.resting.reorder(ready, groups, priorityOf)
     this.#drops.ready = ready
     this.reach.reshape(levels)
-    this.#roster.serveSingly(options.singleActiveConsumer)
+    this.#roster.serveSingly(options.singleActiveConsumer, options.isQuorum === true)
   }
 
   /** Whether a message of that size is to be refused (M7: `pump` first, if it can hand out anything). */
@@ -237,6 +238,16 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   /** What it holds unacknowledged stays with it. False when it has gone already. */
   removeConsumer(consumer: QueueConsumer<Request>): boolean {
     return this.#roster.remove(consumer)
+  }
+
+  /** As `ConsumerRoster.handOver`. */
+  handOver(consumer: QueueConsumer<Request>): void {
+    this.#roster.handOver(consumer)
+  }
+
+  /** Clients that are not registered as consumers hold messages: a single active consumer waits for those (M11). */
+  awaitHolders(): void {
+    this.#isSettling ||= this.#roster.isSingleActive
   }
 
   /** In the order of registration; a copy. */
@@ -360,8 +371,11 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     const { groups } = this.#roster
     const { counts, reach, deliverer } = this
     const { hasAway } = this.#contents // Nothing leaves meanwhile.
-    if (this.#isSettling && this.#unacked.table.size > 0) return true
-    this.#isSettling = false
+    if (this.#isSettling || this.#roster.displaced !== undefined) {
+      if (this.#unacked.table.size > 0) return true // M11
+      this.#isSettling = false
+      this.#roster.displaced = undefined
+    }
     this.groups?.lookOn()
     for (let left = budget; left > 0; left -= 1) {
       if (ready.size === 0) return true

@@ -287,6 +287,20 @@ const DIRECT_REPLIES: readonly Deviation[] = [
   },
 ]
 
+// High-priority messages of a quorum queue go first, as in RabbitMQ 4.
+const QUORUM_PRIORITY: Deviation = {
+  group: 'quorum-queues',
+  name: 'a priority is no matter',
+  from: 'a/1 < basic.get-ok',
+  warren: [
+    'a/1 < basic.get-ok deliveryTag=1 routingKey=q messageCount=1 properties=(headers={x-delivery-count: long 0} priority=9) "high"',
+    'a/1 > basic.get queue=q noAck=true',
+    'a/1 < basic.get-ok deliveryTag=2 routingKey=q messageCount=0 properties=(headers={x-delivery-count: long 0} priority=1) "low"',
+    'a/1 > basic.get queue=q noAck=true',
+    'a/1 < basic.get-empty',
+  ],
+}
+
 export const DEVIATIONS: readonly Deviation[] = [
   ...OLD_VERSION,
   ...TUNING,
@@ -296,6 +310,7 @@ export const DEVIATIONS: readonly Deviation[] = [
   ...LINE_BREAKS,
   ...ARGUMENTS,
   ...DELIVERY_LIMIT,
+  QUORUM_PRIORITY,
   ...EXPIRING,
   ...CHANNELS,
   ...DIRECT_REPLIES,

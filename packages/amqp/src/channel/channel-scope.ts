@@ -4,7 +4,7 @@
  */
 
 import type { FlowGate, Principal, RouteCache } from '@warren/broker'
-import type { FrameScanner, Method } from '@warren/codec'
+import type { AmqpError, FrameScanner, Method } from '@warren/codec'
 import type { UserName, VhostName } from '@warren/kernel'
 import type { Command, CommandOk } from '@warren/model'
 import type { BrokerContext } from '../broker-context.ts'
@@ -72,6 +72,8 @@ export interface ChannelScope {
   /** Ends the wait and runs `action`, whose errors end the channel. When the channel has gone, `abandoned` runs instead. */
   finish(action: () => void, abandoned?: () => void): void
   reply(method: Method): void
+  /** Closes the channel, if it is open, with an error that no method has caused. */
+  abort(error: AmqpError): void
   /**
    * Makes `command` true: at once when a barrier shows that it already is, else by proposing it. `subject` is what the
    * text names when no majority answers. Begins and finishes the wait around `done`; `abandoned` is for when the channel has gone meanwhile.

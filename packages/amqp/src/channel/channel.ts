@@ -43,6 +43,7 @@ import type { ChannelHost, ChannelScope } from './channel-scope.ts'
 import type { Consumer } from './delivering/consumer.ts'
 import { Deliveries } from './delivering/deliveries.ts'
 import { DeliveryTimeout, deliveryTimedOut } from './delivering/delivery-timeout.ts'
+import { releaseConsumers } from './delivering/release-consumers.ts'
 import type { ReplyConsumer } from './delivering/reply-consumer.ts'
 import { MethodInHand } from './method-in-hand.ts'
 import { carryOut } from './methods/methods.ts'
@@ -86,6 +87,7 @@ export class Channel implements ChannelScope {
       ...{ outbox: host.outbox, ofQuorum: broker.counters.ofQuorum },
       tap: new ChannelTap(broker.firehose, host, number),
     })
+    broker.directory.claims.holders.add(this.deliveries)
     this.publisher = new Publisher(this)
     this.#backlog = new Backlog(host.frameBytesMax)
     this.#inHand = new MethodInHand(this)
@@ -142,6 +144,7 @@ export class Channel implements ChannelScope {
     const answer = (): void => {
       this.consumers.clear()
       this.deliveries.giveBackAll()
+      for (const consumer of consumers) consumer.handOver()
       this.#state = 'closed'
       this.reply({ kind: 'channel.close-ok' })
       this.host.channelGone(this.number)
@@ -165,15 +168,16 @@ export class Channel implements ChannelScope {
   fail(error: AmqpError): void {
     const { code, text, classId, methodId } = this.blame(error)
     this.broker.channelLog.error('channel error', { connection: this.host.name, channel: this.number, reason: text })
-    this.#release('awaitingCloseOk', () => {})
+    this.#leave('awaitingCloseOk')
+    releaseConsumers([this], () => {})
     this.reply({ kind: 'channel.close', replyCode: code, replyText: text, classId, methodId })
     this.#drain()
   }
 
-  /** The connection has ended. `done` is called when the queues know. */
-  terminate(done: () => void): void {
+  /** The connection has ended. The caller releases the consumers of all its channels together. */
+  terminate(): void {
     this.#whenIdle.length = 0
-    this.#release('closed', done)
+    this.#leave('closed')
   }
 
   /** There is room in the outbox again. */
@@ -186,10 +190,14 @@ export class Channel implements ChannelScope {
   checkTimeout(nowMs: number): void {
     if (this.#state !== 'open') return
     const timeoutMs = this.timeout.check(nowMs, this.deliveries)
-    if (timeoutMs === undefined) return
+    if (timeoutMs !== undefined) this.abort(deliveryTimedOut(this.number, timeoutMs))
+  }
+
+  abort(error: AmqpError): void {
+    if (this.#state !== 'open') return
     this.#methodId = 0
     this.host.guard(this.number, () => {
-      throw deliveryTimedOut(this.number, timeoutMs)
+      throw error
     })
   }
 
@@ -266,16 +274,8 @@ export class Channel implements ChannelScope {
     }
   }
 
-  /** Ends at once; `done` is called when the queues know. */
-  #release(state: ChannelState, done: () => void): void {
-    this.#leave(state)
-    const consumers = Array.from(this.consumers.values())
-    this.consumers.clear()
-    whenAll(consumers, (consumer, stopped) => consumer.stop(stopped), done)
-    this.deliveries.giveBackAll()
-  }
-
   #leave(state: ChannelState): void {
+    this.broker.directory.claims.holders.delete(this.deliveries)
     this.publisher.close()
     this.publisher.transaction?.rollback()
     this.replyConsumer?.close()

@@ -3,8 +3,8 @@ import type { Stay } from '@warren/broker'
 import { AmqpError, ReplyCode } from '@warren/codec'
 import type { BrokerContext } from '../broker-context.ts'
 import type { Channel } from '../channel/channel.ts'
+import { releaseConsumers } from '../channel/delivering/release-consumers.ts'
 import { nodeChannelLimitReached } from '../errors/limit-errors.ts'
-import { whenAll } from '../when-all.ts'
 import type { Handshake } from './handshake/handshake.ts'
 
 type ChannelSurroundings = Pick<BrokerContext, 'config' | 'counters' | 'doorkeeper' | 'events' | 'metadata' | 'nodeId'>
@@ -82,7 +82,8 @@ export class Channels {
     this.#byNumber.clear()
     this.#stays.clear()
     this.#last = undefined
-    whenAll(channels, (channel, settled) => channel.terminate(settled), done)
+    for (const channel of channels) channel.terminate()
+    releaseConsumers(channels, done)
   }
 
   #closed(channel: Channel): void {

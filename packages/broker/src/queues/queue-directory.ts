@@ -17,6 +17,7 @@ import type { Turn } from '../turn.ts'
 import { DamageDesk } from './damage/damage-desk.ts'
 import type { OwnedQueues } from './link/link-handler.ts'
 import { Links } from './link/links.ts'
+import { DeliveryClaims } from './local/consumers/delivery-claims.ts'
 import { LocalPublisher } from './local/local-publisher.ts'
 import type { LocalQueue } from './local/local-queue.ts'
 import { LocalQueues } from './local/local-queues.ts'
@@ -60,6 +61,7 @@ export interface QueueDirectoryOptions {
 
 export class QueueDirectory implements OwnedQueues, LedQueues {
   readonly dispatcher: MessageDispatcher
+  readonly claims: DeliveryClaims
   readonly messageLog: MessageLog
   readonly turn: Turn
   readonly timers: Timers
@@ -93,7 +95,9 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
     this.#publisher = new LocalPublisher(options.messageLog, options.turn, options.clock, options.unsyncedBytesMax)
     this.dispatcher = new MessageDispatcher(this.#publisher)
     const { lanes, turn, clock, timers, random } = options
+    this.claims = this.#newClaims(options)
     this.#local = new LocalQueues({
+      claims: this.claims,
       ...{ metadata: options.metadata, messageLog: options.messageLog, turn, clock, timers, log: this.log },
       ...{ nodeId: options.nodeId, limits: options.limits ?? new LimitTable(options.metadata) },
       lead: (queue) => this.#mirrors.lead(queue),
@@ -249,11 +253,18 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
   /** The application stops: peers are told, nothing is heard any more. Queues stay as they are in the log. */
   close(): void {
     this.#isOpen = false
+    this.claims.stop()
     this.#local.stop()
     this.#maintenance?.cancel()
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
     this.#streams.close()
     this.#links.close()
+  }
+
+  #newClaims({ nodeId, metadata, clock, timers }: QueueDirectoryOptions): DeliveryClaims {
+    const handleOf = (queue: QueueRecord) => this.get(queue)
+    const openLane = (node: NodeId) => this.#links.openLane(node)
+    return new DeliveryClaims({ nodeId, metadata, clock, timers, log: this.log, handleOf, openLane })
   }
 
   /** For the log's compaction: true only when the queue certainly does not hold the message any more. */

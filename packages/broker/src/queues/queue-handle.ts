@@ -39,8 +39,11 @@ export interface ConsumerHandle {
   /**
    * What was published before still comes, if the sink takes it; nothing does after `done`. What was delivered stays with the holder.
    * `done` is called exactly once, also when the owner has gone. A second `cancel` is ignored but for its `done`.
+   * With `delaysHandOver` no other single active consumer is activated until `handOver` is called, which the caller owes.
    */
-  cancel(done: () => void): void
+  cancel(done: () => void, delaysHandOver?: boolean): void
+  /** After `cancel` is done and the consumer's messages are requeued, so that its successor receives those first. */
+  handOver(): void
   /** Whatever the queue has for its consumers is delivered now, if it is here; what another node has is under way to the sink. */
   deliverNow(): void
   /** `hasCredit` may answer yes again: the queue takes another look in this turn or the next. Cheap; call it freely. */

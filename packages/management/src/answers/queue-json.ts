@@ -95,6 +95,7 @@ function numbers(record: QueueRecord, statistics: StatisticsJson, growthOf: Grow
     message_bytes_unacknowledged: messageBytesUnacknowledged,
     // As RabbitMQ 4.3 has it of quorum queues.
     ...(record.settings.retry === undefined ? {} : { messages_delayed: statistics.messagesDelayed ?? 0 }),
+    ...(statistics.messagesDeadLettered === undefined ? {} : { messages_dlx: statistics.messagesDeadLettered }),
     ...(statistics.messageGroups === undefined ? {} : { message_groups: statistics.messageGroups }),
     ...contentPlaces(statistics),
     ...contents(statistics),

@@ -26,6 +26,8 @@ export class QueueConsumer<Request extends ConsumerRequest<CreditSource>> {
   readonly noAck: boolean
   /** May be given messages: false for the waiting ones of a single-active-consumer queue, and after removal. */
   isActive = false
+  /** If it is removed as the single active consumer, no other is activated before `ConsumerRoster.handOver`. */
+  delaysHandOver = false
   /** In its group's list. Belongs to `ConsumerGroups`, as the links do. */
   isLinked = false
   next: QueueConsumer<Request> | undefined = undefined

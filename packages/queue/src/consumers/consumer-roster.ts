@@ -5,14 +5,25 @@ import { ConsumerGroups, type ConsumerRequest, type CreditSource, QueueConsumer 
 export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
   /** Those that are given messages. */
   readonly groups = new ConsumerGroups<Request>()
+  /** A single active consumer that one of higher priority has displaced. It may still hold messages. */
+  displaced: QueueConsumer<Request> | undefined = undefined
   #isSingleActive: boolean
+  #isPreemptive: boolean
+  /** With a single active consumer: the active one, or one that was removed and has yet to `handOver`. */
+  #active: QueueConsumer<Request> | undefined = undefined
   /** In the order of registration. */
   readonly #consumers = new Set<QueueConsumer<Request>>()
   #exclusive: QueueConsumer<Request> | undefined = undefined
   #hadConsumer = false
 
-  constructor(isSingleActive: boolean) {
+  /** `isPreemptive`: a new consumer of higher priority takes over from the single active one, as in quorum queues. */
+  constructor(isSingleActive: boolean, isPreemptive: boolean) {
     this.#isSingleActive = isSingleActive
+    this.#isPreemptive = isPreemptive
+  }
+
+  get isSingleActive(): boolean {
+    return this.#isSingleActive
   }
 
   get size(): number {
@@ -37,11 +48,16 @@ export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
     const isAlone = !this.#isSingleActive && this.#consumers.size === 0
     if (this.#exclusive !== undefined || (request.exclusive && !isAlone)) return fail('exclusiveUse')
     const consumer = new QueueConsumer<Request>(request)
-    const isActive = !this.#isSingleActive || this.#consumers.size === 0
     this.#consumers.add(consumer)
     this.#hadConsumer = true
     if (request.exclusive) this.#exclusive = consumer
-    if (isActive) this.#activate(consumer)
+    const active = this.#active
+    if (active === undefined) this.#activate(consumer)
+    else if (this.#isPreemptive && active.isActive && request.priority > active.request.priority) {
+      this.displaced ??= active
+      this.#deactivate(active)
+      this.#activate(consumer)
+    }
     return ok(consumer)
   }
 
@@ -50,33 +66,43 @@ export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
     if (!this.#consumers.delete(consumer)) return false
     if (this.#exclusive === consumer) this.#exclusive = undefined
     if (!consumer.isActive) return true
-    consumer.isActive = false
-    this.groups.leave(consumer)
-    if (this.#isSingleActive) this.#activateNext()
+    this.#deactivate(consumer)
+    if (!consumer.delaysHandOver) this.handOver(consumer)
     return true
   }
 
+  /** The messages of a removed consumer are back in the queue: the next single active consumer may begin. */
+  handOver(consumer: QueueConsumer<Request>): void {
+    consumer.delaysHandOver = false
+    if (this.#active !== consumer || consumer.isActive) return
+    this.#active = undefined
+    const best = this.#best()
+    if (best !== undefined) this.#activate(best)
+  }
+
   /** Whether one at a time is given messages, from now on. What the others hold stays with them. */
-  serveSingly(isSingleActive: boolean): void {
+  serveSingly(isSingleActive: boolean, isPreemptive: boolean): void {
+    this.#isPreemptive = isPreemptive
     if (isSingleActive === this.#isSingleActive) return
     this.#isSingleActive = isSingleActive
-    const best = this.#best()
+    this.#active = isSingleActive ? this.#best() : undefined
+    this.displaced = undefined
     for (const consumer of this.#consumers) {
       if (!isSingleActive && !consumer.isActive) this.#activate(consumer)
-      if (!isSingleActive || !consumer.isActive || consumer === best) continue
-      consumer.isActive = false
-      this.groups.leave(consumer)
+      else if (isSingleActive && consumer !== this.#active) this.#deactivate(consumer)
     }
   }
 
   #activate(consumer: QueueConsumer<Request>): void {
     consumer.isActive = true
     this.groups.join(consumer)
+    if (this.#isSingleActive) this.#active = consumer
+    if (this.displaced === consumer) this.displaced = undefined
   }
 
-  #activateNext(): void {
-    const best = this.#best()
-    if (best !== undefined) this.#activate(best)
+  #deactivate(consumer: QueueConsumer<Request>): void {
+    consumer.isActive = false
+    this.groups.leave(consumer)
   }
 
   /** Of a single-active-consumer queue: the highest priority, among equals the one that came first. */

@@ -48,6 +48,10 @@ export class ArrivalOrder implements ReadyOrder {
     const returned = this.#returnedOrder.peek() ?? Number.POSITIVE_INFINITY
     return this.#freshCount === 0 ? returned : Math.min(returned, this.#first.firstIndex)
   }
+  /** The lowest index of those that came back; undefined when there is none. */
+  get firstReturned(): number | undefined {
+    return this.#returnedOrder.peek()
+  }
   get firstPosition(): number {
     const returned = this.#returnedOrder.peek()
     if (returned === undefined || (this.#freshCount > 0 && this.#first.firstIndex < returned)) {

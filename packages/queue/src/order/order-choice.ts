@@ -5,10 +5,13 @@ import { type GroupOf, GroupOrder } from './groups/group-order.ts'
 import { mergeMessages } from './message-cursor.ts'
 import { NO_DEADLINE } from './message-ring.ts'
 import { PriorityOrder } from './priority-order.ts'
+import { QuorumOrder } from './quorum-order.ts'
 import type { ReadyOrder } from './ready-order.ts'
 
 export interface OrderOptions {
   readonly singleActiveConsumer: boolean
+  /** Priorities of messages (unless it has groups) and of single active consumers count as in a quorum queue. */
+  readonly isQuorum?: boolean
   /** Undefined for a queue without priorities. */
   readonly priorityMax?: number | undefined
   /** Of a queue whose groups are each at one consumer at a time; then it has no priorities. */
@@ -25,9 +28,10 @@ export interface ChosenOrder {
   readonly levels: number
 }
 
-export function chooseOrder({ groupOf, priorityMax }: OrderOptions, contents: MessageContents): ChosenOrder {
+export function chooseOrder({ groupOf, priorityMax, isQuorum }: OrderOptions, contents: MessageContents): ChosenOrder {
   const groups = groupOf === undefined ? undefined : new GroupOrder(groupOf, contents)
-  const ready = groups ?? (priorityMax === undefined ? new ArrivalOrder() : new PriorityOrder(priorityMax))
+  const byPriority = priorityMax === undefined ? undefined : new PriorityOrder(priorityMax)
+  const ready = groups ?? byPriority ?? (isQuorum === true ? new QuorumOrder() : new ArrivalOrder())
   return { ready, groups, levels: (priorityMax ?? 0) + 1 }
 }
 

@@ -24,6 +24,8 @@ export class Consumer implements ConsumerSink {
   /** Since it subscribed, whichever leaders its queue has had. */
   delivered = 0
   acknowledged = 0
+  /** What its prefetch limit counts: including deliveries from earlier leaders. */
+  unacked = 0
   readonly #deliveries: Deliveries
   readonly #prefix: Buffer
   readonly #onCancelled: (consumer: Consumer, reason: CancelReason) => void
@@ -31,6 +33,7 @@ export class Consumer implements ConsumerSink {
   #isStopped = false
   /** The client has cancelled it; the queue is yet to answer. */
   #isLeaving = false
+  #delaysHandOver = false
   /** Credit was refused since it was last announced. */
   #isStarved = false
   /** How often its queue has been followed to another leader. */
@@ -128,7 +131,10 @@ export class Consumer implements ConsumerSink {
     this.#handle?.creditAvailable()
   }
 
-  /** The client wants no more: what was published before still comes, nothing does after `done`. What is unacknowledged stays so. */
+  /**
+   * The client wants no more: what was published before still comes, nothing does after `done`. What is unacknowledged
+   * stays so. The caller owes `handOver` after `done`.
+   */
   cancel(done: () => void): void {
     this.#isLeaving = true
     this.beginMove() // And it ends here: nobody has it follow its queue any more.
@@ -136,8 +142,14 @@ export class Consumer implements ConsumerSink {
       this.#isStopped = true
       done()
     }
+    this.#delaysHandOver ||= this.source.queue.record.settings.singleActiveConsumer
     if (this.#handle === undefined) left()
-    else this.#handle.cancel(left)
+    else this.#handle.cancel(left, this.#delaysHandOver)
+  }
+
+  /** The messages that go back to the queue are on their way: the next single active consumer may begin. */
+  handOver(): void {
+    if (this.#delaysHandOver) this.#handle?.handOver()
   }
 
   /** Its queue is to deliver what it has before something changes here. */
@@ -145,11 +157,9 @@ export class Consumer implements ConsumerSink {
     this.#handle?.deliverNow()
   }
 
-  /** Takes no delivery from now on; `done` when the queue knows. What is unacknowledged stays so. */
-  stop(done: () => void): void {
+  /** Takes no delivery from now on. `cancel` follows. */
+  stop(): void {
     this.#isStopped = true
-    if (this.#handle === undefined) done()
-    else this.#handle.cancel(done)
   }
 }
 

@@ -127,6 +127,31 @@ export class Deliveries {
     return undefined
   }
 
+  /** As `DeliveryHolder.claim`. */
+  claim(queue: QueueHandle, claimed: LogIndex[]): void {
+    const sources = this.#holding(queue)
+    if (sources.length === 0) return
+    for (const source of sources) {
+      source.queue = queue
+      source.isMoved = false
+    }
+    this.findUnacked((_tag, from, index) => {
+      if (from === queue) claimed.push(index)
+    })
+  }
+
+  /** Whether the channel holds deliveries of which the present leader of `queue` does not know. */
+  holdsUnclaimed(queue: QueueHandle): boolean {
+    return this.#holding(queue).some((source) => source.isMoved || !source.queue.isSameAs(queue))
+  }
+
+  #holding({ record }: QueueHandle): readonly DeliverySource[] {
+    return this.#sources.filter(
+      (source): source is DeliverySource =>
+        source !== undefined && source.unacked > 0 && source.queue.record.uid === record.uid,
+    )
+  }
+
   addSource(queue: QueueHandle, consumer: Consumer | undefined): DeliverySource {
     let slot = this.#sources.indexOf(undefined)
     if (slot < 0) slot = this.#sources.length
@@ -143,7 +168,7 @@ export class Deliveries {
 
   hasRoomFor(consumer: Consumer): boolean {
     const options = consumer.options
-    if (options.prefetch > 0 && !options.noAck && consumer.source.unacked >= options.prefetch) return false
+    if (options.prefetch > 0 && !options.noAck && consumer.unacked >= options.prefetch) return false
     // A channel with full hands gets nothing, not even for its consumers without acknowledgements; those do not fill them (RabbitMQ).
     if (this.#globalPrefetch > 0 && this.#consumed >= this.#globalPrefetch) {
       this.#isHeldBack = true
@@ -153,8 +178,8 @@ export class Deliveries {
   }
 
   /** How many deliveries the limits allow now; the client may be slower. */
-  roomFor({ options, source }: Consumer): number {
-    const own = options.prefetch > 0 && !options.noAck ? options.prefetch - source.unacked : Number.POSITIVE_INFINITY
+  roomFor({ options, unacked }: Consumer): number {
+    const own = options.prefetch > 0 && !options.noAck ? options.prefetch - unacked : Number.POSITIVE_INFINITY
     return this.#globalPrefetch > 0 ? Math.min(own, this.#globalPrefetch - this.#consumed) : own
   }
 
@@ -165,7 +190,10 @@ export class Deliveries {
     if (source !== undefined) {
       this.#unacked.push(this.#lastTag, index, source.slot)
       source.unacked += 1
-      if (source.consumer !== undefined) this.#consumed += 1
+      if (source.consumer !== undefined) {
+        source.consumer.unacked += 1
+        this.#consumed += 1
+      }
     }
     return this.#lastTag
   }
@@ -320,6 +348,7 @@ export class Deliveries {
     } else this.#givenBack += 1
     if (!source.isMoved || outcome === 'ack' || outcome === 'discard') source.queue.settle(index, outcome)
     if (consumer !== undefined) {
+      consumer.unacked -= 1
       this.#consumed -= 1
       if (!this.#isHeldBack) consumer.creditReturned()
     }

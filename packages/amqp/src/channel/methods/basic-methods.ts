@@ -23,7 +23,7 @@ import { queueFailure } from '../../errors/queue-errors.ts'
 import { checkQueueAccess, leaderName, openQueue, queueNameOf } from '../access.ts'
 import type { ChannelScope } from '../channel-scope.ts'
 import { Consumer, effectivePrefetch } from '../delivering/consumer.ts'
-import { followQueue, mayFollow } from '../delivering/failover.ts'
+import { closeIfUnclaimed, followQueue, mayFollow } from '../delivering/failover.ts'
 import { ReplyConsumer, replyConsumerAlreadySet, replyConsumerCannotAcknowledge } from '../delivering/reply-consumer.ts'
 import type { Transaction } from '../publishing/transaction.ts'
 import { randomName } from '../random-name.ts'
@@ -100,6 +100,7 @@ export function cancel(scope: ChannelScope, method: BasicCancel): void {
   }
   scope.begin()
   consumer.cancel(() => {
+    consumer.handOver()
     scope.finish(() => {
       scope.consumers.delete(consumerTag)
       scope.deliveries.retireSource(consumer.source)
@@ -192,6 +193,7 @@ function subscription(scope: ChannelScope, consumer: Consumer): ConsumeOptions {
 /** The queue has dropped a consumer: the client is told if it said that it understands. */
 function consumerCancelled(scope: ChannelScope, consumer: Consumer, reason: CancelReason): void {
   if (scope.consumers.get(consumer.tag) !== consumer) return
+  if (reason === 'ownerDown') closeIfUnclaimed(scope, consumer)
   if (reason === 'ownerDown' && mayFollow(scope, consumer)) {
     followQueue(scope, consumer, subscription(scope, consumer), () => tellCancelled(scope, consumer))
     return

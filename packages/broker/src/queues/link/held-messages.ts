@@ -25,10 +25,10 @@ export class HeldMessages {
     return this.#indexes.take(index) ? this.#indexes.takenPosition : -1
   }
 
-  /** The peer has gone: all of it may be delivered again. O(n). */
-  requeueAll(): void {
+  /** The session has ended. Ascending. O(n). */
+  takeAll(): Float64Array {
     const indexes = this.#indexes.sortedIndexes()
     this.#indexes = new PositionTable()
-    this.queue.takeBack(indexes)
+    return indexes
   }
 }

@@ -10,13 +10,14 @@
  *               do not read on
  *   credit      u32 consumer | u32 messages | u32 bytes: taken by the sink, so that as much may follow
  *   consume     request | u32 consumer | u8 flags (bit 0 no_ack, bit 1 exclusive) | i32 priority | u32 prefetch | names | table
- *   cancel      request | u32 consumer
+ *   cancel      request | u32 consumer | optionally u8 1: its successor waits for a second cancel. Older nodes do not read on
  *   get, purge, statistics, consumers, declared: request;  delete   request | u8 flags (bit 0 if-unused, bit 1 if-empty)
  *               where request = u32 id | u64 uid
  * From the owner:
  *   settled     u8 failed | u32 count | count x (u64 first, u32 length) of publish sequences
  *   flow        u8 stopped: the log is behind, publishers are to wait
  *   deliver     u32 consumer | u64 index | u8 flags (bit 0 redelivered, bit 1 in your replica) | content, or with bit 1 its u32 length
+ *   claims      request | u32 epoch; the reply has u32 count | count x u64 index. Older nodes reply that the owner is down
  *   cancelled   u32 consumer | u8 whether its queue leads elsewhere, rather than being deleted
  *   reply       u32 id | u8 status | by request
  *   gotReply    u32 id | u64 uid | u8 status | u8 flags (bit 0 message, bit 1 redelivered) | u64 index | u32 remaining | content
@@ -26,7 +27,7 @@
  *               fragments follow one another with nothing between
  */
 import { type ByteReader, type ByteWriter, encodeTable, type FieldTable, readTable } from '@warren/codec'
-import { assertNever } from '@warren/kernel'
+import { assertNever, type LogIndex } from '@warren/kernel'
 import type { MachineOutcome } from '@warren/queue'
 import type { CancelReason, ConsumerFacts, QueueError, QueueStatistics } from '../queue-handle.ts'
 
@@ -59,6 +60,7 @@ export const KIND_DELETE = 20
 export const KIND_STATISTICS = 21
 export const KIND_CONSUMERS = 22
 export const KIND_DECLARED = 23
+export const KIND_CLAIMS = 24
 
 export const PUBLISH_HEADER_BYTES = 10
 export const UID_BYTES = 8
@@ -232,6 +234,18 @@ export function readStatistics(reader: ByteReader): QueueStatistics {
     got: reader.u64(),
     messagesDelayed: reader.remaining > 0 ? reader.u64() : 0, // Older nodes do not say.
   }
+}
+
+export function writeClaims(indexes: readonly number[], writer: ByteWriter): void {
+  writer.u32(indexes.length)
+  for (const index of indexes) writer.u64(index)
+}
+
+export function readClaims(reader: ByteReader): readonly LogIndex[] {
+  const count = reader.u32()
+  const indexes: LogIndex[] = []
+  for (let i = 0; i < count && reader.error === undefined; i += 1) indexes.push(reader.u64() as LogIndex)
+  return indexes
 }
 
 export function writeConsumerFacts(consumers: readonly ConsumerFacts[], writer: ByteWriter): void {

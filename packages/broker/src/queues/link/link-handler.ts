@@ -6,7 +6,7 @@
  *    enqueued. To a queue that is deleted it counts as done (RabbitMQ: confirm.ack), to one that leads elsewhere by now as failed.
  * I2 What was delivered or got is held under the peer's name until the peer settles it; a settlement of anything else
  *    is ignored. So no late or repeated settlement can touch a message that somebody else holds.
- * I3 When the session ends, its consumers go and everything held is requeued, once.
+ * I3 When the session ends, its consumers go and everything held is requeued, once, unless the peer claims it (`DeliveryClaims`).
  * I4 A record for a queue whose declaration this node has not applied yet waits, and all records behind it (order!). A
  *    queue's uid is the index of its declaration in the metadata's log, so "not yet" and "no more" are told apart.
  * I5 A consumer has at most its window under way: see `PeerConsumer`; while the lane is congested it has no credit.
@@ -22,11 +22,13 @@
  * When this node's log falls behind, the peer is told to stop its publishers, and to go on when the gate opens.
  */
 import { ByteReader, readU16, readU32, readU64 } from '@warren/codec'
-import { MessageInHand, type QueueUid, type Result } from '@warren/kernel'
+import { type LogIndex, MessageInHand, type QueueUid, type Result } from '@warren/kernel'
 import { SettleRanges } from '@warren/queue'
 import type { ConfirmParts } from '../confirm-parts.ts'
 import type { GateWaiter } from '../flow-gate.ts'
 import { isWritten } from '../local/admission.ts'
+import type { DeliveryClaims } from '../local/consumers/delivery-claims.ts'
+import type { LocalConsumer } from '../local/consumers/local-consumer.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
 import { PublishParts } from '../publish-parts.ts'
@@ -37,6 +39,7 @@ import {
   DELETE_IF_EMPTY,
   DELETE_IF_UNUSED,
   KIND_CANCEL,
+  KIND_CLAIMS,
   KIND_CONSUME,
   KIND_CONSUMERS,
   KIND_CREDIT,
@@ -51,6 +54,7 @@ import {
   PUBLISH_HEADER_BYTES,
   readConsume,
   UID_BYTES,
+  writeClaims,
   writeConsumerFacts,
   writeStatistics,
 } from './link-codec.ts'
@@ -61,6 +65,7 @@ import { LinkAnswers } from './requests/link-answers.ts'
 
 /** The queues that this node owns. */
 export interface OwnedQueues {
+  readonly claims: Pick<DeliveryClaims, 'answer' | 'sessionEnded'>
   localQueue(uid: QueueUid): LocalQueue | undefined
   isKnown(uid: QueueUid): boolean
   /** The queue was declared by a command that has not been applied here. */
@@ -81,6 +86,8 @@ export class LinkHandler implements ConfirmParts, GateWaiter {
   readonly #publisher: LocalPublisher
   readonly #mark: () => void
   readonly #consumers = new Map<number, PeerConsumer>()
+  /** Cancelled consumers whose successor waits for the peer's second cancel. */
+  readonly #handingOver = new Map<number, LocalConsumer>()
   readonly #held = new Map<QueueUid, HeldMessages>()
   readonly #done = new SettleRanges()
   readonly #failed = new SettleRanges()
@@ -162,6 +169,11 @@ export class LinkHandler implements ConfirmParts, GateWaiter {
     this.#held.delete(uid)
   }
 
+  /** The peer's clients hold the message from an earlier leader or session, and will settle it in this session. */
+  hold(queue: LocalQueue, index: LogIndex): void {
+    this.#heldOf(queue).add(index, 0)
+  }
+
   /** I3. The lane is not open any more. */
   close(): void {
     this.#isClosed = true
@@ -170,7 +182,8 @@ export class LinkHandler implements ConfirmParts, GateWaiter {
     const consumers = [...this.#consumers.values()]
     this.#consumers.clear()
     for (const consumer of consumers) consumer.handle?.lost()
-    for (const held of this.#held.values()) held.requeueAll()
+    for (const handle of this.#handingOver.values()) handle.handOver()
+    for (const held of this.#held.values()) this.#owned.claims.sessionEnded(held.queue, this.#lane.peer, held.takeAll())
     this.#held.clear()
   }
 
@@ -232,8 +245,13 @@ export class LinkHandler implements ConfirmParts, GateWaiter {
     const uid = readU64(buffer, start + 4) as QueueUid
     const reader = new ByteReader(buffer, start + 12, end)
     if (kind === KIND_CANCEL) {
-      this.#cancel(id, reader.u32())
+      this.#cancel(id, reader.u32(), reader.remaining > 0)
       return true
+    }
+    if (kind === KIND_CLAIMS) {
+      const indexes = this.#owned.claims.answer(uid, reader.u32())
+      if (indexes !== undefined) this.#answers.status(id, undefined, (body) => writeClaims(indexes, body))
+      return indexes !== undefined
     }
     const queue = this.#owned.localQueue(uid)
     if (queue === undefined) {
@@ -307,15 +325,19 @@ export class LinkHandler implements ConfirmParts, GateWaiter {
     this.#answers.status(id, undefined)
   }
 
-  #cancel(id: number, consumerId: number): void {
+  #cancel(id: number, consumerId: number, delaysHandOver: boolean): void {
     const { handle } = this.#consumers.get(consumerId) ?? {}
+    if (!delaysHandOver) {
+      this.#handingOver.get(consumerId)?.handOver()
+      this.#handingOver.delete(consumerId)
+    } else if (handle !== undefined) this.#handingOver.set(consumerId, handle)
     const answer = (): void => {
       this.#consumers.delete(consumerId)
       this.#answers.status(id, undefined)
     }
     // Until then it is given messages, which nobody would give back if the lane closed and it was not known any more.
     if (handle === undefined) answer()
-    else handle.cancel(answer)
+    else handle.cancel(answer, delaysHandOver)
   }
 
   #consumerCancelled(consumer: PeerConsumer, reason: CancelReason): void {

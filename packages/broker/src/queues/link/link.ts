@@ -45,6 +45,7 @@ import { RemotePublishes } from '../remote-publishes.ts'
 import {
   KIND_CANCEL,
   KIND_CANCELLED,
+  KIND_CLAIMS,
   KIND_CONSUME,
   KIND_CREDIT,
   KIND_DELIVER,
@@ -256,11 +257,24 @@ export class Link implements ConsumerLink {
     this.#mark()
   }
 
-  cancelConsumer(consumer: RemoteConsumer, done: () => void): void {
+  cancelConsumer(consumer: RemoteConsumer, done: () => void, delaysHandOver: boolean): void {
     this.#behindPublishes(consumer.settles.uid, () => {
-      if (this.#lane.isOpen && this.#consumers.has(consumer.id)) this.#sendCancel(consumer, done)
+      if (this.#lane.isOpen && this.#consumers.has(consumer.id)) this.#sendCancel(consumer, done, delaysHandOver)
       else done()
     })
+  }
+
+  /** A second cancel, behind the settlements (I4). Consumer ids are not reused, so another session ignores it. */
+  handOver(consumer: RemoteConsumer): void {
+    this.#behindPublishes(consumer.settles.uid, () => {
+      if (this.#lane.isOpen) this.#sendCancel(consumer, () => {})
+    })
+  }
+
+  /** Asks the peer which messages its clients hold of a queue that this node leads in `epoch`. The lane must be open. */
+  askClaims(uid: QueueUid, epoch: number, request: PendingRequest): void {
+    this.#begin(request, uid, REQUEST_TIMEOUT_MS).u32(epoch)
+    this.#send(KIND_CLAIMS)
   }
 
   /** The turn's end: what was gathered is written; the lane is flushed by the caller. */
@@ -347,7 +361,7 @@ export class Link implements ConsumerLink {
     if (index !== undefined) this.settle(this.settlesOf(uid), index, 'return')
   }
 
-  #sendCancel(consumer: RemoteConsumer, done: () => void): void {
+  #sendCancel(consumer: RemoteConsumer, done: () => void, delaysHandOver = false): void {
     const ended = (): void => {
       this.#consumers.delete(consumer.id)
       done()
@@ -356,6 +370,7 @@ export class Link implements ConsumerLink {
     const request = new AnsweredRequest(ended, (error) => (error.kind === 'timeout' ? done() : ended()))
     const body = this.#begin(request, consumer.settles.uid, REQUEST_TIMEOUT_MS)
     body.u32(consumer.id)
+    if (delaysHandOver) body.u8(1)
     this.#send(KIND_CANCEL)
   }
 

@@ -15,6 +15,7 @@ function consumer(located: LocatedMessage | undefined, seen: string[]): RemoteCo
     settle: (_settles, index, outcome) => seen.push(`${outcome} ${index}`),
     wakeLater: () => {},
     sendCredit: (_id, messages, bytes) => seen.push(`credit ${messages} ${bytes}`),
+    handOver: () => {},
     cancelConsumer: () => {},
   }
   const sink: ConsumerSink = {

@@ -37,7 +37,8 @@ export interface ConsumerLink {
   /** Has `takeStash` called at the end of the turn. */
   wakeLater(consumer: RemoteConsumer): void
   sendCredit(consumerId: number, messages: number, bytes: number): void
-  cancelConsumer(consumer: RemoteConsumer, done: () => void): void
+  cancelConsumer(consumer: RemoteConsumer, done: () => void, delaysHandOver: boolean): void
+  handOver(consumer: RemoteConsumer): void
 }
 
 export type ConsumeDone = (result: Result<ConsumerHandle, QueueError>) => void
@@ -165,17 +166,22 @@ export class RemoteConsumer implements ConsumerHandle {
     this.#stashHead = 0
   }
 
-  cancel(done: () => void): void {
+  cancel(done: () => void, delaysHandOver = false): void {
     if (this.#isGone) {
       done()
       return
     }
     this.#isLeaving = true
     if (this.#stash.length > 0) this.leave()
-    this.#link.cancelConsumer(this, () => {
+    const cancelled = (): void => {
       this.leave()
       done()
-    })
+    }
+    this.#link.cancelConsumer(this, cancelled, delaysHandOver)
+  }
+
+  handOver(): void {
+    this.#link.handOver(this)
   }
 
   /** No delivery reaches the sink from now on. What waited here, and what still comes, goes back. */

@@ -169,3 +169,24 @@ test('if the node dies at the change, what has been seen is marked in the new or
   expect(texts.map((text) => text?.replace('*', ''))).toEqual(['high1', 'high2', 'low1', 'low2'])
   expect([texts[0], texts[2]]).toEqual(['high1*', 'low1*'])
 })
+
+test('a queue that gets groups holds back those of unacknowledged messages that are paged out', async () => {
+  const cluster = await QueueCluster.paging(a, b)
+  const uid = await cluster.declare('q', a)
+  const queue = cluster.handle(a, uid)
+  const groups = Array.from({ length: 300 }, (_, at) => `g${at}`)
+  for (const bytes of [1_000, 32]) {
+    for (const routingKey of groups) cluster.publish(a, [queue], `${routingKey}/${bytes}`, { routingKey, bytes })
+  }
+  cluster.publish(a, [queue], 'free', { routingKey: 'other' })
+  const [holder, other] = [new TestSink(groups.length), new TestSink()]
+  consume(queue, holder)
+  await cluster.quiet()
+  await change(cluster, uid, { 'x-message-group-key': GROUPS_BY_ROUTING_KEY })
+  consume(queue, other)
+  await cluster.quiet()
+  expect([holder.seen.length, other.seen]).toEqual([groups.length, ['free']])
+  queue.settle(indexOf(holder, 'g7/1000'), 'ack')
+  await cluster.quiet()
+  expect(other.seen).toEqual(['free', 'g7/32'])
+})

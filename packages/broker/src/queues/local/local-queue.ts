@@ -17,6 +17,7 @@ import {
   IndexRuns,
   type MachineOutcome,
   MESSAGE_TIMED,
+  NORMAL_PRIORITY_MAX,
   type Producer,
   ProducerTable,
   type QueueConsumer,
@@ -47,6 +48,7 @@ import {
   type QueueContents,
   statisticsOf,
 } from './consumers/local-consumer.ts'
+import { PRIORITIES_NOTE } from './contents/message-order.ts'
 import { hasLedSince, Inheritance } from './inherited/inheritance.ts'
 import { type DeletionSurroundings, obstacleTo, QueueDeletion } from './queue-deletion.ts'
 import { type LocalRequest, type PumpSurroundings, QueuePump } from './queue-pump.ts'
@@ -157,7 +159,8 @@ export class LocalQueue implements QueueHandle {
   /** The metadata of the queue changed. */
   update(record: QueueRecord): void {
     const isNew = record.epoch !== this.#record.epoch
-    const isReordered = !areOrderedAlike(record.settings, this.#record.settings)
+    const before = this.#record.settings
+    const isReordered = !areOrderedAlike(record.settings, before) || record.settings.type !== before.type
     const isSyncedFromNow = isSyncedByItself(record) && !isSyncedByItself(this.#record)
     if (isNew && !hasLedSince(this.epoch, record)) this.#pump.notes.doubtOwn()
     if (record.settings !== this.#record.settings) this.#pump.obey(record)
@@ -211,6 +214,7 @@ export class LocalQueue implements QueueHandle {
 
   /** Hot. Whether it takes the message now: asked before anything is written. */
   admit(message: MessageInHand, isConfirmed: boolean): Admittance {
+    if (message.priority > NORMAL_PRIORITY_MAX) this.#notePriorities()
     const admittance = this.admission.ask(message, isConfirmed)
     this.#refusesNext = admittance === 'refusedWithLetter'
     return this.#refusesNext && message.isLetter ? 'taken' : admittance // It goes on from here: its writer need not write it again.
@@ -265,6 +269,12 @@ export class LocalQueue implements QueueHandle {
   /** For `LocalConsumer`. Without `done` its node is out of reach: it gets nothing more, and may come back. */
   removeConsumer(consumer: QueueConsumer<LocalRequest>, done: (() => void) | undefined): void {
     this.#desk.remove(consumer, done)
+  }
+
+  /** For `LocalConsumer`. */
+  handOver(consumer: QueueConsumer<LocalRequest>): void {
+    this.#machine.handOver(consumer)
+    this.#pump.markIfBusy()
   }
 
   creditAvailable(consumer: QueueConsumer<LocalRequest>): void {
@@ -361,6 +371,11 @@ export class LocalQueue implements QueueHandle {
 
   deliverNow(): void {
     this.#pump.deliverNow()
+  }
+
+  #notePriorities(): void {
+    const isNews = this.#record.settings.type === 'quorum' && this.notes.get(PRIORITIES_NOTE) === undefined
+    if (isNews) this.note(PRIORITIES_NOTE, '1')
   }
 
   /** Indexes name one message for ever: their high part is the epoch in which they are given out. */

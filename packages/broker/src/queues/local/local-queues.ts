@@ -18,6 +18,7 @@ import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { Replica } from '../mirror/replica.ts'
 import type { CancelReason, QueueError } from '../queue-handle.ts'
 import type { Room } from './admission.ts'
+import type { DeliveryClaims } from './consumers/delivery-claims.ts'
 import { conditionsOf, deletionResult } from './deletion-result.ts'
 import type { LocalPublisher } from './local-publisher.ts'
 import { LocalQueue, type LocalQueueSurroundings } from './local-queue.ts'
@@ -40,6 +41,7 @@ export interface LocalQueuesOptions {
   readonly lead: (queue: LocalQueue) => MirrorLeader
   readonly letters: LetterSurroundings
   readonly publisher: LocalPublisher
+  readonly claims: DeliveryClaims
   /** Opens the queue, if it leads here. */
   readonly opened: (uid: QueueUid) => LocalQueue | undefined
   readonly watchEndings: WatchEndings | undefined
@@ -63,6 +65,7 @@ export class LocalQueues implements LocalQueueSurroundings, TimedQueues {
   readonly idBudget: IdBudget
   readonly history: BindingHistory
   readonly #publisher: LocalPublisher
+  readonly #claims: DeliveryClaims
   readonly #metadata: MetadataAccess
   readonly #opened: (uid: QueueUid) => LocalQueue | undefined
   readonly #queues = new Map<QueueUid, LocalQueue>()
@@ -81,6 +84,7 @@ export class LocalQueues implements LocalQueueSurroundings, TimedQueues {
     this.tracer = options.tracer
     this.time = options.publisher.time
     this.#publisher = options.publisher
+    this.#claims = options.claims
     this.times = new QueueTimes(options.clock, options.timers, this)
     this.room = new LengthLimits({ ...options, queues: () => this.all() })
     this.deduplicating = new DeduplicatingExchanges(options.metadata, () => {
@@ -109,6 +113,7 @@ export class LocalQueues implements LocalQueueSurroundings, TimedQueues {
   open(record: QueueRecord, recovered: RecoveredQueue | undefined, replica: Replica | undefined): LocalQueue {
     const queue = new LocalQueue(record, this, recovered, replica)
     this.#queues.set(record.uid, queue)
+    if (recovered !== undefined || replica !== undefined) this.#claims.collect(queue)
     return queue
   }
 

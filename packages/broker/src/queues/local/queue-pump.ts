@@ -20,7 +20,7 @@ import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { ConsumeOptions, ConsumerSink } from '../queue-handle.ts'
 import { rulesOf } from './admission.ts'
 import { ContentFetcher } from './contents/content-fetcher.ts'
-import { orderOf, priorityIn, whenOrderIsKnown } from './contents/message-order.ts'
+import { orderOf, priorityIn } from './contents/message-order.ts'
 import { MessageWaits } from './contents/message-waits.ts'
 import { DROPPED_MAX, PUMP_BUDGET, RETURNED_MAX, SlicedWork } from './contents/sliced-work.ts'
 import { DeliveryNotes, type NotedSurroundings } from './delivery-notes.ts'
@@ -96,7 +96,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
     this.#settled = new SettleJournal(queue, around.messageLog, around.turn)
     this.#watchEndings = around.watchEndings
     const contents = around.messageLog
-    this.machine = new QueueMachine<LocalRequest>({ host: this, contents, ...orderOf(queue.record.settings, contents) })
+    this.machine = new QueueMachine<LocalRequest>({ host: this, contents, ...orderOf(queue.record, contents) })
     this.contents = new ContentFetcher(this.machine, around.messageLog, () => this.mark())
     this.sliced = new SlicedWork(this.machine, around.clock)
     this.waits = new MessageWaits(this.machine, around)
@@ -153,14 +153,10 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   reorder(): void {
     const { messageLog } = this.#around
     this.deliverNow()
-    this.sliced.holdUp()
-    whenOrderIsKnown(this.machine, messageLog, () => {
-      if (this.#end !== undefined) return
-      this.machine.reorder(orderOf(this.record.settings, messageLog), priorityIn(messageLog))
-      this.notes.reordered()
-      this.sliced.goOn()
-      this.mark()
-    })
+    if (this.#end !== undefined) return
+    this.machine.reorder(orderOf(this.record, messageLog), priorityIn(messageLog))
+    this.notes.reordered()
+    this.mark()
   }
 
   /** Who looks at the queue, or changes it, before the turn's end has deliveries made first. */

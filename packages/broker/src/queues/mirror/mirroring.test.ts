@@ -103,6 +103,9 @@ describe('a mirrored queue', () => {
     expect(shown(await consumer.all())).toEqual(['m2'])
     await cluster.pass(100) // An acknowledgement goes to the mirrors when it has waited a little.
     await kill(cluster, 'a', ['b', 'c'])
+    // The consumer still holds two messages, which is its prefetch limit.
+    expect(shown(await consumer.all())).toEqual([])
+    consumer.send(1, { kind: 'basic.nack', deliveryTag: 3, multiple: true, requeue: true })
     // Subscribed at the new leader without a word: what was unacknowledged comes again, marked, then what nobody has had.
     expect(shown(await consumer.all())).toEqual(['m1*', 'm2*'])
     consumer.send(1, { kind: 'basic.ack', deliveryTag: 5, multiple: true })

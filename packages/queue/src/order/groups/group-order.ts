@@ -4,6 +4,9 @@
  *
  * A message's group is in its contents. It is looked at when the message comes; what was in the log before, and is only there, is looked at when
  * all before it have their groups, and somebody might take it. So is most of a backlog that was there before the queue had groups.
+ *
+ * A message may be out before its group is known: the queue got its groups later, or a client holds it from an earlier leader. Nothing is
+ * delivered until all such messages have been read from disk, because any group might be theirs.
  */
 import { assert, MinHeap, type Position } from '@warren/kernel'
 import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../../consumers/consumer-groups.ts'
@@ -25,6 +28,8 @@ export class GroupOrder extends ArrivalOrder {
   readonly #contents: MessageContents
   /** By holder without room: first messages of its groups. */
   readonly #setAside = new WeakMap<Holder, MinHeap>()
+  /** Positions, by index, of messages that were taken out of the order before their group was known. */
+  readonly #unplaced = new Map<number, number>()
   /** Up to this index each message has its group; Infinity when all have. */
   #sortedTo = Number.POSITIVE_INFINITY
   /** So many more may be looked at until `lookOn`. */
@@ -63,7 +68,9 @@ export class GroupOrder extends ArrivalOrder {
 
   /** Or of the one that has to be looked at first; -1 when all have to wait for somebody. */
   override get nextPosition(): number {
-    const index = this.#next()?.first ?? this.near(this.#sortedTo + 1, false, 1)[0]
+    const first = this.#next()?.first
+    if (this.#unplaced.size > 0) return this.#unplaced.values().next().value ?? -1
+    const index = first ?? this.near(this.#sortedTo + 1, false, 1)[0]
     return index !== undefined && this.find(index) ? this.takenPosition : -1
   }
 
@@ -85,7 +92,7 @@ export class GroupOrder extends ArrivalOrder {
   override giveBack(index: number, position: number, meta: number, priority: number, deadlineMs: number): void {
     super.giveBack(index, position, meta, priority, deadlineMs)
     if (this.#lines.has(index)) this.#lines.giveBack(index)
-    else if (index <= this.#sortedTo) this.#lines.add(index, this.#groupAt(position))
+    else this.#unplaced.set(index, position)
   }
 
   override next<Request extends ConsumerRequest<CreditSource>>(
@@ -107,23 +114,26 @@ export class GroupOrder extends ArrivalOrder {
 
   override pull(index: number): boolean {
     if (!super.pull(index)) return false
-    this.#lines.pull(index)
+    if (this.#lines.has(index)) this.#lines.pull(index)
+    else this.#unplaced.set(index, this.takenPosition)
     return true
   }
 
   /** What is out rests now. `key`: of its group, which counts if nobody has looked at it here. */
   rest(index: number, key: number): void {
     if (this.#lines.has(index)) this.#lines.rest(index)
-    else this.#lines.addOut(index, key)
+    else if (key !== NO_GROUP && this.#unplaced.delete(index)) this.#lines.addOut(index, key)
   }
 
   /** What lies there is out, and was before there were groups. */
   restAt(index: number, position: number): void {
-    this.rest(index, this.#groupAt(position))
+    if (this.#contents.isHere(position as Position)) this.#lines.addOut(index, this.#groupOf(position))
+    else this.#unplaced.set(index, position)
   }
 
   /** Hot. The message has ended, wherever it was. */
   ended(index: number): void {
+    if (this.#unplaced.size > 0) this.#unplaced.delete(index)
     this.#lines.end(index)
   }
 
@@ -139,9 +149,15 @@ export class GroupOrder extends ArrivalOrder {
     }
   }
 
-  /** Of one that was pulled out before anybody had looked at it. */
-  #groupAt(position: number): number {
-    return this.#contents.isHere(position as Position) ? this.#groupOf(position) : NO_GROUP
+  /** Finds the groups of the unplaced messages. False when the contents of one are paged out. */
+  #place(): boolean {
+    for (const [index, position] of this.#unplaced) {
+      if (!this.#contents.isHere(position as Position)) return false
+      this.#unplaced.delete(index)
+      if (!this.has(index)) this.#lines.addOut(index, this.#groupOf(position))
+      else if (index <= this.#sortedTo) this.#lines.add(index, this.#groupOf(position))
+    }
+    return true
   }
 
   #handOut(group: Group, holder: Holder | undefined): void {
@@ -151,6 +167,7 @@ export class GroupOrder extends ArrivalOrder {
 
   /** The group whose turn it is; undefined when all have to wait. */
   #next(): Group | undefined {
+    if (this.#unplaced.size > 0 && !this.#place()) return undefined
     for (;;) {
       const group = this.#lines.next()
       if (group === undefined || group.first > this.#sortedTo) {

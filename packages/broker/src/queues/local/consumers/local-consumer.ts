@@ -16,12 +16,18 @@ export class LocalConsumer implements ConsumerHandle {
     this.#consumer = consumer
   }
 
-  cancel(done: () => void): void {
+  cancel(done: () => void, delaysHandOver = false): void {
+    this.#consumer.delaysHandOver ||= delaysHandOver
     this.#queue.removeConsumer(this.#consumer, done)
+  }
+
+  handOver(): void {
+    this.#queue.handOver(this.#consumer)
   }
 
   /** Its node is out of reach; it may come back as a new one. */
   lost(): void {
+    this.handOver()
     this.#queue.removeConsumer(this.#consumer, undefined)
   }
 

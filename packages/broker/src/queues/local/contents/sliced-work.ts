@@ -1,7 +1,7 @@
 /**
  * What a queue has to do for millions of messages: those of a consumer that has died come back, it is purged, or they are too many or too old. A
  * slice of that is done in each turn, so that nobody waits long for the event loop. Until all is done the queue does nothing else, nor tells how
- * much it has: so it is for everybody as if it took no time. The same holds while it gets another order.
+ * much it has: so it is for everybody as if it took no time. The same holds while a new leader asks which messages clients still hold.
  */
 import type { Clock, LogIndex } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueMachine } from '@warren/queue'
@@ -48,7 +48,7 @@ export class SlicedWork {
     return this.#jobs.length > 0
   }
 
-  /** Until `goOn`: what the next order goes by is on its way from the disk. */
+  /** Until `goOn`: the other nodes have yet to report what their clients hold. */
   holdUp(): void {
     this.#isHeldUp = true
   }

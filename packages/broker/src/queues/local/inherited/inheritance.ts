@@ -7,6 +7,7 @@ import type { TurnTime } from '../../../message/turn-time.ts'
 import type { Replica } from '../../mirror/replica.ts'
 import { DELIVERED_NOTE, type QueueNotes } from '../../queue-notes.ts'
 import { recoveredBatches } from '../../resend/recover-messages.ts'
+import { PRIORITIES_NOTE } from '../contents/message-order.ts'
 import type { LocalRequest } from '../queue-pump.ts'
 import { adoptWith, recallReturns, seenOf } from './adopt-messages.ts'
 import { ofThisOrder } from './order-word.ts'
@@ -42,7 +43,7 @@ export class Inheritance {
   ): string | undefined {
     const { messageLog, time } = around
     const { record, notes } = this.#queue
-    const hasPriorities = record.settings.priorityMax !== undefined
+    const hasPriorities = record.settings.priorityMax !== undefined || notes.get(PRIORITIES_NOTE) !== undefined
     const told = recovered === undefined ? replica?.deliveredWord : ownWord(notes.get(DELIVERED_NOTE), record)
     const word = ofThisOrder(told, record)
     if (word !== undefined) machine.reach.read(word)

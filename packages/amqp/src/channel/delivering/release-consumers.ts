@@ -1,0 +1,26 @@
+/** Ends the consumers of channels that close abruptly, in the order that keeps their queues' messages in sequence. */
+import { whenAll } from '../../when-all.ts'
+import type { ChannelScope } from '../channel-scope.ts'
+
+/**
+ * All consumers stop before any message is requeued, so that none of them receives what another gives back. The next
+ * single active consumer begins last, so that it receives the requeued messages first. `done`: the queues know.
+ */
+export function releaseConsumers(channels: readonly ChannelScope[], done: () => void): void {
+  const consumers = channels.flatMap((channel) => [...channel.consumers.values()])
+  for (const channel of channels) channel.consumers.clear()
+  for (const consumer of consumers) consumer.stop()
+  const cancel = (ended: () => void): void => whenAll(consumers, (consumer, left) => consumer.cancel(left), ended)
+  const requeue = (ended: () => void): void => {
+    for (const channel of channels) channel.deliveries.giveBackAll()
+    ended()
+  }
+  whenAll(
+    [cancel, requeue],
+    (step, ended) => step(ended),
+    () => {
+      for (const consumer of consumers) consumer.handOver()
+      done()
+    },
+  )
+}

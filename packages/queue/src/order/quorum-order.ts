@@ -1,0 +1,73 @@
+/**
+ * The two priorities of a quorum queue in RabbitMQ 4.0 to 4.2. Of every three deliveries, two go to high-priority
+ * messages if there are any and the third goes to the oldest message, so normal messages never starve. Requeued messages
+ * go before both.
+ *
+ * All messages lie in one arrival order, and a ring lists those of high priority: a queue without any pays one branch.
+ * To `DeliveryReach` they have one priority, so a backlog that was overtaken is marked redelivered after a failover.
+ */
+import { NumberRing } from '@warren/kernel'
+import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
+import { ArrivalOrder } from './arrival-order.ts'
+
+/** A message with a higher `priority` property has high priority. RabbitMQ's value. */
+export const NORMAL_PRIORITY_MAX = 4
+/** High-priority deliveries for each normal one. RabbitMQ's value. */
+const HIGH_PER_NORMAL = 2
+/** No message has this index. */
+const OLDEST = 0
+
+export class QuorumOrder extends ArrivalOrder {
+  /** Ascending. May include messages that have left the order. */
+  readonly #high = new NumberRing()
+  #hasHadHigh = false
+  /** First deliveries in the present round of three. */
+  #deliveries = 0
+
+  override get nextIndex(): number {
+    return this.#choose() || this.firstIndex
+  }
+
+  override get nextPosition(): number {
+    const index = this.#choose()
+    return index !== OLDEST && this.find(index) ? this.takenPosition : this.firstPosition
+  }
+
+  override push(index: number, position: number, meta: number, priority: number, deadlineMs: number): void {
+    super.push(index, position, meta, priority, deadlineMs)
+    if (priority <= NORMAL_PRIORITY_MAX) return
+    this.#hasHadHigh = true
+    this.#forgetGone()
+    this.#high.push(index)
+  }
+
+  override next<Request extends ConsumerRequest<CreditSource>>(
+    consumers: ConsumerGroups<Request>,
+  ): QueueConsumer<Request> | undefined {
+    const consumer = consumers.pick()
+    if (consumer !== undefined) this.takeOpen()
+    return consumer
+  }
+
+  override takeOpen(): boolean {
+    const index = this.#choose()
+    const { freshCount } = this
+    if (index === OLDEST) this.take()
+    else this.pull(index)
+    if (this.freshCount < freshCount) this.#deliveries = this.#deliveries === HIGH_PER_NORMAL ? 0 : this.#deliveries + 1
+    return true
+  }
+
+  /** The index of the message that goes out next, or `OLDEST`. */
+  #choose(): number {
+    if (!this.#hasHadHigh) return OLDEST
+    const { firstReturned } = this
+    if (firstReturned !== undefined) return firstReturned
+    this.#forgetGone()
+    return this.#high.size === 0 || this.#deliveries === HIGH_PER_NORMAL ? OLDEST : this.#high.at(0)
+  }
+
+  #forgetGone(): void {
+    while (this.#high.size > 0 && !this.has(this.#high.at(0))) this.#high.shift()
+  }
+}
