@@ -4,7 +4,7 @@ import type { Log } from '@warren/kernel'
 import type { ControlRequest, Json } from './client/control-client.ts'
 import type { ControlHandler, ControlReply } from './control-handler.ts'
 import type { ByteStream } from './streams/byte-stream.ts'
-import { decodeFrame, encodeFrame } from './wire/execute-wire.ts'
+import { decodeFrame, type ExecuteFrame, encodeFrame } from './wire/execute-wire.ts'
 
 const REQUEST_MS = 5000
 const COMMANDS_MAX = 64
@@ -45,12 +45,12 @@ export class ControlService {
         }
         isBusy = true
         const rows = new RowBundle(frame.takesRows ? ROWS_PER_FRAME : 1, (values) => {
-          if (!isGone) stream.send(encodeFrame({ kind: 'rows', values }))
+          if (!isGone) this.#send(stream, { kind: 'rows', values })
         })
         const emitRow = (value: Json) => rows.add(value)
         void this.#execute(frame.request, emitRow, clientName).then((reply) => {
           rows.send()
-          stream.send(encodeFrame({ kind: 'reply', reply }))
+          this.#send(stream, { kind: 'reply', reply })
           stream.end()
         })
       },
@@ -58,6 +58,16 @@ export class ControlService {
   }
 
   /** Never rejects. */
+  /** Encoding fails for a result that is too large or too deeply nested for JSON. That ends the command, not the node. */
+  #send(stream: ByteStream, frame: ExecuteFrame): void {
+    try {
+      stream.send(encodeFrame(frame))
+    } catch (error) {
+      this.#log.error('control command result could not be encoded', { error })
+      stream.abort(status.RESOURCE_EXHAUSTED, 'the result is too large or too deeply nested')
+    }
+  }
+
   async #execute(request: ControlRequest, emitRow: (row: Json) => void, clientName: string): Promise<ControlReply> {
     try {
       return await this.#handler.execute(request, emitRow, clientName)

@@ -86,6 +86,13 @@ const refusals = (): readonly string[] =>
     .split('\n')
     .filter((line) => line.includes('TLS handshake failed'))
 
+test('a client certificate with an empty subject is accepted', async () => {
+  authority.issue('nameless', { subject: '/' })
+  const socket = dial(shown(authority, 'nameless'))
+  expect(await greeting(socket)).toBeDefined()
+  socket.destroy()
+})
+
 const STRANGERS: readonly (readonly [string, RegExp, () => ConnectionOptions])[] = [
   ['shows no certificate', /the client sent no certificate/, () => ({})],
   ['shows one of another authority', /not issued by a CA in cacertfile/, () => shown(foreign, 'client')],

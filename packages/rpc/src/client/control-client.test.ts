@@ -143,3 +143,15 @@ test('a node that goes away during a command is a lost connection', async () => 
   })
   expect((await run(node)).result).toMatchObject({ ok: false, error: { kind: 'connectionLost' } })
 })
+
+test.each(['row', 'value'])('a %s that cannot be encoded ends the command, not the node', async (part) => {
+  const circular: Json[] = []
+  circular.push(circular)
+  const node = await nodeWith(async ({ command }, emitRow) => {
+    if (command === 'ping') return { kind: 'ok', value: 'pong' }
+    if (part === 'row') emitRow(circular)
+    return { kind: 'ok', value: part === 'row' ? null : circular }
+  })
+  expect((await run(node)).result.ok).toBe(false)
+  expect((await run(node, { command: 'ping' })).result).toEqual({ ok: true, value: 'pong' })
+})

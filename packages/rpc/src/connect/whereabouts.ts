@@ -46,6 +46,7 @@ export class Whereabouts {
 }
 
 async function findLocally(name: string): Promise<PeerAddress | undefined> {
-  const node = await findRegisteredNode(name)
+  // The registry is only a hint. If it cannot be read, the known address is dialled as usual.
+  const node = await findRegisteredNode(name).catch(() => undefined)
   return node === undefined ? undefined : { host: node.host, clusterPort: node.clusterPort }
 }

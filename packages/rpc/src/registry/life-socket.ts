@@ -17,7 +17,7 @@ export async function openLifeSocket(directory: string, file: string): Promise<L
   const server = createServer((socket) => socket.destroy()).unref()
   try {
     await new Promise<void>((resolve, reject) => {
-      server.once('error', reject)
+      server.on('error', reject) // The listener stays: a later accept that fails (EMFILE) is harmless.
       server.listen(shortPath(folder.fd, file), resolve)
     })
   } catch {

@@ -106,6 +106,8 @@ export function parseEntry(text: string): RegisteredNode | undefined {
     const { name, pid, host, clusterPort, started, dataDirectory, cookieFile, tls } = entry as Partial<RegisteredNode>
     if (typeof name !== 'string' || typeof pid !== 'number') return undefined
     if (typeof host !== 'string' || typeof clusterPort !== 'number') return undefined
+    // Connecting to an invalid port would throw in a timer.
+    if (!Number.isInteger(clusterPort) || clusterPort < 0 || clusterPort > 65_535) return undefined
     if ([started, dataDirectory, cookieFile].some((field) => field !== undefined && typeof field !== 'string')) {
       return undefined
     }

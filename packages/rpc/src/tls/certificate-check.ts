@@ -2,7 +2,7 @@
 import type { KeyObject, X509Certificate } from 'node:crypto'
 import { checkServerIdentity } from 'node:tls'
 import type { TlsFiles } from './tls-files.ts'
-import { hostMismatchText } from './tls-texts.ts'
+import { hostMismatchText, oneLine } from './tls-texts.ts'
 
 export interface CheckedParts {
   readonly files: TlsFiles
@@ -46,9 +46,6 @@ function hostMismatch(host: string, certificate: X509Certificate): string | unde
 }
 
 /** `CN=a, O=b` of the lines that Node gives. */
-function oneLine(name: string): string {
-  return name.trim().replaceAll('\n', ', ')
-}
 
 function dateProblems(file: string, certificate: X509Certificate, nowMs: number): readonly string[] {
   const { validFrom, validTo, subject } = certificate

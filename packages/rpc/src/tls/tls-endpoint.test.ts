@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { connect as tcpConnect } from 'node:net'
 import { connect as tlsConnect } from 'node:tls'
 import { afterEach, expect, test } from 'vitest'
+import { Authority } from '../../../../test/support/tls/authority.ts'
 import { pemFile, tlsFiles, tlsIdentity, WHEN_ALL_ARE_VALID_MS } from '../../test-support/certificates.ts'
 import { batchOf, connect, heartbeat, openNode, type TestNode, until } from '../../test-support/endpoints.ts'
 import { executeControl } from '../client/control-client.ts'
@@ -226,3 +227,16 @@ function command(
     onRow: () => undefined,
   })
 }
+
+test('a stranger whose certificate has an empty subject is refused', async () => {
+  const a = await node('a', { tls: tlsIdentity() })
+  const authority = new Authority()
+  authority.issue('nameless', { subject: '/' })
+  const [cert, key] = [readFileSync(authority.file('nameless')), readFileSync(authority.file('nameless-key'))]
+  authority.remove()
+  const options = { port: a.endpoint.port, host: '127.0.0.1', ALPNProtocols: ['h2'], rejectUnauthorized: false }
+  tlsConnect({ ...options, cert, key })
+    .on('error', () => undefined)
+    .resume()
+  await until(() => a.log.count('UNABLE_TO_VERIFY_LEAF_SIGNATURE') === 1, 'the refusal')
+})

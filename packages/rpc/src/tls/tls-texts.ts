@@ -22,7 +22,7 @@ export function refusedDialerText(socket: TLSSocket): string {
   if (certificate === undefined) return 'the other side shows no certificate'
   const error: unknown = socket.authorizationError // A code, whatever the type says.
   const code = error instanceof Error ? error.message : String(error)
-  const subject = certificate.subject.replaceAll('\n', ', ')
+  const subject = oneLine(certificate.subject)
   return `${CERTIFICATE_ERRORS[code] ?? 'its certificate is not from an authority trusted here'} (${subject}; ${code})`
 }
 
@@ -67,4 +67,9 @@ export function tlsDialText(
   if (own.expiresAtMs < Date.now())
     return `this side's certificate expired on ${new Date(own.expiresAtMs).toISOString()}`
   return "the node ended the connection after the TLS handshake; it may not accept this side's certificate, which its log would say"
+}
+
+/** Joins the lines of a subject or issuer. Contrary to its declared type, an empty name is undefined in Node. */
+export function oneLine(name: string | undefined): string {
+  return (name ?? '').trim().replaceAll('\n', ', ')
 }

@@ -86,7 +86,11 @@ export class SpanExporter implements SpanSink {
     while (this.#waiting.length > 0 && !this.#hasGivenUp) {
       const batch = this.#waiting.slice(0, BATCH_MAX)
       this.#waiting = this.#waiting.slice(BATCH_MAX)
-      await this.#sendBatch(batch)
+      await this.#sendBatch(batch).catch((error: unknown) => {
+        // Spans contain text from clients, and a failure to encode them must not stop the node.
+        this.#trouble(error instanceof Error ? error.message : String(error))
+        this.#lose(batch.length)
+      })
       if (this.#waiting.length < BATCH_MAX) await this.#pause(Math.min(GATHERING_MS, this.#pauseMs))
     }
     this.#lose(this.#waiting.length)

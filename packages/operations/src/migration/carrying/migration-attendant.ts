@@ -116,12 +116,12 @@ export class MigrationAttendant {
     return Math.max(GLANCE_MS, Math.min(GLANCE_MS_MAX, glanceMs * REST_SHARE), glanceMs)
   }
 
-  /** Never rejects: what goes wrong there is a result. */
+  /** Never rejects, whatever RabbitMQ responds. */
   async #look(sight: Sight): Promise<void> {
     sight.isLooking = true
     const startedMs = performance.now()
     const old = OldBroker.at(sight.record.api)
-    const there = old.ok ? await consumersThere(old.value) : old
+    const there = old.ok ? await consumersThere(old.value).catch(unexpectedResponse) : old
     if (!there.ok) this.#tell(there.error)
     const endedMs = performance.now()
     const tookMs = endedMs - startedMs
@@ -141,4 +141,8 @@ export class MigrationAttendant {
       this.#log.warn('migration cannot list consumers: shovels keep their direction', { reason: problem })
     this.#problem = problem
   }
+}
+
+function unexpectedResponse(error: unknown): { readonly ok: false; readonly error: string } {
+  return { ok: false, error: `unexpected response: ${error instanceof Error ? error.message : String(error)}` }
 }

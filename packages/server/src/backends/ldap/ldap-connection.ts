@@ -13,8 +13,10 @@ import {
   type SearchOptions,
 } from 'ldapts'
 import type { LdapConfig } from '../../config/login/ldap-settings.ts'
+import { reasonOf } from '../backend-dependencies.ts'
 import type { OutgoingContext } from '../outgoing-context.ts'
 import type { Directory, SearchScope } from './query.ts'
+import { responseFilter } from './response-filter.ts'
 
 const ENTRIES_MAX = 1_000
 const ANY = new PresenceFilter({ attribute: 'objectClass' })
@@ -52,6 +54,19 @@ export class LdapConnection implements Directory {
       // ldapts declares all overloads of Node's functions, but calls them only as above.
       createConnection: ((port: number) => once(() => connect(port, host))) as typeof connect,
       createSecureConnection: secure as typeof connectTls,
+    })
+    this.#filterResponses()
+  }
+
+  /** ldapts has no hook for received data, so its private handler is wrapped. A test fails if that stops working. */
+  #filterResponses(): void {
+    const receive = responseFilter(Reflect.get(this.#client, 'socketDataHandler'))
+    Reflect.set(this.#client, 'socketDataHandler', (chunk: Buffer) => {
+      try {
+        receive(chunk)
+      } catch (error) {
+        this.#socket?.destroy(new Error(`malformed response: ${reasonOf(error)}`))
+      }
     })
   }
 

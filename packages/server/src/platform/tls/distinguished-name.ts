@@ -3,6 +3,7 @@
  * text: `CN=client,O=example`. The names are read from the DER encoding (RFC 5280 §4.1), since Node exposes only
  * OpenSSL's names for attribute types, not their OIDs. Pure.
  */
+import { type Element, elementsOf, MalformedError } from '../asn1/ber.ts'
 
 /** The attribute types that RabbitMQ writes by name. It writes every other type as its OID. */
 const TYPE_NAMES: Readonly<Record<string, string>> = {
@@ -24,8 +25,6 @@ const TYPE_NAMES: Readonly<Record<string, string>> = {
   '1.2.840.113549.1.9.1': 'EMAILADDRESS',
 }
 const TAG = { objectId: 0x06, utf8: 0x0c, universal: 0x1c, bmp: 0x1e, version: 0xa0 } as const
-/** Three length bytes allow 16 MiB, far more than a TLS handshake can carry. */
-const LENGTH_BYTES_MAX = 3
 const CODE_POINT_MAX = 0x10ffff
 
 interface Attribute {
@@ -35,13 +34,6 @@ interface Attribute {
 
 /** Relative distinguished names in the order of the certificate; each has one or more attributes. */
 export type Name = readonly (readonly Attribute[])[]
-
-interface Element {
-  readonly tag: number
-  readonly content: Buffer
-}
-
-class MalformedError extends Error {}
 
 /** Returns undefined if `der` is not a well-formed certificate. */
 export function certificateNames(der: Buffer): { readonly issuer: Name; readonly subject: Name } | undefined {
@@ -120,20 +112,4 @@ function stringOf({ tag, content }: Element): string {
 function childrenOf(element: Element | undefined): readonly Element[] {
   if (element === undefined) throw new MalformedError()
   return elementsOf(element.content)
-}
-
-/** Splits consecutive tag-length-value elements (X.690 §8.1). */
-function elementsOf(bytes: Buffer): readonly Element[] {
-  const elements: Element[] = []
-  for (let at = 0; at < bytes.length; ) {
-    const [tag, first] = [bytes[at], bytes[at + 1]]
-    if (tag === undefined || first === undefined || first === 0x80) throw new MalformedError()
-    const lengthBytes = first < 0x80 ? 0 : first - 0x80
-    const start = at + 2 + lengthBytes
-    if (lengthBytes > LENGTH_BYTES_MAX || start > bytes.length) throw new MalformedError()
-    at = start + (lengthBytes === 0 ? first : bytes.readUIntBE(at + 2, lengthBytes))
-    if (at > bytes.length) throw new MalformedError()
-    elements.push({ tag, content: bytes.subarray(start, at) })
-  }
-  return elements
 }

@@ -41,8 +41,13 @@ export function guardTls(
     facts.set(accepted, factsOf(accepted))
   })
   server.prependListener('secureConnection', (socket) => {
-    const refusal = clientRefusal(socket, keeper.config)
-    if (refusal !== undefined) failed(socket, refusal)
+    try {
+      const refusal = clientRefusal(socket, keeper.config)
+      if (refusal !== undefined) failed(socket, refusal)
+    } catch (error) {
+      // Node parses the certificate only now, and any client can send a malformed one.
+      failed(socket, `the client's certificate cannot be read (${String(error)})`)
+    }
   })
   server.on('tlsClientError', (error, socket) => {
     const accepted = acceptedSocket(socket)
