@@ -78,3 +78,11 @@ test.runIf(existsSync('/dev/full'))('a disk that is full costs lines, not the no
   })
   expect([status, stderr.toString()]).toEqual([0, ''])
 })
+
+test('credentials in URLs are removed from fields, lists and errors', () => {
+  const { log, lines } = capture('json')
+  const url = 'amqp://ann:hush@host/?password=hush'
+  log.error('failed', { url, urls: [url], error: new Error('outer', { cause: new Error(`cannot reach ${url}`) }) })
+  expect(lines[0]).toContain('amqp://ann:...@host')
+  expect(lines[0]).not.toContain('hush')
+})

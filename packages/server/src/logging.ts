@@ -1,5 +1,5 @@
 /** kernel's `Log` over pino: one line per event, as text (`time level scope text key=value`) or as JSON. */
-import type { Log, LogFields } from '@warren/kernel'
+import { type Log, type LogFields, redact } from '@warren/kernel'
 import { type Logger, pino, stdTimeFunctions } from 'pino'
 import { LogOutput } from './platform/log-output.ts'
 import { RecentLines } from './recent-lines.ts'
@@ -73,7 +73,7 @@ const RESERVED = new Set(['time', 'level', 'scope', 'text'])
 export function openLog(options: LogOptions): Log {
   const sink =
     options.sink ??
-    new LogOutput((lines) => logger.warn({ lines }, 'nobody read the log: lines were dropped before this one'))
+    new LogOutput((lines) => logger.warn({ lines }, 'log lines were dropped because the log output was blocked'))
   const { format, control = new LogControl(options.level ?? 'info') } = options
   const target: LogSink = {
     write(line) {
@@ -143,12 +143,14 @@ class PinoLog implements Log {
   }
 }
 
-/** Errors as one line with their causes; numbers beyond 2^53 as digits. */
+/** Turns an error into one line with its causes and a bigint into digits, and removes credentials from text. */
 function plainValue(value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString()
+  if (typeof value === 'string') return redact(value)
+  if (Array.isArray(value)) return value.map(plainValue)
   if (!(value instanceof Error)) return value
   const cause = value.cause === undefined ? '' : `: ${String(plainValue(value.cause))}`
-  return `${value.message}${cause}`
+  return `${redact(value.message)}${cause}`
 }
 
 /** pino's JSON line as text. The scope is `-` where none was given. */

@@ -1,5 +1,6 @@
 /** `warren`: one broker in the foreground. Configuration, data directory, inter-node port, application, signals. */
 import { hostname } from 'node:os'
+import { redact } from '@warren/kernel'
 import { homeDirectory } from '@warren/rpc'
 import { FILES } from './config/file/file-system.ts'
 import { loadConfig } from './config/load-config.ts'
@@ -34,7 +35,7 @@ const loaded = loadConfig({
 })
 
 if (!loaded.ok) {
-  for (const problem of loaded.error.problems) console.error(`warren: ${problem}`)
+  for (const problem of loaded.error.problems) console.error(`warren: ${redact(problem)}`)
   process.exitCode = loaded.error.exitCode
 } else if (loaded.value.kind === 'help') {
   console.log(loaded.value.text)

@@ -90,3 +90,20 @@ test('logins and changes leave a line each, reading leaves none, and no secret i
   const [file = ''] = readdirSync(join(folder, 'audit'))
   expect(statSync(join(folder, 'audit', file)).mode & 0o777).toBe(0o600)
 })
+
+test('a mistyped command leaves no secret in the audit log, and SIGTERM loses no line', async () => {
+  const node = cluster.node(1)
+  await node.ctl('migrate', 'http://admin:hushhush@127.0.0.1:1')
+  await node.ctl('migrate', 'admin:hushhush@127.0.0.1:1', 'plan')
+  await node.ctl('set_parameter', 'shovel', '{"src-uri":"amqp://a:hushhush@127.0.0.1:1"}', 'name')
+  const authorization = `Basic ${btoa('guest:guest')}`
+  await fetch(`http://127.0.0.1:${httpPort}/api/queues/%2F/last`, {
+    method: 'PUT',
+    headers: { authorization },
+    body: '{}',
+  })
+  await node.stop()
+  expect(text()).toContain('/api/queues/%2F/last')
+  expect(text()).toContain('"command":"set_parameter","arguments":["shovel","..."]')
+  expect(text() + readFileSync(node.logFile, 'utf8')).not.toContain('hush')
+})

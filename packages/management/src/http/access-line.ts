@@ -1,5 +1,6 @@
 /** A request in the form that programs for web servers' logs read (Combined Log Format). */
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { loggedTarget } from '../access/logged-target.ts'
 
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
 
@@ -8,21 +9,16 @@ export function accessLine(request: IncomingMessage, response: ServerResponse, n
   const { method, url, httpVersion, headers, socket } = request
   const [day, time] = [now.toISOString().slice(8, 10), now.toISOString().slice(11, 19)]
   const at = `${day}/${MONTHS[now.getUTCMonth()]}/${now.getUTCFullYear()}:${time} +0000`
-  const asked = quoted(`${method} ${withoutPassword(url)} HTTP/${httpVersion}`)
+  const asked = quoted(`${method} ${loggedTarget(url)} HTTP/${httpVersion}`)
   const length = response.getHeader('content-length') ?? '-'
   const from = `${socket.remoteAddress?.replace(/^::ffff:/, '') ?? '-'} - ${userOf(headers.authorization)} [${at}]`
-  return `${from} ${asked} ${response.statusCode} ${length} ${quoted(headers.referer)} ${quoted(headers['user-agent'])}`
+  return `${from} ${asked} ${response.statusCode} ${length} ${quoted(loggedTarget(headers.referer))} ${quoted(headers['user-agent'])}`
 }
 
-/** Definitions may be asked for with a login in the address. */
-function withoutPassword(url = ''): string {
-  return url.replace(/([?&]auth=)[^&]*/g, '$1...')
-}
-
-/** Who it says it is, right or wrong. */
+/** The claimed username. Credentials without a colon may be a bare password or token, and are left out. */
 function userOf(authorization = ''): string {
   const [, encoded = ''] = /^basic +(\S+)/i.exec(authorization) ?? []
-  const [user = ''] = Buffer.from(encoded, 'base64').toString().split(':')
+  const [, user = ''] = /^([^:]*):/.exec(Buffer.from(encoded, 'base64').toString()) ?? []
   return user.replace(/[^!-~]/g, '?') || '-'
 }
 

@@ -1,5 +1,6 @@
 /** Who asked for a change, and what came of it. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { loggedTarget } from '../access/logged-target.ts'
 
 export interface RequestFact {
   /** Empty when nobody had logged in. */
@@ -18,5 +19,5 @@ export function requestFact(
   user: string,
 ): RequestFact | undefined {
   if (['GET', 'HEAD', 'OPTIONS'].includes(method)) return undefined
-  return { user, peer: socket.remoteAddress ?? '', method, path: url.replace(/\?.*/, ''), status }
+  return { user, peer: socket.remoteAddress ?? '', method, path: loggedTarget(url).replace(/\?.*/, ''), status }
 }

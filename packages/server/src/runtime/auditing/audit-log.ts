@@ -1,32 +1,32 @@
-/** Who logged in, and who changed what, as JSON lines in a file a day. Reading leaves no line, and no line has a secret. */
+/** Records logins and changes as JSON lines, in one file per day. Reads are not recorded, and no line contains a secret. */
 import type { LoginFact } from '@warren/broker'
-import type { Log } from '@warren/kernel'
+import { type Log, REDACTED, redact } from '@warren/kernel'
 import type { RequestFact } from '@warren/management'
 import type { ControlRequest } from '@warren/rpc'
 import { LineFiles } from './line-files.ts'
 
 export interface CommandFact {
   readonly request: ControlRequest
-  /** The process of ctl, as it calls itself. */
+  /** The name that the ctl process gave itself. */
   readonly client: string
   readonly problem: string | undefined
 }
 
-/** Commands that change nothing, by what their names begin with. */
+/** Matches the names of read-only commands. */
 const READING =
   /^(?:list_|check_|is_|await_|log_|node_health|status$|cluster_status$|ping$|environment$|report$|listeners$|alarms$|certificates$|memory_breakdown$|server_version$|erlang_|os_env$|command_line|tls_versions$|cipher_suites$|resolve_|hash_password$|export_|compare_|permission_|attention$|diagnosis$|search$|cluster$|eval$)/
-/** Commands whose further arguments are, or may have, secrets. */
-const SECRET_ARGUMENTS: Readonly<Record<string, number>> = {
-  add_user: 1,
-  change_password: 1,
-  authenticate_user: 1,
-  set_parameter: 2,
-  set_global_parameter: 1,
-  import_definitions: 0,
-  migrate: 1,
-}
-/** Any other first argument of migrate may be an address with a password, typed without the step. */
-const MIGRATE_STEP = /^(?:plan|start|back|status|verify|finish)$/
+/** Commands whose arguments may contain secrets, with the number of leading arguments that are plain names. */
+const PUBLIC_ARGUMENTS = new Map([
+  ['add_user', 1],
+  ['change_password', 1],
+  ['authenticate_user', 1],
+  ['set_parameter', 2],
+  ['set_global_parameter', 1],
+  ['import_definitions', 0],
+  ['migrate', 1],
+])
+/** When a name is omitted, a URL or a JSON value moves into its position. */
+const NOT_A_NAME = /^\s*[{["]|:/
 
 export class AuditLog {
   readonly #files: LineFiles
@@ -50,16 +50,23 @@ export class AuditLog {
   readonly command = ({ request, client, problem }: CommandFact): void => {
     const { command, arguments: given, vhost } = request
     if (READING.test(command)) return
-    const isMistyped = command === 'migrate' && !MIGRATE_STEP.test(given[0] ?? '')
-    const shown = given.slice(0, isMistyped ? 0 : (SECRET_ARGUMENTS[command] ?? given.length))
+    const count = PUBLIC_ARGUMENTS.get(command)
+    const shown =
+      count === undefined ? given : given.slice(0, count).map((word) => (NOT_A_NAME.test(word) ? REDACTED : word))
     const place = vhost === undefined ? {} : { vhost }
-    // What is wrong with a parameter is told with its value.
-    const told = command === 'set_parameter' ? problem?.split('\n\n')[0] : problem
-    this.#write({ event: 'command', ...outcome(told), client, command, arguments: shown, ...place })
+    // The error of such a command may quote any part of its input.
+    const reason = problem !== undefined && count !== undefined ? 'omitted: it may contain a secret' : problem
+    this.#write({ event: 'command', ...outcome(reason), client, command, arguments: shown, ...place })
+  }
+
+  /** Resolves when every event so far is in the file. */
+  flush(): Promise<void> {
+    return this.#files.flush()
   }
 
   #write(fact: object): void {
-    this.#files.write(JSON.stringify({ time: new Date().toISOString(), node: this.#node, ...fact }))
+    const line = { time: new Date().toISOString(), node: this.#node, ...fact }
+    this.#files.write(JSON.stringify(line, (_, value: unknown) => (typeof value === 'string' ? redact(value) : value)))
   }
 }
 

@@ -118,12 +118,13 @@ export async function openNode(around: NodeSurroundings): Promise<OpenNode> {
       http.close()
       clientTls?.close()
       await endpoint.close()
+      await audit?.flush()
     },
   }
 }
 
 function keeperOf({ clientTls: config }: Config, log: Log): CertificateKeeper | undefined {
-  return config && new CertificateKeeper({ config, purpose: 'port for AMQP clients', log })
+  return config && new CertificateKeeper({ config, purpose: 'AMQP listener', log })
 }
 
 async function startWithDefinitions(

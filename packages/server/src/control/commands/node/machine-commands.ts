@@ -5,6 +5,7 @@
 import { lookup } from 'node:dns/promises'
 import { networkInterfaces } from 'node:os'
 import { DEFAULT_MAX_VERSION, DEFAULT_MIN_VERSION, getCiphers } from 'node:tls'
+import { REDACTED, redact } from '@warren/kernel'
 import type { ControlReply } from '@warren/rpc'
 import {
   type CommandContext,
@@ -27,7 +28,7 @@ export const MACHINE_COMMANDS: ControlCommandTable = {
   hipe_compile: { needs: 'anything', run: async () => DONE },
 }
 
-const SECRET = /pass|cookie|secret|token|key/i
+const SECRET = /pass|cookie|secret|token|key|headers/i
 const TLS_VERSIONS = ['TLSv1.3', 'TLSv1.2', 'TLSv1.1', 'TLSv1']
 
 function lines(read: () => readonly string[]): (context: CommandContext) => Promise<ControlReply> {
@@ -37,15 +38,22 @@ function lines(read: () => readonly string[]): (context: CommandContext) => Prom
   }
 }
 
-/** Those that the configuration knows, without secrets. */
+/** The WARREN_ and RABBITMQ_ variables. Erlang arguments may hold a cookie or a password among other settings. */
 function ownVariables(): readonly string[] {
   const own = Object.entries(process.env).filter(([name]) => /^(WARREN|RABBITMQ)_/.test(name) && !SECRET.test(name))
-  return own.map(([name, value]) => `${name}=${value}`).sort()
+  return own
+    .map(([name, value = '']) => `${name}=${name.includes('ERL_') && SECRET.test(value) ? REDACTED : redact(value)}`)
+    .sort()
 }
 
-/** The word behind a flag for a secret is one. */
+/** Hides the value of `--flag value` and `--flag=value` if the name of the flag suggests a secret. */
 function withoutSecrets(words: readonly string[]): readonly string[] {
-  return words.map((word, i) => (SECRET.test(words[i - 1] ?? '') && !word.startsWith('-') ? '...' : word))
+  return words.map((word, i) => {
+    const [, flag = ''] = /^(-[^=]*)=/.exec(word) ?? []
+    if (SECRET.test(flag)) return `${flag}=${REDACTED}`
+    const previous = words[i - 1] ?? ''
+    return /^-[^=]*$/.test(previous) && SECRET.test(previous) ? REDACTED : redact(word)
+  })
 }
 
 function tlsVersions(): readonly string[] {
