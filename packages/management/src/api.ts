@@ -5,6 +5,8 @@ import type { Log, VhostName } from '@warren/kernel'
 import type { AppControl, NodeControl } from '@warren/operations'
 import findMyWay from 'find-my-way'
 import { INVITATION_PATH, type Invitation } from './access/invitation.ts'
+import { loggedTarget } from './access/logged-target.ts'
+import { demandPasswordsEnabled, demandRouteEnabled } from './access/restrictions.ts'
 import { Seals } from './access/seals.ts'
 import { CONSOLE_HEADER, demandConsole, type SessionOptions, Sessions } from './access/sessions.ts'
 import { goTo, SIGNED_IN_PATH, SIGNED_OUT_PATH, SingleSignOn } from './access/single-sign-on.ts'
@@ -127,7 +129,9 @@ export class Api {
     const sessions = new Sessions(options, seals)
     this.#sessions = sessions
     this.#singleSignOn = provider && new SingleSignOn({ provider, sessions, seals, pathPrefix, log })
-    for (const [path, resource] of Object.entries(RESOURCES)) this.#router.on('GET', path, () => undefined, resource)
+    for (const [route, resource] of Object.entries(RESOURCES)) {
+      this.#router.on('GET', route, () => undefined, { route, resource })
+    }
   }
 
   /** Never rejects. */
@@ -138,7 +142,7 @@ export class Api {
       await this.#send(await this.#answer(request), request, response)
     } catch (error) {
       if (response.headersSent) {
-        this.#log.warn('HTTP response aborted', { url: request.url, error })
+        this.#log.warn('HTTP response aborted', { url: loggedTarget(request.url), error })
         response.destroy()
         return
       }
@@ -176,7 +180,7 @@ export class Api {
 
   #failure(error: unknown, { method, url, headers: asked }: IncomingMessage): Answer {
     if (!(error instanceof HttpRefusal)) {
-      this.#log.error('HTTP request failed', { method, url, error })
+      this.#log.error('HTTP request failed', { method, url: loggedTarget(url), error })
       return { kind: 'json', status: 500, value: { error: 'internal_error', reason: 'see the log of the node' } }
     }
     const { status, body: value } = error
@@ -213,12 +217,13 @@ export class Api {
       return this.#singleSignOn.begin(this.#app(), request, await this.#page(request))
     const found = this.#router.find('GET', path)
     if (found === null) throw notFound()
-    const resource = found.store as Resource // As given to `on`.
+    const { route, resource } = found.store as { route: string; resource: Resource } // As given to `on`.
     const allow = allowed(resource)
     if (request.method === 'OPTIONS') return { kind: 'empty', status: 200, headers: { allow } }
     const method = (request.method === 'HEAD' ? 'GET' : request.method) as HttpMethod // Looked up.
     const endpoint = Object.hasOwn(resource, method) ? resource[method] : undefined
     if (endpoint === undefined) throw new HttpRefusal(405, undefined, { allow })
+    demandRouteEnabled(this.#options.restrictions, method, route)
     return this.#run(endpoint, request, url, found.params as Readonly<Record<string, string>>)
   }
 
@@ -234,6 +239,8 @@ export class Api {
     const auth = url.pathname.includes(`${PREFIX}/definitions`) ? query.get('auth') : null
     const isBasic = auth !== null || request.headers.authorization !== undefined
     const signedIn = isBasic ? undefined : await this.#sessions.visitorOf(app, request)
+    const hasToken = auth === null && /^bearer /i.test(request.headers.authorization ?? '')
+    if (signedIn === undefined && !hasToken) demandPasswordsEnabled(this.#options.restrictions)
     const visitor = signedIn ?? (await visitorOf(app, request, auth === null ? undefined : splitCredentials(auth)))
     this.#users.set(request, visitor.user.name)
     demand(visitor, 'management')
@@ -305,6 +312,7 @@ export class Api {
       return { kind: 'json', value: user === undefined ? null : { name: user.name, tags: user.tags } }
     }
     if (request.method !== 'POST') throw new HttpRefusal(405, undefined, { allow: 'GET, POST, DELETE, OPTIONS' })
+    demandPasswordsEnabled(this.#options.restrictions)
     const { username, password } = jsonObject(await readBody(request, LOGIN_BODY_BYTES_MAX))
     const credentials = { user: textOf(username, 'username'), password: textOf(password, 'password') }
     const visitor = await visitorOf(app, request, credentials)
@@ -323,6 +331,7 @@ export class Api {
   async #login(request: IncomingMessage): Promise<Answer> {
     if (request.method !== 'POST') throw new HttpRefusal(405, undefined, { allow: 'POST, OPTIONS' })
     const app = this.#app()
+    demandPasswordsEnabled(this.#options.restrictions)
     const form = new URLSearchParams((await readBody(request, LOGIN_BODY_BYTES_MAX)).toString())
     const credentials = { user: form.get('username') ?? '', password: form.get('password') ?? '' }
     const visitor: Visitor = await visitorOf(app, request, credentials)

@@ -11,6 +11,7 @@ import type { NodeControl } from '@warren/operations'
 import type { ApiOptions } from './api.ts'
 import { accessLine } from './http/access-line.ts'
 import { ConnectionCap } from './http/connection-cap.ts'
+import type { MetricsOptions } from './metrics/metrics.ts'
 
 /** Neither may reject. */
 interface RequestHandler {
@@ -87,7 +88,7 @@ export class HttpServer {
   }
 
   /** Prometheus' scrapes; rejects as `listenForApi`. */
-  static listenForMetrics(options: PortOptions & { readonly isPerObject: boolean }): Promise<HttpServer> {
+  static listenForMetrics(options: PortOptions & MetricsOptions): Promise<HttpServer> {
     return HttpServer.#listen(options, async () => new (await import('./metrics/metrics.ts')).Metrics(options))
   }
 

@@ -12,6 +12,7 @@ import type { UserRecord } from '@warren/model'
 import type { AppControl } from '@warren/operations'
 import { badRequest, HttpRefusal } from '../http/refusal.ts'
 import type { Grant, IdentityProvider } from './identity-provider.ts'
+import type { Restrictions } from './restrictions.ts'
 import { NOTE_LENGTH_MAX, type Seals } from './seals.ts'
 import { type Visitor, visitorOf } from './visitor.ts'
 
@@ -20,6 +21,7 @@ export interface SessionOptions {
   readonly secret: () => Uint8Array
   readonly sessionMs: number
   readonly pathPrefix: string
+  readonly restrictions: Restrictions
   /** Undefined: people sign in with a name and a password. */
   readonly provider?: IdentityProvider | undefined
 }
@@ -78,6 +80,8 @@ export class Sessions {
     const [name, endsAt, signature] = cookieOf(request, cookieName(app))?.split('.') ?? []
     if (name === undefined || endsAt === undefined || signature === undefined) return undefined
     if (!(Number(endsAt) > Date.now())) return undefined
+    // A session that began with a password, earlier or on another node, ends when passwords are disabled.
+    if (this.#options.restrictions.refusesPasswords && !(await this.isGranted(app, request))) return undefined
     if (name === SEALED) {
       const outsider = await this.#outsider(endsAt, signature)
       if (outsider === undefined) return undefined
@@ -136,7 +140,7 @@ export class Sessions {
     // Without the means of renewal it ends earlier, and may fit.
     if (note.length > NOTE_LENGTH_MAX && grant?.renewal !== undefined)
       note = await seal([user, password, { ...grant, renewal: undefined }])
-    if (note.length > NOTE_LENGTH_MAX) throw badRequest('the token is too long for the cookie of a session')
+    if (note.length > NOTE_LENGTH_MAX) throw badRequest('the token is too large for a session cookie')
     return this.#cookie(app, request, note, endsAt)
   }
 

@@ -13,7 +13,10 @@ import {
   type Row,
   type StatisticsJson,
 } from '@warren/operations'
+import { loggedTarget } from '../access/logged-target.ts'
+import { demand, visitorOf } from '../access/visitor.ts'
 import { type Answer, send } from '../http/answer.ts'
+import { HttpRefusal } from '../http/refusal.ts'
 import { channelSum, connectionSum } from './client-sums.ts'
 import { clusterLines, endingLines, loginLines, queueInfoLines } from './cluster-metrics.ts'
 import { familyLines, histogramLines, labelText, type Metric, tableLines } from './exposition.ts'
@@ -41,6 +44,8 @@ export interface MetricsOptions {
   readonly log: Log
   /** `/metrics` has what `/metrics/per-object` has. */
   readonly isPerObject: boolean
+  /** Whether a scrape needs the credentials of a user with the `monitoring` tag. */
+  readonly requiresLogin: boolean
 }
 
 const TYPE = 'text/plain; version=0.0.4; charset=utf-8'
@@ -66,7 +71,7 @@ export class Metrics {
     try {
       await send(await this.#answer(request), request, response)
     } catch (error) {
-      this.#options.log.warn('a scrape failed', { url: request.url, error })
+      this.#options.log.warn('a scrape failed', { url: loggedTarget(request.url), error })
       response.destroy()
     }
   }
@@ -78,6 +83,8 @@ export class Metrics {
     const { pathname, searchParams: query } = url
     const app = node.app()
     if (app === undefined) return { kind: 'empty', status: 503 }
+    const refusal = this.#options.requiresLogin ? await loginRefusal(app, request) : undefined
+    if (refusal !== undefined) return refusal
     const path = pathname.replace(/\/$/, '')
     if (path === '/metrics' && !isPerObject) return { kind: 'text', type: TYPE, parts: await aggregated(node, app) }
     if (path === '/metrics' || path === '/metrics/per-object') {
@@ -85,6 +92,19 @@ export class Metrics {
     }
     if (path === '/metrics/detailed') return { kind: 'text', type: TYPE, parts: await detailed(node, app, query) }
     return { kind: 'json', status: 404, value: { error: 'Object Not Found', reason: 'Not Found' } }
+  }
+}
+
+/** Returns undefined if the client may read the metrics. */
+async function loginRefusal(app: AppControl, request: IncomingMessage): Promise<Answer | undefined> {
+  try {
+    demand(await visitorOf(app, request), 'monitoring')
+    return undefined
+  } catch (error) {
+    if (!(error instanceof HttpRefusal)) throw error
+    const { status, body: value } = error
+    const headers = { 'www-authenticate': 'Basic realm="RabbitMQ Prometheus"' }
+    return value === undefined ? { kind: 'empty', status, headers } : { kind: 'json', status, value, headers }
   }
 }
 

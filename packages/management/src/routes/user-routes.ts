@@ -106,6 +106,7 @@ function usersWithoutPermissions(call: Call): Answer {
 async function putUser(call: Call): Promise<Answer> {
   const body = call.body()
   const name = parameter(call, 'user') as UserName // Checked by the metadata.
+  demandUnprotected(call, name)
   const tags = tagsOf(body)
   const passwordHash = hashOf(call, body)
   if (call.app.metadata.user(name) === undefined) {
@@ -134,8 +135,19 @@ function hashOf({ node }: Call, { password, password_hash: hash }: JsonObject): 
   return text
 }
 
+/** A user with the tag `protected` can be changed or deleted only with ctl (RabbitMQ 4.2). */
+function isProtected({ app }: Call, name: UserName): boolean {
+  return app.metadata.user(name)?.tags.includes('protected') === true
+}
+
+function demandUnprotected(call: Call, name: UserName): void {
+  if (isProtected(call, name)) throw badRequest('Protected users cannot be modified via the HTTP API')
+}
+
 async function deleteUser(call: Call): Promise<Answer> {
-  await change(call, { kind: 'deleteUser', name: userOf(call).name })
+  const { name } = userOf(call)
+  demandUnprotected(call, name)
+  await change(call, { kind: 'deleteUser', name })
   return DONE
 }
 
@@ -146,7 +158,8 @@ async function deleteUsers(call: Call): Promise<Answer> {
   for (const name of Array.isArray(users) ? (users as readonly Json[]) : []) {
     if (call.app.metadata.user(textOf(name, 'users') as UserName) === undefined)
       throw badRequest(['no_such_user', name]) // Looked up.
-    await change(call, { kind: 'deleteUser', name: textOf(name, 'users') as UserName })
+    const user = textOf(name, 'users') as UserName
+    if (!isProtected(call, user)) await change(call, { kind: 'deleteUser', name: user })
   }
   return DONE
 }

@@ -1,9 +1,26 @@
 /** Restrictions on logins and on the HTTP API that do not belong to one authentication backend. */
 import { single } from '../setting.ts'
-import { wholeNumber } from '../setting-type.ts'
+import { BOOLEAN, wholeNumber } from '../setting-type.ts'
 
 export function accessSettings() {
+  const flag = (key: string, text: string) => single({ key, type: BOOLEAN, default: false, text })
   return {
+    refusesHttpPasswords: flag(
+      'management.disable_basic_auth',
+      'Whether the HTTP API and the console accept only OAuth 2 tokens, and no username and password.',
+    ),
+    refusesOperatorPolicyChanges: flag(
+      'management.restrictions.operator_policy_changes.disabled',
+      'Whether the HTTP API refuses to set and delete operator policies. `ctl` and definitions imports still can.',
+    ),
+    refusesReplicaChanges: flag(
+      'management.restrictions.quorum_queue_replica_operations.disabled',
+      'Whether the HTTP API refuses to add and remove replicas of quorum queues. `ctl` still can.',
+    ),
+    metricsRequireLogin: flag(
+      'prometheus.authentication.enabled',
+      'Whether the Prometheus endpoint requires the credentials of a user with the `monitoring` or `administrator` tag.',
+    ),
     initialFrameMax: single({
       key: 'initial_frame_max',
       type: wholeNumber(4_096, 1_048_576, 32_768),

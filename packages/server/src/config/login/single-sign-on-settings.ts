@@ -115,7 +115,7 @@ export function singleSignOnOf(
     provider,
     metadata: values.signOnMetadata ?? providerMetadata,
     scopes: values.signOnScopes,
-    hidesPasswordForm: values.hidesPasswordForm,
+    hidesPasswordForm: values.hidesPasswordForm || values.refusesHttpPasswords,
     parameters: new Map([...audience, ...(values.signOnParameters ?? [])]),
     tokenParameters: values.signOnTokenParameters ?? new Map<string, string>(),
     endpoints,

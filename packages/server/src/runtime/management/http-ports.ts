@@ -72,6 +72,11 @@ export async function openHttpPorts(
     audited,
     provider,
     invitation,
+    restrictions: {
+      refusesPasswords: config.refusesHttpPasswords,
+      refusesOperatorPolicyChanges: config.refusesOperatorPolicyChanges,
+      refusesReplicaChanges: config.refusesReplicaChanges,
+    },
   }
   const api = {
     purpose: 'HTTP API',
@@ -82,7 +87,12 @@ export async function openHttpPorts(
     purpose: 'Prometheus exporter API',
     protocol: 'http/prometheus',
     listen: (place: Place) =>
-      HttpServer.listenForMetrics({ ...common, ...place, isPerObject: config.hasMetricsPerObject }),
+      HttpServer.listenForMetrics({
+        ...common,
+        ...place,
+        isPerObject: config.hasMetricsPerObject,
+        requiresLogin: config.metricsRequireLogin,
+      }),
   }
   // Who asks for TLS alone does not want passwords on a plain port (RabbitMQ).
   const plain = (port: Wish['asked'], secured: TlsPort | undefined) => (secured === undefined ? port : (port ?? 'none'))
