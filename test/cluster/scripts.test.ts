@@ -70,7 +70,7 @@ test.each([
 
 test('the event exchange is enabled and disabled with rabbitmq-plugins', async () => {
   const plugins = (number: number, command: string) =>
-    cluster.node(number).ctl('--script-name', 'rabbitmq-plugins', command, 'rabbitmq_event_exchange')
+    cluster.node(number).ctl('rabbitmq-plugins', command, 'rabbitmq_event_exchange')
   expect((await plugins(2, 'is_enabled')).exitCode).toBe(69)
   expect((await plugins(1, 'enable')).exitCode).toBe(0)
   expect((await plugins(2, 'is_enabled')).exitCode).toBe(0)

@@ -2,7 +2,7 @@
 import { badArgument, type CommandSpec, type Invocation } from '../commands/command-spec.ts'
 
 /** RabbitMQ also knows Erlang's terms. */
-const FORMAT = { flags: '--format <json>', text: 'the only one there is; RabbitMQ knows Erlang terms as well' } as const
+const FORMAT = { flags: '--format <json>', text: 'only json is supported' } as const
 
 export const DEFINITION_SPECS: readonly CommandSpec[] = [
   {
@@ -10,7 +10,7 @@ export const DEFINITION_SPECS: readonly CommandSpec[] = [
     section: 'Configuration and Environment',
     summary: 'Exports definitions in JSON to a file, or to standard output',
     usage: '<file_path | "-"> [--format <json>]',
-    arguments: [{ name: 'file_path', text: 'of the file that is written; - is standard output' }],
+    arguments: [{ name: 'file_path', text: 'file to write; - is standard output' }],
     options: [FORMAT],
     needs: 'app',
     check: onlyJson,

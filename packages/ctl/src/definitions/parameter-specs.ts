@@ -5,9 +5,9 @@ import { factList, isFacts } from '../output/facts.ts'
 
 const NAME = { name: 'name', text: 'parameter name (identifier)' } as const
 const VALUE = { name: 'value', text: 'a JSON document' } as const
-const COMPONENT = { name: 'component', text: 'what the parameter is for' } as const
-const USER = { name: 'username', text: 'whose limits they are' } as const
-const GLOBAL = { flags: '--global', text: 'of all that have some' } as const
+const COMPONENT = { name: 'component', text: 'component name, such as shovel or federation-upstream' } as const
+const USER = { name: 'username', text: 'name of the user' } as const
+const GLOBAL = { flags: '--global', text: 'lists all configured limits' } as const
 const PLAIN = { needs: 'app', result: { kind: 'done' } } as const
 
 const PARAMETERS: readonly CommandSpec[] = [
@@ -15,7 +15,7 @@ const PARAMETERS: readonly CommandSpec[] = [
     ...PLAIN,
     name: 'set_parameter',
     section: 'Configuration and Environment',
-    summary: 'Sets a runtime parameter: a shovel, an upstream of federation',
+    summary: 'Sets a runtime parameter, such as a shovel or a federation upstream',
     usage: '[--vhost <vhost>] <component> <name> <value>',
     arguments: [COMPONENT, NAME, VALUE],
     options: [],
@@ -39,7 +39,7 @@ const PARAMETERS: readonly CommandSpec[] = [
     ...PLAIN,
     name: 'set_global_parameter',
     section: 'Configuration and Environment',
-    summary: 'Sets a runtime parameter of the whole cluster',
+    summary: 'Sets a global runtime parameter',
     usage: '<name> <value>',
     arguments: [NAME, VALUE],
     options: [],
@@ -51,7 +51,7 @@ const PARAMETERS: readonly CommandSpec[] = [
     ...PLAIN,
     name: 'clear_global_parameter',
     section: 'Configuration and Environment',
-    summary: 'Clears a runtime parameter of the whole cluster',
+    summary: 'Clears a global runtime parameter',
     usage: '<name>',
     arguments: [NAME],
     options: [],
@@ -66,7 +66,9 @@ const VHOST_LIMITS: readonly CommandSpec[] = [
     section: 'Virtual hosts',
     summary: 'Sets virtual host limits',
     usage: '[--vhost <vhost>] <definition>',
-    arguments: [{ name: 'definition', text: 'a JSON document with max-connections, max-queues; negative is no limit' }],
+    arguments: [
+      { name: 'definition', text: 'a JSON document with max-connections, max-queues; a negative value means no limit' },
+    ],
     options: [],
     banner: ({ vhost, arguments: [definition = ''] }) => [
       `Setting vhost limits to ${quoted(definition)} for vhost ${quoted(vhost)} ...`,
@@ -108,7 +110,10 @@ const USER_LIMITS: readonly CommandSpec[] = [
     usage: '<username> <definition>',
     arguments: [
       USER,
-      { name: 'definition', text: 'a JSON document with max-connections, max-channels; negative is no limit' },
+      {
+        name: 'definition',
+        text: 'a JSON document with max-connections, max-channels; a negative value means no limit',
+      },
     ],
     options: [],
     banner: ({ arguments: [user = '', definition = ''] }) => [
@@ -135,7 +140,7 @@ const USER_LIMITS: readonly CommandSpec[] = [
     summary: 'Displays configured user limits',
     usage: '[--user <username>] [--global]',
     arguments: [],
-    options: [{ flags: '--user <username>', text: 'of this user' }, GLOBAL],
+    options: [{ flags: '--user <username>', text: 'lists the limits of this user' }, GLOBAL],
     needs: 'app',
     banner: ({ options: { user } }) => [
       user === undefined ? 'Listing limits for all users ...' : `Listing limits for user ${quoted(String(user))} ...`,

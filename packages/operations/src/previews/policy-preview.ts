@@ -95,7 +95,7 @@ function exchangeEffect({ before, policyAfter }: PolicyPreview['exchanges'][numb
       definition: alternateExchange === undefined ? {} : { 'alternate-exchange': alternateExchange },
     },
     after: { policy: policyAfter?.name ?? null, definition: plain(policyAfter?.definition) },
-    effects: isNew ? [`what no binding takes goes to ${next}`] : [],
+    effects: isNew ? [`unroutable messages go to alternate exchange ${next}`] : [],
   }
 }
 
@@ -103,7 +103,7 @@ function mirrorEffects({ before, after }: PreviewedQueue, nameOf: (node: typeof 
   const added = after.mirrors.filter((node) => !before.mirrors.includes(node) && node !== before.leader)
   const removed = before.mirrors.filter((node) => !after.mirrors.includes(node) && node !== after.leader)
   return [
-    ...(after.leader === before.leader ? [] : [`is led by ${nameOf(after.leader)}`]),
+    ...(after.leader === before.leader ? [] : [`moves the leader to ${nameOf(after.leader)}`]),
     ...added.map((node) => `adds a mirror on ${nameOf(node)}`),
     ...removed.map((node) => `drops the mirror on ${nameOf(node)}`),
   ]
@@ -129,13 +129,13 @@ function limitEffects({ before, after }: PreviewedQueue, numbers: StatisticsJson
     )
   if (now.expiresMs !== old.expiresMs)
     effects.push(
-      now.expiresMs === undefined ? 'stays when nobody uses it' : `goes when nobody uses it for ${now.expiresMs} ms`,
+      now.expiresMs === undefined ? 'does not expire when unused' : `is deleted after ${now.expiresMs} ms without use`,
     )
   if (now.deadLetterExchange !== old.deadLetterExchange)
     effects.push(
       now.deadLetterExchange === undefined
-        ? 'has no dead letters'
-        : `its dead letters go to ${now.deadLetterExchange || 'the default exchange'}`,
+        ? 'has no dead-letter exchange'
+        : `dead-letters messages to ${now.deadLetterExchange || 'the default exchange'}`,
     )
   return effects
 }

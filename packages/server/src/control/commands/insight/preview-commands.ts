@@ -66,7 +66,9 @@ async function previewPolicy(context: AppContext): Promise<ControlReply> {
   for (const { object, ...item } of items) emitRow({ kind: object.kind, name: object.name, ...item })
   const warnings = [
     ...(items.length < total ? [`${items.length} of ${total} are shown`] : []),
-    ...(rivals.length > 0 ? [`of the same priority, and for some of them too: ${rivals.join(', ')}`] : []),
+    ...(rivals.length > 0
+      ? [`other policies with the same priority match some of these objects: ${rivals.join(', ')}`]
+      : []),
   ]
   return warnings.length === 0 ? DONE : done({ warnings })
 }
@@ -74,7 +76,7 @@ async function previewPolicy(context: AppContext): Promise<ControlReply> {
 async function check({ app, request }: AppContext): Promise<ControlReply> {
   const [user = '', action = '', object = ''] = exactArguments(request, 3)
   if (action !== 'configure' && action !== 'write' && action !== 'read')
-    return badArgument('action has to be configure, write or read')
+    return badArgument('the action must be configure, write or read')
   const routingKey = textOption(request, 'routing-key')
   return done(
     checkPermission(app.metadata, {
