@@ -19,7 +19,7 @@ import {
 } from './product-words.ts'
 
 const MANUAL = /^(?:README\.md|packages\/docs\/.*\.md)$/
-const LANGUAGES = new Set(['sh', 'console', 'ini', 'js', ''])
+const LANGUAGES = new Set(['erlang', 'sh', 'console', 'ini', 'js', ''])
 const CODE = /`([^`]+)`/g
 /** Programs, files and words of others that look like names of the product. */
 const OTHERS =

@@ -61,7 +61,6 @@ export function configProblems(lines: readonly string[]): readonly string[] {
     homeDirectory: '/',
     workingDirectory: '/',
     readFile: (path) => (path === CONFIG_FILE ? ok(`${lines.join('\n')}\n`) : fail('not here')),
-    listDirectory: () => [],
   })
   return loaded.ok ? [] : loaded.error.problems
 }

@@ -42,7 +42,7 @@ test.each(readdirSync(SAMPLES))('a node starts with %s', async (name) => {
     await channel.assertQueue('orders')
     await channel.bindQueue('orders', 'amq.topic', '#')
     await client.close()
-    const passedOver = readFileSync(node.logFile, 'utf8').match(/settings of RabbitMQ without effect/g) ?? []
+    const passedOver = readFileSync(node.logFile, 'utf8').match(/RabbitMQ settings without effect/g) ?? []
     expect(passedOver.length).toBeLessThanOrEqual(1)
   } finally {
     await node.kill()

@@ -207,7 +207,13 @@ export class MetadataService implements MetadataAccess {
   propose(command: Command, done: ProposeDone): void {
     if (this.#partitionNews.isRefusing)
       this.#options.timers.soon(() => done(fail({ kind: 'unavailable', text: CUT_OFF_TEXT })))
-    else this.#replica.propose(command, done)
+    else this.#filter(0, command, done)
+  }
+
+  #filter(at: number, command: Command, done: ProposeDone): void {
+    const filter = this.#options.proposalFilters?.[at]
+    if (filter === undefined) this.#replica.propose(command, done)
+    else filter(command, done, { metadata: this.metadata, propose: (next, then) => this.#filter(at + 1, next, then) })
   }
 
   barrier(done: BarrierDone): void {

@@ -1,10 +1,20 @@
 /** What a MetadataService is made of, and what it tells the application. */
+
 import type { Clock, Lineage, Log, NodeId, Random, Timers } from '@warren/kernel'
+import type { Command, Metadata } from '@warren/model'
+import type { ProposeDone } from './consensus/proposals/proposal-book.ts'
 import type { ControlLanes, OwnVitals, Peer } from './control.ts'
 import type { ClusterSettings, LocalMember } from './metadata-access.ts'
 import type { PartitionHandling } from './partition/partition-handling.ts'
 import type { Superseded } from './partition/reunion.ts'
 import type { RaftRecovery, RaftStore } from './raft-store.ts'
+
+/** Sees a command before this node proposes it. It calls `next.propose`, or else calls `done` itself, but never at once. */
+export type ProposalFilter = (
+  command: Command,
+  done: ProposeDone,
+  next: { readonly metadata: Metadata; propose(command: Command, done: ProposeDone): void },
+) => void
 
 export interface MetadataServiceOptions {
   readonly self: LocalMember
@@ -25,6 +35,8 @@ export interface MetadataServiceOptions {
   readonly partitionHandling?: PartitionHandling
   /** Go on alone at the start, whatever the others decided, and take these members out (force_boot, forget --offline). */
   readonly forced?: { readonly forget: readonly NodeId[] }
+  /** The rules of this node's configuration, applied in this order. */
+  readonly proposalFilters?: readonly ProposalFilter[]
   /** For the other members to know. */
   readonly vitals?: () => OwnVitals
   /** The store failed, so what is durable is unknown: the node must stop. Called once. */

@@ -124,6 +124,7 @@ type OperatorError = Extract<
   DomainError,
   {
     kind:
+      | 'refusedByConfiguration'
       | 'noSuchVhost'
       | 'vhostExists'
       | 'noSuchUser'
@@ -155,6 +156,8 @@ type OperatorError = Extract<
 /** What operators' changes are refused with, and nodes'. The tools have words of their own for most of it. */
 function operatorText(error: OperatorError): string {
   switch (error.kind) {
+    case 'refusedByConfiguration':
+      return error.text
     case 'noSuchVhost':
       return `vhost ${error.vhost} not found`
     case 'vhostExists':

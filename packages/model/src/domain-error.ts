@@ -91,6 +91,8 @@ export type DomainError =
   /** Under the name that another one is to have. */
   | { readonly kind: 'queueExists'; readonly queue: string; readonly vhost: string }
   | { readonly kind: 'queueLimitReached'; readonly queue: string; readonly vhost: string; readonly max: number }
+  /** A limit or switch in the configuration of the proposing node. The command was not proposed. */
+  | { readonly kind: 'refusedByConfiguration'; readonly text: string }
   // Permissions.
   | ({ readonly kind: 'accessRefused'; readonly user: string } & EntityFacts)
   | {

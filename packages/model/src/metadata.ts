@@ -227,6 +227,13 @@ export class Metadata {
     return this.#state.queuesByUid.size
   }
 
+  /** In all vhosts. O(vhosts). */
+  get exchangeCount(): number {
+    let count = 0
+    for (const { exchanges } of this.#state.vhosts.values()) count += exchanges.size
+    return count
+  }
+
   queueCountIn(vhost: VhostName): number {
     return this.#state.vhosts.get(vhost)?.queues.size ?? 0
   }

@@ -5,7 +5,15 @@ export type * from './client/byte-stream.ts'
 export { FederationLinks } from './federation/federation-links.ts'
 export type { FederationLinkStatus } from './federation/link-subject.ts'
 export { UPSTREAM, UPSTREAM_SET, upstreamFaults, upstreamSetFaults } from './federation/upstream-parameter.ts'
-export { ON_DEMAND, SHOVEL, shovelFaults } from './parameters/shovel-parameter.ts'
+export {
+  type Declaration,
+  NO_VHOST,
+  ON_DEMAND,
+  readShovel,
+  SHOVEL,
+  type StaticShovel,
+  shovelFaults,
+} from './parameters/shovel-parameter.ts'
 export type { ShovelStatus } from './shovels/shovel-status.ts'
 export { Shovels } from './shovels/shovels.ts'
 export type { CarriedCounts, CarriedReport } from './shovels/tallies.ts'

@@ -1,10 +1,10 @@
 /** The shovels and federation links of all nodes: each runs on one. */
 import type { Json, MemberRecord } from '@warren/model'
-import type { FederationLinkStatus, ShovelStatus } from '@warren/shovel'
+import { type FederationLinkStatus, NO_VHOST, type ShovelStatus } from '@warren/shovel'
 import { PEER_TIMEOUT_MS, type Place } from '../peers/gather.ts'
 import type { PeerQuery } from '../peers/peer-query.ts'
 
-export type ListedShovel = ShovelStatus & { readonly node: string }
+export type ListedShovel = ShovelStatus & { readonly node: string; readonly type: 'static' | 'dynamic' }
 export type ListedLink = FederationLinkStatus & { readonly node: string }
 
 /** By vhost and name. What runs on a node that does not answer is missing. */
@@ -12,7 +12,11 @@ export async function listShovels(place: Place): Promise<readonly ListedShovel[]
   const answers = await askAll(place, { kind: 'shovels' }, () => place.app.shovels.list())
   return answers
     .flatMap(({ member, answer }) =>
-      Array.isArray(answer) ? (answer as readonly ShovelStatus[]).map((one) => ({ ...one, node: member.name })) : [],
+      Array.isArray(answer)
+        ? (answer as readonly ShovelStatus[]).map(
+            (one): ListedShovel => ({ ...one, node: member.name, type: one.vhost === NO_VHOST ? 'static' : 'dynamic' }),
+          )
+        : [],
     )
     .sort((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1))
 }

@@ -1,4 +1,4 @@
-/** The flags of `warren`, made from the table of settings. */
+/** The flags of `warren`, derived from the table of settings. */
 
 import { fail, ok, type Result } from '@warren/kernel'
 import { Command, CommanderError, Option } from 'commander'
@@ -32,7 +32,7 @@ export function parseCommandLine(argv: readonly string[], table: SettingsTable):
     '--detached',
     'Runs the node in the background and logs to warren.log in the data directory. Also: -detached.',
   )
-  program.option('-h, --help', 'Shows this text.').option('-v, --version', 'Shows the version.')
+  program.option('-h, --help', 'Shows this help.').option('-v, --version', 'Shows the version.')
   try {
     program.action(() => undefined).parse([...argv], { from: 'user' })
   } catch (error) {
@@ -51,8 +51,8 @@ export function parseCommandLine(argv: readonly string[], table: SettingsTable):
 }
 
 const FOOTER = `
-A flag counts more than an environment variable, and that more than the file given with --config.
-All settings, with their keys in the file: packages/server/CONFIG.md.
+Flags override environment variables, which override the configuration file.
+CONFIG.md (in packages/server) describes all settings.
 `
 
 function describe(setting: Setting<unknown>): string {

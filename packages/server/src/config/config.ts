@@ -1,9 +1,10 @@
-/** The configuration of a node, put together from the values of all settings. */
+/** The configuration of a node, assembled from the values of all settings. */
 import { resolve } from 'node:path'
 import type { AuthMechanism } from '@warren/broker'
 import type { PartitionHandling } from '@warren/cluster'
 import type { NodeName } from '@warren/kernel'
 import type { TlsFiles } from '@warren/rpc'
+import type { StaticShovel } from '@warren/shovel'
 import { type FormationConfig, formationOf, type formationSettings } from './cluster/formation-settings.ts'
 import { interNodeTlsOf, type interNodeTlsSettings } from './cluster/inter-node-tls.ts'
 import { partitionHandlingOf, type partitionSettings } from './cluster/partition-settings.ts'
@@ -16,8 +17,10 @@ import { type SingleSignOnConfig, singleSignOnOf, type singleSignOnSettings } fr
 import type { SettingValues } from './setting-source.ts'
 import { type HttpAnswers, type httpAnswerSettings, httpAnswersOf } from './settings/http-answer-settings.ts'
 import type { logSettings } from './settings/log-settings.ts'
+import { checkPasswordRules } from './settings/password-settings.ts'
 import { type ResourceLimits, resourceLimitsOf, type resourceSettings } from './settings/resource-settings.ts'
 import { type TracingConfig, tracingOf, type tracingSettings } from './settings/tracing-settings.ts'
+import { type VhostDefaults, vhostDefaultsOf } from './settings/vhost-default-settings.ts'
 import { type TlsPorts, type tlsPortSettings, tlsPortsOf } from './tls/tls-ports.ts'
 import type { Address } from './values/address.ts'
 
@@ -35,7 +38,7 @@ type Derived =
   | 'defaultConfigure'
   | 'defaultWrite'
   | 'defaultRead'
-  | keyof ReturnType<typeof formationSettings>
+  | Exclude<keyof ReturnType<typeof formationSettings>, 'targetClusterSize'>
   | keyof ReturnType<typeof interNodeTlsSettings>
   | keyof ReturnType<typeof resourceSettings>
   | keyof ReturnType<typeof tracingSettings>
@@ -55,65 +58,66 @@ type Derived =
 
 export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, TlsPorts {
   readonly nodeName: NodeName
-  /** By the operator, and not after the machine. */
+  /** The operator gave the name; it was not derived from the host name. */
   readonly isNodeNamed: boolean
-  /** Absolute, as all paths here. */
+  /** Absolute, like every path in the configuration. */
   readonly dataDirectory: string
   readonly configFiles: readonly string[]
   readonly cookieFile: string
-  /** By the operator. */
+  /** The operator named the file. */
   readonly isCookieFileNamed: boolean
   readonly amqpListeners: readonly Address[]
-  /** 0 takes any free port. */
+  /** 0 picks a free port. */
   readonly clusterPort: number
   readonly loopbackUsers: readonly string[]
-  /** Undefined: the users of the cluster alone. */
+  /** Undefined: only the internal backend. */
   readonly backends: readonly BackendConfig[] | undefined
   readonly httpBackend: HttpBackendConfig
   readonly oauth2: Oauth2Config
-  /** Undefined: people sign in to the console with names and passwords. */
+  /** Undefined: the console asks for a user name and password. */
   readonly singleSignOn: SingleSignOnConfig | undefined
   readonly ldap: LdapConfig
-  /** Of connections without a login. */
+  /** Limits on unauthenticated connections. */
   readonly strangerLimits: { readonly inAll: number; readonly perAddress: number }
   readonly authMechanisms: readonly AuthMechanism[]
   readonly certificateName: CertificateName
   readonly defaultUserTags: readonly string[]
   readonly defaultPermissions: { readonly configure: string; readonly write: string; readonly read: string }
   readonly formation: FormationConfig | undefined
-  /** Undefined: plain connections between nodes. */
+  /** Undefined: no inter-node TLS. */
   readonly interNodeTls: TlsFiles | undefined
   readonly httpAnswers: HttpAnswers
   readonly partitionHandling: PartitionHandling
-  /** Of scopes of the log that have a level of their own. */
+  /** The log categories that have their own level. */
   readonly scopeLevels: Readonly<Record<string, SettingValues['logLevel']>>
-  /** Undefined: there is no collector for spans. */
+  /** Undefined: no collector is configured. */
   readonly tracing: TracingConfig | undefined
-  /** What was passed over, a sentence each, for the log. */
+  /** Settings that were ignored or adjusted, one sentence each, for the log. */
   readonly warnings: readonly string[]
+  readonly vhostDefaults: VhostDefaults
+  readonly staticShovels: readonly StaticShovel[]
 }
 
-/** What a configuration is completed from. */
+/** The inputs of a configuration that are not values of settings. */
 export interface Surroundings {
-  /** As names of nodes have it. */
+  /** The host part of node names on this machine. */
   readonly ownHost: string
-  /** Undefined: this user has none. */
+  /** Undefined if the user has no home directory. */
   readonly homeDirectory: string | undefined
   readonly workingDirectory: string
-  /** Of the machine or the container. */
+  /** The memory of the machine or container. */
   readonly memoryBytes: number
   readonly configFiles: readonly string[]
-  /** Of RabbitMQ. */
-  readonly keysWithoutEffect: readonly string[]
-  /** A port with TLS for clients that variables ask for, and then for none without. */
+  readonly staticShovels: readonly StaticShovel[]
+  /** The AMQP TLS port that environment variables ask for. It replaces the default plain listener. */
   readonly tlsPort: number | undefined
-  /** The same for the HTTP API. */
+  /** The HTTPS port that environment variables ask for. */
   readonly httpsPort: number | undefined
 }
 
-/** What there is to say about a configuration, a sentence each. */
+/** Messages for the operator, one sentence each. */
 export interface Findings {
-  /** With one of these a node does not start. */
+  /** Any problem prevents the start. */
   readonly problems: string[]
   readonly warnings: string[]
 }
@@ -124,7 +128,7 @@ const CLUSTER_PORT_OFFSET = 20_000
 const PORT_MAX = 65_535
 const GUEST = 'guest'
 
-/** Adds to `findings` what does not go together, and what the operator should know. */
+/** Adds conflicts between settings to `findings`. */
 export function assembleConfig(values: SettingValues, surroundings: Surroundings, findings: Findings): Config {
   const { workingDirectory, ownHost, configFiles } = surroundings
   const { problems, warnings } = findings
@@ -137,9 +141,12 @@ export function assembleConfig(values: SettingValues, surroundings: Surroundings
   const tlsPorts = tlsPortsOf(values, { absolute, fromVariables, problems, warnings })
   const backends = backendsOf(values, problems)
   const oauth2 = oauth2Of(values, { absolute, isUsed: uses(backends, 'oauth2'), problems })
+  checkPasswordRules(values, problems)
   const authMechanisms = mechanismsOf(values, findings)
   if (authMechanisms.includes('EXTERNAL') && tlsPorts.clientTls?.asksCertificate !== true) {
-    warnings.push('auth_mechanisms: EXTERNAL lets nobody in without listeners.ssl and ssl_options.verify = verify_peer')
+    warnings.push(
+      'auth_mechanisms: EXTERNAL cannot authenticate any client without listeners.ssl and ssl_options.verify = verify_peer',
+    )
   }
   return Object.freeze({
     ...values,
@@ -176,11 +183,13 @@ export function assembleConfig(values: SettingValues, surroundings: Surroundings
     partitionHandling: partitionHandlingOf(values, problems),
     scopeLevels: Object.freeze(scopeLevelsOf(values)),
     tracing: tracingOf(values, { absolute, warnings }),
-    warnings: Object.freeze(warnings),
+    vhostDefaults: vhostDefaultsOf(values, findings),
+    staticShovels: surroundings.staticShovels,
+    warnings,
   })
 }
 
-/** In the home directory, as in RabbitMQ. Undefined when there is none; a cookie that was given needs none. */
+/** In the home directory, as in RabbitMQ. A missing home directory is a problem unless the cookie itself was given. */
 function defaultCookieFile(
   { cookie }: SettingValues,
   { homeDirectory }: Surroundings,
@@ -188,12 +197,12 @@ function defaultCookieFile(
 ): string | undefined {
   if (homeDirectory !== undefined) return `${homeDirectory}/.erlang.cookie`
   if (cookie === undefined) {
-    problems.push('this user has no home directory (HOME is not set) for the cookie: name its file with --cookie-file')
+    problems.push('no home directory for the cookie file (HOME is not set); name the file with --cookie-file')
   }
   return undefined
 }
 
-/** Those without TLS. */
+/** The AMQP listeners without TLS. */
 function listeners(values: SettingValues, { tlsPort }: Surroundings): Address[] {
   const { amqpPort, amqpHost, tcpListeners } = values
   const named = tcpListeners === undefined ? undefined : [...tcpListeners.values()]
@@ -208,12 +217,12 @@ function clusterPortBeside(amqpListeners: readonly Address[], problems: string[]
   const port = amqpPort + CLUSTER_PORT_OFFSET
   if (port > PORT_MAX)
     problems.push(
-      `the inter-node port would be ${amqpPort} + ${CLUSTER_PORT_OFFSET}, which is no port; choose one with --cluster-port`,
+      `the inter-node port would be ${amqpPort} + ${CLUSTER_PORT_OFFSET}, which is not a valid port; choose one with --cluster-port`,
     )
   return port
 }
 
-/** Undefined when the file has none. */
+/** The members that are set to true, or undefined if none was given. */
 function namesOf(members: ReadonlyMap<string, boolean> | undefined): string[] | undefined {
   return members === undefined ? undefined : [...members].filter(([, isIn]) => isIn).map(([name]) => name)
 }

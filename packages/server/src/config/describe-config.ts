@@ -23,6 +23,7 @@ export function describeConfig(config: Config): { readonly [key: string]: Json }
     loopback_users: config.loopbackUsers,
     default_user: config.defaultUser,
     default_vhost: config.defaultVhost,
+    'cluster_formation.target_cluster_size_hint': config.targetClusterSize,
     net_ticktime: config.netTicktimeSeconds,
     ...describePartitionHandling(config.partitionHandling),
     'cluster_partition_handling.autoheal.salvage': config.salvage,
@@ -44,6 +45,8 @@ export function describeConfig(config: Config): { readonly [key: string]: Json }
   if (config.memoryAbsolute !== undefined) described['vm_memory_high_watermark.absolute'] = config.memoryAbsolute
   if (config.connectionsMax !== undefined) described['connection_max'] = config.connectionsMax
   if (config.channelsPerNodeMax !== undefined) described['channel_max_per_node'] = config.channelsPerNodeMax
+  if (config.queuesMax !== undefined) described['cluster_queue_limit'] = config.queuesMax
+  if (config.exchangesMax !== undefined) described['cluster_exchange_limit'] = config.exchangesMax
   if (config.vhostsMax !== undefined) described['vhost_max'] = config.vhostsMax
   for (const [scope, level] of Object.entries(config.scopeLevels)) described[`log.${scope}.level`] = level
   if (config.tracing !== undefined) described['otlp.endpoint'] = config.tracing.shownAddress

@@ -85,7 +85,9 @@ test.each([
 test.each(['1:2:5672', '::1', '[127.0.0.1]:5672', '[::1:5672', ':5672', 'a b:5672'])(
   'listener %s is refused',
   (listener) => {
-    expect(problems({ file: `listeners.tcp.v6 = ${listener}` }).problems[0]).toMatch(/: no (?:address|port)\./)
+    expect(problems({ file: `listeners.tcp.v6 = ${listener}` }).problems[0]).toMatch(
+      /: (?:invalid address|missing port)\./,
+    )
   },
 )
 
@@ -96,7 +98,7 @@ test('what Kubernetes says of its services is no setting of ours, and is passed 
   expect(loaded).toMatchObject({ amqpListeners: [{ port: 5698 }], clusterPort: 25698, httpPort: undefined })
   expect(loaded.warnings).toHaveLength(3)
   expect(loaded.warnings[0]).toMatch(/^WARREN_AMQP_PORT=tcp:.*enableServiceLinks/)
-  expect(problems({ argv: ['--amqp-port', service] }).problems[0]).toContain('not a whole number')
+  expect(problems({ argv: ['--amqp-port', service] }).problems[0]).toContain('not an integer')
 })
 
 test('without a home directory the cookie file has to be named, and nothing else', () => {
@@ -112,7 +114,7 @@ test('reported_version is a release of RabbitMQ, or none', () => {
   expect(config({ file: 'reported_version = 4.0.9' }).reportedVersion).toBe('4.0.9')
   expect(config({ file: 'reported_version = none' }).reportedVersion).toBeUndefined()
   expect(problems({ file: 'reported_version = latest' }).problems[0]).toContain(
-    'Right: three numbers with dots, or none',
+    'Expected a version of three numbers, or none',
   )
 })
 
@@ -129,26 +131,26 @@ test('an unknown key refuses to start and names the nearest', () => {
   const refused = problems({ file: '# comment\nhartbeat = 60\nlistener.tcp.default = 1\nzzz = 1\n' })
   expect(refused.exitCode).toBe(78)
   expect(refused.problems).toEqual([
-    'warren.conf line 2: hartbeat: unknown key. Did you mean heartbeat? All keys are in CONFIG.md.',
-    'warren.conf line 3: listener.tcp.default: unknown key. Did you mean listeners.tcp.default? All keys are in CONFIG.md.',
-    'warren.conf line 4: zzz: unknown key. All keys are in CONFIG.md.',
+    'warren.conf line 2: hartbeat: unknown key. Did you mean heartbeat? CONFIG.md lists all keys.',
+    'warren.conf line 3: listener.tcp.default: unknown key. Did you mean listeners.tcp.default? CONFIG.md lists all keys.',
+    'warren.conf line 4: zzz: unknown key. CONFIG.md lists all keys.',
   ])
 })
 
 test('a wrong value names key and line, what is wrong and what is right', () => {
   const refused = problems({
-    file: 'heartbeat = soon\nframe_max = 12\nlisteners.tcp.default = x:y\nloopback_users = guest\nlog.console.level = loud',
+    file: 'heartbeat = soon\nframe_max = big\nlisteners.tcp.default = x:y\nloopback_users = guest\nlog.console.level = loud',
     environment: { RABBITMQ_NODE_PORT: '70000' },
     argv: ['--name', 'a b@c'],
   })
   expect(refused.problems).toEqual([
-    'warren.conf line 1: heartbeat = "soon": not a whole number. Right: a whole number from 0 to 65535 (seconds); for example 60',
-    'warren.conf line 2: frame_max = "12": less than 4096 bytes. Right: a number of bytes from 4096 to 1048576, perhaps with KB or MB, or 0 for no limit; for example 131072',
-    'warren.conf line 3: listeners.tcp.default = "x:y": no port. Right: a port, or an address and a port; for example 127.0.0.1:5672',
-    'warren.conf line 4: loopback_users = "guest": only none goes here. Right: loopback_users.<user> = false',
-    'warren.conf line 5: log.console.level = "loud": not one of the words. Right: one of debug, info, notice, warning, warn, error, critical, alert, emergency, none; for example info',
-    'RABBITMQ_NODE_PORT="70000": more than 65535. Right: a whole number from 0 to 65535; for example 5672',
-    '--name "a b@c": node name head (the part before the @) is invalid. Only alphanumerics, _ and - characters are allowed. Right: name@host, with letters, digits, _ and - in the name; for example rabbit@localhost',
+    'warren.conf line 1: heartbeat = "soon": not an integer. Expected an integer from 0 to 65535 (seconds), for example 60',
+    'warren.conf line 2: frame_max = "big": not a number of bytes. Expected a number of bytes from 4096 to 1048576, optionally with KB, MB or GB, or 0 for no limit, for example 131072',
+    'warren.conf line 3: listeners.tcp.default = "x:y": missing port. Expected a port, or an address and a port, for example 127.0.0.1:5672',
+    'warren.conf line 4: loopback_users = "guest": this key only accepts none. Expected loopback_users.<user> = false',
+    'warren.conf line 5: log.console.level = "loud": unknown value. Expected one of debug, info, notice, warning, warn, error, critical, alert, emergency, none, for example info',
+    'RABBITMQ_NODE_PORT="70000": more than 65535. Expected an integer from 0 to 65535, for example 5672',
+    '--name "a b@c": node name head (the part before the @) is invalid. Only alphanumerics, _ and - characters are allowed. Expected name@host, with letters, digits, _ and - in the name, for example rabbit@localhost',
   ])
 })
 

@@ -1,26 +1,28 @@
-/** Flags, environment, files and defaults to one frozen `Config`. Pure but for the file system that it is given. */
+/** Turns flags, environment, files and defaults into one frozen `Config`. All file access goes through `ConfigSources`. */
 import { fail, ok, type Result } from '@warren/kernel'
+import { mergeErlangSettings, readErlangFile } from './advanced/advanced-config.ts'
+import { readErlangArguments } from './advanced/erlang-arguments.ts'
+import { staticShovelsOf } from './advanced/static-shovels.ts'
 import { parseCommandLine } from './command-line.ts'
-import { assembleConfig, type Config } from './config.ts'
-import { type FileSystem, readConfigFiles } from './file/config-files.ts'
-import { withAdvancedConfig } from './rabbitmq/advanced-config.ts'
+import { assembleConfig, type Config, type Findings } from './config.ts'
+import { type FileSources, matchingFiles, readConfigFiles, readOptionalFile } from './file/config-files.ts'
 import { findConfigFiles } from './rabbitmq/config-locations.ts'
-import { pluginWarnings } from './rabbitmq/enabled-plugins.ts'
+import { checkEnabledPlugins } from './rabbitmq/enabled-plugins.ts'
+import { reportUnsupported } from './rabbitmq/unsupported-keys.ts'
 import { rabbitmqVariables } from './rabbitmq/variables.ts'
 import { settingsTable } from './schema.ts'
 import { SettingReader } from './setting-source.ts'
+import { withMetricsListener } from './settings/management-settings.ts'
 
 export type { Config } from './config.ts'
 
-export interface ConfigSources extends FileSystem {
+export interface ConfigSources extends FileSources {
   /** Without the program's own name. */
   readonly argv: readonly string[]
-  readonly environment: Readonly<Record<string, string | undefined>>
   readonly hostName: string
-  /** Undefined: this user has none. */
+  /** Undefined if the user has no home directory. */
   readonly homeDirectory: string | undefined
-  readonly workingDirectory: string
-  /** Of the machine or the container; only shares of it need it. */
+  /** The memory of the machine or container. Only relative thresholds need it. */
   readonly memoryBytes?: number
 }
 
@@ -29,7 +31,7 @@ export type Loaded =
   | { readonly kind: 'help'; readonly text: string }
   | { readonly kind: 'version' }
 
-/** One line for each thing that is wrong; the node does not start. */
+/** The node does not start. Each problem is one line for the operator. */
 export interface ConfigRefusal {
   readonly exitCode: number
   readonly problems: readonly string[]
@@ -37,57 +39,73 @@ export interface ConfigRefusal {
 
 const EXIT_USAGE = 64
 const EXIT_CONFIG = 78
+/** A file that is no configuration at all has a problem on every line. */
+const PROBLEMS_SHOWN_MAX = 50
 
 export function loadConfig(sources: ConfigSources): Result<Loaded, ConfigRefusal> {
   const commandLine = parseCommandLine(sources.argv, settingsTable(shortHost(sources.hostName)))
   if (!commandLine.ok) return fail({ exitCode: EXIT_USAGE, problems: [`${commandLine.error} (see --help)`] })
   if (commandLine.value.kind !== 'flags') return ok(commandLine.value)
-  const { flags } = commandLine.value
-  const variables = rabbitmqVariables(sources, findConfigFiles(flags.get('configFile'), sources).variables)
-  const { environment } = variables
-  const ownHost = variables.usesLongNames ? sources.hostName : shortHost(sources.hostName)
-  const located = findConfigFiles(flags.get('configFile'), { ...sources, environment })
-  const files = readConfigFiles(located.files, { ...sources, environment })
-  const all = withAdvancedConfig(files.entries, located.advanced, sources)
-  const reader = new SettingReader(settingsTable(ownHost))
-  reader.fromFile(all.entries)
-  reader.fromEnvironment(environment)
-  reader.fromFlags(flags)
-  const problems = [...variables.problems, ...files.problems, ...all.problems, ...reader.problems]
-  const missing = located.missing === undefined ? [] : [`RABBITMQ_CONFIG_FILE: there is no ${located.missing}`]
-  const plugins = pluginWarnings(located.files, { ...sources, environment })
-  const warnings = [
-    ...missing,
-    ...plugins,
-    ...variables.warnings,
-    ...all.warnings,
-    ...reader.warnings,
-    ...keyWarnings(reader),
-  ]
-  const { homeDirectory, workingDirectory, memoryBytes = 0 } = sources
-  const { keysWithoutEffect } = reader
-  const machine = { ownHost, homeDirectory, workingDirectory, memoryBytes }
-  const { tlsPort, httpsPort } = variables
-  const surroundings = { ...machine, configFiles: located.files, keysWithoutEffect, tlsPort, httpsPort }
-  const config = assembleConfig(reader.values(), surroundings, { problems, warnings })
-  return problems.length > 0 ? fail({ exitCode: EXIT_CONFIG, problems }) : ok({ kind: 'config', config })
+  const findings: Findings = { problems: [], warnings: [] }
+  const config = readConfig(commandLine.value.flags, sources, findings)
+  if (findings.problems.length === 0) return ok({ kind: 'config', config })
+  const problems = findings.problems.slice(0, PROBLEMS_SHOWN_MAX)
+  const more = findings.problems.length - problems.length
+  return fail({ exitCode: EXIT_CONFIG, problems: more > 0 ? [...problems, `and ${more} more problems`] : problems })
 }
 
-/** The short name of a machine: up to the first dot. */
+/** The host name up to the first dot. */
 export function shortHost(hostName: string): string {
   return hostName.split('.')[0] ?? hostName
 }
 
-function keyWarnings({ keysWithoutEffect: keys }: SettingReader): readonly string[] {
-  return keys.length === 0 ? [] : [`settings of RabbitMQ without effect on Warren: ${inGroups(keys).join(', ')}`]
-}
+function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, findings: Findings): Config {
+  const { problems, warnings } = findings
+  // `rabbitmq-env.conf` can name the other files, so it is located and read first.
+  const variables = rabbitmqVariables(given, findConfigFiles(flags.get('configFile'), given).variables, findings)
+  const sources = { ...given, environment: variables.environment }
+  const located = findConfigFiles(flags.get('configFile'), sources)
+  warnings.push(...located.warnings)
+  const configFiles = [
+    ...(located.main === undefined ? [] : [located.main]),
+    ...(located.additional === undefined ? [] : matchingFiles(located.additional, sources, problems)),
+  ]
+  const { entries, erlangFiles } = readConfigFiles(configFiles, sources, problems)
+  const advanced = readOptionalFile(located.advanced, sources, problems)
+  const plugins = readOptionalFile(located.plugins, sources, problems)
+  if (plugins !== undefined) checkEnabledPlugins(plugins, findings)
+  const fromFiles = [...erlangFiles, ...(advanced === undefined ? [] : [advanced])].flatMap((file) =>
+    readErlangFile(file, problems),
+  )
+  const fromArguments = readErlangArguments(sources.environment, findings)
+  const merged = mergeErlangSettings(
+    [...variables.entries, ...entries],
+    [...fromFiles, ...fromArguments.settings],
+    sources,
+    problems,
+  )
 
-/** More than a few keys of one group as `ssl_options.* (12)`. */
-function inGroups(keys: readonly string[]): readonly string[] {
-  const groups = new Map<string, string[]>()
-  for (const key of keys) {
-    const group = key.split('.')[0] ?? key
-    groups.set(group, [...(groups.get(group) ?? []), key])
+  const ownHost = variables.usesLongNames ? sources.hostName : shortHost(sources.hostName)
+  const reader = new SettingReader(settingsTable(ownHost), findings, (value) => merged.decrypter.decryptSecret(value))
+  reader.fromFile(merged.entries)
+  reader.fromEnvironment({ RABBITMQ_ERLANG_COOKIE: fromArguments.cookie })
+  reader.fromEnvironment(sources.environment)
+  reader.fromFlags(flags)
+  const { homeDirectory, workingDirectory, memoryBytes = 0 } = sources
+  const { tlsPort, httpsPort } = variables
+  const staticShovels = staticShovelsOf(merged.shovels, problems)
+  const surroundings = {
+    ownHost,
+    homeDirectory,
+    workingDirectory,
+    memoryBytes,
+    configFiles,
+    staticShovels,
+    tlsPort,
+    httpsPort,
   }
-  return [...groups].flatMap(([group, members]) => (members.length > 3 ? [`${group}.* (${members.length})`] : members))
+  const config = assembleConfig(withMetricsListener(reader.values()), surroundings, findings)
+  reportUnsupported(reader.ignored, config, findings)
+  Object.freeze(warnings)
+  return config
 }

@@ -1,10 +1,11 @@
-/** What a mistyped key was probably meant to be. */
+/** Suggests the intended key for a mistyped one. */
 
 /** The candidate with the fewest edits, unless more than a third of the word would have to change. */
 export function nearestKey(word: string, candidates: readonly string[]): string | undefined {
   let best: string | undefined
   let bestDistance = Math.floor(Math.max(word.length, 3) / 3) + 1
   for (const candidate of candidates) {
+    if (Math.abs(candidate.length - word.length) >= bestDistance) continue
     const distance = editDistance(word, candidate)
     if (distance >= bestDistance) continue
     best = candidate

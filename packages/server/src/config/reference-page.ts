@@ -1,49 +1,79 @@
 /**
- * CONFIG.md, made from the table of settings.
- * `node packages/server/src/config/reference-page.ts` writes it; a test compares it.
+ * Generates CONFIG.md from the table of settings.
+ * `node packages/server/src/config/reference-page.ts` writes the file, and a test checks that it is current.
  */
 import { writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { TAKEN_KEYS } from './rabbitmq/taken-keys.ts'
+import { HAZARDS } from './rabbitmq/unsupported-keys.ts'
 import { settingsTable } from './schema.ts'
 import type { Family, Setting } from './setting.ts'
 
 export const REFERENCE_FILE = resolve(join(import.meta.dirname, '../../CONFIG.md'))
 
-const INTRODUCTION = `# Configuration of a node
+const INTRODUCTION = `# Configuration reference
 
-Made from the tables in \`src/config\`; change those and run \`node packages/server/src/config/reference-page.ts\`.
+This page is generated from \`src/config\`. To update it, run \`node packages/server/src/config/reference-page.ts\`.
 
-A flag counts more than an environment variable, that more than the file given with \`--config\`, and that more than the
-default. The file has \`key = value\` lines in RabbitMQ's format: \`#\` begins a comment, quotes keep spaces and \`#\`, a key given
-twice counts as given last. Keys have RabbitMQ's names where the meaning is the same. A node refuses to start with an unknown
-key or a wrong value, and says in which line and what would be right.
+Flags override environment variables, which override configuration files. The main file is given with \`--config\` or
+\`RABBITMQ_CONFIG_FILE\` and has the format of \`rabbitmq.conf\`: one \`key = value\` per line, \`#\` for comments, and quotes
+around a value with \`#\` in it. If a key is repeated, the last value wins. Sizes accept units such as \`500MB\` and \`2GiB\`,
+and durations accept \`30s\` and \`15m\`. \`include other.conf\`, \`$(VARIABLE)\`, \`$(key)\` and \`$(<file)\` are supported.
+
+An unknown key, an invalid value or an unreadable file prevents the start (exit code 78), and the error names the line.
+If RabbitMQ accepts a number that is outside Warren's range, the node uses the nearest supported value and logs a warning.
 `
 
 const OF_RABBITMQ = `## A configuration that was made for RabbitMQ
 
-It is given with \`--config\` or \`RABBITMQ_CONFIG_FILE\`. The node starts with it unless it has a word that RabbitMQ does not know either:
+Beside a main file named \`rabbitmq.conf\`, the node also reads these files if they exist:
 
 ${table([
-  ['keys', 'what becomes of them'],
-  ['those under "Keys of the file"', 'obeyed'],
-  ['those in the table below, with these values', 'taken: a node does that anyway'],
-  ['all others of RabbitMQ 3.7 to 4.3 and its plugins', 'not there: the log names them in one warning'],
+  ['File', 'Variable for another location', 'Content'],
+  ['`conf.d/*.conf`', '`RABBITMQ_CONFIG_FILES`', 'keys that override the main file'],
+  ['`advanced.config`', '`RABBITMQ_ADVANCED_CONFIG_FILE`', 'Erlang terms that override all keys'],
+  ['`rabbitmq-env.conf`', '`RABBITMQ_CONF_ENV_FILE`', 'defaults for environment variables'],
+  ['`enabled_plugins`', '`RABBITMQ_ENABLED_PLUGINS_FILE`', 'plugins; those that Warren lacks are logged'],
 ])}
 
-- Beside a file that is called \`rabbitmq.conf\`, \`conf.d/*.conf\` and \`advanced.config\` count as well, and more, and \`rabbitmq-env.conf\` has
-  variables. \`RABBITMQ_CONFIG_FILES\`, \`RABBITMQ_ADVANCED_CONFIG_FILE\` and \`RABBITMQ_CONF_ENV_FILE\` name others. \`include other.conf\`, \`$(VARIABLE)\` and
-  \`$(<file)\` are understood.
-- A file in the old format (\`rabbitmq.config\`, Erlang terms) is refused; the node prints the lines that say the same.
-- \`default_user\` and \`default_vhost\` take the places of guest and \`/\`, once, at the first boot of a cluster.
-- \`vm_memory_high_watermark\`, \`disk_free_limit\` and \`max_message_size\` take \`500MB\`, \`2GB\`, \`2GiB\`; times take \`30s\`, \`15m\`.
+Every RabbitMQ key on this page can also be written in Erlang terms, under RabbitMQ's name for it: in
+\`advanced.config\`, in a classic \`rabbitmq.config\` as the main file, or in \`RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS\`
+(\`-rabbit heartbeat 30\`), which overrides the files. As in RabbitMQ, such a setting replaces the whole group of keys:
+\`ssl_options\` in \`advanced.config\` replaces all \`ssl_options.*\` lines.
+
+### Encrypted values
+
+Values from RabbitMQ's \`rabbitmqctl encode\` and \`encrypt_conf_value\` are decrypted: \`{encrypted, <<"...">>}\` anywhere in
+Erlang terms, and \`encrypted:...\` as the value of a password. A value that cannot be decrypted prevents the start. Give
+the passphrase in \`advanced.config\`, directly or as a file, with \`cipher\`, \`hash\` and \`iterations\` if they are not the
+defaults. \`{passphrase, prompt}\` is not supported.
+
+\`\`\`erlang
+[{rabbit, [{config_entry_decoder, [{passphrase, {file, "/run/secrets/passphrase"}}]}]}].
+\`\`\`
+
+### Unsupported settings
+
+Other settings of RabbitMQ 3.7 to 4.3 and its plugins have no effect, and the node lists them in one warning. However,
+the node refuses to start if ignoring a setting would admit more clients or lift a limit:
+
+${table([['Settings', 'Ignoring them would'], ...HAZARDS.map(({ settings, consequence }) => [settings, consequence])])}
+
+The node also refuses \`default_queue_type = stream\`, the peer discovery backends \`aws\`, \`consul\` and \`etcd\`, and
+authentication backends that it does not have.
+
+These settings are accepted without a warning, because the node already behaves in that way:
 `
 
-const VARIABLES = `## Further variables
+const VARIABLES = `## Other environment variables
 
-Those of RabbitMQ and its Docker image; \`RABBITMQ_DEFAULT_USER_FILE\` and \`RABBITMQ_DEFAULT_PASS_FILE\` name files with the value.
-In \`rabbitmq-env.conf\` the prefix may be left out, and values that need a shell are refused. With \`RABBITMQ_USE_LONGNAME=true\` a node is named
-after the whole name of its machine. A variable of RabbitMQ that has no effect is named in the log.
+These variables come from RabbitMQ, its Docker image and OpenTelemetry. \`RABBITMQ_DEFAULT_USER_FILE\` and
+\`RABBITMQ_DEFAULT_PASS_FILE\` name files that hold the value. \`RABBITMQ_VM_MEMORY_HIGH_WATERMARK\` takes a fraction, a
+percentage or a size. With \`RABBITMQ_USE_LONGNAME=true\`, the default node name has the fully qualified host name.
+RabbitMQ variables that have no effect are listed in a warning.
+
+In \`rabbitmq-env.conf\` the prefix \`RABBITMQ_\` is optional, and \`$NAME\` is expanded. No shell runs, so a value that
+depends on a command or a condition prevents the start, and so does a line that reads another file.
 `
 
 export function referencePage(): string {
@@ -55,14 +85,14 @@ export function referencePage(): string {
   return [
     INTRODUCTION,
     OF_RABBITMQ,
-    `${table([['taken as given', 'values'], ...Object.entries(TAKEN_KEYS).map(takenRow)])}\n`,
-    '## Flags and environment\n',
+    `${table([['Key', 'Values'], ...Object.entries(TAKEN_KEYS).map(takenRow)])}\n`,
+    '## Flags\n',
     ...singles.filter(({ flag }) => flag !== undefined).map(flagSection),
-    '`--help` and `--version` print and end.\n',
+    '`--help` and `--version` print their text and exit.\n',
     VARIABLES,
-    `${table([['variable', 'stands for'], ...singles.filter(({ flag }) => flag === undefined).flatMap(variableRows)])}
+    `${table([['Variable', 'Meaning'], ...singles.filter(({ flag }) => flag === undefined).flatMap(variableRows)])}
 `,
-    '## Keys of the file\n',
+    '## Keys\n',
     ...keys.map(keySection),
   ].join('\n')
 }
@@ -75,7 +105,7 @@ function variableRows({ environment = [], key, text }: Setting<unknown>): readon
   return environment.map((name) => [code(name), key === undefined ? text : code(key)])
 }
 
-/** Markdown as the formatter leaves it. The first row is the head. */
+/** An aligned Markdown table. The first row is the header. */
 function table(rows: readonly (readonly string[])[]): string {
   const widths = rows[0]?.map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0))) ?? []
   const line = (cells: readonly string[]) => `| ${cells.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join(' | ')} |`
@@ -89,7 +119,7 @@ function code(text: string): string {
 
 function flagSection(setting: Setting<unknown>): string {
   const environment = (setting.environment ?? []).map((name) => `\`${name}\``).join(' or ')
-  const key = setting.key === undefined ? '' : ` In the file: \`${setting.key}\`.`
+  const key = setting.key === undefined ? '' : ` Key: \`${setting.key}\`.`
   return `### \`${setting.flag}\`\n\n${setting.text}\nEnvironment: ${environment}.${key} Default: ${preset(setting)}.\n`
 }
 

@@ -1,6 +1,6 @@
 /**
- * Every setting of a node, once: the parser, the command line, the environment and the reference page (CONFIG.md) all
- * come from this table. File keys are RabbitMQ's where the meaning is the same.
+ * The table of all settings. The file parser, the command line, the environment and the reference page (CONFIG.md) are
+ * all derived from it. A key has RabbitMQ's name wherever the meaning is the same.
  */
 
 import type { QueueType } from '@warren/model'
@@ -15,14 +15,16 @@ import { loginSettings } from './login/login-settings.ts'
 import { oauth2Settings } from './login/oauth2-settings.ts'
 import { singleSignOnSettings } from './login/single-sign-on-settings.ts'
 import { family, optional, single } from './setting.ts'
-import { BOOLEAN, nodeName, oneOf, PORT, text, wholeNumber, withWords } from './setting-type.ts'
+import { BOOLEAN, nodeName, oneOf, PORT, strict, text, wholeNumber, withWords } from './setting-type.ts'
 import { firstBootSettings } from './settings/first-boot-settings.ts'
 import { httpAnswerSettings } from './settings/http-answer-settings.ts'
 import { limitSettings } from './settings/limit-settings.ts'
 import { logSettings } from './settings/log-settings.ts'
 import { managementSettings } from './settings/management-settings.ts'
+import { passwordSettings } from './settings/password-settings.ts'
 import { resourceSettings } from './settings/resource-settings.ts'
 import { tracingSettings } from './settings/tracing-settings.ts'
+import { vhostDefaultSettings } from './settings/vhost-default-settings.ts'
 import { tlsPortSettings } from './tls/tls-ports.ts'
 import { HOST, LISTENER } from './values/address.ts'
 import { binaryByteCount, byteCount, duration } from './values/amount.ts'
@@ -36,7 +38,7 @@ const LOCATORS = {
 } as const
 const MIB = 1024 ** 2
 
-/** The table. `ownHost` is this machine's name, as names of nodes have it. */
+/** `ownHost`: the host part of node names on this machine. */
 export function settingsTable(ownHost: string) {
   return {
     ...identitySettings(ownHost),
@@ -53,6 +55,8 @@ export function settingsTable(ownHost: string) {
     ...ldapSettings(),
     ...limitSettings(),
     ...firstBootSettings(),
+    ...vhostDefaultSettings(),
+    ...passwordSettings(),
     ...clusterSettings(),
     ...partitionSettings(),
     ...formationSettings(),
@@ -69,29 +73,29 @@ function identitySettings(ownHost: string) {
   return {
     nodeName: optional({
       type: nodeName(ownHost),
-      defaultText: 'rabbit@ and the short name of the machine',
-      text: 'Name of the node, unique in its cluster. The part after the @ has to resolve on the other members.',
+      defaultText: 'rabbit@ followed by the short host name',
+      text: 'Node name, unique in its cluster. The other nodes must be able to resolve the part after the @.',
       flag: '--name <node>',
       environment: ['WARREN_NAME', 'RABBITMQ_NODENAME'],
     }),
     dataDirectory: optional({
       type: text('a directory', '/var/lib/warren/rabbit@localhost'),
-      defaultText: '.warren/ and the node name, below the working directory',
-      text: 'Where messages, metadata and the identity of the node live. One node a directory.',
+      defaultText: '.warren/ followed by the node name, in the working directory',
+      text: "Directory for messages, metadata and the node's identity. Each node needs its own.",
       flag: '--data-dir <directory>',
       environment: ['WARREN_DATA_DIR'],
     }),
     configFile: optional({
       type: text('a file name', '/etc/warren/warren.conf'),
-      defaultText: 'no file',
-      text: 'File with the keys of this page, `key = value` on each line.',
+      defaultText: 'none',
+      text: 'Configuration file, in the format of `rabbitmq.conf`.',
       flag: '--config <file>',
       environment: ['WARREN_CONFIG'],
     }),
     cookieFile: optional({
       type: text('a file name', '/var/lib/warren/.erlang.cookie'),
       defaultText: '.erlang.cookie in the home directory',
-      text: 'The secret that all nodes and command line users of a cluster share; mode 0400 or 0600. Made when it is absent.',
+      text: 'File with the secret that all nodes of a cluster and ctl share, with mode 0400 or 0600. It is created if it does not exist.',
       flag: '--cookie-file <file>',
       environment: ['WARREN_COOKIE_FILE', 'RABBITMQ_COOKIE_FILE'],
     }),
@@ -110,8 +114,8 @@ function identitySettings(ownHost: string) {
     }),
     cookie: optional({
       type: text('the secret', 'SHAREDBYALL'),
-      defaultText: 'what is in the cookie file',
-      text: 'That secret itself. It is written into the cookie file when that is absent; a cookie file that is named and there counts more.',
+      defaultText: 'the content of the cookie file',
+      text: 'The shared secret itself. It is written to the cookie file if that does not exist. An existing file named with `--cookie-file` takes precedence.',
       environment: ['RABBITMQ_ERLANG_COOKIE'],
       isSecret: true,
     }),
@@ -122,15 +126,15 @@ function listenerSettings() {
   return {
     amqpPort: optional({
       type: PORT,
-      defaultText: '5672, or what listeners.tcp says',
-      text: 'Port for AMQP clients; 0 takes any free one. Takes the place of all listeners.tcp in the file.',
+      defaultText: '5672, or the ports in listeners.tcp',
+      text: 'Port for AMQP clients; 0 picks a free port. Overrides all `listeners.tcp` keys.',
       flag: '--amqp-port <port>',
       environment: ['WARREN_AMQP_PORT', 'RABBITMQ_NODE_PORT'],
     }),
     amqpHost: optional({
       type: HOST,
-      defaultText: 'every interface, or what listeners.tcp says',
-      text: 'Address for AMQP clients. Takes the place of the addresses of all listeners.tcp in the file.',
+      defaultText: 'all interfaces, or the addresses in listeners.tcp',
+      text: 'Address to listen on for AMQP clients. Overrides the addresses in all `listeners.tcp` keys.',
       flag: '--amqp-host <address>',
       environment: ['WARREN_AMQP_HOST', 'RABBITMQ_NODE_IP_ADDRESS'],
     }),
@@ -138,28 +142,28 @@ function listenerSettings() {
       key: 'listeners.tcp',
       memberName: 'name',
       type: LISTENER,
-      defaultText: '5672 on every interface',
-      text: 'Ports, with or without addresses, for AMQP clients: `listeners.tcp.default = 5672`, `listeners.tcp.1 = 127.0.0.1:5672`. `listeners.tcp = none` opens no port.',
+      defaultText: '5672 on all interfaces',
+      text: 'AMQP listeners, each a port or an address and a port: `listeners.tcp.default = 5672`, `listeners.tcp.1 = 127.0.0.1:5672`. `listeners.tcp = none` disables them all.',
     }),
     isProxied: single({
       key: 'proxy_protocol',
       type: BOOLEAN,
       default: false,
-      text: 'Whether a load balancer in front of the ports for AMQP clients says whom it speaks for, by the PROXY protocol, version 1 or 2. Clients that come without it are then turned away.',
+      text: 'Whether AMQP connections start with a PROXY protocol header (version 1 or 2) from a load balancer. If so, connections without the header are refused.',
     }),
     clusterPort: optional({
       key: 'distribution.listener.port_range.min',
       type: PORT,
       defaultText: 'the AMQP port + 20000',
-      text: 'Port for the other nodes and for ctl; 0 takes any free one.',
+      text: 'Port for inter-node traffic and ctl; 0 picks a free port.',
       flag: '--cluster-port <port>',
       environment: ['WARREN_CLUSTER_PORT', 'RABBITMQ_DIST_PORT'],
     }),
     clusterHost: optional({
       key: 'distribution.listener.interface',
       type: HOST,
-      defaultText: 'every interface',
-      text: 'Address that the port for nodes and ctl is opened on.',
+      defaultText: 'all interfaces',
+      text: 'Address to listen on for inter-node traffic and ctl.',
       flag: '--cluster-host <address>',
       environment: ['WARREN_CLUSTER_HOST'],
     }),
@@ -173,42 +177,42 @@ function protocolSettings() {
       type: duration('s', 0, 65535, 60),
       default: 60,
       unit: 'seconds',
-      text: 'Heartbeat timeout suggested to clients; 0 suggests none.',
+      text: 'Heartbeat timeout proposed to clients; 0 proposes no heartbeats.',
     }),
     frameMax: single({
       key: 'frame_max',
       type: withWords(binaryByteCount(4096, MIB, '131072'), { 0: MIB }),
       default: 131072,
       unit: 'bytes',
-      text: 'Largest frame that a client may send and get.',
+      text: 'Maximum frame size proposed to clients.',
     }),
     channelMax: single({
       key: 'channel_max',
       aliases: ['max_channels_per_connection'],
       type: withWords(wholeNumber(1, 65535, 2047), { 0: 65535 }),
       default: 2047,
-      text: 'Channels at most on one connection.',
+      text: 'Maximum number of channels on one connection.',
     }),
     messageBytesMax: single({
       key: 'max_message_size',
-      type: byteCount(1, 512 * MIB, '134217728'),
+      type: strict(byteCount(1, 512 * MIB, '134217728')),
       default: 128 * MIB,
       unit: 'bytes',
-      text: 'Largest message body. A larger one closes the channel with 406.',
+      text: 'Maximum size of a message body. A larger message closes the channel with reply code 406.',
     }),
     handshakeTimeoutMs: single({
       key: 'handshake_timeout',
       type: withWords(duration('ms', 100, 600_000, 10_000), { infinity: 600_000 }),
       default: 10_000,
       unit: 'milliseconds',
-      text: 'Time a client has from connecting to an open connection.',
+      text: 'Time that a client has to complete the AMQP handshake.',
     }),
     consumerTimeoutMs: single({
       key: 'consumer_timeout',
-      type: withWords(duration('ms', 1, 1e12, 1_800_000), { infinity: undefined, undefined }),
+      type: withWords(duration('ms', 1, 1e12, 1_800_000), { infinity: undefined, undefined, false: undefined }),
       default: 1_800_000,
       unit: 'milliseconds',
-      text: 'Time that a delivery may stay unacknowledged before its channel is closed with 406.',
+      text: 'Time that a delivery may stay unacknowledged before its channel is closed with reply code 406.',
     }),
     defaultQueueType: single<QueueType>({
       key: 'default_queue_type',
@@ -217,20 +221,20 @@ function protocolSettings() {
         'quorum',
       ),
       default: 'classic',
-      text: 'Type of queues that are declared without one, where the vhost names none. Exclusive, auto-delete and transient queues are classic whatever it says.',
+      text: 'Type of a queue that is declared without `x-queue-type` in a virtual host without a default type. Exclusive, auto-delete and transient queues are always classic.',
     }),
     reportedVersion: single<string | undefined>({
       key: 'reported_version',
       type: RELEASE,
       default: RABBITMQ_VERSION,
-      text: 'Release of RabbitMQ that the node gives itself out as to clients, for some choose by name and version what they do. With `none` it says Warren and its own version.',
+      text: "The RabbitMQ version that the node reports to clients, some of which enable features by product name and version. With `none` it reports Warren's own name and version.",
     }),
     loopbackUsers: family({
       key: 'loopback_users',
       memberName: 'user',
       type: BOOLEAN,
       defaultText: 'guest',
-      text: 'Users who may log in from this machine only. `loopback_users.guest = false` or `loopback_users = none` lets guest in from everywhere.',
+      text: 'Users who can connect only over a loopback interface. `loopback_users.guest = false` or `loopback_users = none` lets guest connect from any address.',
     }),
   }
 }
@@ -241,21 +245,21 @@ function clusterSettings() {
       key: 'cluster_name',
       type: text('a name', 'production'),
       defaultText: 'the name of the first node',
-      text: 'Name of the cluster, given at its first boot; later `ctl set_cluster_name` changes it.',
+      text: 'Cluster name, set when the cluster first starts. `ctl set_cluster_name` changes it later.',
     }),
     netTicktimeSeconds: single({
       key: 'net_ticktime',
       type: duration('s', 1, 120, 5),
       default: 5,
       unit: 'seconds',
-      text: 'A member that was silent for so long counts as down; one whose process has ended, at once. More is kinder to loaded machines.',
+      text: 'Time without heartbeats after which a node counts as down. A node whose process has exited counts as down at once. Raise it for heavily loaded machines.',
     }),
     queueMasterLocator: single({
       key: 'queue_master_locator',
       aliases: ['queue_leader_locator'],
-      type: oneOf(LOCATORS, 'client-local'),
+      type: { ...oneOf(LOCATORS, 'client-local'), nearest: () => 'client-local' as const }, // As in RabbitMQ.
       default: 'client-local' as const,
-      text: 'Which node a new queue lives on: the one that its client is connected to, the one that leads the fewest queues, or any. The argument x-queue-master-locator counts more.',
+      text: 'The node that leads a new queue: the node of the declaring connection, the node with the fewest leaders, or a random node. The argument `x-queue-master-locator` takes precedence.',
     }),
   }
 }

@@ -1,4 +1,6 @@
-/** Collects the values of all settings from one kind of source after the other, and what there is to say about them. */
+/** Collects the values of all settings from files, environment and flags, with the problems found on the way. */
+import type { Result } from '@warren/kernel'
+import type { Findings } from './config.ts'
 import type { ConfigEntry } from './file/config-files.ts'
 import { nearestKey } from './nearest-key.ts'
 import { isKnownKey, knownKeysLike } from './rabbitmq/known-keys.ts'
@@ -7,46 +9,57 @@ import type { SettingsTable } from './schema.ts'
 import type { Family, FamilyValue, Setting } from './setting.ts'
 
 type ValueOf<S> = S extends Setting<infer T> ? T : S extends Family<infer Member> ? FamilyValue<Member> : never
-/** The value of every setting, by field; what nobody set has its default. */
+/** The value of every setting, by field. A setting that was not given has its default. */
 export type SettingValues = { readonly [Field in keyof SettingsTable]: ValueOf<SettingsTable[Field]> }
 
 type AnySetting = Setting<unknown> | Family<unknown>
 
-/** Later sources take the place of earlier ones: call `fromFile`, `fromEnvironment` and `fromFlags` in this order. */
+interface Match {
+  readonly field: string
+  readonly setting: AnySetting
+  /** The part of the key after a family's prefix. */
+  readonly member: string
+}
+
+/** Keys whose values may be encrypted and are never shown, whether or not their setting is marked as secret. */
+const SECRET_KEY = /(?:pass|password|secret)$/
+const SHOWN_LENGTH_MAX = 200
+/** Looking for a similar key is slow, and a file with this many problems is not a configuration file. */
+const SUGGESTIONS_MAX = 20
+
+/** Later sources override earlier ones: call `fromFile`, `fromEnvironment` and `fromFlags` in this order. */
 export class SettingReader {
   readonly #settings: readonly (readonly [string, AnySetting])[]
+  readonly #byKey = new Map<string, readonly [string, AnySetting]>()
   readonly #values = new Map<string, unknown>()
-  /** With one of these a node does not start. */
-  readonly problems: string[] = []
-  /** Keys of RabbitMQ in the file that change nothing here. */
-  readonly keysWithoutEffect: string[] = []
-  /** What was passed over; the node starts all the same. */
-  readonly warnings: string[] = []
+  readonly #findings: Findings
+  readonly #decrypt: (value: string) => Result<string, string>
+  /** RabbitMQ's settings that Warren does not implement. */
+  readonly ignored: ConfigEntry[] = []
 
-  constructor(table: SettingsTable) {
+  constructor(table: SettingsTable, findings: Findings, decrypt: (value: string) => Result<string, string>) {
     this.#settings = Object.entries<AnySetting>(table)
+    this.#findings = findings
+    this.#decrypt = decrypt
+    for (const [field, setting] of this.#settings) {
+      for (const key of [setting.key, ...(setting.aliases ?? [])])
+        if (key !== undefined) this.#byKey.set(key, [field, setting])
+    }
   }
 
   fromFile(entries: readonly ConfigEntry[]): void {
-    for (const entry of entries) this.#fromEntry(`${entry.place}: `, entry)
+    // As in RabbitMQ, `listeners.tcp = none` closes the port wherever the line stands.
+    const closesPort = ({ key }: ConfigEntry): number => Number(key === 'listeners.tcp' || key === 'listeners.ssl')
+    for (const entry of entries.toSorted((one, other) => closesPort(one) - closesPort(other))) this.#fromEntry(entry)
   }
 
   fromEnvironment(environment: Readonly<Record<string, string | undefined>>): void {
     for (const [field, setting] of this.#settings) {
       if (setting.kind === 'family') continue
       const names = setting.environment?.filter((candidate) => (environment[candidate] ?? '') !== '') ?? []
-      const name = names.find((candidate) => !this.#isOfKubernetes(candidate, environment[candidate] ?? ''))
-      if (name !== undefined) this.#take(field, setting, `${name}=`, environment[name] ?? '')
+      const name = names.find((candidate) => !this.#isServiceLink(candidate, environment[candidate] ?? ''))
+      if (name !== undefined) this.#take({ field, setting, member: '' }, `${name}=`, environment[name] ?? '')
     }
-  }
-
-  /** Kubernetes gives every pod `<SERVICE>_PORT=tcp://<address>:<port>` for each service of its namespace: one called `warren-amqp` is enough. */
-  #isOfKubernetes(name: string, value: string): boolean {
-    if (!name.endsWith('_PORT') || !/^(?:tcp|udp|sctp):\/\//.test(value)) return false
-    this.warnings.push(
-      `${name}=${value} is an address that Kubernetes gives of a service, and was left alone; enableServiceLinks: false keeps such variables out of a pod`,
-    )
-    return true
   }
 
   /** `flags`: the value of each flag that was given, by field. */
@@ -54,7 +67,7 @@ export class SettingReader {
     for (const [field, setting] of this.#settings) {
       const value = flags.get(field)
       if (value === undefined || setting.kind === 'family') continue
-      this.#take(field, setting, `${flagName(setting)} `, value)
+      this.#take({ field, setting, member: '' }, `${setting.flag?.split(' ')[0]} `, value)
     }
   }
 
@@ -67,65 +80,90 @@ export class SettingReader {
     return values as SettingValues // Each field was parsed by its own setting's type, or has its default.
   }
 
-  #fromEntry(place: string, entry: ConfigEntry): void {
-    const found = this.#settings.find(([, setting]) => hasKey(setting, entry.key))
-    if (found === undefined) {
-      if (!isKnownKey(entry.key)) this.problems.push(`${place}${entry.key}: unknown key.${this.#guess(entry.key)}`)
-      else if (!isTaken(entry.key, entry.value)) this.keysWithoutEffect.push(entry.key)
-      return
-    }
-    const [field, setting] = found
-    if (setting.kind === 'family') this.#takeMember(field, setting, place, entry)
-    else this.#take(field, setting, `${place}${entry.key} = `, entry.value)
-  }
-
-  #take(field: string, setting: Setting<unknown>, place: string, value: string): void {
-    const parsed = setting.type.parse(value)
-    if (parsed.ok) {
-      this.#values.set(field, parsed.value)
-      return
-    }
-    const shown = setting.isSecret === true ? '<secret>' : JSON.stringify(value)
-    const unit = setting.unit === undefined || setting.type.right.includes(setting.unit) ? '' : ` (${setting.unit})`
-    this.problems.push(
-      `${place}${shown}: ${parsed.error}. Right: ${setting.type.right}${unit}; for example ${setting.type.example}`,
+  /** Kubernetes sets `<SERVICE>_PORT=tcp://<address>:<port>` in every pod, so a service named `warren-amqp` collides. */
+  #isServiceLink(name: string, value: string): boolean {
+    if (!name.endsWith('_PORT') || !/^(?:tcp|udp|sctp):\/\//.test(value)) return false
+    this.#findings.warnings.push(
+      `${name}=${value} is a Kubernetes service link and was ignored; set enableServiceLinks: false to remove it`,
     )
+    return true
   }
 
-  #takeMember(field: string, family: Family<unknown>, place: string, entry: ConfigEntry): void {
-    const member = entry.key.slice(family.key.length + 1).replaceAll('\\.', '.')
-    if (member === '') {
-      if (entry.value === 'none') this.#values.set(field, new Map())
-      else
-        this.problems.push(
-          `${place}${family.key} = ${JSON.stringify(entry.value)}: only none goes here. Right: ${family.key}.<${family.memberName}> = ${family.type.example}`,
-        )
+  #fromEntry(entry: ConfigEntry): void {
+    const { key, value, place, erlangName } = entry
+    const { problems } = this.#findings
+    const match = this.#match(key)
+    if (match === undefined) {
+      // Erlang applications have no schema, so RabbitMQ accepts any name there.
+      if (erlangName === undefined && !isKnownKey(key))
+        problems.push(`${place}: ${key}: unknown key.${this.#suggest(key)}`)
+      else if (!isTaken(key, value)) this.ignored.push(entry)
       return
     }
-    const parsed = family.type.parse(entry.value)
-    if (!parsed.ok) {
-      this.problems.push(
-        `${place}${entry.key} = ${JSON.stringify(entry.value)}: ${parsed.error}. Right: ${family.type.right}; for example ${family.type.example}`,
-      )
-      return
+    const { field, setting, member } = match
+    if (entry.isUntranslatable)
+      problems.push(`${place}: ${erlangName}: this form of the value is not supported. See ${key} in CONFIG.md`)
+    else if (setting.kind === 'single' || member !== '') this.#take(match, `${place}: ${key} = `, value, key)
+    else if (value === 'none') this.#values.set(field, new Map())
+    else if (setting.acceptsBareKey) this.#take(match, `${place}: ${key} = `, value, key)
+    else {
+      const form = `${key}.<${setting.memberName}> = ${setting.type.example}`
+      problems.push(`${place}: ${key} = ${shown(value)}: this key only accepts none. Expected ${form}`)
     }
-    const before = this.#values.get(field) as ReadonlyMap<string, unknown> | undefined // A family's value is a map.
-    this.#values.set(field, new Map([...(before ?? []), [member, parsed.value]]))
   }
 
-  #guess(key: string): string {
-    const own = this.#settings.flatMap(([, setting]) => (setting.key === undefined ? [] : [setting.key]))
-    const nearest = nearestKey(key, [...own, ...knownKeysLike(key)])
-    return `${nearest === undefined ? '' : ` Did you mean ${nearest}?`} All keys are in CONFIG.md.`
+  /** The setting with this key, or else the family with the longest matching prefix. */
+  #match(key: string): Match | undefined {
+    for (let end = key.length; end > 0; end = key.lastIndexOf('.', Math.min(end - 1, SHOWN_LENGTH_MAX))) {
+      const [field, setting] = this.#byKey.get(key.slice(0, end)) ?? []
+      if (field !== undefined && setting !== undefined && (end === key.length || setting.kind === 'family'))
+        return { field, setting, member: key.slice(end + 1).replaceAll('\\.', '.') }
+    }
+    return undefined
+  }
+
+  /** `label` starts a message about the value. `key` is absent for variables and flags. */
+  #take(match: Match, label: string, written: string, key = ''): void {
+    const { setting, member } = match
+    const { problems, warnings } = this.#findings
+    const isSecret = (setting.kind === 'single' && setting.isSecret === true) || SECRET_KEY.test(key)
+    const subject = label + (isSecret ? '<secret>' : shown(written))
+    const plain = isSecret ? this.#decrypt(written) : undefined
+    if (plain?.ok === false || written.includes('\uFFFD')) {
+      problems.push(`${subject}: ${plain?.ok === false ? plain.error : 'the value is not valid UTF-8'}`)
+      return
+    }
+    const text = plain?.value ?? written
+    const type = (setting.kind === 'family' ? setting.typeOf?.(member) : undefined) ?? setting.type
+    const parsed = type.parse(text)
+    const nearest = parsed.ok || !isKnownKey(key) ? undefined : type.nearest?.(text)
+    if (parsed.ok) this.#store(match, parsed.value)
+    else if (nearest !== undefined) {
+      this.#store(match, nearest)
+      warnings.push(`${subject}: ${parsed.error}; using ${nearest}`)
+    } else {
+      const unit =
+        setting.kind === 'family' || setting.unit === undefined || type.right.includes(setting.unit)
+          ? ''
+          : ` (${setting.unit})`
+      problems.push(`${subject}: ${parsed.error}. Expected ${type.right}${unit}, for example ${type.example}`)
+    }
+  }
+
+  #store({ field, setting, member }: Match, value: unknown): void {
+    const members = this.#values.get(field)
+    if (setting.kind === 'single') this.#values.set(field, value)
+    else if (members instanceof Map) members.set(member, value)
+    else this.#values.set(field, new Map([[member, value]]))
+  }
+
+  #suggest(key: string): string {
+    const isWorthIt = this.#findings.problems.length < SUGGESTIONS_MAX && key.length < SHOWN_LENGTH_MAX
+    const nearest = isWorthIt ? nearestKey(key, [...this.#byKey.keys(), ...knownKeysLike(key)]) : undefined
+    return `${nearest === undefined ? '' : ` Did you mean ${nearest}?`} CONFIG.md lists all keys.`
   }
 }
 
-function hasKey(setting: AnySetting, key: string): boolean {
-  if (setting.kind === 'family') return `${key}.`.startsWith(`${setting.key}.`)
-  return setting.key === key || setting.aliases?.includes(key) === true
-}
-
-/** `--amqp-port` of `--amqp-port <port>`. */
-export function flagName(setting: Setting<unknown>): string {
-  return setting.flag?.split(' ')[0] ?? ''
+function shown(value: string): string {
+  return JSON.stringify(value.length > SHOWN_LENGTH_MAX ? `${value.slice(0, SHOWN_LENGTH_MAX)}...` : value)
 }

@@ -1,57 +1,81 @@
-/** Kinds of values: how one is written, and what is wrong with one that is not. */
+/** The types of setting values: how each is parsed, and how it is described in messages and on the reference page. */
 import { fail, type NodeName, ok, parseNodeName, type Result } from '@warren/kernel'
 import { compilePattern } from '@warren/model'
 
 export interface SettingType<T> {
-  /** What a right value is: `a whole number from 1 to 65535`. */
+  /** Describes a valid value: `an integer from 1 to 65535`. */
   readonly right: string
   readonly example: string
-  /** Fails with what is wrong: `not a whole number`. */
+  /** Fails with the reason: `not an integer`. */
   parse(text: string): Result<T, string>
+  /**
+   * The closest supported value, for a value that `parse` refuses and RabbitMQ's schema accepts. For RabbitMQ's keys
+   * the node uses it and logs a warning, so that a file which starts RabbitMQ also starts Warren.
+   */
+  nearest?(text: string): T | undefined
 }
 
-const WHOLE_NUMBER = /^[-+]?\d{1,15}$/
-const DECIMAL = /^\d{1,9}(?:\.\d{1,9})?$/
+export const INTEGER = /^[-+]?\d+$/
+const DECIMAL = /^[-+]?\d+(?:\.\d+)?(?:[eE][-+]?\d+)?$/
 
-export function wholeNumber(min: number, max: number, example: number): SettingType<number> {
+interface NumberFormat {
+  readonly right: string
+  readonly example: string
+  /** The reason if `read` returns undefined. */
+  readonly malformed: string
+  read(text: string): number | undefined
+}
+
+/** A number from `min` to `max`. `unit` follows a bound in a message. */
+export function bounded(format: NumberFormat, min: number, max: number, unit = ''): SettingType<number> {
   return {
-    right: `a whole number from ${min} to ${max}`,
-    example: String(example),
-    parse: (text) => (WHOLE_NUMBER.test(text) ? within(Number(text), min, max, '') : fail('not a whole number')),
-  }
-}
-
-/** Fails when `value` is too small or too large. */
-export function within(value: number, min: number, max: number, unit: string): Result<number, string> {
-  if (value < min) return fail(`less than ${min}${unit}`)
-  return value > max ? fail(`more than ${max}${unit}`) : ok(value)
-}
-
-export function decimal(min: number, max: number, example: string): SettingType<number> {
-  return {
-    right: `a number from ${min} to ${max}`,
-    example,
+    right: format.right,
+    example: format.example,
     parse(text) {
-      if (!DECIMAL.test(text)) return fail('not a number')
-      const value = Number(text)
-      return value < min || value > max ? fail('out of range') : ok(value)
+      const value = format.read(text)
+      if (value === undefined) return fail(format.malformed)
+      if (value < min) return fail(`less than ${min}${unit}`)
+      return value > max ? fail(`more than ${max}${unit}`) : ok(value)
+    },
+    nearest(text) {
+      const value = format.read(text)
+      return value === undefined ? undefined : Math.min(max, Math.max(min, value))
     },
   }
 }
 
-/** `type`, and some words with a meaning of their own: RabbitMQ's `infinity`, or 0 where it stands for no limit. */
+export function wholeNumber(min: number, max: number, example: number): SettingType<number> {
+  const read = (text: string): number | undefined => (INTEGER.test(text) ? Number(text) : undefined)
+  return bounded(
+    { right: `an integer from ${min} to ${max}`, example: String(example), malformed: 'not an integer', read },
+    min,
+    max,
+  )
+}
+
+export function decimal(min: number, max: number, example: string): SettingType<number> {
+  const read = (text: string): number | undefined => (DECIMAL.test(text) ? Number(text) : undefined)
+  return bounded({ right: `a number from ${min} to ${max}`, example, malformed: 'not a number', read }, min, max)
+}
+
+/** `type`, but a value out of its range is always refused. */
+export function strict<T>({ right, example, parse }: SettingType<T>): SettingType<T> {
+  return { right, example, parse }
+}
+
+/** `type`, plus words that mean no limit, such as RabbitMQ's `infinity` or 0. */
 export function withWords<T>(type: SettingType<T>, words: Readonly<Record<string, T>>): SettingType<T> {
   return {
+    ...type,
     right: `${type.right}, or ${Object.keys(words).join(' or ')} for no limit`,
-    example: type.example,
     parse: (text) => (Object.hasOwn(words, text) ? ok(words[text] as T) : type.parse(text)), // Its own property.
   }
 }
 
-/** 0 asks the system for a free port. */
-export const PORT = wholeNumber(0, 65535, 5672)
+/** Port 0 asks the system for a free port. */
+export const PORT = strict(wholeNumber(0, 65535, 5672))
 
-/** One of some words, in any letter case; several words may mean the same. `meaning` has them in small letters. */
+/** One of the keys of `meaning`, in any letter case. The keys are in lower case, and several may mean the same. */
 export function oneOf<T extends string>(meaning: Readonly<Record<string, T>>, example: T): SettingType<T> {
   const words = Object.keys(meaning)
   return {
@@ -60,7 +84,7 @@ export function oneOf<T extends string>(meaning: Readonly<Record<string, T>>, ex
     parse(text) {
       const word = text.toLowerCase()
       const value = Object.hasOwn(meaning, word) ? meaning[word] : undefined
-      return value === undefined ? fail('not one of the words') : ok(value)
+      return value === undefined ? fail('unknown value') : ok(value)
     },
   }
 }
@@ -71,7 +95,7 @@ export const BOOLEAN: SettingType<boolean> = {
   parse(text) {
     const word = text.toLowerCase()
     if (word === 'true' || word === 'on') return ok(true)
-    return word === 'false' || word === 'off' ? ok(false) : fail('neither true nor false')
+    return word === 'false' || word === 'off' ? ok(false) : fail('not a boolean')
   },
 }
 
@@ -83,7 +107,7 @@ export function text(right: string, example: string): SettingType<string> {
   }
 }
 
-/** What `set_permissions` takes. */
+/** A pattern as in `set_permissions`. */
 export const PATTERN: SettingType<string> = {
   right: 'a regular expression',
   example: '.*',
@@ -93,14 +117,14 @@ export const PATTERN: SettingType<string> = {
   },
 }
 
-/** `rabbit@host`; a name without a host gets this machine's. */
+/** `rabbit@host`; a name without a host gets the name of this machine. */
 export function nodeName(ownHost: string): SettingType<NodeName> {
   return {
     right: 'name@host, with letters, digits, _ and - in the name',
     example: 'rabbit@localhost',
     parse(value) {
       const name = parseNodeName(value.includes('@') ? value : `${value}@${ownHost}`)
-      if (name.ok) return name.value.includes(':') ? fail('a port does not belong here') : ok(name.value)
+      if (name.ok) return name.value.includes(':') ? fail('a node name cannot contain a port') : ok(name.value)
       return fail(
         name.error.kind === 'invalidHead'
           ? 'node name head (the part before the @) is invalid. Only alphanumerics, _ and - characters are allowed'

@@ -1,7 +1,7 @@
-/** What a setting is: one value, or a family of keys that begin alike. */
+/** The description of a setting: a single value, or a family of keys with a common prefix. */
 import type { SettingType } from './setting-type.ts'
 
-/** A setting with one value. `undefined` as the default means that another setting decides; `defaultText` says how. */
+/** A default of `undefined` means that the setting is off or derived from others; `defaultText` says which. */
 export interface Setting<T> {
   readonly kind: 'single'
   readonly type: SettingType<T>
@@ -11,30 +11,36 @@ export interface Setting<T> {
   /** A sentence or two for the reference page. */
   readonly text: string
   readonly key?: string
-  /** Other names of the key, in other versions of RabbitMQ. */
+  /** The key's names in other versions of RabbitMQ. */
   readonly aliases?: readonly string[]
   readonly flag?: string
-  /** Variables that set it; the first that is set counts. */
+  /** Environment variables for the setting. The first one that is set wins. */
   readonly environment?: readonly string[]
+  /** The value may be encrypted, and is never shown in a message. */
   readonly isSecret?: true
-  /** The group of keys whose option of this name says the rest: the reference page has it once. */
+  /** The reference page omits this setting, because the option of the same name under this prefix describes it. */
   readonly sameAs?: string
 }
 
-/** Keys that begin alike and end in a name of the operator's choice: `listeners.tcp.default`, `loopback_users.guest`. */
+/** Keys that end in a name of the operator's choice: `listeners.tcp.default`, `loopback_users.guest`. */
 export interface Family<Member> {
   readonly kind: 'family'
-  /** Without the dot; `<key> = none` empties it. */
+  /** The prefix, without the dot. `<key> = none` empties the family. */
   readonly key: string
+  readonly aliases?: readonly string[]
   readonly memberName: string
   readonly type: SettingType<Member>
+  /** The type of one member, if the members differ. */
+  readonly typeOf?: (member: string) => SettingType<Member>
+  /** `<key> = value` is allowed too, and sets the member with the empty name. */
+  readonly acceptsBareKey?: true
   readonly defaultText: string
   readonly text: string
-  /** As for one value. */
+  /** See `Setting.sameAs`. */
   readonly sameAs?: string
 }
 
-/** The members as given, or undefined when the file has none. */
+/** The members in the order given, or undefined if none was given. */
 export type FamilyValue<Member> = ReadonlyMap<string, Member> | undefined
 
 export function optional<T>(

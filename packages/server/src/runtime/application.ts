@@ -39,6 +39,8 @@ import { type ResourceLimits, ResourceMonitor, type Stores } from './resource-mo
 import { makeDefinitionsAgain } from './reunion/lost-definitions.ts'
 import { PartitionAttendant } from './reunion/partition-attendant.ts'
 import { brokerConfig } from './settings/broker-settings.ts'
+import { declarationLimitsFilter } from './settings/declaration-limits.ts'
+import { vhostDefaultsFilter } from './settings/vhost-defaults.ts'
 import { otherNodes, Vitals } from './vitals.ts'
 
 /** A start waits for a majority of the disc nodes for as long as it takes; this is how often the log says what for. */
@@ -224,7 +226,13 @@ async function startSteps(
   undo.push({ name: 'partition attendant', run: async () => attendant.stop() })
   const salvager = await startSalvage(options, metadata.value, broker)
   undo.push({ name: 'salvage', run: () => salvager.stop() })
-  const shovels = startShovels({ metadata: metadata.value, broker, self: self.id, log })
+  const shovels = startShovels({
+    metadata: metadata.value,
+    broker,
+    self: self.id,
+    staticShovels: config.staticShovels,
+    log,
+  })
   undo.push({ name: 'shovels', run: async () => shovels.stop() })
   log.info('application started', { node: self.name, amqp: entrance.listeners.map((listener) => listener.port) })
   return ok({ metadata: metadata.value, broker, messageLog: opened.log, entrance, resources, salvager, shovels, spans })
@@ -238,7 +246,7 @@ async function openRaft({ config, self, contacts, disk }: ApplicationOptions, un
     ...{ timers: NODE_TIMERS, salt: randomInt(SALTS) },
     clusterName: config.clusterName ?? self.name,
     guestPasswordHash: hashPassword(config.defaultUser === 'guest' ? config.defaultPassword : 'guest'),
-    firstCommands: firstBootCommands(config, hashPassword),
+    firstCommands: () => firstBootCommands(config, hashPassword),
   })
   undo.push({ name: 'raft log', run: () => source.close() })
   return source
@@ -261,6 +269,10 @@ async function startMetadata(
     partitionHandling: config.partitionHandling,
     ...(lineage === undefined ? {} : { lineage }),
     ...(forced === undefined ? {} : { forced }),
+    proposalFilters: [
+      declarationLimitsFilter(config, NODE_TIMERS),
+      vhostDefaultsFilter(config.vhostDefaults, hashPassword),
+    ],
     vitals: () => vitals.now(),
   })
   undo.push({ name: 'metadata', run: () => new Promise<void>((resolve) => service.stop(resolve)) })

@@ -1,14 +1,9 @@
 import { type Command, Metadata } from '@warren/model'
 import { expect, test } from 'vitest'
+import { config } from '../../test-support/config-fixture.ts'
 import { type FirstBootDefaults, firstBootCommands } from './first-boot.ts'
 
-const DEFAULTS: FirstBootDefaults = {
-  defaultUser: 'guest',
-  defaultPassword: 'guest',
-  defaultVhost: '/',
-  defaultUserTags: ['administrator'],
-  defaultPermissions: { configure: '.*', write: '.*', read: '.*' },
-}
+const DEFAULTS: FirstBootDefaults = config('')
 
 /** What a new cluster has after its first boot. */
 function firstBoot(defaults: Partial<FirstBootDefaults>) {
@@ -49,5 +44,37 @@ test('guest may be kept in another vhost, with other tags', () => {
     vhosts: ['shop'],
     users: [{ name: 'guest', tags: [] }],
     permissions: [{ user: 'guest', vhost: 'shop' }],
+  })
+})
+
+test.each(['', 'default_pass = s3cret', 'default_user = app'])('with definitions and %j there is no user', (line) => {
+  expect(firstBoot(config(`load_definitions = /d.json\n${line}`))).toEqual({
+    vhosts: ['/'],
+    users: [],
+    permissions: [],
+  })
+})
+
+test('a default user with a name and a password of its own is created beside the definitions', () => {
+  const given = config('load_definitions = /d.json\ndefault_user = app\ndefault_pass = s3cret')
+  expect(firstBoot(given).users).toMatchObject([{ name: 'app' }])
+})
+
+test('the credential validator applies to the default password', () => {
+  const rule =
+    'credential_validator.validation_backend = rabbit_credential_validator_min_password_length\ncredential_validator.min_length = 6'
+  expect(() => firstBoot(config(rule))).toThrow('minimum required password length is 6')
+  expect(firstBoot(config(`${rule}\ndefault_pass = s3cret`)).users).toHaveLength(1)
+})
+
+test('the default virtual host gets the default users', () => {
+  expect(
+    firstBoot(config('default_users.monitor.password = x\ndefault_users.monitor.write = ^$')).permissions,
+  ).toContainEqual({
+    user: 'monitor',
+    vhost: '/',
+    configure: '.*',
+    write: '^$',
+    read: '.*',
   })
 })

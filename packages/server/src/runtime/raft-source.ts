@@ -31,8 +31,8 @@ export interface RaftSourceOptions {
   readonly salt: number
   readonly clusterName: string
   readonly guestPasswordHash: string
-  /** What a new cluster begins with: in its first log, so that a first boot which is cut short leaves nothing undone. */
-  readonly firstCommands: readonly Command[]
+  /** Called only for a new cluster. The commands are part of its first log, so an interrupted first start skips none. */
+  readonly firstCommands: () => readonly Command[]
 }
 
 export async function openRaftSource(options: RaftSourceOptions): Promise<RaftSource> {
@@ -55,14 +55,18 @@ export async function openRaftSource(options: RaftSourceOptions): Promise<RaftSo
     const decoded = snapshot === undefined ? {} : { metadata: await restoreInSteps(snapshot.state) }
     return { store, recovery: { hardState, entries, snapshot, ...decoded }, ...owned }
   }
-  const { clusterName, guestPasswordHash, firstCommands: commands } = options
+  const { clusterName, guestPasswordHash } = options
   const recovery = await new Promise<RaftRecovery>((resolve, reject) => {
+    const commands = options.firstCommands()
     const founded: { readonly recovery: RaftRecovery } = {
       recovery: foundCluster({ self, store: recovered.log, clusterName, guestPasswordHash, commands }, (error) => {
         if (error === undefined) setImmediate(() => resolve(founded.recovery))
         else reject(error)
       }),
     }
+  }).catch(async (error: unknown) => {
+    await owned.close()
+    throw error
   })
   return { store: recovered.log, recovery, ...owned }
 }

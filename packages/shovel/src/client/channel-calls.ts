@@ -1,6 +1,6 @@
 /** What shovels and federation links ask of a broker before they carry. Each rejects with what stands in the way. */
 import type { FieldTable } from '@warren/codec'
-import type { AckMode } from '../parameters/shovel-parameter.ts'
+import type { AckMode, Declaration } from '../parameters/shovel-parameter.ts'
 import type { ClientConnection } from './client-connection.ts'
 import { Refused } from './refused.ts'
 
@@ -64,6 +64,19 @@ export async function ensureQueue(connection: ClientConnection, queue: string, m
     await connection.ask({ ...QUEUE, queue, passive: false, durable: true, arguments: made }, 'queue.declare-ok')
     return 0
   }
+}
+
+/** Resolves to the name of the last queue declared, which an empty queue name stands for. */
+export async function declareAll(
+  connection: ClientConnection,
+  declarations: readonly Declaration[] = [],
+): Promise<string> {
+  let lastQueue = ''
+  for (const declaration of declarations) {
+    const answer = await connection.call(declaration, `${declaration.kind}-ok`)
+    if (answer.kind === 'queue.declare-ok') lastQueue = answer.queue
+  }
+  return lastQueue
 }
 
 export async function isExchange(connection: ClientConnection, exchange: string): Promise<boolean> {

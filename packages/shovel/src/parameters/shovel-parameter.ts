@@ -1,5 +1,5 @@
 /** The parameter that makes a shovel (RabbitMQ: Configuring Dynamic Shovels): checked with its texts, and read. */
-import type { BasicProperties } from '@warren/codec'
+import type { BasicProperties, FieldTable, Method } from '@warren/codec'
 import { erlangTermOfJson, type Json } from '@warren/model'
 import { isInnerAddress } from '../addresses/broker-address.ts'
 import {
@@ -38,7 +38,27 @@ export interface OnDemand {
   readonly needsConsumers: boolean
 }
 
+export type Declaration = Extract<
+  Method,
+  { kind: 'queue.declare' | 'queue.bind' | 'exchange.declare' | 'exchange.bind' }
+>
+
+/** A shovel from the configuration of a node. It runs on that node only and belongs to no virtual host. */
+export interface StaticShovel {
+  readonly name: string
+  readonly settings: ShovelSettings
+}
+
+/** The `vhost` of a static shovel, in its identity and status. */
+export const NO_VHOST = ''
+
 export interface ShovelSettings {
+  /** Only for a static shovel. The declarations run on every new connection. */
+  readonly static?: {
+    readonly sourceDeclarations: readonly Declaration[]
+    readonly destinationDeclarations: readonly Declaration[]
+    readonly consumerArguments: FieldTable
+  }
   readonly source: {
     readonly addresses: readonly string[]
     readonly origin: ShovelOrigin

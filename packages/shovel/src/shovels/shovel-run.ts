@@ -9,6 +9,7 @@ import {
   cancel,
   consume,
   countConsumers,
+  declareAll,
   ensureQueue,
   findQueue,
   isExchange,
@@ -102,7 +103,8 @@ export class ShovelRun {
       this.#end(undefined)
       return
     }
-    const consumer = { queue, ackMode, prefetch: from.prefetch, arguments: plainToTable(from.consumerArguments) }
+    const consumerArguments = this.#settings.static?.consumerArguments ?? plainToTable(from.consumerArguments)
+    const consumer = { queue, ackMode, prefetch: from.prefetch, arguments: consumerArguments }
     const { onDemand } = from
     const consumeAll = (): Promise<void> =>
       consume(source, { ...consumer, consumerTag: onDemand === undefined ? '' : DEMAND_TAG })
@@ -163,6 +165,7 @@ export class ShovelRun {
   /** C4: each attempt to publish to an exchange that is not there would give back all that is under way. */
   async #openTarget(destination: ClientConnection): Promise<void> {
     const { destination: to, reconnectMs, ackMode } = this.#settings
+    await declareAll(destination, this.#settings.static?.destinationDeclarations)
     await askForConfirms(destination, ackMode)
     if (to.queue !== undefined) await openQueue(destination, { ...to, queue: to.queue, arguments: to.queueArguments })
     if (!to.exchange || reconnectMs === 0) return
@@ -175,7 +178,11 @@ export class ShovelRun {
 
   async #openOrigin(source: ClientConnection): Promise<{ readonly queue: string; readonly ready: number }> {
     const { origin } = this.#settings.source
-    if (origin.kind === 'queue') return { queue: origin.queue, ready: await openQueue(source, origin) }
+    const lastDeclared = await declareAll(source, this.#settings.static?.sourceDeclarations)
+    if (origin.kind === 'queue') {
+      const queue = origin.queue || lastDeclared
+      return { queue, ready: await openQueue(source, { ...origin, queue }) }
+    }
     const flags = { passive: false, durable: false, exclusive: true, autoDelete: false, noWait: false }
     const declare = { kind: 'queue.declare', queue: '', ...flags, arguments: [] } as const
     const declared = await source.call(declare, 'queue.declare-ok')

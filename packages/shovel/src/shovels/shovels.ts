@@ -4,8 +4,9 @@
  */
 import type { NodeId } from '@warren/kernel'
 import type { Json, Metadata, ParameterRecord } from '@warren/model'
+import { Tally } from '../carrying/tally.ts'
 import { isObject } from '../parameters/field-rules.ts'
-import { readShovel, SHOVEL } from '../parameters/shovel-parameter.ts'
+import { NO_VHOST, readShovel, SHOVEL, type StaticShovel } from '../parameters/shovel-parameter.ts'
 import type { LinkParts } from './link-parts.ts'
 import { ownerOf } from './owner-of.ts'
 import { Shovel } from './shovel.ts'
@@ -14,6 +15,7 @@ import { type CarriedReport, Tallies } from './tallies.ts'
 
 export interface ShovelsOptions extends LinkParts {
   readonly self: NodeId
+  readonly staticShovels?: readonly StaticShovel[]
   metadata(): Metadata
   /** False while clients are turned away: another node may run what was this one's. */
   mayRun(): boolean
@@ -24,11 +26,15 @@ export interface ShovelsOptions extends LinkParts {
 export class Shovels {
   readonly #options: ShovelsOptions
   readonly #running = new Map<string, { readonly value: string; readonly shovel: Shovel }>()
+  /** By name. A static shovel that has reached its `delete_after` is in neither of these. */
+  readonly #staticWanted: Map<string, StaticShovel>
+  readonly #staticRunning = new Map<string, Shovel>()
   readonly #tallies: Tallies
   #isOver = false
 
   constructor(options: ShovelsOptions) {
     this.#options = options
+    this.#staticWanted = new Map(options.staticShovels?.map((shovel) => [shovel.name, shovel]))
     this.#tallies = new Tallies(options.clock.wallMs())
     this.follow()
   }
@@ -40,6 +46,7 @@ export class Shovels {
     const defined = new Set<string>()
     const members = [...metadata().members()]
     const isOff = this.#isOver || !mayRun()
+    this.#followStatic(isOff)
     for (const parameter of metadata().parameters()) {
       if (parameter.component !== SHOVEL) continue
       const key = keyOf(parameter.vhost, parameter.name)
@@ -56,7 +63,8 @@ export class Shovels {
   }
 
   list(): readonly ShovelStatus[] {
-    return Array.from(this.#running.values(), ({ shovel }) => shovel.status)
+    const dynamic = Array.from(this.#running.values(), ({ shovel }) => shovel)
+    return [...this.#staticRunning.values(), ...dynamic].map(({ status }) => status)
   }
 
   /** What those have carried that are defined, and run here or did. */
@@ -74,6 +82,25 @@ export class Shovels {
   stop(): void {
     this.#isOver = true
     this.follow()
+  }
+
+  #followStatic(isOff: boolean): void {
+    for (const [name, shovel] of this.#staticRunning) {
+      if (!isOff && this.#staticWanted.has(name)) continue
+      shovel.stop()
+      this.#staticRunning.delete(name)
+    }
+    for (const { name, settings } of this.#staticWanted.values()) {
+      if (isOff || this.#staticRunning.has(name)) continue
+      const done = (): void => {
+        this.#staticWanted.delete(name)
+        this.follow()
+      }
+      this.#staticRunning.set(
+        name,
+        new Shovel({ vhost: NO_VHOST, name }, settings, this.#options, { tally: new Tally(), done }),
+      )
+    }
   }
 
   #start(key: string, parameter: ParameterRecord): void {

@@ -15,7 +15,7 @@ export interface WayStation {
 
 /** Undefined when the properties stay as they are. */
 export function propertiesRewriter(
-  { source, destination }: ShovelSettings,
+  { source, destination, static: staticOptions }: ShovelSettings,
   station: WayStation,
   wallMs: () => number,
 ): ((properties: BasicProperties) => BasicProperties) | undefined {
@@ -24,9 +24,9 @@ export function propertiesRewriter(
   const { origin } = source
   const entry = textTable({
     'shovelled-by': station.clusterName,
-    'shovel-type': 'dynamic',
+    'shovel-type': staticOptions === undefined ? 'dynamic' : 'static',
     'shovel-name': station.name,
-    'shovel-vhost': station.vhost,
+    'shovel-vhost': staticOptions === undefined ? station.vhost : undefined,
     'src-uri': station.sourceAddress,
     'dest-uri': station.destinationAddress,
     ...(origin.kind === 'queue'
@@ -37,7 +37,7 @@ export function propertiesRewriter(
       : { 'dest-queue': destination.queue }),
   })
   return (properties) => {
-    let headers = properties.headers ?? []
+    let headers = fixed.headers ?? properties.headers ?? []
     if (tellsWay) headers = withFirst(headers, WAY, entry)
     if (tellsTime) headers = withField(headers, TIME, { type: 'long', value: Math.floor(wallMs() / 1000) })
     return { ...properties, ...fixed, ...(tellsWay || tellsTime ? { headers } : {}) }

@@ -21,7 +21,10 @@ export const SHOVEL_ROUTES: Resources = {
 
 async function shown(call: Call): Promise<JsonObject[]> {
   const vhosts = new Set<string>(vhostsOf(call))
-  return (await listShovels(call)).filter(({ vhost }) => vhosts.has(vhost)).map(shovelJson)
+  // As in RabbitMQ, static shovels belong to no virtual host and only administrators see them.
+  const showsStatic = call.vhost === '' && call.visitor.user.tags.includes('administrator')
+  const shovels = await listShovels(call)
+  return shovels.filter(({ type, vhost }) => (type === 'static' ? showsStatic : vhosts.has(vhost))).map(shovelJson)
 }
 
 async function showShovel(call: Call): Promise<Answer> {
@@ -44,8 +47,15 @@ async function restart(call: Call): Promise<Answer> {
 
 /** What does not apply is left out, as in RabbitMQ. */
 function shovelJson(shovel: ListedShovel): JsonObject {
-  const { node, vhost, name, state } = shovel
-  const facts = { node, timestamp: linkTime(shovel.sinceMs), name, vhost, type: 'dynamic', state }
+  const { node, vhost, name, type, state } = shovel
+  const facts = {
+    node,
+    timestamp: linkTime(shovel.sinceMs),
+    name,
+    ...(type === 'static' ? {} : { vhost }),
+    type,
+    state,
+  }
   if (state === 'starting') return facts
   if (state === 'terminated') return { ...facts, reason: shovel.reason }
   const ends = {

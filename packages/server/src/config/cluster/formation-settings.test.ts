@@ -58,12 +58,12 @@ test('what is wrong is told', () => {
     'cluster_formation.peer_discovery_backend = dns',
     'cluster_formation.node_type = tape',
     'cluster_formation.classic_config.nodes.1 = a b',
-    'cluster_formation.discovery_retry_limit = 0',
+    'cluster_formation.discovery_retry_limit = often',
   )
   expect(refused.ok ? [] : refused.error.problems).toEqual([
-    expect.stringContaining('line 2: cluster_formation.node_type = "tape": not one of the words'),
-    expect.stringContaining('line 3: cluster_formation.classic_config.nodes.1 = "a b": no node name before the @'),
-    expect.stringContaining('line 4: cluster_formation.discovery_retry_limit = "0": less than 1'),
+    expect.stringContaining('line 2: cluster_formation.node_type = "tape": unknown value'),
+    expect.stringContaining('line 3: cluster_formation.classic_config.nodes.1 = "a b": invalid name before the @'),
+    expect.stringContaining('line 4: cluster_formation.discovery_retry_limit = "often": not an integer'),
     'cluster_formation.peer_discovery_backend = dns needs cluster_formation.dns.hostname',
   ])
 })
@@ -85,7 +85,7 @@ test('outside of a StatefulSet a node is told that it is alone, and other discov
   const loaded = load('cluster_formation.peer_discovery_backend = k8s')
   if (!loaded.ok || loaded.value.kind !== 'config') throw new Error(JSON.stringify(loaded))
   expect(loaded.value.config.formation).toBeUndefined()
-  expect(loaded.value.config.warnings[0]).toContain('rabbit@hare has no number')
+  expect(loaded.value.config.warnings[0]).toContain('rabbit@hare has no StatefulSet ordinal')
   expect(load('cluster_formation.peer_discovery_backend = rabbit_peer_discovery_consul')).toMatchObject({
     error: { problems: [expect.stringContaining('a cluster of its own')] },
   })

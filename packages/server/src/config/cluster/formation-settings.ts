@@ -1,4 +1,4 @@
-/** How a blank node finds the cluster that it belongs to: keys and meaning of RabbitMQ's cluster formation. */
+/** Peer discovery: how a new node finds its cluster. The keys are those of RabbitMQ's cluster formation. */
 import { fail, type NodeName, ok, parseNodeName } from '@warren/kernel'
 import type { Findings } from '../config.ts'
 import { family, optional, single } from '../setting.ts'
@@ -18,7 +18,7 @@ const BACKENDS = {
   kubernetes: 'k8s',
   rabbit_peer_discovery_k8s: 'k8s',
 } as const
-/** Nodes that look in vain for each other would each found a cluster of its own. */
+/** Refused rather than ignored: nodes that cannot discover each other would each form a separate cluster. */
 const OTHER_BACKENDS = /^(?:rabbit_peer_discovery_)?(?:aws|consul|etcd)$/
 const NODE_TYPES = { disc: 'disc', disk: 'disc', ram: 'ram' } as const
 
@@ -27,7 +27,8 @@ const PEER: SettingType<NodeName> = {
   example: 'rabbit@node-1',
   parse(text) {
     const name = parseNodeName(text)
-    if (!name.ok) return fail(name.error.kind === 'invalidHead' ? 'no node name before the @' : 'no host after the @')
+    if (!name.ok)
+      return fail(name.error.kind === 'invalidHead' ? 'invalid name before the @' : 'invalid host after the @')
     return ok(name.value)
   },
 }
@@ -36,15 +37,15 @@ const BACKEND: SettingType<'classic_config' | 'dns' | 'k8s'> = {
   ...oneOf(BACKENDS, 'classic_config'),
   parse(text) {
     return OTHER_BACKENDS.test(text)
-      ? fail('not there, and without it each node would found a cluster of its own')
+      ? fail('this backend is not supported, and without it each node would form a cluster of its own')
       : oneOf(BACKENDS, 'classic_config').parse(text)
   },
 }
 
 const NUMBER = wholeNumber(1, 1_000_000, 10)
 const LIMIT: SettingType<number> = {
+  ...NUMBER,
   right: `${NUMBER.right}, or unlimited`,
-  example: NUMBER.example,
   parse: (text) => (text === 'unlimited' ? ok(Number.POSITIVE_INFINITY) : NUMBER.parse(text)),
 }
 
@@ -54,55 +55,61 @@ export function formationSettings() {
       key: 'cluster_formation.peer_discovery_backend',
       type: BACKEND,
       default: 'classic_config' as const,
-      text: 'Where a blank node learns which nodes belong to its cluster: from the list in the file, from DNS, or from the number in its own name, as pods of a Kubernetes StatefulSet have one. The first name of the sorted list founds the cluster, the others wait for it and join; where a cluster exists already, every blank node joins that.',
+      text: 'How a new node discovers its peers: from the list in this file, from DNS, or from the ordinal in its own name in a Kubernetes StatefulSet. The node whose name sorts first forms the cluster, and the others wait for it and join. If the cluster already exists, every new node joins it.',
     }),
     formationNodes: family({
       key: 'cluster_formation.classic_config.nodes',
       memberName: 'number',
       type: PEER,
-      defaultText: 'none: a blank node is a cluster of its own',
-      text: 'The nodes of the cluster, this one too, the same list on every node: `cluster_formation.classic_config.nodes.1 = rabbit@node-1`. A node of the same machine and user is found by its name; of another machine port 25672 is assumed unless the name ends in `:port`.',
+      defaultText: 'none; a new node forms a cluster of its own',
+      text: 'The nodes of the cluster, including this one, with the same list on every node: `cluster_formation.classic_config.nodes.1 = rabbit@node-1`. A node on the same machine and with the same user is found by name. For any other node, the port is 25672 unless the name ends in `:port`.',
     }),
     formationHostname: optional({
       key: 'cluster_formation.dns.hostname',
       type: { ...HOST, example: 'warren.example.com' },
       defaultText: 'none',
-      text: "The host name whose A and AAAA records are the cluster's nodes; the reverse look-up of each address gives the host part of the node name, the part before the @ is this node's own.",
+      text: "Host name whose A and AAAA records list the nodes. A reverse lookup of each address gives the host part of a node name; the part before the @ is the same as in this node's name.",
     }),
     formationFirstPod: single({
       key: 'cluster_formation.k8s.ordinal_start',
       type: wholeNumber(0, 1_000_000, 0),
       default: 0,
-      text: 'Number of the first pod of the StatefulSet, which founds the cluster.',
+      text: "Ordinal of the StatefulSet's first pod, which forms the cluster.",
     }),
     formationNodeType: single({
       key: 'cluster_formation.node_type',
       type: oneOf(NODE_TYPES, 'disc'),
       default: 'disc' as const,
-      text: 'As what a blank node joins. The node that founds the cluster is a disc node in any case.',
+      text: 'The type with which a new node joins. The node that forms the cluster is always a disc node.',
+    }),
+    targetClusterSize: single({
+      key: 'cluster_formation.target_cluster_size_hint',
+      type: wholeNumber(1, 1_000_000, 3),
+      default: 1,
+      text: 'The number of nodes that the cluster is expected to have, for the health check `reached-target-cluster-size`.',
     }),
     discoveryRetryLimit: single({
       key: 'cluster_formation.discovery_retry_limit',
       type: LIMIT,
       default: 10,
-      text: 'How often the first node of the list asks the others before it founds the cluster without those that do not answer. With `unlimited` it waits for all: a first node that has lost its disk then never founds a second cluster while the first one cannot be reached.',
+      text: 'Number of times the first node tries to reach its peers before it forms the cluster without those that do not respond. With `unlimited` it waits for all of them, so a first node that lost its disk never forms a second cluster.',
     }),
     discoveryRetryIntervalMs: single({
       key: 'cluster_formation.discovery_retry_interval',
       type: wholeNumber(1, 3_600_000, 500),
       default: 500,
       unit: 'milliseconds',
-      text: 'Time between two such attempts, and between attempts to join.',
+      text: 'Time between attempts to discover peers or to join.',
     }),
   }
 }
 
-/** What to look for at a blank start. Undefined: nothing, the node founds a cluster of its own. */
+/** The peer discovery of a new node. Without one, the node forms a cluster of its own. */
 export interface FormationConfig {
   readonly backend: 'classic_config' | 'dns'
-  /** As written, perhaps with a port. */
+  /** As written, possibly with a port. */
   readonly nodes: readonly NodeName[]
-  /** Of the backend `dns`. */
+  /** For the `dns` backend. */
   readonly hostname: string
   readonly nodeType: 'disc' | 'ram'
   readonly retryLimit: number
@@ -122,7 +129,9 @@ export function formationOf(
   }
   const pods = formationBackend === 'k8s' ? statefulSetPeers(self, values.formationFirstPod) : undefined
   if (formationBackend === 'k8s' && pods === undefined) {
-    warnings.push(`${self} has no number as pods of a StatefulSet have (rabbit@mq-0): it is a cluster of its own`)
+    warnings.push(
+      `${self} has no StatefulSet ordinal in its name (as in rabbit@mq-0), so it forms a cluster of its own`,
+    )
   }
   const backend = formationBackend === 'dns' ? 'dns' : 'classic_config'
   const nodes = pods ?? (formationBackend === 'k8s' ? [] : [...new Set(formationNodes?.values() ?? [])])

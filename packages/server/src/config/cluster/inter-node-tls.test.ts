@@ -53,12 +53,12 @@ test('some of the files, and verify_none, are refused with what would be right',
   expect(load('cluster.ssl_options.certfile = a.pem')).toEqual({
     exitCode: 78,
     problems: [
-      'TLS between nodes: cluster.ssl_options.cacertfile and cluster.ssl_options.keyfile missing. Right: cacertfile, certfile and keyfile, or none of cluster.ssl_options',
+      'TLS between nodes: cluster.ssl_options.cacertfile and cluster.ssl_options.keyfile missing. Set cacertfile, certfile and keyfile, or none of cluster.ssl_options',
     ],
   })
   expect(load('cluster.ssl_options.password = hush').problems?.[0]).toContain('cacertfile and ')
   expect(load(`${FILES}cluster.ssl_options.verify = verify_none`).problems).toEqual([
-    'warren.conf line 4: cluster.ssl_options.verify = "verify_none": between nodes both sides always verify each other. Right: verify_peer; for example verify_peer',
+    'warren.conf line 4: cluster.ssl_options.verify = "verify_none": nodes always verify each other. Expected verify_peer, for example verify_peer',
   ])
   expect(load(`${FILES}cluster.ssl_options.verify = verify_peer`).config?.interNodeTls).toBeDefined()
 })

@@ -1,4 +1,4 @@
-/** TLS between nodes: on as soon as its files are named. RabbitMQ's names of options, for what it keeps in a file of Erlang terms. */
+/** Inter-node TLS, which is on once its files are configured. The options are named like those of RabbitMQ's `ssl_dist_optfile`. */
 import { fail, ok } from '@warren/kernel'
 import type { TlsFiles } from '@warren/rpc'
 import { optional, single } from '../setting.ts'
@@ -10,7 +10,7 @@ const VERIFY: SettingType<'verify_peer'> = {
   example: 'verify_peer',
   parse(value) {
     if (value === 'verify_peer') return ok(value)
-    return fail(value === 'verify_none' ? 'between nodes both sides always verify each other' : 'not one of the words')
+    return fail(value === 'verify_none' ? 'nodes always verify each other' : 'unknown value')
   },
 }
 
@@ -19,32 +19,32 @@ export function interNodeTlsSettings() {
     tlsCaCertFile: optional({
       key: 'cluster.ssl_options.cacertfile',
       type: text('a file name', '/etc/warren/ca.pem'),
-      defaultText: 'no TLS between nodes',
-      text: 'Certificates (PEM) of the authorities that the nodes trust, and only those. With `cacertfile`, `certfile` and `keyfile` nodes and ctl speak TLS with this node and nothing else; all three or none.',
+      defaultText: 'no inter-node TLS',
+      text: 'The only CA certificates (PEM) that the nodes trust. Setting `cacertfile`, `certfile` and `keyfile` makes TLS mandatory for other nodes and ctl; set all three or none.',
       flag: '--cluster-tls-cacertfile <file>',
       environment: ['WARREN_CLUSTER_TLS_CACERTFILE'],
     }),
     tlsCertFile: optional({
       key: 'cluster.ssl_options.certfile',
       type: text('a file name', '/etc/warren/node.pem'),
-      defaultText: 'no TLS between nodes',
-      text: "This node's certificate (PEM), and those between it and the authority. Its subjectAltName has the host in the node's name; an extendedKeyUsage has both serverAuth and clientAuth.",
+      defaultText: 'no inter-node TLS',
+      text: "This node's certificate (PEM), followed by any intermediate certificates. Its subjectAltName must contain the host of the node name. An extendedKeyUsage must have both serverAuth and clientAuth.",
       flag: '--cluster-tls-certfile <file>',
       environment: ['WARREN_CLUSTER_TLS_CERTFILE'],
     }),
     tlsKeyFile: optional({
       key: 'cluster.ssl_options.keyfile',
       type: text('a file name', '/etc/warren/node-key.pem'),
-      defaultText: 'no TLS between nodes',
-      text: 'Private key (PEM) of that certificate.',
+      defaultText: 'no inter-node TLS',
+      text: "Private key (PEM) of this node's certificate.",
       flag: '--cluster-tls-keyfile <file>',
       environment: ['WARREN_CLUSTER_TLS_KEYFILE'],
     }),
     tlsPassword: optional({
       key: 'cluster.ssl_options.password',
       type: text('a password', 'secret'),
-      defaultText: 'none, the key is not encrypted',
-      text: 'Password of the private key. Environment: `WARREN_CLUSTER_TLS_PASSWORD`.',
+      defaultText: 'none',
+      text: 'Password of the private key.',
       environment: ['WARREN_CLUSTER_TLS_PASSWORD'],
       isSecret: true,
     }),
@@ -52,20 +52,20 @@ export function interNodeTlsSettings() {
       key: 'cluster.ssl_options.verify',
       type: VERIFY,
       default: 'verify_peer' as const,
-      text: 'Both sides of a connection show a certificate and verify the other one. There is no verify_none.',
+      text: "Both ends of an inter-node connection present a certificate and verify the peer's. verify_none is not supported.",
     }),
     tlsVerifyHostname: single({
       key: 'cluster.ssl_options.verify_hostname',
       type: BOOLEAN,
       default: true,
-      text: 'Whether the certificate of a node has to be for the host in its name. With `false` any certificate of the authority will do: for certificates that all nodes share.',
+      text: "Whether a node's certificate must match the host in its name. With `false`, any certificate from a trusted CA is accepted, so all nodes can share one.",
     }),
   }
 }
 
 type TlsValues = Pick<SettingValues, keyof ReturnType<typeof interNodeTlsSettings>>
 
-/** Undefined: plain connections. `absolute` completes a file name. */
+/** Returns undefined if TLS is off. `absolute` resolves a relative path. */
 export function interNodeTlsOf(
   values: TlsValues,
   absolute: (file: string) => string,
@@ -81,7 +81,7 @@ export function interNodeTlsOf(
   if (missing.length === 3 && password === undefined) return undefined
   const names = missing.map((key) => `cluster.ssl_options.${key}`).join(' and ')
   problems.push(
-    `TLS between nodes: ${names} missing. Right: cacertfile, certfile and keyfile, or none of cluster.ssl_options`,
+    `TLS between nodes: ${names} missing. Set cacertfile, certfile and keyfile, or none of cluster.ssl_options`,
   )
   return undefined
 }

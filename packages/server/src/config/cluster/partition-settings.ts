@@ -1,4 +1,4 @@
-/** What a node does when it cannot reach a majority of the disc nodes: keys and names of RabbitMQ, and `auto`. */
+/** Partition handling: RabbitMQ's keys and strategies, plus `auto`. */
 import type { PartitionHandling } from '@warren/cluster'
 import { fail, type NodeName, ok, parseNodeName } from '@warren/kernel'
 import type { Json } from '@warren/rpc'
@@ -22,7 +22,8 @@ const NODE: SettingType<NodeName> = {
   example: 'rabbit@node-1',
   parse(text) {
     const name = parseNodeName(text)
-    if (!name.ok) return fail(name.error.kind === 'invalidHead' ? 'no node name before the @' : 'no host after the @')
+    if (!name.ok)
+      return fail(name.error.kind === 'invalidHead' ? 'invalid name before the @' : 'invalid host after the @')
     return ok(name.value)
   },
 }
@@ -33,26 +34,26 @@ export function partitionSettings() {
       key: 'cluster_partition_handling',
       type: oneOf(HANDLING, 'auto'),
       default: 'auto' as const,
-      text: 'What a node does that cannot reach a majority of the disc nodes. `pause_minority` turns clients away until it can; `autoheal` goes on with the nodes it reaches, and the sides are reunited when they meet; `ignore` serves the queues of this node and changes no metadata; `pause_if_all_down` pauses when none of the listed nodes is reached. `auto` is pause_minority with three or more disc nodes, autoheal with fewer.',
+      text: "What a node does when it cannot reach a majority of the disc nodes. `pause_minority` refuses clients until it can. `autoheal` continues with the reachable nodes, and merges the sides when the partition ends. `ignore` serves the node's own queues and refuses metadata changes. `pause_if_all_down` pauses when none of the listed nodes is reachable. `auto` is pause_minority with three or more disc nodes, and autoheal with fewer.",
     }),
     salvage: single({
       key: 'cluster_partition_handling.autoheal.salvage',
       type: oneOf(SALVAGE, 'republish'),
       default: 'republish' as const,
-      text: 'What becomes of messages that only the losing side of a partition, or a history that was given up by a forced start, held. `republish` publishes them again into the queues of the same names; `keep` leaves them in `kept-aside/` of the data directory.',
+      text: 'What happens to messages that only the losing side of a partition held, or that a forced start discarded. `republish` publishes them again to the queues with the same names. `keep` leaves them in `kept-aside/` in the data directory.',
     }),
     pauseIfAllDownNodes: family({
       key: 'cluster_partition_handling.pause_if_all_down.nodes',
       memberName: 'number',
       type: NODE,
       defaultText: 'none',
-      text: 'For pause_if_all_down: `cluster_partition_handling.pause_if_all_down.nodes.1 = rabbit@node-1`. One that is no member (any more) does not count.',
+      text: 'The listed nodes for pause_if_all_down: `cluster_partition_handling.pause_if_all_down.nodes.1 = rabbit@node-1`. Nodes that are not cluster members are ignored.',
     }),
     pauseIfAllDownRecover: optional({
       key: 'cluster_partition_handling.pause_if_all_down.recover',
       type: oneOf(RECOVER, 'autoheal'),
-      defaultText: 'none; pause_if_all_down needs it',
-      text: 'For pause_if_all_down: what nodes do that reach a listed one, but no majority.',
+      defaultText: 'none; required for pause_if_all_down',
+      text: 'For pause_if_all_down: the strategy of a node that reaches a listed node but no majority.',
     }),
   }
 }

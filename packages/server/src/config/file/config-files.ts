@@ -1,110 +1,145 @@
-/** Reads configuration files with what they include, and completes their values: `$(<file)`, `$(key)`, `$(VARIABLE)`. */
+/** Reads configuration files and their includes, and expands `$(<file)`, `$(key)` and `$(VARIABLE)` in their values. */
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
 import { fail, ok, type Result } from '@warren/kernel'
 import { isErlangTerms } from '../rabbitmq/erlang-terms.ts'
-import { oldFormatProblems } from '../rabbitmq/old-format.ts'
-import { type FileEntry, parseConfigText } from './config-text.ts'
+import { parseConfigText } from './config-text.ts'
+import { type FileSystem, isAbsent } from './file-system.ts'
 
-export interface FileSystem {
-  /** Fails with the system's reason. */
-  readonly readFile: (file: string) => Result<string, string>
-  /** Names of the files in a directory; none where there is no such directory. */
-  readonly listDirectory?: (directory: string) => readonly string[]
+export interface FileSources extends FileSystem {
+  readonly workingDirectory: string
+  readonly environment: Readonly<Record<string, string | undefined>>
 }
 
-export interface ConfigEntry extends Pick<FileEntry, 'key' | 'value'> {
-  /** For the operator: `rabbitmq.conf line 3`. */
+export interface ConfigEntry {
+  readonly key: string
+  readonly value: string
+  /** Where the entry was written, for messages: `rabbitmq.conf line 3`. */
   readonly place: string
+  /** The original name of an entry that was translated from Erlang terms: `rabbit.tcp_listeners`. */
+  readonly erlangName?: string
+  /** The Erlang value has a shape that no key of `rabbitmq.conf` can express. */
+  readonly isUntranslatable?: true
+}
+
+export interface ConfigFile {
+  readonly file: string
+  readonly text: string
 }
 
 export interface ConfigFilesContent {
-  /** By key: one given twice counts as given last. */
+  /** One entry per key: the last one given. */
   readonly entries: readonly ConfigEntry[]
-  readonly problems: readonly string[]
+  /** Files in the classic format (`rabbitmq.config`), which are read like `advanced.config`. */
+  readonly erlangFiles: readonly ConfigFile[]
 }
 
 interface LocatedEntry extends ConfigEntry {
   readonly file: string
 }
 
-interface Surroundings extends FileSystem {
-  readonly workingDirectory: string
-  readonly environment: Readonly<Record<string, string | undefined>>
+/** Bounds the work for files that include each other, or include one file many times. */
+const INCLUDE_DEPTH_MAX = 10
+const FILES_MAX = 1000
+const REFERENCE = /\$\(([^()<][^()]*)\)/
+const CONTENT_OF = /^\$\(<(.+)\)$/
+/** Bound the work for values that refer to each other. */
+const REFERENCES_MAX = 100
+const EXPANDED_LENGTH_MAX = 65_536
+
+/** Later files override earlier ones. */
+export function readConfigFiles(
+  files: readonly string[],
+  sources: FileSources,
+  problems: string[],
+): ConfigFilesContent {
+  const entries = new Map<string, LocatedEntry>()
+  const erlangFiles: ConfigFile[] = []
+  let filesRead = 0
+  /** Returns false when a limit ends the reading. */
+  const read = (file: string, depth: number): boolean => {
+    filesRead += 1
+    if (depth > INCLUDE_DEPTH_MAX || filesRead > FILES_MAX) {
+      problems.push(`${file}: too many includes (the limits are ${INCLUDE_DEPTH_MAX} levels and ${FILES_MAX} files)`)
+      return false
+    }
+    const content = sources.readFile(resolve(sources.workingDirectory, file))
+    if (!content.ok) problems.push(`${file}: cannot be read: ${content.error}`)
+    else if (isErlangTerms(content.value)) erlangFiles.push({ file, text: content.value })
+    else {
+      const text = parseConfigText(content.value)
+      for (const problem of text.problems) problems.push(`${file} line ${problem.line}: ${problem.text}`)
+      for (const statement of text.statements) {
+        const place = `${file} line ${statement.line}`
+        if ('key' in statement) entries.set(statement.key, { key: statement.key, value: statement.value, file, place })
+        else if (
+          !matchingFiles(beside(file, statement.include), sources, problems).every((one) => read(one, depth + 1))
+        )
+          return false
+      }
+    }
+    return true
+  }
+  files.every((file) => read(file, 0))
+  const expandedEntries = [...entries.values()].flatMap((entry) => {
+    const value = expandedValue(entry, entries, sources)
+    if (!value.ok) problems.push(`${entry.place}: ${entry.key}: ${value.error}`)
+    return value.ok ? [{ key: entry.key, value: value.value, place: entry.place }] : []
+  })
+  return { entries: expandedEntries, erlangFiles }
 }
 
-/** Files that include each other end here. */
-const INCLUDE_DEPTH_MAX = 10
-const REFERENCE = /\$\(\s*([^()<][^()]*)\)/
-const CONTENT_OF = /^\$\(<\s*(.+?)\s*\)$/
-/** Values that lead to each other end here. */
-const REFERENCES_MAX = 100
+/** Reads a file that need not exist. A file that exists and cannot be read is a problem. */
+export function readOptionalFile(
+  file: string | undefined,
+  { readFile, workingDirectory }: FileSources,
+  problems: string[],
+): ConfigFile | undefined {
+  if (file === undefined) return undefined
+  const content = readFile(resolve(workingDirectory, file))
+  if (content.ok) return { file, text: content.value }
+  if (!isAbsent(content.error)) problems.push(`${file}: cannot be read: ${content.error}`)
+  return undefined
+}
 
-/** Later files take the place of earlier ones. */
-export function readConfigFiles(files: readonly string[], surroundings: Surroundings): ConfigFilesContent {
-  const problems: string[] = []
-  const entries = new Map<string, LocatedEntry>()
-  const read = (file: string, depth: number): void => {
-    const content = surroundings.readFile(resolve(surroundings.workingDirectory, file))
-    if (!content.ok) {
-      problems.push(`${file}: cannot be read: ${content.error}`)
-      return
-    }
-    if (isErlangTerms(content.value)) {
-      problems.push(...oldFormatProblems(file, content.value))
-      return
-    }
-    const text = parseConfigText(content.value)
-    for (const problem of text.problems) problems.push(`${file} line ${problem.line}: ${problem.text}`)
-    for (const statement of text.statements) {
-      if ('key' in statement)
-        entries.set(statement.key, { ...statement, file, place: `${file} line ${statement.line}` })
-      else if (depth === INCLUDE_DEPTH_MAX)
-        problems.push(`${file} line ${statement.line}: too many includes in each other`)
-      else for (const other of matchingFiles(beside(file, statement.include), surroundings)) read(other, depth + 1)
-    }
+/** Expands `*` in the last part of a path, or a directory, to file names in order. Any other path stands for itself. */
+export function matchingFiles(pattern: string, sources: FileSources, problems: string[]): readonly string[] {
+  const parts = basename(pattern).split('*')
+  const isPattern = parts.length > 1
+  const directory = isPattern ? dirname(pattern) : pattern
+  const names = sources.listDirectory?.(resolve(sources.workingDirectory, directory))
+  if (names?.ok !== true) {
+    if (isPattern && names !== undefined && !isAbsent(names.error))
+      problems.push(`${directory}: cannot be read: ${names.error}`)
+    return isPattern ? [] : [pattern]
   }
-  for (const file of files) read(file, 0)
-  return { entries: [...entries.values()].map((entry) => completed(entry, entries, surroundings, problems)), problems }
+  return names.value
+    .filter((name) => !name.startsWith('.') && (!isPattern || matchesGlob(name, parts)))
+    .sort()
+    .map((name) => join(directory, name))
+}
+
+/** `parts`: the texts between the asterisks. Takes linear time, unlike a regular expression with several `.*`. */
+function matchesGlob(name: string, [first = '', ...parts]: readonly string[]): boolean {
+  const last = parts.pop() ?? ''
+  let at = first.length
+  for (const part of parts) {
+    const found = name.indexOf(part, at)
+    if (found < 0) return false
+    at = found + part.length
+  }
+  return name.startsWith(first) && name.slice(at).endsWith(last)
 }
 
 function beside(file: string, other: string): string {
   return isAbsolute(other) ? other : join(dirname(file), other)
 }
 
-/** Those that a pattern with `*` in its last part stands for, by name; a plain name stands for itself, a directory for all in it. */
-export function matchingFiles(pattern: string, { workingDirectory, listDirectory }: Surroundings): readonly string[] {
-  const names = (directory: string) =>
-    [...(listDirectory?.(resolve(workingDirectory, directory)) ?? [])].filter((name) => !name.startsWith('.')).sort()
-  const last = basename(pattern)
-  if (!last.includes('*')) {
-    const inside = names(pattern)
-    return inside.length === 0 ? [pattern] : inside.map((name) => join(pattern, name))
-  }
-  const parts = last.split('*').map((part) => part.replace(/[\\^$.+?()[\]{}|]/g, '\\$&'))
-  const expression = new RegExp(`^${parts.join('.*')}$`)
-  return names(dirname(pattern))
-    .filter((name) => expression.test(name))
-    .map((name) => join(dirname(pattern), name))
-}
-
-function completed(
-  entry: LocatedEntry,
-  entries: ReadonlyMap<string, ConfigEntry>,
-  surroundings: Surroundings,
-  problems: string[],
-): ConfigEntry {
-  const value = completedValue(entry, entries, surroundings)
-  if (value.ok) return { ...entry, value: value.value }
-  problems.push(`${entry.place}: ${entry.key}: ${value.error}`)
-  return entry
-}
-
-function completedValue(
+function expandedValue(
   { value: written, file }: LocatedEntry,
   entries: ReadonlyMap<string, ConfigEntry>,
-  { workingDirectory, environment, readFile }: Surroundings,
+  { workingDirectory, environment, readFile }: FileSources,
 ): Result<string, string> {
-  const source = CONTENT_OF.exec(written)?.[1]
+  const source = CONTENT_OF.exec(written)?.[1]?.trim()
   if (source !== undefined) {
     const content = readFile(resolve(workingDirectory, dirname(file), source))
     return content.ok ? ok(content.value.replace(/\r?\n$/, '')) : fail(`${source} cannot be read: ${content.error}`)
@@ -115,8 +150,10 @@ function completedValue(
     if (reference === null) return ok(value)
     const name = (reference[1] ?? '').trim()
     const found = entries.get(name)?.value ?? environment[name]
-    if (found === undefined) return fail(`$(${name}) is neither a key in the file nor a variable of the environment`)
+    if (typeof found !== 'string') return fail(`$(${name}) is neither a configuration key nor an environment variable`)
     value = value.slice(0, reference.index) + found + value.slice(reference.index + reference[0].length)
+    if (value.length > EXPANDED_LENGTH_MAX)
+      return fail(`the value expands to more than ${EXPANDED_LENGTH_MAX} characters`)
   }
-  return fail('its references lead to each other')
+  return fail(`the value has circular references, or more than ${REFERENCES_MAX}`)
 }

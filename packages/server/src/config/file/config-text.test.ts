@@ -36,12 +36,6 @@ test('values that RabbitMQ has in quotes, over lines, and behind tabs', () => {
   ])
 })
 
-test('what is not in UTF-8 is told, but for comments', () => {
-  const { statements, problems } = parseConfigText('heartbeat = 5 # f\uFFFDnf\ncluster_name = K\uFFFDln')
-  expect(statements).toHaveLength(1)
-  expect(problems).toEqual([{ line: 2, text: 'not in UTF-8; save the file in that encoding' }])
-})
-
 test('other files are included', () => {
   expect(parseConfigText('include conf.d/*.conf # all\ninclude = 1').statements).toEqual([
     { include: 'conf.d/*.conf', line: 1 },

@@ -1,6 +1,7 @@
 /**
- * RabbitMQ's configuration file format: `key = value`, one a line; `#` begins a comment; a value in single or double quotes keeps spaces
- * and `#`, one in three single quotes line breaks too; `include other.conf` stands for the lines of other files.
+ * Parses RabbitMQ's `rabbitmq.conf` format: one `key = value` per line. `#` starts a comment. Single or double quotes
+ * keep spaces and `#` in a value, and three single quotes keep line breaks too. `include other.conf` names other files.
+ * An error never quotes a value, which may be a password.
  */
 export interface FileEntry {
   readonly key: string
@@ -9,7 +10,7 @@ export interface FileEntry {
   readonly line: number
 }
 
-/** Names a file, or several by `*` in the last part of its path. */
+/** Names a file, or several with `*` in the last part of the path. */
 export interface Include {
   readonly include: string
   readonly line: number
@@ -21,38 +22,36 @@ export interface FileProblem {
 }
 
 export interface ConfigText {
-  /** In order. A key given twice is here twice, and counts as it is given last. */
+  /** In the order of the file. A repeated key appears each time. */
   readonly statements: readonly (FileEntry | Include)[]
   readonly problems: readonly FileProblem[]
 }
 
-/** A dot that belongs to a name has a backslash: `loopback_users.my\.user`. */
-const KEY = /^(?:[A-Za-z0-9_.$-]|\\\.)+$/
+/** A dot inside a name is escaped: `loopback_users.my\.user`. */
+const KEY = /^(?:[A-Za-z0-9_.$-]|\\\.){1,1000}/
 const INCLUDE = /^include\s+([^=\s#]+)\s*(?:#.*)?$/
-const RIGHT = 'right is a line such as heartbeat = 60'
-/** What a decoder has for bytes that are no character of its encoding. */
-const UNREADABLE = '\uFFFD'
+const COMMENT = /^\s*(?:#.*)?$/s
+const EXPECTED = 'Expected key = value, for example heartbeat = 60'
 const THREE_QUOTES = "'''"
 
 type Statement = { readonly key: string; readonly value: string } | { readonly include: string }
 
-/** A line that cannot be read ends with this. */
 class LineError extends Error {}
 
 export function parseConfigText(content: string): ConfigText {
   const statements: (FileEntry | Include)[] = []
   const problems: FileProblem[] = []
-  const lines = content.replace(/^\uFEFF/, '').split(/\r\n|\n|\r/)
+  const lines = content.split(/\r\n|\n|\r/)
   for (let at = 0; at < lines.length; at += 1) {
     const line = at + 1
-    const further = (): string | undefined => {
+    const nextLine = (): string | undefined => {
       at += 1
       return lines[at]
     }
-    const trimmed = (lines[at] ?? '').trim()
-    if (trimmed === '' || trimmed.startsWith('#')) continue
+    const trimmed = (lines[at] ?? '').trim() // Also removes a byte order mark.
+    if (COMMENT.test(trimmed)) continue
     try {
-      statements.push({ ...parseStatement(trimmed, further), line })
+      statements.push({ ...parseStatement(trimmed, nextLine), line })
     } catch (error) {
       if (!(error instanceof LineError)) throw error
       problems.push({ line, text: error.message })
@@ -61,60 +60,53 @@ export function parseConfigText(content: string): ConfigText {
   return { statements, problems }
 }
 
-/** `further` takes the next line. */
-function parseStatement(line: string, further: () => string | undefined): Statement {
-  if (line.replace(/#.*$/, '').includes(UNREADABLE)) throw new LineError('not in UTF-8; save the file in that encoding')
+function parseStatement(line: string, nextLine: () => string | undefined): Statement {
   const included = INCLUDE.exec(line)?.[1]
   if (included !== undefined) return { include: included }
-  const equals = line.indexOf('=')
-  if (equals < 0) throw new LineError(`no "=" in ${JSON.stringify(line)}; ${RIGHT}`)
-  const key = line.slice(0, equals).trim()
-  if (!KEY.test(key)) throw new LineError(`${JSON.stringify(key)} is no key; ${RIGHT}`)
-  return { key, value: parseValue(key, line.slice(equals + 1).trim(), further) }
+  const key = KEY.exec(line)?.[0]
+  if (key === undefined) throw new LineError(`a key cannot start with ${describe(line)}. ${EXPECTED}`)
+  const rest = line.slice(key.length).trimStart()
+  if (!rest.startsWith('=')) throw new LineError(`no "=" after ${key}. ${EXPECTED}`)
+  return { key, value: parseValue(key, rest.slice(1).trimStart(), nextLine) }
 }
 
-function parseValue(key: string, rest: string, further: () => string | undefined): string {
-  if (rest.startsWith(THREE_QUOTES)) return parseLines(key, rest.slice(THREE_QUOTES.length), further)
+/** The first character, by its code point if it may be invisible. */
+function describe(text: string): string {
+  const code = text.codePointAt(0) ?? 0
+  return code > 32 && code < 127 ? JSON.stringify(text[0]) : `U+${code.toString(16).toUpperCase().padStart(4, '0')}`
+}
+
+function parseValue(key: string, rest: string, nextLine: () => string | undefined): string {
+  if (rest.startsWith(THREE_QUOTES)) return parseLines(key, rest.slice(THREE_QUOTES.length), nextLine)
   const quote = rest[0]
-  if (quote !== "'" && quote !== '"') return rest.replace(/#.*$/, '').trim()
+  if (quote !== "'" && quote !== '"') return (rest.split('#', 1)[0] ?? '').trim()
   const quoted = parseQuoted(rest, quote)
-  // RabbitMQ knows no escapes: `'C:\'` ends in a backslash.
-  const value = quoted?.after === '' ? quoted.value : (/^'([^']*)'\s*(?:#.*)?$/.exec(rest)?.[1] ?? undefined)
-  if (value !== undefined) return value
+  if (quoted !== undefined && COMMENT.test(quoted.after)) return quoted.value
+  // RabbitMQ has no escapes, so `'C:\'` ends in a backslash.
+  const literal = /^'([^']*)'\s*(?:#.*)?$/.exec(rest)?.[1]
+  if (literal !== undefined) return literal
   if (quoted === undefined) throw new LineError(`${key}: the quote ${quote} is not closed on this line`)
-  throw new LineError(`${key}: text after the closing quote: ${JSON.stringify(quoted.after)}; ${RIGHT}`)
+  throw new LineError(`${key}: unexpected text after the closing quote`)
 }
 
-/** Undefined when the quote is not closed. `after`: what follows, but for a comment. */
+/** Returns undefined if the quote is not closed. */
 function parseQuoted(rest: string, quote: string): { readonly value: string; readonly after: string } | undefined {
   let value = ''
   for (let at = 1; at < rest.length; at += 1) {
-    const character = rest[at]
-    if (character === '\\' && (rest[at + 1] === quote || rest[at + 1] === '\\')) {
-      at += 1
-      value += rest[at]
-      continue
-    }
-    if (character === quote)
-      return {
-        value,
-        after: rest
-          .slice(at + 1)
-          .replace(/^\s*(?:#.*)?$/, '')
-          .trim(),
-      }
-    value += character
+    if (rest[at] === quote) return { value, after: rest.slice(at + 1) }
+    if (rest[at] === '\\' && (rest[at + 1] === quote || rest[at + 1] === '\\')) at += 1
+    value += rest[at]
   }
   return undefined
 }
 
-/** Up to the next three quotes, without line breaks at either end. */
-function parseLines(key: string, first: string, further: () => string | undefined): string {
+/** The text up to the next three quotes, without empty lines at either end. */
+function parseLines(key: string, first: string, nextLine: () => string | undefined): string {
   const lines: string[] = []
-  for (let line: string | undefined = first; line !== undefined; line = further()) {
+  for (let line: string | undefined = first; line !== undefined; line = nextLine()) {
     const end = line.indexOf(THREE_QUOTES)
-    if (end >= 0) return [...lines, line.slice(0, end)].join('\n').replace(/^\n+|\n+$/g, '')
-    lines.push(line)
+    lines.push(end < 0 ? line : line.slice(0, end))
+    if (end >= 0) return lines.slice(lines.findIndex(Boolean), lines.findLastIndex(Boolean) + 1).join('\n')
   }
   throw new LineError(`${key}: the quotes ${THREE_QUOTES} are not closed`)
 }

@@ -50,6 +50,7 @@ export function backendSettings() {
     cachedBackend: family({
       key: 'auth_cache.cached_backend',
       memberName: 'authn or authz',
+      acceptsBareKey: true,
       type: oneOf(KINDS, 'http'),
       defaultText: 'none; the `cache` backend needs one',
       text: 'The backend whose results the `cache` backend stores: `auth_cache.cached_backend = http`.',

@@ -1,53 +1,52 @@
-/** Which configuration files there are, as RabbitMQ finds them. */
+/** Finds the configuration files in the way RabbitMQ does. */
 import { basename, dirname, join, resolve } from 'node:path'
-import { type FileSystem, matchingFiles } from '../file/config-files.ts'
+import type { FileSources } from '../file/config-files.ts'
+import { isAbsent } from '../file/file-system.ts'
 
-interface Surroundings extends FileSystem {
-  readonly environment: Readonly<Record<string, string | undefined>>
-  readonly workingDirectory: string
-}
-
+/** Paths as the operator wrote them. Only `main` has to exist. */
 export interface ConfigLocations {
-  /** In the order in which they count, as the operator names them. */
-  readonly files: readonly string[]
-  /** Where settings in Erlang terms may be. */
+  readonly main: string | undefined
+  /** A directory or a pattern for files that override the main file. */
+  readonly additional: string | undefined
   readonly advanced: string | undefined
-  /** Where variables may be. */
+  /** `rabbitmq-env.conf`. */
   readonly variables: string | undefined
-  /** A file that RabbitMQ's variable names and that is not there: RabbitMQ starts without it. */
-  readonly missing: string | undefined
+  readonly plugins: string | undefined
+  /** Files that RabbitMQ's variables name and that do not exist. RabbitMQ starts without them. */
+  readonly warnings: readonly string[]
 }
 
-/** Beside a file of this name RabbitMQ has others. */
-const MAIN_FILE = 'rabbitmq.conf'
+/** RabbitMQ's other files are looked for only beside a main file with one of these names. */
+const MAIN_FILES = ['rabbitmq.conf', 'rabbitmq.config']
 
-/** `given`: by a flag. */
-export function findConfigFiles(given: string | undefined, surroundings: Surroundings): ConfigLocations {
-  const variable = (name: string): string | undefined => surroundings.environment[name] || undefined
-  const ofRabbitmq = variable('RABBITMQ_CONFIG_FILE')
-  const own = given ?? variable('WARREN_CONFIG')
-  const main = own ?? (ofRabbitmq && withExtension(ofRabbitmq, surroundings))
-  const missing = own === undefined && main !== undefined && !isThere(main, surroundings) ? main : undefined
-  const beside = main !== undefined && basename(main) === MAIN_FILE ? dirname(main) : undefined
-  const further = variable('RABBITMQ_CONFIG_FILES') ?? (beside && join(beside, 'conf.d', '*.conf'))
-  return {
-    files: [
-      ...(main === undefined || main === missing ? [] : [main]),
-      ...(further === undefined ? [] : matchingFiles(further, surroundings)),
-    ],
-    advanced: variable('RABBITMQ_ADVANCED_CONFIG_FILE') ?? (beside && join(beside, 'advanced.config')),
-    variables: variable('RABBITMQ_CONF_ENV_FILE') ?? (beside && join(beside, 'rabbitmq-env.conf')),
-    missing,
+/** `given`: the value of `--config`. */
+export function findConfigFiles(given: string | undefined, sources: FileSources): ConfigLocations {
+  const warnings: string[] = []
+  const variable = (name: string): string | undefined => sources.environment[name] || undefined
+  const exists = (file: string): boolean => {
+    const content = sources.readFile(resolve(sources.workingDirectory, file))
+    return content.ok || !(isAbsent(content.error) || content.error.startsWith('EISDIR'))
   }
-}
-
-function isThere(file: string, { workingDirectory, listDirectory }: Surroundings): boolean {
-  const path = resolve(workingDirectory, file)
-  return listDirectory?.(dirname(path)).includes(basename(path)) ?? false
-}
-
-/** RabbitMQ's variable may leave the extension out; the old format comes first. */
-function withExtension(file: string, { workingDirectory, readFile }: Surroundings): string {
-  const candidates = [file, `${file}.config`, `${file}.conf`]
-  return candidates.find((candidate) => readFile(resolve(workingDirectory, candidate)).ok) ?? file
+  /** The variable may leave out the extension. */
+  const named = (name: string, extensions: readonly string[]): string | undefined => {
+    const file = variable(name)
+    if (file === undefined) return undefined
+    const found = ['', ...extensions].map((extension) => file + extension).find(exists)
+    if (found === undefined) warnings.push(`${name}: ${file} does not exist`)
+    return found
+  }
+  const main = given ?? variable('WARREN_CONFIG') ?? named('RABBITMQ_CONFIG_FILE', ['.config', '.conf'])
+  const wanted = main ?? variable('RABBITMQ_CONFIG_FILE')?.replace(/\/rabbitmq$/, '$&.conf')
+  const beside = (name: string): string | undefined =>
+    wanted !== undefined && MAIN_FILES.includes(basename(wanted)) ? join(dirname(wanted), name) : undefined
+  const namedOrBeside = (name: string, file: string, extensions: readonly string[] = []): string | undefined =>
+    variable(name) === undefined ? beside(file) : (named(name, extensions) ?? variable(name))
+  return {
+    main,
+    additional: variable('RABBITMQ_CONFIG_FILES') ?? beside('conf.d/*.conf'),
+    advanced: namedOrBeside('RABBITMQ_ADVANCED_CONFIG_FILE', 'advanced.config', ['.config']),
+    variables: variable('RABBITMQ_CONF_ENV_FILE') ?? beside('rabbitmq-env.conf'),
+    plugins: variable('RABBITMQ_ENABLED_PLUGINS_FILE') ?? beside('enabled_plugins'),
+    warnings,
+  }
 }

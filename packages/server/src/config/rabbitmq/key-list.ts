@@ -92,6 +92,7 @@ cluster_formation: registration.enabled target_cluster_size_hint
 cluster_partition_handling: pause_if_all_down.nodes.$ pause_if_all_down.recover
 cluster_tags: $
 credential_validator: min_length regexp validation_backend
+credentials_obfuscation: cipher enabled hash iterations
 default_limits: vhosts.$.max_connections vhosts.$.max_queues vhosts.$.pattern
 default_permissions: configure read write
 default_policies: operator.$.apply_to operator.$.classic_queues.ha_mode operator.$.classic_queues.ha_params

@@ -1,7 +1,7 @@
-/** Which keys RabbitMQ knows. */
+/** Recognises the keys of `rabbitmq.conf`, whether or not Warren implements them. */
 import { GROUPED_KEYS, PLAIN_KEYS, TCP_GROUPS, TCP_OPTIONS, TLS_GROUPS, TLS_OPTIONS } from './key-list.ts'
 
-/** Segments, `$` for any name. */
+/** The segments of each key. `$` matches any name. */
 const KNOWN: readonly (readonly string[])[] = [
   ...words(PLAIN_KEYS),
   ...inGroups(TLS_GROUPS, TLS_OPTIONS),
@@ -18,7 +18,7 @@ export function isKnownKey(key: string): boolean {
   )
 }
 
-/** What `key` could have been meant to be: every known key, with its names of the operator's choice. */
+/** Candidates for a mistyped key: every known key of the same length, with `$` filled in from `key`. */
 export function knownKeysLike(key: string): readonly string[] {
   const segments = segmentsOf(key)
   return KNOWN.filter((known) => known.length === segments.length).map((known) =>
@@ -30,7 +30,7 @@ function isSame(known: string, given: string | undefined): boolean {
   return known === '$' || known === given
 }
 
-/** A dot with a backslash belongs to a name. */
+/** An escaped dot is part of a name. */
 function segmentsOf(key: string): readonly string[] {
   return key.split(/(?<!\\)\./)
 }

@@ -1,41 +1,5 @@
-import { basename, dirname } from 'node:path'
-import { fail, ok } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import { loadConfig } from '../load-config.ts'
-
-interface Given {
-  /** By path. */
-  readonly files?: Readonly<Record<string, string>>
-  readonly environment?: Readonly<Record<string, string>>
-  readonly argv?: readonly string[]
-}
-
-const MAIN = '/etc/rabbitmq/rabbitmq.conf'
-
-function load({ files = {}, environment = {}, argv }: Given) {
-  return loadConfig({
-    argv: argv ?? (files[MAIN] === undefined ? [] : ['--config', MAIN]),
-    environment,
-    hostName: 'hare.example.org',
-    homeDirectory: '/home/op',
-    workingDirectory: '/srv',
-    memoryBytes: 8e9,
-    readFile: (path) => (files[path] === undefined ? fail('ENOENT: no such file') : ok(files[path])),
-    listDirectory: (directory) =>
-      Object.keys(files).flatMap((path) => (dirname(path) === directory ? [basename(path)] : [])),
-  })
-}
-function config(given: Given | string) {
-  const loaded = load(typeof given === 'string' ? { files: { [MAIN]: given } } : given)
-  if (!loaded.ok) throw new Error(loaded.error.problems.join('\n'))
-  if (loaded.value.kind !== 'config') throw new Error(loaded.value.kind)
-  return loaded.value.config
-}
-function problems(given: Given | string): readonly string[] {
-  const loaded = load(typeof given === 'string' ? { files: { [MAIN]: given } } : given)
-  return loaded.ok ? [] : loaded.error.problems
-}
-const warnings = (given: Given | string) => config(given).warnings
+import { config, MAIN, problems, warnings } from '../../../test-support/config-fixture.ts'
 
 describe('keys of rabbitmq.conf', () => {
   test('what a node has is obeyed, what it does anyway is taken, the rest is named in one warning', () => {
@@ -73,7 +37,7 @@ describe('keys of rabbitmq.conf', () => {
   test('a known key with a value that asks for something else is named', () => {
     expect(
       warnings('log.file = /var/log/rabbit.log\nsocket_writer.gc_threshold = 1\nreverse_dns_lookups = False'),
-    ).toEqual(['settings of RabbitMQ without effect on Warren: log.file, socket_writer.gc_threshold'])
+    ).toEqual(['RabbitMQ settings without effect on Warren: log.file, socket_writer.gc_threshold'])
   })
 
   test('a word that RabbitMQ does not know either refuses the start, with the nearest of all keys', () => {
@@ -83,7 +47,7 @@ describe('keys of rabbitmq.conf', () => {
     expect(text).toContain('Did you mean management.tcp.port?')
     expect(text).toContain('Did you mean heartbeat?')
     expect(text).toContain('Did you mean listeners.tcp.main?')
-    expect(text).toContain('my_own: unknown key. All keys')
+    expect(text).toContain('my_own: unknown key. CONFIG.md lists all keys')
   })
 
   test('values have all of the forms that RabbitMQ takes', () => {
@@ -112,9 +76,44 @@ describe('keys of rabbitmq.conf', () => {
     })
     expect(written).toMatchObject({ memoryAbsolute: 2 ** 31, consumerTimeoutMs: undefined })
     expect(problems('listeners.tcp.1 = ::1\nlisteners.tcp.2 = local:/run/r.sock:0').join()).toMatch(
-      /no address.*socket/,
+      /invalid address.*socket/,
     )
     expect(problems('default_permissions.write = (')[0]).toContain('missing closing )')
+  })
+
+  test.each([
+    ['net_ticktime = 600', { netTicktimeSeconds: 120 }, 'more than 120; using 120'],
+    ['frame_max = 12', { frameMax: 4096 }, 'less than 4096 bytes; using 4096'],
+    ['channel_max = 100000', { channelMax: 65_535 }, 'using 65535'],
+    ['handshake_timeout = 99999999999999999999', { handshakeTimeoutMs: 600_000 }, 'using 600000'],
+    ['vm_memory_high_watermark.relative = 1.5', { memoryRelative: 1 }, 'using 1'],
+    ['queue_leader_locator = least-leaders', { queueMasterLocator: 'client-local' }, 'using client-local'],
+  ])('%s is outside the supported range, and gives the nearest value with a warning', (line, expected, warning) => {
+    expect(config(line)).toMatchObject({ ...expected, warnings: [expect.stringContaining(warning)] })
+  })
+
+  test.each([
+    ['vhost_max = 0', { vhostsMax: 0 }],
+    ['vm_memory_high_watermark.relative = 0.0', { memoryRelative: 0 }],
+    ['vm_memory_high_watermark.absolute = 1MB', { memoryAbsolute: 1e6 }],
+    ['disk_free_limit.relative = 1.0e-1', { diskFreeBytesMin: 8e8 }],
+    ['frame_max = 0.5MB', { frameMax: 524_288 }],
+    ['management.path_prefix = /mq/', { httpAnswers: { pathPrefix: '/mq' } }],
+    ['management.path_prefix = a/b', { httpAnswers: { pathPrefix: '/a/b' } }],
+    ['management.path_prefix = /', { httpAnswers: { pathPrefix: '' } }],
+    ['listeners.tcp = none\nlisteners.tcp.default = 5672', { amqpListeners: [] }],
+    ['prometheus.tcp.listener = none\nprometheus.tcp.port = 15692', { metricsPort: 'none' }],
+    ['prometheus.tcp.listener = 127.0.0.1:9419', { metricsHost: '127.0.0.1', metricsPort: 9419 }],
+    [
+      'auth_backends.1 = cache\nauth_cache.cached_backend = http',
+      { backends: [{ authn: { kind: 'http', isCached: true } }] },
+    ],
+  ])('%s is read as RabbitMQ reads it', (lines, expected) => {
+    expect(config(lines)).toMatchObject({ ...expected, warnings: [] })
+  })
+
+  test("ports and Warren's own keys are never adjusted", () => {
+    expect(problems('management.tcp.port = 70000\nconnections_without_login_max = 1')).toHaveLength(2)
   })
 
   test('definitions are found beside the working directory, under each name that their key has had', () => {
@@ -232,9 +231,7 @@ describe('files', () => {
     expect(all).toMatchObject({ heartbeatSeconds: 3, channelMax: 2, frameMax: 4096, consumerTimeoutMs: undefined })
     expect(all.amqpListeners).toEqual([{ host: '127.0.0.1', port: 5673 }])
     expect(all.configFiles).toEqual([MAIN, '/etc/rabbitmq/conf.d/10-a.conf', '/etc/rabbitmq/conf.d/20-b.conf'])
-    expect(warnings({ files })).toEqual([
-      '/etc/rabbitmq/advanced.config has settings of RabbitMQ without effect on Warren: rabbit.queue_index_max, rabbitmq_shovel.shovels',
-    ])
+    expect(warnings({ files })).toEqual(['RabbitMQ settings without effect on Warren: rabbit.queue_index_max'])
   })
 
   test('the queries of the plugin for LDAP are taken from advanced.config', () => {
@@ -270,33 +267,19 @@ describe('files', () => {
       defaultUser: 'web-shop',
     })
     expect(problems({ files })).toEqual([
-      `${MAIN} line 3: default_user: $(APP) is neither a key in the file nor a variable of the environment`,
+      `${MAIN} line 3: default_user: $(APP) is neither a configuration key nor an environment variable`,
     ])
     expect(problems('default_user = $(default_vhost)\ndefault_vhost = $(default_user)')[0]).toContain(
-      'lead to each other',
+      'circular references',
     )
     expect(problems(`include ${MAIN}`)[0]).toContain('too many includes')
   })
 
-  test('the old format is refused with the lines that say the same', () => {
-    const old = `%% -*- mode: erlang -*-
-      [{rabbit, [{tcp_listeners, [5672]}, {loopback_users, []}, {default_user, <<"app">>}, {default_pass, <<"hush">>},
-        {vm_memory_high_watermark, 0.6}, {ssl_options, [{certfile, "/a"}, {versions, ['tlsv1.2']}, {sni_fun, x}]}, {queue_index_max, 1}]}].`
-    const lines = problems({ files: { '/etc/r.config': old }, environment: { RABBITMQ_CONFIG_FILE: '/etc/r' } })
-    expect(lines[0]).toMatch(
-      /^\/etc\/r\.config: RabbitMQ's old format, Erlang terms.*\.conf\. Without a counterpart: rabbit\.queue_index_max:$/,
-    )
-    expect(lines.slice(1)).toEqual([
-      '  listeners.tcp.1 = 5672',
-      '  loopback_users = none',
-      '  default_user = app',
-      '  default_pass = <as it is there>',
-      '  vm_memory_high_watermark.relative = 0.6',
-      '  ssl_options.versions.1 = tlsv1.2',
-      '  ssl_options.certfile = /a',
+  test('a file in Erlang terms is told from one with sections', () => {
+    expect(problems('[{rabbit, [')[0]).toContain('line 1, column 12: expected a value, but the text ends')
+    expect(problems('[rabbit]\nheartbeat = 60')).toEqual([
+      expect.stringContaining('line 1: a key cannot start with "["'),
     ])
-    expect(problems('[{rabbit, [')[0]).toContain('old format')
-    expect(problems('[rabbit]\nheartbeat = 60')).toEqual([expect.stringContaining('line 1: no "="')])
   })
 })
 
@@ -324,7 +307,7 @@ describe('variables', () => {
     const environment = { RABBITMQ_CONFIG_FILE: MAIN }
     const files = { '/etc/rabbitmq/conf.d/10-a.conf': 'cluster_name = c' }
     expect(config({ environment, files }).clusterName).toBe('c')
-    expect(warnings({ environment, files })).toEqual([`RABBITMQ_CONFIG_FILE: there is no ${MAIN}`])
+    expect(warnings({ environment, files })).toEqual([`RABBITMQ_CONFIG_FILE: ${MAIN} does not exist`])
     expect(problems({ argv: ['--config', MAIN] })[0]).toContain('cannot be read')
   })
 
@@ -342,6 +325,19 @@ describe('variables', () => {
     expect(problems({ files: shell })).toEqual([expect.stringContaining('NODENAME needs a shell')])
   })
 
+  test.each([
+    ['0.5', { memoryRelative: 0.5 }],
+    ['56%', { memoryRelative: 0.56 }],
+    ['1024MiB', { memoryAbsolute: 2 ** 30 }],
+  ])('RABBITMQ_VM_MEMORY_HIGH_WATERMARK=%s sets the watermark', (value, expected) => {
+    expect(config({ environment: { RABBITMQ_VM_MEMORY_HIGH_WATERMARK: value } })).toMatchObject(expected)
+  })
+
+  test('an empty secret file does not fall back to the password guest', () => {
+    const given = { environment: { RABBITMQ_DEFAULT_PASS_FILE: '/pass' }, files: { '/pass': '\n' } }
+    expect(problems(given)).toEqual(['RABBITMQ_DEFAULT_PASS_FILE=/pass: the file is empty'])
+  })
+
   test('those that have no effect are named once', () => {
     const environment = {
       RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: '+S 2',
@@ -350,7 +346,8 @@ describe('variables', () => {
       RABBITMQ_SERVICE_HOST: '10.0.0.1',
     }
     expect(warnings({ environment })).toEqual([
-      'variables of RabbitMQ without effect on Warren: RABBITMQ_MNESIA_DIR, RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS',
+      'RabbitMQ variables without effect on Warren: RABBITMQ_MNESIA_DIR',
+      'RabbitMQ settings without effect on Warren: +S',
     ])
   })
 })
@@ -361,15 +358,16 @@ describe('enabled_plugins', () => {
   test('is read beside rabbitmq.conf, and plugins that Warren lacks are named', () => {
     expect(warnings(withPlugins('[rabbitmq_management,rabbitmq_shovel].\n'))).toEqual([])
     expect(warnings(withPlugins('[rabbitmq_management,rabbitmq_mqtt,rabbitmq_stomp].'))).toEqual([
-      '/etc/rabbitmq/enabled_plugins: Warren does not have rabbitmq_mqtt, rabbitmq_stomp',
+      '/etc/rabbitmq/enabled_plugins: Warren does not have these plugins: rabbitmq_mqtt, rabbitmq_stomp',
     ])
-    expect(warnings(withPlugins('rabbitmq_mqtt'))[0]).toContain('passed over')
+    expect(problems(withPlugins('[rabbitmq_mqtt]'))[0]).toContain('enabled_plugins line 1, column 16: expected "."')
+    expect(warnings(withPlugins('%% none\n'))).toEqual([])
   })
 
   test("is found by RabbitMQ's variable, too", () => {
     const files = { '/plugins': '[rabbitmq_stomp].' }
     const environment = { RABBITMQ_ENABLED_PLUGINS_FILE: '/plugins' }
-    expect(warnings({ files, environment })).toEqual(['/plugins: Warren does not have rabbitmq_stomp'])
+    expect(warnings({ files, environment })).toEqual(['/plugins: Warren does not have these plugins: rabbitmq_stomp'])
   })
 })
 

@@ -1,6 +1,6 @@
-/** Keys that ask for what a node does anyway. */
+/** Keys that ask for behaviour that a node has anyway. They are accepted without a warning. */
 
-/** With the values that do; `*` is any, `$` in a key any name. */
+/** The values that qualify, by key. `*` is any value, and `$` in a key is any name. */
 export const TAKEN_KEYS: Readonly<Record<string, string>> = {
   anonymous_login_user: 'none',
   background_gc_enabled: 'false',
@@ -10,7 +10,7 @@ export const TAKEN_KEYS: Readonly<Record<string, string>> = {
   'cluster_formation.node_cleanup.only_log_warning': 'true',
   'cluster_formation.randomized_startup_delay_range.max': '*',
   'cluster_formation.randomized_startup_delay_range.min': '*',
-  'credential_validator.validation_backend': 'rabbit_credential_validator_accept_everything',
+  'definitions.import_backend': 'local local_filesystem rabbit_definitions_import_local_filesystem',
   'deprecated_features.permit.$': 'true',
   'distribution.listener.port_range.max': '*',
   hipe_compile: 'false',
@@ -34,7 +34,7 @@ export const TAKEN_KEYS: Readonly<Record<string, string>> = {
   'num_acceptors.tcp': '*',
   password_hashing_module: 'rabbit_password_hashing_sha256',
   'product.name': 'RabbitMQ',
-  'queue_types.classic.enabled': 'true',
+  'queue_types.stream.enabled': 'false',
   reverse_dns_lookups: 'false',
   ssl_options: 'none',
   'stomp.listeners.ssl': 'none',

@@ -1,67 +1,65 @@
 /**
- * The variables of RabbitMQ, of its `rabbitmq-env.conf` and of its Docker image. Those that a setting stands for are in the table of
- * settings; here is what has another form, and what is known and has no effect.
+ * The environment variables of RabbitMQ, its `rabbitmq-env.conf` and its Docker image. A variable that simply stands
+ * for a setting is listed with that setting; this file handles the others.
  */
 import { resolve } from 'node:path'
-import { parseEnv } from 'node:util'
-import type { FileSystem } from '../file/config-files.ts'
+import type { Findings } from '../config.ts'
+import { type ConfigEntry, type FileSources, readOptionalFile } from '../file/config-files.ts'
 import { PORT } from '../setting-type.ts'
+import { readShellVariables } from './shell-variables.ts'
 
-type Environment = Readonly<Record<string, string | undefined>>
-
-interface Sources extends FileSystem {
-  readonly environment: Environment
-  readonly workingDirectory: string
-}
+type Environment = FileSources['environment']
 
 export interface RabbitmqVariables {
-  /** With what files and RabbitMQ's forms stand for. */
+  /** The process environment plus the variables from files, in the form that the settings expect. */
   readonly environment: Environment
-  /** Of the port with TLS that they ask for. */
+  /** Variables whose key depends on their value. */
+  readonly entries: readonly ConfigEntry[]
+  /** The TLS port for AMQP that the variables ask for. */
   readonly tlsPort: number | undefined
-  /** The same for the HTTP API. */
+  /** The TLS port for the HTTP API that the variables ask for. */
   readonly httpsPort: number | undefined
-  /** Names of nodes have the whole name of the machine. */
+  /** Node names contain the fully qualified host name. */
   readonly usesLongNames: boolean
-  readonly problems: readonly string[]
-  readonly warnings: readonly string[]
 }
 
 const PREFIX = 'RABBITMQ_'
-/** Docker's secrets: the value is in the file that `..._FILE` names. */
+/** Docker secrets: the value is in the file that `..._FILE` names. */
 const SECRETS = ['RABBITMQ_DEFAULT_USER', 'RABBITMQ_DEFAULT_PASS']
-/** Obeyed; those that `rabbitmq-env.conf` may have without the prefix. */
-const OBEYED = `CONFIG_FILE CONFIG_FILES ADVANCED_CONFIG_FILE NODENAME USE_LONGNAME NODE_PORT NODE_IP_ADDRESS DIST_PORT
-DEFAULT_USER DEFAULT_PASS DEFAULT_VHOST DEFAULT_USER_FILE DEFAULT_PASS_FILE ENABLED_PLUGINS_FILE ERLANG_COOKIE COOKIE_FILE LOG MANAGEMENT_SSL_CACERTFILE
-MANAGEMENT_SSL_CERTFILE MANAGEMENT_SSL_DEPTH MANAGEMENT_SSL_FAIL_IF_NO_PEER_CERT MANAGEMENT_SSL_KEYFILE MANAGEMENT_SSL_VERIFY SSL_CACERTFILE
-SSL_CERTFILE SSL_DEPTH SSL_FAIL_IF_NO_PEER_CERT SSL_KEYFILE SSL_VERIFY PID_FILE KEEP_PID_FILE_ON_EXIT`
-const WITHOUT_EFFECT = `ALLOW_INPUT BASE CTL_DIST_PORT_MAX CTL_DIST_PORT_MIN CTL_ERL_ARGS DBG DEFAULT_ALLOC_ARGS
+/** `rabbitmq-env.conf` may leave out the prefix of these names. */
+const SUPPORTED = names(`CONFIG_FILE CONFIG_FILES ADVANCED_CONFIG_FILE NODENAME USE_LONGNAME NODE_PORT NODE_IP_ADDRESS
+DIST_PORT DEFAULT_USER DEFAULT_PASS DEFAULT_VHOST DEFAULT_USER_FILE DEFAULT_PASS_FILE ENABLED_PLUGINS_FILE ERLANG_COOKIE
+COOKIE_FILE LOG MANAGEMENT_SSL_CACERTFILE MANAGEMENT_SSL_CERTFILE MANAGEMENT_SSL_DEPTH
+MANAGEMENT_SSL_FAIL_IF_NO_PEER_CERT MANAGEMENT_SSL_KEYFILE MANAGEMENT_SSL_VERIFY SSL_CACERTFILE SSL_CERTFILE SSL_DEPTH
+SSL_FAIL_IF_NO_PEER_CERT SSL_KEYFILE SSL_VERIFY PID_FILE KEEP_PID_FILE_ON_EXIT SERVER_ADDITIONAL_ERL_ARGS
+SERVER_ERL_ARGS SERVER_START_ARGS VM_MEMORY_HIGH_WATERMARK`)
+const WITHOUT_EFFECT = names(`ALLOW_INPUT BASE CTL_DIST_PORT_MAX CTL_DIST_PORT_MIN CTL_ERL_ARGS DBG DEFAULT_ALLOC_ARGS
 DISTRIBUTION_BUFFER_SIZE ENABLED_PLUGINS FEATURE_FLAGS FEATURE_FLAGS_FILE HIPE_COMPILE IGNORE_SIGINT
-IO_THREAD_POOL_SIZE LOG_BASE LOG_FF_REGISTRY MAX_NUMBER_OF_ATOMS
-MAX_NUMBER_OF_PROCESSES MAX_OPEN_FILES MNESIA_BASE MNESIA_DIR MOTD_FILE PLUGINS_DIR PLUGINS_EXPAND_DIR PRODUCT_NAME
-PRODUCT_VERSION QUORUM_DIR SCHEDULER_BIND_TYPE SCHEDULER_BUSY_WAIT_THRESHOLD SERVER_ADDITIONAL_ERL_ARGS SERVER_CODE_PATH
-SERVER_ERL_ARGS SERVER_START_ARGS STREAM_DIR VM_MEMORY_HIGH_WATERMARK`
-/** For these Docker's older images open a port with TLS and none without, and RABBITMQ_NODE_PORT is its number. */
+IO_THREAD_POOL_SIZE LOG_BASE LOG_FF_REGISTRY MAX_NUMBER_OF_ATOMS MAX_NUMBER_OF_PROCESSES MAX_OPEN_FILES MNESIA_BASE
+MNESIA_DIR MOTD_FILE PLUGINS_DIR PLUGINS_EXPAND_DIR PRODUCT_NAME PRODUCT_VERSION QUORUM_DIR SCHEDULER_BIND_TYPE
+SCHEDULER_BUSY_WAIT_THRESHOLD SERVER_CODE_PATH STREAM_DIR`)
+/** With one of these, older Docker images open only a TLS port, whose number is RABBITMQ_NODE_PORT. */
 const TLS = ['RABBITMQ_SSL_CERTFILE', 'RABBITMQ_SSL_CERT_FILE']
 const TLS_PORT = 5671
 const HTTPS_PORT = 15_671
-/** The image shows the certificate of the one port on the other, too, unless it is given another. */
+/** The image uses the AMQP certificate for the HTTP API too, unless that has its own. */
 const SHARED_FILES = ['CERTFILE', 'KEYFILE', 'CACERTFILE']
-/** With an authority the image asks clients for certificates, unless it is told otherwise. */
-const ASKING = { RABBITMQ_SSL_VERIFY: 'verify_peer', RABBITMQ_SSL_FAIL_IF_NO_PEER_CERT: 'true' }
+/** With a CA file, the image requires client certificates by default. */
+const PEER_VERIFICATION = { RABBITMQ_SSL_VERIFY: 'verify_peer', RABBITMQ_SSL_FAIL_IF_NO_PEER_CERT: 'true' }
 
-/** `file`: `rabbitmq-env.conf`, which need not be there. */
-export function rabbitmqVariables(sources: Sources, file: string | undefined): RabbitmqVariables {
-  const problems: string[] = []
-  const warnings: string[] = []
-  const environment = withImageTls(
-    withSecrets(withConfEnvFile(sources, file, { problems, warnings }), sources, problems),
-  )
+/** `file`: `rabbitmq-env.conf`, which need not exist. */
+export function rabbitmqVariables(
+  sources: FileSources,
+  file: string | undefined,
+  findings: Findings,
+): RabbitmqVariables {
+  const environment = withImageTls(withSecrets(withConfEnvFile(sources, file, findings), sources, findings.problems))
   const isSet = (name: string): boolean => (environment[name] ?? '') !== ''
   const log = environment['RABBITMQ_LOG']?.split(',') ?? []
-  const idle = names(WITHOUT_EFFECT).filter(isSet)
-  if (log.length > 1) idle.push('RABBITMQ_LOG (but for its level)')
-  if ((environment['RABBITMQ_LOGS'] ?? '-') !== '-') idle.push('RABBITMQ_LOGS')
+  const ignored = WITHOUT_EFFECT.filter(isSet)
+  if (log.length > 1) ignored.push('RABBITMQ_LOG (except for its level)')
+  if ((environment['RABBITMQ_LOGS'] ?? '-') !== '-') ignored.push('RABBITMQ_LOGS')
+  if (ignored.length > 0) findings.warnings.push(`RabbitMQ variables without effect on Warren: ${ignored.join(', ')}`)
   const isTls = TLS.some(isSet)
   const port = PORT.parse(environment['RABBITMQ_NODE_PORT'] ?? '')
   return {
@@ -70,43 +68,50 @@ export function rabbitmqVariables(sources: Sources, file: string | undefined): R
       RABBITMQ_LOG: log.find((part) => !/[=+-]/.test(part)),
       RABBITMQ_NODE_PORT: isTls ? undefined : environment['RABBITMQ_NODE_PORT'],
     },
+    entries: watermarkEntries(environment),
     tlsPort: isTls ? (port.ok ? port.value : TLS_PORT) : undefined,
     httpsPort: isSet('RABBITMQ_MANAGEMENT_SSL_CERTFILE') ? HTTPS_PORT : undefined,
     usesLongNames: /^(?:1|yes|true)$/i.test((environment['RABBITMQ_USE_LONGNAME'] ?? '').trim()),
-    problems,
-    warnings:
-      idle.length === 0
-        ? warnings
-        : [...warnings, `variables of RabbitMQ without effect on Warren: ${idle.join(', ')}`],
   }
 }
 
-/** What the environment itself has counts more. */
+/** Older Docker images accept `0.49`, `56%`, `1073741824` and `1024MiB`. */
+function watermarkEntries(environment: Environment): readonly ConfigEntry[] {
+  const place = 'RABBITMQ_VM_MEMORY_HIGH_WATERMARK'
+  const given = environment[place] ?? ''
+  if (given === '') return []
+  const value = given.endsWith('%') ? String(Number(given.slice(0, -1)) / 100) : given
+  return [{ key: `vm_memory_high_watermark.${Number(value) <= 1 ? 'relative' : 'absolute'}`, value, place }]
+}
+
+/** The process environment overrides the file. */
 function withConfEnvFile(
-  { environment, readFile, workingDirectory }: Sources,
-  file: string | undefined,
-  { problems, warnings }: { readonly problems: string[]; readonly warnings: string[] },
+  sources: FileSources,
+  path: string | undefined,
+  { problems, warnings }: Findings,
 ): Environment {
-  const content = file === undefined ? undefined : readFile(resolve(workingDirectory, file))
-  if (content?.ok !== true) return environment
+  const { environment } = sources
+  const file = readOptionalFile(path, sources, problems)
+  if (file === undefined) return environment
+  const { values, unreadableLines } = readShellVariables(file.text, environment)
+  for (const line of unreadableLines)
+    problems.push(`${path} line ${line}: the line has an unclosed quote or reads another file, which needs a shell`)
   const all: Record<string, string | undefined> = { ...environment }
-  for (const [name, value] of Object.entries(parseEnv(content.value))) {
+  for (const [name, value] of values) {
     const prefixed = name.startsWith(PREFIX) ? name : `${PREFIX}${name}`
-    const isObeyed = names(OBEYED).includes(prefixed)
-    if ((all[prefixed] ?? '') !== '' || !(isObeyed || names(WITHOUT_EFFECT).includes(prefixed))) continue
-    if (isObeyed && /[$`]/.test(value ?? '')) {
-      // Earlier releases ignored this variable, so a node that started with such a line has to keep starting.
-      if (prefixed === 'RABBITMQ_PID_FILE') {
-        warnings.push(`${file}: ${name} is ignored because it needs a shell; set ${prefixed} in the environment`)
-        continue
-      }
-      problems.push(`${file}: ${name} needs a shell; give the node the variable ${prefixed} itself`)
-    } else all[prefixed] = value
+    const isSupported = SUPPORTED.includes(prefixed)
+    if ((environment[prefixed] ?? '') !== '' || !(isSupported || WITHOUT_EFFECT.includes(prefixed))) continue
+    if (value !== undefined || !isSupported) all[prefixed] = value ?? name
+    else {
+      // A node works without its PID file, and earlier releases ignored the variable.
+      const list = prefixed === 'RABBITMQ_PID_FILE' ? warnings : problems
+      list.push(`${path}: ${name} needs a shell. Write the value itself, or set ${prefixed} in the environment`)
+    }
   }
   return all
 }
 
-/** What Docker's older images make of variables for TLS that are not set. */
+/** Fills in the defaults that older Docker images have for the TLS variables. */
 function withImageTls(environment: Environment): Environment {
   const all: Record<string, string | undefined> = { ...environment }
   const preset = (name: string, value: string | undefined): void => {
@@ -114,13 +119,13 @@ function withImageTls(environment: Environment): Environment {
   }
   for (const file of SHARED_FILES) preset(`RABBITMQ_MANAGEMENT_SSL_${file}`, all[`RABBITMQ_SSL_${file}`])
   if ((all['RABBITMQ_SSL_CACERTFILE'] ?? '') === '') return all
-  for (const [name, value] of Object.entries(ASKING)) preset(name, value)
+  for (const [name, value] of Object.entries(PEER_VERIFICATION)) preset(name, value)
   return all
 }
 
 function withSecrets(
   environment: Environment,
-  { readFile, workingDirectory }: Sources,
+  { readFile, workingDirectory }: FileSources,
   problems: string[],
 ): Environment {
   const read: Record<string, string> = {}
@@ -128,9 +133,12 @@ function withSecrets(
     const file = environment[`${name}_FILE`] ?? ''
     if (file === '') continue
     const content = readFile(resolve(workingDirectory, file))
-    if ((environment[name] ?? '') !== '') problems.push(`${name} and ${name}_FILE are both set; right is one of them`)
-    else if (content.ok) read[name] = content.value.replace(/[\r\n]+$/, '')
-    else problems.push(`${name}_FILE=${file}: cannot be read: ${content.error}`)
+    const secret = content.ok ? content.value.replace(/[\r\n]{1,100}$/, '') : ''
+    if ((environment[name] ?? '') !== '') problems.push(`${name} and ${name}_FILE are both set; set only one of them`)
+    else if (!content.ok) problems.push(`${name}_FILE=${file}: cannot be read: ${content.error}`)
+    else if (secret === '')
+      problems.push(`${name}_FILE=${file}: the file is empty`) // It would mean guest.
+    else read[name] = secret
   }
   return { ...environment, ...read }
 }

@@ -1,4 +1,4 @@
-/** What a new cluster begins with: keys and variables of RabbitMQ's default user and vhost. */
+/** The default user and virtual host, which are created when a cluster first starts. */
 import { family, single } from '../setting.ts'
 import { BOOLEAN, PATTERN, text } from '../setting-type.ts'
 
@@ -8,22 +8,22 @@ export function firstBootSettings() {
       key: 'default_user',
       type: text('a user name', 'guest'),
       default: 'guest',
-      text: 'The only user after the first boot of a cluster.',
+      text: 'The user that a new cluster starts with. If definitions are configured, this user is created only if neither its name nor its password is guest.',
       environment: ['RABBITMQ_DEFAULT_USER'],
     }),
     defaultPassword: single({
       key: 'default_pass',
       type: text('a password', 'guest'),
       default: 'guest',
-      text: 'Password of that user.',
+      text: 'Password of the default user.',
       environment: ['RABBITMQ_DEFAULT_PASS'],
       isSecret: true,
     }),
     defaultVhost: single({
       key: 'default_vhost',
-      type: text('a vhost name', '/'),
+      type: text('a virtual host name', '/'),
       default: '/',
-      text: 'The only virtual host after the first boot of a cluster.',
+      text: 'The virtual host that a new cluster starts with.',
       environment: ['RABBITMQ_DEFAULT_VHOST'],
     }),
     defaultUserTags: family({
@@ -31,7 +31,7 @@ export function firstBootSettings() {
       memberName: 'tag',
       type: BOOLEAN,
       defaultText: 'administrator',
-      text: 'Tags of that user: `default_user_tags.administrator = true`.',
+      text: 'Tags of the default user: `default_user_tags.administrator = true`.',
     }),
     defaultConfigure: permission('configure'),
     defaultWrite: permission('write'),
@@ -44,6 +44,6 @@ function permission(access: 'configure' | 'write' | 'read') {
     key: `default_permissions.${access}`,
     type: PATTERN,
     default: '.*',
-    text: `Names in that virtual host for which that user has the permission to ${access}.`,
+    text: `The default user's ${access} permission in the default virtual host.`,
   })
 }

@@ -1,13 +1,18 @@
-/** What the HTTP API answers, and to whom: further keys of RabbitMQ's management plugin. */
+/** Options of the HTTP API's responses: path prefix, sessions, CORS, statistics and the access log. */
 import { fail, ok } from '@warren/kernel'
 import { family, optional, single } from '../setting.ts'
 import type { SettingValues } from '../setting-source.ts'
 import { BOOLEAN, type SettingType, text, wholeNumber } from '../setting-type.ts'
 
+/** As in RabbitMQ, the slashes at either end are optional. `/` alone means no prefix. */
 const PREFIX: SettingType<string> = {
-  right: 'a path that begins with / and does not end in one',
+  right: 'a URL path',
   example: '/rabbit',
-  parse: (value) => (/^(?:\/[\w.~-]+)+$/.test(value) ? ok(value) : fail('no such path')),
+  parse(value) {
+    const segments = value.split('/').filter((segment) => segment !== '')
+    const isValid = segments.every((segment) => /^[\w.~@:+=,!$&*()-]+$/.test(segment) && !/^\.\.?$/.test(segment))
+    return isValid ? ok(segments.map((segment) => `/${segment}`).join('')) : fail('not a valid path')
+  },
 }
 
 export function httpAnswerSettings() {
@@ -16,46 +21,46 @@ export function httpAnswerSettings() {
       key: 'management.path_prefix',
       type: PREFIX,
       defaultText: 'none',
-      text: 'Path in front of all paths of the HTTP API, for a proxy that serves others too: `/rabbit/api/overview`.',
+      text: 'Prefix for all paths of the HTTP API and the console, for use behind a shared reverse proxy: `/rabbit/api/overview`.',
     }),
     httpSessionMinutes: single({
       key: 'management.login_session_timeout',
       type: wholeNumber(1, 525_600, 480),
       default: 480,
       unit: 'minutes',
-      text: 'For how long the console keeps somebody signed in.',
+      text: 'Lifetime of a console session.',
     }),
     httpOrigins: family({
       key: 'management.cors.allow_origins',
       memberName: 'name',
       type: text('an origin, or *', 'https://console.example'),
       defaultText: 'none',
-      text: 'Origins whose pages may call the HTTP API from a browser; `*` lets all.',
+      text: 'Origins that may call the HTTP API from a browser (CORS); `*` allows all.',
     }),
     httpOriginSeconds: single({
       key: 'management.cors.max_age',
       type: wholeNumber(0, 86_400, 1800),
       default: 1800,
       unit: 'seconds',
-      text: 'For how long a browser remembers what such a page may do.',
+      text: 'Time for which a browser may cache the response to a CORS preflight request.',
     }),
     isHttpWithoutStatistics: single({
       key: 'management.disable_stats',
       type: BOOLEAN,
       default: false,
-      text: 'Lists of queues, exchanges and vhosts have no numbers unless a request asks for them with `disable_stats=false`.',
+      text: 'Whether lists of queues, exchanges and virtual hosts omit statistics, unless a request has `disable_stats=false`.',
     }),
     hasHttpQueueTotals: single({
       key: 'management.enable_queue_totals',
       type: BOOLEAN,
       default: false,
-      text: 'With `management.disable_stats`: queues have the numbers of their messages all the same.',
+      text: 'Whether queue lists keep their message counts when `management.disable_stats` is on.',
     }),
     httpLogDirectory: optional({
       key: 'management.http_log_dir',
       type: text('a directory', '/var/log/warren/http'),
       defaultText: 'none',
-      text: 'Where requests to the HTTP API and the metrics are written down, a line each, in one file an hour (`access.log.2026_12_31_23`).',
+      text: 'Directory for the access log of the HTTP API and the Prometheus endpoint, with one file per hour (`access.log.2026_12_31_23`).',
     }),
   }
 }
@@ -64,7 +69,7 @@ export interface HttpAnswers {
   readonly pathPrefix: string
   readonly cors: { readonly origins: readonly string[]; readonly maxAgeSeconds: number }
   readonly presets: Readonly<Record<string, string>>
-  /** Of a sign-in to the console. */
+  /** The lifetime of a console session. */
   readonly sessionMs: number
 }
 

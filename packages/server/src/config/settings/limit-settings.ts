@@ -1,39 +1,102 @@
-/** How many a node takes; limits of vhosts and users are set by command. */
-import { optional, single } from '../setting.ts'
-import { wholeNumber, withWords } from '../setting-type.ts'
+/** Limits on connections, channels and declarations. Limits for one virtual host or user are set by command. */
+import { family, optional, single } from '../setting.ts'
+import type { SettingValues } from '../setting-source.ts'
+import { BOOLEAN, strict, wholeNumber, withWords } from '../setting-type.ts'
+
+const COUNT_MAX = 1e9
 
 export function limitSettings() {
+  return { ...connectionLimitSettings(), ...declarationLimitSettings() }
+}
+
+function limit(key: string, example: number, text: string) {
+  const type = withWords(wholeNumber(0, COUNT_MAX, example), { infinity: undefined })
+  return optional({ key, type, defaultText: 'no limit', text })
+}
+
+function connectionLimitSettings() {
   return {
-    connectionsMax: optional({
-      key: 'connection_max',
+    connectionsMax: {
+      ...limit(
+        'connection_max',
+        5000,
+        'Maximum number of client connections on this node. Further connections are closed at once.',
+      ),
       aliases: ['max_connections', 'ranch_connection_max'],
-      type: withWords(wholeNumber(0, 1e9, 5000), { infinity: undefined }),
-      defaultText: 'what the open files of the process allow',
-      text: 'Connections at most on this node; who comes beyond is closed at once.',
-    }),
+      defaultText: "as many as the process's open file limit allows",
+    },
     strangersMax: single({
       key: 'connections_without_login_max',
       type: wholeNumber(10, 1e6, 10_000),
       default: 10_000,
-      text: 'Connections at most that have not logged in yet, on all ports for AMQP clients; who comes beyond is closed at once.',
+      text: 'Maximum number of unauthenticated connections on all AMQP listeners. Further connections are closed at once.',
     }),
     strangersPerAddressMax: single({
       key: 'connections_without_login_per_address_max',
       type: wholeNumber(1, 1e6, 2_000),
       default: 2_000,
-      text: 'The same for one address, so that nobody keeps the others out. Behind a load balancer all clients have its address, unless `proxy_protocol` is on.',
+      text: "Maximum number of unauthenticated connections from one address. Behind a load balancer, all clients share the balancer's address unless `proxy_protocol` is on.",
     }),
-    channelsPerNodeMax: optional({
-      key: 'channel_max_per_node',
-      type: withWords(wholeNumber(1, 1e9, 10_000), { infinity: undefined }),
-      defaultText: 'no limit',
-      text: 'Channels at most on this node, of all its connections; the connection that asks for one more is closed with 530.',
+    channelsPerNodeMax: limit(
+      'channel_max_per_node',
+      10_000,
+      'Maximum number of channels on this node. A connection that opens one more is closed with reply code 530.',
+    ),
+    consumersPerChannelMax: limit(
+      'consumer_max_per_channel',
+      100,
+      'Maximum number of consumers on one channel. A connection that starts one more is closed with reply code 530.',
+    ),
+    defaultPrefetch: single({
+      key: 'default_consumer_prefetch.count',
+      type: wholeNumber(0, 65_535, 250),
+      default: 0,
+      text: 'Prefetch count on a channel that has not called `basic.qos`; 0 means no limit. In `advanced.config`: `{default_consumer_prefetch, {false, 250}}`.',
     }),
-    vhostsMax: optional({
-      key: 'vhost_max',
-      type: withWords(wholeNumber(1, 1e9, 100), { infinity: undefined }),
-      defaultText: 'no limit',
-      text: 'Virtual hosts at most in the cluster, as far as they are added through this node.',
+    isDefaultPrefetchGlobal: single({
+      key: 'default_consumer_prefetch.global',
+      type: BOOLEAN,
+      default: false,
+      text: 'Whether the default prefetch count applies to the whole channel rather than to each consumer.',
     }),
   }
 }
+
+function declarationLimitSettings() {
+  const allowed = (key: string, text: string) => single({ key, type: BOOLEAN, default: true, text })
+  const checked = 'Each node checks the requests that it receives, so set the same value on all nodes.'
+  return {
+    vhostsMax: limit('vhost_max', 100, `Maximum number of virtual hosts in the cluster. ${checked}`),
+    queuesMax: limit('cluster_queue_limit', 10_000, `Maximum number of queues in the cluster. ${checked}`),
+    exchangesMax: limit(
+      'cluster_exchange_limit',
+      1000,
+      `Maximum number of exchanges in the cluster, including the predeclared ones. ${checked}`,
+    ),
+    parametersMax: family({
+      key: 'runtime_parameters.limits',
+      memberName: 'component',
+      type: strict(wholeNumber(0, Number.MAX_SAFE_INTEGER, 10)),
+      defaultText: 'no limit',
+      text: `Maximum number of runtime parameters of one component: \`runtime_parameters.limits.shovel = 10\`. ${checked}`,
+    }),
+    allowsClassicQueues: allowed(
+      'queue_types.classic.enabled',
+      'Whether new classic queues can be declared through this node.',
+    ),
+    allowsQuorumQueues: allowed(
+      'queue_types.quorum.enabled',
+      'Whether new quorum queues can be declared through this node.',
+    ),
+    allowsTransientQueues: allowed(
+      'deprecated_features.permit.transient_nonexcl_queues',
+      'Whether new queues that are neither durable nor exclusive can be declared through this node.',
+    ),
+    allowsLocalRandomExchanges: allowed(
+      'exchange_types.local_random.enabled',
+      'Whether new `x-local-random` exchanges can be declared through this node.',
+    ),
+  }
+}
+
+export type DeclarationLimits = Pick<SettingValues, keyof ReturnType<typeof declarationLimitSettings>>

@@ -1,4 +1,4 @@
-/** What is logged, and how. */
+/** Log levels, log format and the audit log. */
 import { optional, single } from '../setting.ts'
 import { oneOf, text } from '../setting-type.ts'
 
@@ -21,14 +21,14 @@ export function logSettings() {
     auditDirectory: optional({
       key: 'log.audit.dir',
       type: text('a directory', '/var/log/warren'),
-      defaultText: 'no such record',
-      text: 'Where a record of logins and changes is written: who, from where, what, as JSON lines in a file a day.',
+      defaultText: 'no audit log',
+      text: 'Directory for the audit log of logins and changes, with user, address and action as JSON lines in one file per day.',
     }),
     logLevel: single({
       key: 'log.console.level',
       type: oneOf(LOG_LEVELS, 'info'),
       default: 'info' as const,
-      text: 'Least important sort of event that is logged.',
+      text: 'Minimum level of the events that are logged.',
       flag: '--log-level <level>',
       environment: ['WARREN_LOG_LEVEL', 'RABBITMQ_LOG'],
     }),
@@ -36,7 +36,7 @@ export function logSettings() {
       key: 'log.console.formatter',
       type: oneOf(LOG_FORMATS, 'text'),
       default: 'text' as const,
-      text: 'One line of text or one JSON object for each event.',
+      text: 'Log format: one line of text or one JSON object per event.',
       flag: '--log-format <format>',
       environment: ['WARREN_LOG_FORMAT'],
     }),
@@ -50,7 +50,7 @@ function levelOf(category: 'connection' | 'channel' | 'queue') {
   return optional({
     key: `log.${category}.level`,
     type: oneOf(LOG_LEVELS, 'warn'),
-    defaultText: 'that of log.console.level',
-    text: `The same for events of the scope \`${category}\` alone.`,
+    defaultText: 'the value of log.console.level',
+    text: `Log level of the \`${category}\` category.`,
   })
 }

@@ -1,10 +1,11 @@
-/** The HTTP API and what is loaded through it: RabbitMQ's keys of its management plugin. */
+/** The listeners of the HTTP API and the Prometheus endpoint, and the definitions to import. */
 import { optional, single } from '../setting.ts'
+import type { SettingValues } from '../setting-source.ts'
 import { BOOLEAN, PORT, type SettingType, text, wholeNumber, withWords } from '../setting-type.ts'
-import { HOST } from '../values/address.ts'
+import { type Address, HOST, LISTENER } from '../values/address.ts'
 import { duration } from '../values/amount.ts'
 
-/** No port at all. */
+/** `none` disables the listener. */
 export type HttpPort = number | 'none'
 
 const HTTP_PORT: SettingType<HttpPort> = {
@@ -15,13 +16,17 @@ const HTTP_PORT: SettingType<HttpPort> = {
 const HOUR_MS = 3_600_000
 
 export function managementSettings() {
+  return { ...httpSettings(), ...metricsSettings() }
+}
+
+function httpSettings() {
   return {
     httpPort: optional<HttpPort>({
       key: 'management.tcp.port',
       aliases: ['management.listener.port'],
       type: HTTP_PORT,
-      defaultText: '15672, and the node goes on without it where that is in use',
-      text: 'Port of the HTTP API; 0 takes any free one, `none` opens none. A port that is named and in use refuses the start.',
+      defaultText: '15672; if that port is in use, the node starts without it',
+      text: 'Port of the HTTP API and the console; 0 picks a free port and `none` disables it. If a configured port is in use, the node does not start.',
       flag: '--http-port <port>',
       environment: ['WARREN_HTTP_PORT'],
     }),
@@ -29,8 +34,8 @@ export function managementSettings() {
       key: 'management.tcp.ip',
       aliases: ['management.listener.ip'],
       type: HOST,
-      defaultText: 'every interface',
-      text: 'Address that the port of the HTTP API is opened on.',
+      defaultText: 'all interfaces',
+      text: 'Address to listen on for the HTTP API.',
       flag: '--http-host <address>',
       environment: ['WARREN_HTTP_HOST'],
     }),
@@ -39,43 +44,65 @@ export function managementSettings() {
       type: wholeNumber(1, 1024 ** 3, 10_000_000),
       default: 10_000_000,
       unit: 'bytes',
-      text: 'Largest body of a request to the HTTP API, definitions among them; a larger one is answered with 413.',
+      text: 'Maximum size of an HTTP request body, including imported definitions. A larger request gets status 413.',
     }),
     httpIdleMs: single({
       key: 'management.tcp.idle_timeout',
       type: withWords(duration('ms', 1_000, HOUR_MS, 60_000), { infinity: HOUR_MS }),
       default: 60_000,
       unit: 'milliseconds',
-      text: 'A client of the HTTP API that neither asks nor takes its answer for so long is let go.',
-    }),
-    metricsPort: optional<HttpPort>({
-      key: 'prometheus.tcp.port',
-      type: HTTP_PORT,
-      defaultText: '15692, and the node goes on without it where that is in use',
-      text: 'Port of the metrics for Prometheus (`/metrics`); 0 takes any free one, `none` opens none. A port that is named and in use refuses the start.',
-      flag: '--metrics-port <port>',
-      environment: ['WARREN_METRICS_PORT'],
-    }),
-    metricsHost: optional({
-      key: 'prometheus.tcp.ip',
-      type: HOST,
-      defaultText: 'every interface',
-      text: 'Address that the port of the metrics is opened on. It asks for no password.',
-      flag: '--metrics-host <address>',
-      environment: ['WARREN_METRICS_HOST'],
-    }),
-    hasMetricsPerObject: single({
-      key: 'prometheus.return_per_object_metrics',
-      type: BOOLEAN,
-      default: false,
-      text: 'Whether `/metrics` has a line for each queue, channel and connection, as `/metrics/per-object` has.',
+      text: 'Time after which an HTTP connection is closed if the client neither sends a request nor reads its response.',
     }),
     definitionsFile: optional({
       key: 'load_definitions',
       aliases: ['management.load_definitions', 'definitions.local.path'],
       type: text('a file name', '/etc/rabbitmq/definitions.json'),
       defaultText: 'none',
-      text: 'Definitions (JSON, as `GET /api/definitions` gives them) that the node imports at each start; of a directory every `.json` file, by name. With them no guest is made at the first boot, unless they have one.',
+      text: 'Definitions file (JSON, as from `GET /api/definitions`) that the node imports at each start, or a directory of such files. With this key a new cluster has no user guest, unless the definitions contain it.',
     }),
   }
+}
+
+function metricsSettings() {
+  return {
+    metricsPort: optional<HttpPort>({
+      key: 'prometheus.tcp.port',
+      type: HTTP_PORT,
+      defaultText: '15692; if that port is in use, the node starts without it',
+      text: 'Port of the Prometheus endpoint (`/metrics`); 0 picks a free port and `none` disables it. If a configured port is in use, the node does not start.',
+      flag: '--metrics-port <port>',
+      environment: ['WARREN_METRICS_PORT'],
+    }),
+    metricsHost: optional({
+      key: 'prometheus.tcp.ip',
+      type: HOST,
+      defaultText: 'all interfaces',
+      text: 'Address to listen on for the Prometheus endpoint.',
+      flag: '--metrics-host <address>',
+      environment: ['WARREN_METRICS_HOST'],
+    }),
+    metricsListener: optional<Address | 'none'>({
+      key: 'prometheus.tcp.listener',
+      type: {
+        ...LISTENER,
+        right: 'an address and a port, or none',
+        parse: (value) => (value === 'none' ? { ok: true, value } : LISTENER.parse(value)),
+      },
+      defaultText: 'not set',
+      text: 'Another way to write `prometheus.tcp.ip` and `prometheus.tcp.port`, which take precedence. `none` always disables the listener.',
+    }),
+    hasMetricsPerObject: single({
+      key: 'prometheus.return_per_object_metrics',
+      type: BOOLEAN,
+      default: false,
+      text: 'Whether `/metrics` has a series for each queue, channel and connection, like `/metrics/per-object`.',
+    }),
+  }
+}
+
+/** Folds `prometheus.tcp.listener` into the host and port of the Prometheus endpoint. */
+export function withMetricsListener(values: SettingValues): SettingValues {
+  const { metricsListener: listener, metricsHost, metricsPort } = values
+  if (listener === 'none') return { ...values, metricsPort: 'none' }
+  return { ...values, metricsHost: metricsHost ?? listener?.host, metricsPort: metricsPort ?? listener?.port }
 }

@@ -1,4 +1,4 @@
-/** What a node takes of memory and disk: RabbitMQ's keys of its alarms, and what messages may have of the memory. */
+/** The thresholds of the memory and disk alarms, and the memory for message bodies. */
 import { optional, single } from '../setting.ts'
 import type { SettingValues } from '../setting-source.ts'
 import { decimal } from '../setting-type.ts'
@@ -6,53 +6,53 @@ import { byteCount } from '../values/amount.ts'
 
 const MIB = 1024 ** 2
 const DISK_FREE_BYTES_MIN = 50_000_000
-/** Of the memory watermark, so that no backlog ever gets there: a node takes other memory, too. */
+/** A small share of the watermark, so that a backlog alone never raises the memory alarm. */
 const MESSAGE_MEMORY_SHARE = 1 / 8
 const MESSAGE_MEMORY_BYTES_MIN = 16 * MIB
-/** More gains little: the system's cache has what was written last. */
+/** More memory gains little, because the page cache holds the most recent writes. */
 const MESSAGE_MEMORY_BYTES_MAX = 512 * MIB
 
 export function resourceSettings() {
   return {
     memoryRelative: single({
       key: 'vm_memory_high_watermark.relative',
-      type: decimal(0.01, 1, '0.4'),
+      type: decimal(0, 1, '0.4'),
       default: 0.4,
-      text: "Share of the memory of the machine, or of the node's container, from which on publishers are blocked until the node uses less.",
+      text: 'Memory high watermark, as a fraction of the memory of the machine or container. Above it, the memory alarm blocks publishers.',
     }),
     memoryAbsolute: optional({
       key: 'vm_memory_high_watermark.absolute',
-      type: byteCount(64 * MIB, Number.MAX_SAFE_INTEGER, '2GB'),
+      type: byteCount(0, Number.MAX_SAFE_INTEGER, '2GB'),
       defaultText: 'the relative watermark',
       unit: 'bytes',
-      text: 'The same as an amount; takes the place of the share.',
+      text: 'Memory high watermark in bytes. Takes precedence over the relative watermark.',
     }),
     messageMemory: optional({
       key: 'message_memory_limit',
       type: byteCount(MIB, Number.MAX_SAFE_INTEGER, '128MiB'),
-      defaultText: 'an eighth of the memory watermark, but 16 MiB at least and 512 MiB at most',
+      defaultText: 'an eighth of the memory high watermark, between 16 MiB and 512 MiB',
       unit: 'bytes',
-      text: "Contents of messages that may be in memory, and at most an eighth of it while nobody reads them; those that wait beyond it are on disk only, and are read back ahead of consumers. RabbitMQ's `vm_memory_high_watermark_paging_ratio` has no effect.",
+      text: "Memory for message bodies; queues without consumers use at most an eighth of it. Further messages are paged out to disk and read back ahead of consumers. It replaces RabbitMQ's `vm_memory_high_watermark_paging_ratio`.",
     }),
     memoryAvailable: optional({
       key: 'total_memory_available_override_value',
-      type: byteCount(64 * MIB, Number.MAX_SAFE_INTEGER, '8GB'),
-      defaultText: 'what the machine or the container has',
+      type: byteCount(1, Number.MAX_SAFE_INTEGER, '8GB'),
+      defaultText: 'the memory of the machine or container',
       unit: 'bytes',
-      text: 'The memory that the shares of this page are shares of.',
+      text: 'The total memory that relative thresholds are calculated from.',
     }),
     diskFreeAbsolute: optional({
       key: 'disk_free_limit.absolute',
       type: byteCount(0, Number.MAX_SAFE_INTEGER, '50MB'),
       defaultText: '`50000000`, or the relative limit',
       unit: 'bytes',
-      text: 'Free space below the data directory under which publishers are blocked. Less than 80 MiB counts as 80 MiB: the message log grows by 64 MiB.',
+      text: "Free space on the data directory's disk below which the disk alarm blocks publishers. The effective minimum is 80 MiB, because the message log grows in steps of 64 MiB.",
     }),
     diskFreeRelative: optional({
       key: 'disk_free_limit.relative',
-      type: decimal(0, 100, '1.0'),
+      type: decimal(0, 1000, '1.0'),
       defaultText: 'the absolute limit',
-      text: 'The same as a share of the memory: 1.0 is as much free space as there is memory. The absolute limit counts more.',
+      text: 'The free disk space limit as a multiple of the total memory. The absolute limit takes precedence.',
     }),
   }
 }
@@ -66,7 +66,7 @@ export interface ResourceLimits {
   readonly messageMemoryBytes: number
 }
 
-/** `memoryBytes`: of the machine or the container. */
+/** `memoryBytes`: the memory of the machine or container. */
 export function resourceLimitsOf(values: ResourceValues, memoryBytes: number): ResourceLimits {
   const { memoryRelative, memoryAbsolute, memoryAvailable, messageMemory, diskFreeAbsolute, diskFreeRelative } = values
   const relativeToMemory = (share: number): number => Math.floor(share * (memoryAvailable ?? memoryBytes))

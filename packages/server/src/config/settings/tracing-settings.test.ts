@@ -50,12 +50,21 @@ test.each([
     { OTEL_EXPORTER_OTLP_ENDPOINT: 'collector:4317' },
     'traces: "collector:4317" does not begin with http:// or https://',
   ],
-  [{ OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' }, 'traces: not the protocol "grpc" but http/protobuf is spoken'],
-  [{ OTEL_EXPORTER_OTLP_TIMEOUT: '10s' }, 'traces: the timeout "10s" is no number of milliseconds'],
+  [{ OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' }, 'traces: the protocol "grpc" is not supported; using http/protobuf'],
+  [{ OTEL_EXPORTER_OTLP_TIMEOUT: '10s' }, 'traces: the timeout "10s" is not a number of milliseconds'],
   [{ OTEL_EXPORTER_OTLP_HEADERS: 'secret' }, 'traces: one of the headers is not name=value'],
   [{ OTEL_RESOURCE_ATTRIBUTES: 'a=%zz' }, 'traces: one of the resource attributes is not name=value'],
 ])('%o costs a warning, and never the start', (environment, text) => {
   const { warnings } = load({ OTEL_EXPORTER_OTLP_ENDPOINT: 'http://collector:4318', ...environment })
   expect(warnings).toEqual([expect.stringContaining(text)])
   expect(warnings[0]).not.toContain('secret')
+})
+
+test.each([
+  ['TRUE', false],
+  ['false', true],
+  ['1', true],
+])('OTEL_SDK_DISABLED=%s: spans are sent: %s', (value, isOn) => {
+  const { tracing } = load({ OTEL_EXPORTER_OTLP_ENDPOINT: 'http://collector:4318', OTEL_SDK_DISABLED: value })
+  expect(tracing !== undefined).toBe(isOn)
 })

@@ -1,6 +1,6 @@
 /**
- * Where the spans of traced queues go: OpenTelemetry's variables (OTLP Exporter, Configuration Options), and a key for each. They are often set
- * for everything on a machine, so a value that does not fit costs the traces and a warning, and never the start.
+ * The OTLP exporter for the spans of traced queues: OpenTelemetry's variables, and a key for each. These variables are
+ * often set for a whole machine, so an invalid value causes a warning and never prevents the start.
  */
 import { optional, single } from '../setting.ts'
 import type { SettingValues } from '../setting-source.ts'
@@ -16,30 +16,30 @@ export function tracingSettings() {
   return {
     otlpEndpoint: optional({
       key: 'otlp.endpoint',
-      type: text('an address', 'http://localhost:4318'),
-      defaultText: 'none, and no spans are sent',
-      text: 'Collector of OpenTelemetry that gets the spans of traced queues, by OTLP over HTTP. `/v1/traces` is added.',
+      type: text('a URL', 'http://localhost:4318'),
+      defaultText: 'none; no spans are sent',
+      text: 'Base URL of the OpenTelemetry collector that receives the spans of traced queues by OTLP over HTTP. `/v1/traces` is appended.',
       environment: ['OTEL_EXPORTER_OTLP_ENDPOINT'],
     }),
     otlpTracesEndpoint: optional({
       key: 'otlp.traces_endpoint',
-      type: text('an address', 'https://collector.example.org/v1/traces'),
-      defaultText: 'that of otlp.endpoint',
-      text: 'The same for traces alone. Nothing is added.',
+      type: text('a URL', 'https://collector.example.org/v1/traces'),
+      defaultText: 'derived from otlp.endpoint',
+      text: 'Full URL for traces. Nothing is appended.',
       environment: ['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'],
     }),
     otlpProtocol: single({
       key: 'otlp.protocol',
       type: text('http/protobuf or http/json', 'http/json'),
       default: 'http/protobuf',
-      text: 'How spans are written: `http/protobuf` or `http/json`.',
+      text: 'Encoding of the spans: `http/protobuf` or `http/json`.',
       environment: ['OTEL_EXPORTER_OTLP_TRACES_PROTOCOL', 'OTEL_EXPORTER_OTLP_PROTOCOL'],
     }),
     otlpHeaders: optional({
       key: 'otlp.headers',
       type: text('name=value, separated by commas', 'authorization=Basic%20c2VjcmV0'),
       defaultText: 'none',
-      text: 'Headers that the collector wants, `name=value` separated by commas, with %20 for a space in a value.',
+      text: 'HTTP headers for the collector, as `name=value` pairs separated by commas, with percent-encoded values.',
       environment: ['OTEL_EXPORTER_OTLP_TRACES_HEADERS', 'OTEL_EXPORTER_OTLP_HEADERS'],
       isSecret: true,
     }),
@@ -48,22 +48,29 @@ export function tracingSettings() {
       type: text('a number of milliseconds', '5000'),
       default: String(TIMEOUT_MS),
       unit: 'milliseconds',
-      text: 'Time that the collector has for an answer.',
+      text: 'Timeout of a request to the collector.',
       environment: ['OTEL_EXPORTER_OTLP_TRACES_TIMEOUT', 'OTEL_EXPORTER_OTLP_TIMEOUT'],
     }),
     otlpServiceName: optional({
       key: 'otlp.service_name',
       type: text('a name', 'orders-broker'),
-      defaultText: 'service.name of the attributes, else `warren`',
-      text: 'Name of the service that the spans belong to. Which node it was is in `service.instance.id`.',
+      defaultText: 'service.name in the resource attributes, or else `warren`',
+      text: 'Service name of the spans. The node name is in `service.instance.id`.',
       environment: ['OTEL_SERVICE_NAME'],
     }),
     otlpResourceAttributes: optional({
       key: 'otlp.resource_attributes',
       type: text('name=value, separated by commas', 'deployment.environment.name=production'),
       defaultText: 'none',
-      text: 'What else is said of the service with all spans, as the headers are written.',
+      text: 'Resource attributes of all spans, in the same format as the headers.',
       environment: ['OTEL_RESOURCE_ATTRIBUTES'],
+    }),
+    otlpDisabled: single({
+      key: 'otlp.disabled',
+      type: text('true or false', 'true'),
+      default: 'false',
+      text: 'With `true`, no spans are sent, even if a collector is configured.',
+      environment: ['OTEL_SDK_DISABLED'],
     }),
     ...outgoingTlsSettings('otlpTls', 'otlp.ssl_options'),
   }
@@ -71,35 +78,35 @@ export function tracingSettings() {
 
 export interface TracingConfig {
   readonly address: string
-  /** Without what may be secret in it. */
+  /** The address without credentials and query, for logs. */
   readonly shownAddress: string
   readonly isJson: boolean
   readonly headers: Readonly<Record<string, string>>
   readonly timeoutMs: number
-  /** With the name of the service. */
+  /** Includes `service.name`. */
   readonly attributes: Readonly<Record<string, string>>
   readonly tls: OutgoingTls
 }
 
-/** Undefined when there is nobody to send to. */
+/** Returns undefined if no valid collector address is configured. */
 export function tracingOf(
   values: SettingValues,
   { absolute, warnings }: { readonly absolute: (file: string) => string; readonly warnings: string[] },
 ): TracingConfig | undefined {
   const { otlpTracesEndpoint: own, otlpEndpoint: common, otlpProtocol: protocol, otlpTimeout: timeout } = values
   const address = own ?? (common && `${common.replace(/\/$/, '')}/v1/traces`)
-  if (address === undefined) return undefined
+  if (address === undefined || values.otlpDisabled.toLowerCase() === 'true') return undefined
   const url = URL.parse(address)
   if (url === null || !/^https?:$/.test(url.protocol)) {
-    warnings.push(`traces: ${JSON.stringify(own ?? common)} does not begin with http:// or https://, no spans are sent`)
+    warnings.push(`traces: ${JSON.stringify(own ?? common)} does not begin with http:// or https://; no spans are sent`)
     return undefined
   }
   if (protocol !== 'http/protobuf' && protocol !== 'http/json') {
-    const port = protocol === 'grpc' ? ', for which collectors have a port of its own, 4318' : ''
-    warnings.push(`traces: not the protocol ${JSON.stringify(protocol)} but http/protobuf is spoken${port}`)
+    const port = protocol === 'grpc' ? '; collectors usually receive it on port 4318' : ''
+    warnings.push(`traces: the protocol ${JSON.stringify(protocol)} is not supported; using http/protobuf${port}`)
   }
   if (!DIGITS.test(timeout) || Number(timeout) === 0) {
-    warnings.push(`traces: the timeout ${JSON.stringify(timeout)} is no number of milliseconds, it is ${TIMEOUT_MS}`)
+    warnings.push(`traces: the timeout ${JSON.stringify(timeout)} is not a number of milliseconds; using ${TIMEOUT_MS}`)
   }
   const attributes = pairsOf('resource attributes', values.otlpResourceAttributes, warnings)
   return Object.freeze({
@@ -119,7 +126,7 @@ function named(name: string | undefined): Readonly<Record<string, string>> {
   return name === undefined ? {} : { 'service.name': name }
 }
 
-/** Those that are well-formed. Values may be secrets, and are not shown. */
+/** Returns the well-formed pairs. A warning never shows a value, which may be secret. */
 function pairsOf(what: string, list: string | undefined, warnings: string[]): Readonly<Record<string, string>> {
   const pairs = new Map<string, string>()
   for (const part of (list ?? '').split(',')) {
@@ -136,6 +143,6 @@ function decoded(value: string): string | undefined {
   try {
     return decodeURIComponent(value)
   } catch {
-    return undefined // The function's only way to say so.
+    return undefined // Malformed percent-encoding.
   }
 }

@@ -1,10 +1,10 @@
-/** Where a port is opened. */
+/** The addresses of listeners. */
 import { isIP } from 'node:net'
 import { fail, ok } from '@warren/kernel'
 import { PORT, type SettingType } from '../setting-type.ts'
 
 export interface Address {
-  /** Undefined: every interface, IPv6 and IPv4. */
+  /** Undefined means all interfaces, IPv6 and IPv4. */
   readonly host: string | undefined
   readonly port: number
 }
@@ -17,24 +17,24 @@ export const HOST: SettingType<string> = {
   example: '127.0.0.1',
   parse(value) {
     if (value === '') return fail('empty')
-    return isIP(value) !== 0 || HOST_NAME.test(value) ? ok(value) : fail('no address')
+    return isIP(value) !== 0 || HOST_NAME.test(value) ? ok(value) : fail('invalid address')
   },
 }
 
-/** `5672`, `127.0.0.1:5672`, `host:5672`; of IPv6 `::1:5672`, as RabbitMQ writes it (the port is behind the last colon), or `[::1]:5672`. */
+/** `5672`, `127.0.0.1:5672`, `host:5672`. IPv6 is `::1:5672`, as RabbitMQ writes it, or `[::1]:5672`. */
 export const LISTENER: SettingType<Address> = {
   right: 'a port, or an address and a port',
   example: '127.0.0.1:5672',
   parse(value) {
-    if (UNIX_SOCKET.test(value)) return fail('a Unix domain socket, and there are none')
+    if (UNIX_SOCKET.test(value)) return fail('Unix domain sockets are not supported')
     const match = /^(?:(?:\[([^\]]*)\]|(.*)):)?(\d+)$/.exec(value)
-    if (match === null) return fail('no port')
+    if (match === null) return fail('missing port')
     const port = PORT.parse(match[3] ?? '')
     if (!port.ok) return fail(`port ${port.error}`)
     const host = match[1] ?? match[2]
     if (host === undefined) return ok({ host, port: port.value })
     const isRight = match[1] === undefined ? HOST.parse(host).ok : isIP(host) === 6
-    return isRight ? ok({ host, port: port.value }) : fail('no address')
+    return isRight ? ok({ host, port: port.value }) : fail('invalid address')
   },
 }
 

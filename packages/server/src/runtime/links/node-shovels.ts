@@ -5,7 +5,14 @@ import type { MetadataService } from '@warren/cluster'
 import type { Log, NodeId, QueueName, Result, VhostName } from '@warren/kernel'
 import type { Metadata, MetadataEvent } from '@warren/model'
 import { COMPONENTS } from '@warren/operations'
-import { type ByteStream, type Dialer, FederationLinks, Shovels, type StreamOwner } from '@warren/shovel'
+import {
+  type ByteStream,
+  type Dialer,
+  FederationLinks,
+  Shovels,
+  type StaticShovel,
+  type StreamOwner,
+} from '@warren/shovel'
 import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '../../platform/node-clock.ts'
 import { connectInside } from '../management/inner-transport.ts'
 import { DueTurn } from './due-turn.ts'
@@ -19,6 +26,7 @@ export interface NodeShovelsOptions {
   readonly metadata: MetadataService
   readonly broker: Broker
   readonly self: NodeId
+  readonly staticShovels: readonly StaticShovel[]
   readonly log: Log
 }
 
@@ -29,7 +37,7 @@ export interface NodeShovels {
 }
 
 /** For a node that the others know as running: whoever ran its shovels until now has let them go by then. */
-export function startShovels({ metadata, broker, self, log }: NodeShovelsOptions): NodeShovels {
+export function startShovels({ metadata, broker, self, staticShovels, log }: NodeShovelsOptions): NodeShovels {
   const mayRun = (): boolean => !metadata.status().isPaused
   const connect = (client: Parameters<typeof connectInside>[1]) =>
     mayRun() ? connectInside(broker, client, NODE_TIMERS) : undefined
@@ -45,7 +53,9 @@ export function startShovels({ metadata, broker, self, log }: NodeShovelsOptions
     metadata: () => metadata.metadata,
   }
   const shovels = new Shovels({
-    ...{ ...parts, log: log.scope('shovel') },
+    ...parts,
+    log: log.scope('shovel'),
+    staticShovels,
     finished: ({ component, vhost, name }) =>
       metadata.propose({ kind: 'clearParameter', component, vhost, name }, (outcome) => {
         if (!outcome.ok)

@@ -4,7 +4,7 @@ import { INVITATION_PATH, Invitation, isFresh } from '@warren/management'
 import type { ListenerSnapshot, NodeControl } from '@warren/operations'
 import type { Config } from '../../config/load-config.ts'
 
-type Wishes = Pick<Config, 'nodeName' | 'backends' | 'defaultPassword' | 'httpAnswers'>
+type Wishes = Pick<Config, 'nodeName' | 'backends' | 'defaultPassword' | 'definitionsFile' | 'httpAnswers'>
 
 const GUEST_PASSWORD = 'guest'
 
@@ -19,6 +19,7 @@ export function invite(
     listeners.find(({ protocol }) => protocol === 'https') ?? listeners.find(({ protocol }) => protocol === 'http')
   if (app === undefined || port === undefined || !isFresh(app, node.id)) return undefined
   if (config.backends !== undefined || config.defaultPassword !== GUEST_PASSWORD) return undefined
+  if (config.definitionsFile !== undefined) return undefined
   const invitation = new Invitation(node.id)
   const everywhere = ['[::]', '::', '0.0.0.0']
   const host = everywhere.includes(port.interface) ? nodeHost(config.nodeName) : port.interface

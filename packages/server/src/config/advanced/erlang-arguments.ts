@@ -1,0 +1,71 @@
+/** Reads the flags for the Erlang VM in `RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS` and similar variables. */
+import type { Findings } from '../config.ts'
+import { readErlangTerm } from '../rabbitmq/erlang-terms.ts'
+import type { ErlangSetting } from './erlang-settings.ts'
+
+const VARIABLES = ['RABBITMQ_SERVER_ERL_ARGS', 'RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS', 'RABBITMQ_SERVER_START_ARGS']
+/** Flags that name an application, followed by pairs of key and value. Every other flag is for the VM. */
+const APPLICATION = /^-(rabbit\w*|kernel|ssl|amqp_client|mnesia|ra|aten|sasl|lager|os_mon)$/
+const FLAG = /^(?:-[A-Za-z]|\+)/
+
+export interface ErlangArguments {
+  /** Flags for the VM are settings of the application `erl`, with their arguments as the value. */
+  readonly settings: readonly ErlangSetting[]
+  /** The argument of `-setcookie`. */
+  readonly cookie: string | undefined
+}
+
+export function readErlangArguments(
+  environment: Readonly<Record<string, string | undefined>>,
+  { problems }: Findings,
+): ErlangArguments {
+  const settings: ErlangSetting[] = []
+  let cookie: string | undefined
+  for (const place of VARIABLES) {
+    for (const [flag = '', ...words] of splitFlags(environment[place] ?? '')) {
+      const application = APPLICATION.exec(flag)?.[1]
+      if (!FLAG.test(flag))
+        problems.push(`${place}: the value must start with a flag, for example -rabbit heartbeat 60`)
+      else if (flag === '-setcookie') cookie = words[0]
+      else if (application === undefined)
+        settings.push({ place, application: 'erl', name: flag, value: words.join(' ') })
+      else {
+        for (let at = 0; at < words.length; at += 2) {
+          const name = words[at] ?? ''
+          const value = readErlangTerm(`${words[at + 1] ?? ''}.`)
+          if (value.ok) settings.push({ place, application, name, value: value.value })
+          else
+            problems.push(
+              `${place}: the value of ${flag} ${name} is not an Erlang term (${value.error}). Write strings in double quotes`,
+            )
+        }
+      }
+    }
+  }
+  return { settings, cookie }
+}
+
+/** Each flag with the words after it. White space inside quotes or brackets does not end a word. */
+function splitFlags(text: string): readonly (readonly string[])[] {
+  const flags: string[][] = []
+  let word = ''
+  let depth = 0
+  for (const [token] of `${text} `.matchAll(/"(?:\\.|[^"\\])*"?|'[^']*'?|[\s\S]/g)) {
+    if (token === '[' || token === '{') depth += 1
+    else if (token === ']' || token === '}') depth -= 1
+    if (depth > 0 || token.trim() !== '') word += token
+    else if (word !== '') {
+      add(flags, word)
+      word = ''
+    }
+  }
+  if (word !== '') add(flags, word)
+  return flags
+}
+
+/** Single quotes around a string, binary, list or tuple were meant for a shell. */
+function add(flags: string[][], word: string): void {
+  const last = FLAG.test(word) ? undefined : flags.at(-1)
+  if (last === undefined) flags.push([word])
+  else last.push(word.replace(/^'(["<[{].*)'$/s, '$1'))
+}

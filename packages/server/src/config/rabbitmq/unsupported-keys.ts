@@ -1,0 +1,121 @@
+/**
+ * Decides what happens to RabbitMQ settings that Warren does not implement. Most only cause a warning. The node refuses
+ * to start if ignoring one would admit a client that RabbitMQ refuses, or would lift a limit.
+ */
+import type { Config, Findings } from '../config.ts'
+import type { ConfigEntry } from '../file/config-files.ts'
+import { uses } from '../login/backend-settings.ts'
+
+interface Hazard {
+  readonly key: RegExp
+  /** The keys, for the reference page. */
+  readonly settings: string
+  /** Values that restrict nothing. Absent: every value is a restriction. */
+  readonly harmless?: RegExp
+  /** Absent: the restriction applies to every configuration. */
+  readonly applies?: (config: Config, key: string) => boolean
+  /** Completes "ignoring it would ...". */
+  readonly consequence: string
+}
+
+const OFF = /^(?:false|off)$/i
+const ON = /^(?:true|on)$/i
+
+export const HAZARDS: readonly Hazard[] = [
+  {
+    key: /^(?:management\.(?:disable_basic_auth|restrictions\.)|prometheus\.authentication\.)/,
+    harmless: OFF,
+    settings: '`management.disable_basic_auth`, `management.restrictions.*`, `prometheus.authentication.enabled`',
+    consequence: 'allow HTTP requests that it forbids',
+  },
+  {
+    key: /^http_dispatch\.auth_backends\./,
+    settings: '`http_dispatch.auth_backends.*`',
+    consequence: 'let the users of auth_backends use the HTTP API',
+  },
+  {
+    key: /\.(?:verify_fun|cacerts|partial_chain|sni_fun|crl_check|crl_cache|crl_sources|psk_identity)(?:\.|$)/,
+    harmless: OFF,
+    applies: isInUse,
+    settings: 'TLS options such as `verify_fun`, `cacerts` and `partial_chain`',
+    consequence: 'accept certificates that it rejects',
+  },
+  {
+    key: /^trust_store\./,
+    applies: ({ clientTls }) => clientTls !== undefined,
+    settings: '`trust_store.*`',
+    consequence: 'accept client certificates that are not in the trust store',
+  },
+  {
+    key: /^erl\.-(?:proto_dist|ssl_dist_opt|ssl_dist_optfile)$/,
+    harmless: /^inet6?_tcp$/,
+    applies: ({ interNodeTls }) => interNodeTls === undefined,
+    settings: '`-proto_dist inet_tls`, `-ssl_dist_optfile`',
+    consequence: 'leave inter-node traffic unencrypted. Set cluster.ssl_options.cacertfile, certfile and keyfile',
+  },
+  {
+    key: /^erl\.-(?:config|args_file)$/,
+    settings: '`-config`, `-args_file`',
+    consequence: 'skip the settings in that file. Move them to advanced.config',
+  },
+  {
+    key: /^(?:tcp_listen_options\.(?:ip|ifaddr|bind_to_device)|kernel\.inet_dist_listen_options\.(?:ip|ifaddr))$/,
+    settings: '`ip` in `tcp_listen_options`',
+    consequence: 'listen on other interfaces. Give the address in listeners.tcp or distribution.listener.interface',
+  },
+  {
+    key: /^definitions\.(?:import_backend|https\.url)$/,
+    settings: '`definitions.https.url`, `definitions.import_backend = https`',
+    consequence: 'create the default user in place of the imported users. Download the file and set load_definitions',
+  },
+  {
+    key: /^prevent_startup_if_node_was_reset$/,
+    harmless: OFF,
+    settings: '`prevent_startup_if_node_was_reset`',
+    consequence: 'let a node that lost its data start with the default user',
+  },
+  {
+    key: /^deprecated_features\.permit\.(?:global_qos|classic_queue_mirroring|queue_master_locator|ram_node_type)$/,
+    harmless: ON,
+    settings:
+      '`deprecated_features.permit.<name> = false` for `global_qos`, `classic_queue_mirroring`, `queue_master_locator`, `ram_node_type`',
+    consequence: 'permit a feature that it forbids',
+  },
+  {
+    key: /^(?:management|prometheus)\.(?:tcp|ssl|listener)\b.*\.max_connections$/,
+    harmless: /^infinity$/,
+    settings: '`max_connections` of HTTP listeners',
+    consequence: 'lift a connection limit',
+  },
+]
+
+/** `ignored`: the entries that no setting took. */
+export function reportUnsupported(ignored: readonly ConfigEntry[], config: Config, findings: Findings): void {
+  const names = new Set<string>()
+  for (const { key, value, place, erlangName = key } of ignored) {
+    const hazard = HAZARDS.find(
+      (one) => one.key.test(key) && one.harmless?.test(value) !== true && one.applies?.(config, key) !== false,
+    )
+    const name = erlangName.replace(/^erl\.(?=[-+])/, '')
+    if (hazard === undefined) names.add(name)
+    else findings.problems.push(`${place}: ${name} is not supported, and ignoring it would ${hazard.consequence}`)
+  }
+  if (names.size > 0) findings.warnings.push(`RabbitMQ settings without effect on Warren: ${grouped(names).join(', ')}`)
+}
+
+/** True if the listener or authentication backend that the key belongs to is enabled. */
+function isInUse(config: Config, key: string): boolean {
+  const backend = (['ldap', 'http', 'oauth2'] as const).find((kind) => key.startsWith(`auth_${kind}.`))
+  if (backend !== undefined) return uses(config.backends, backend)
+  if (key.startsWith('ssl_options.')) return config.clientTls !== undefined
+  if (key.startsWith('management.')) return config.https !== undefined
+  return key.startsWith('prometheus.') && config.metricsTls !== undefined
+}
+
+/** Shortens more than three keys with the same first name to `mqtt.* (12)`. */
+function grouped(keys: Iterable<string>): readonly string[] {
+  const groups = Map.groupBy(keys, (key) =>
+    key.startsWith('rabbit.') ? key.split('.', 2).join('.') : key.split('.')[0],
+  )
+  return [...groups].flatMap(([group, members]) => (members.length > 3 ? [`${group}.* (${members.length})`] : members))
+}
