@@ -76,8 +76,18 @@ export function decodeJson<Value extends object>(
 }
 
 export function decodeJoinQuestion(payload: Uint8Array): Result<JoinQuestion, string> {
-  return decodeJson<JoinQuestion>(payload, ({ id, formerId, name, role, host, clusterPort }) => {
-    return [id, formerId, name, host].every(isText) && (role === 'disc' || role === 'ram') && isNumber(clusterPort)
+  return decodeJson<JoinQuestion>(payload, (question) => {
+    const { id, formerId, name, host, role, featureFlags = [], joined } = question
+    const hasFlags = Array.isArray(featureFlags) && featureFlags.every(isText)
+    const hasPlace =
+      joined === undefined || (isNumber(fieldOf(joined, 'lineage')) && isNumber(fieldOf(joined, 'index')))
+    return (
+      isPeer(question) &&
+      [id, formerId, name, host].every(isText) &&
+      (role === 'disc' || role === 'ram') &&
+      hasFlags &&
+      hasPlace
+    )
   })
 }
 
@@ -95,18 +105,50 @@ export function decodeMembershipQuestion(payload: Uint8Array): Result<Membership
 
 export function decodeJoinAnswer(payload: Uint8Array): Result<JoinAnswer, string> {
   return decodeJson<JoinAnswer>(payload, (answer) =>
-    isOneOf(answer, ['joined', 'alreadyMember', 'refused', 'unavailable']),
+    isOneOf(answer, ['joined', 'alreadyMember'])
+      ? hasMembersAndLineage(answer)
+      : isRefused(answer) || isUnavailable(answer),
   )
 }
 
 export function decodeLeaveAnswer(payload: Uint8Array): Result<LeaveAnswer, string> {
-  return decodeJson<LeaveAnswer>(payload, (answer) => isOneOf(answer, ['left', 'refused', 'unavailable']))
+  return decodeJson<LeaveAnswer>(
+    payload,
+    (answer) => answer.kind === 'left' || isRefused(answer) || isUnavailable(answer),
+  )
 }
 
 export function decodeMembershipAnswer(payload: Uint8Array): Result<MembershipAnswer, string> {
   return decodeJson<MembershipAnswer>(payload, (answer) => {
-    return isOneOf(answer, ['member', 'stranger', 'unknown']) && Array.isArray(answer.members)
+    return isOneOf(answer, ['member', 'stranger', 'unknown']) && arePeers(answer.members)
   })
+}
+
+export function hasMembersAndLineage(answer: object): boolean {
+  return arePeers(fieldOf(answer, 'members')) && isNumber(fieldOf(answer, 'lineage'))
+}
+
+export function isUnavailable(answer: object): boolean {
+  return fieldOf(answer, 'kind') === 'unavailable' && typeof fieldOf(answer, 'text') === 'string'
+}
+
+function isRefused(answer: object): boolean {
+  return fieldOf(answer, 'kind') === 'refused' && isText(fieldOf(fieldOf(answer, 'refusal'), 'kind'))
+}
+
+function arePeers(value: unknown): boolean {
+  return Array.isArray(value) && value.every(isPeer)
+}
+
+function isPeer(value: unknown): boolean {
+  return (
+    ['id', 'name', 'host'].every((name) => typeof fieldOf(value, name) === 'string') &&
+    isNumber(fieldOf(value, 'clusterPort'))
+  )
+}
+
+function fieldOf(value: unknown, name: string): unknown {
+  return typeof value === 'object' && value !== null ? Reflect.get(value, name) : undefined
 }
 
 function isText(value: unknown): boolean {

@@ -1,9 +1,8 @@
 /** What sides of a partition ask one another: rare and small, JSON in a control message's payload. */
 
-import type { Lineage, NodeName } from '@warren/kernel'
-import { type NodeId, ok, type Result } from '@warren/kernel'
+import type { Lineage, NodeId, NodeName, Result } from '@warren/kernel'
 import type { Peer } from '../control.ts'
-import { decodeJson } from '../membership/membership-messages.ts'
+import { decodeJson, hasMembersAndLineage, isUnavailable } from '../membership/membership-messages.ts'
 
 /** Of a disc node of the same history that is cut off too: how far is its log? */
 export const POSITION = 'cluster.position'
@@ -66,11 +65,9 @@ export function decodeRejoinQuestion(payload: Uint8Array): Result<RejoinQuestion
 }
 
 export function decodeRejoinAnswer(payload: Uint8Array): Result<RejoinAnswer, string> {
-  const answer = decodeJson<{ readonly kind: string } & Partial<RejoinAnswer>>(
-    payload,
-    (it) => typeof it.kind === 'string',
+  return decodeJson<RejoinAnswer>(payload, (answer) =>
+    answer.kind === 'come' ? hasMembersAndLineage(answer) : answer.kind === 'stranger' || isUnavailable(answer),
   )
-  return answer.ok ? ok(answer.value as RejoinAnswer) : answer
 }
 
 /** RabbitMQ's autoheal: most client connections, then most nodes, then an order that both see. Whether `a` wins. */

@@ -8,6 +8,7 @@ import { type LedQueues, ProducedQueues } from '../resend/produced-queues.ts'
 import { KIND_PRODUCE, KIND_PRODUCED } from '../resend/resend-codec.ts'
 import type { BatchSlabs } from './batches/batch-slabs.ts'
 import type { BatchWriter } from './batches/batch-writer.ts'
+import { isWellFormed } from './batches/record-layout.ts'
 import { Link } from './link.ts'
 import { isForOwner } from './link-codec.ts'
 import { LinkHandler, type OwnedQueues } from './link-handler.ts'
@@ -114,6 +115,10 @@ export class PeerLink implements PeerLaneListener, TurnMember {
   }
 
   record(kind: number, buffer: Buffer, start: number, end: number, isOwned: boolean): boolean {
+    if (!isWellFormed(kind, buffer, start, end)) {
+      this.lane.reset(`received a malformed record of kind ${kind}`)
+      return true
+    }
     if (isMirrorKind(kind)) return this.#options.mirrors.record(this.lane.peer, kind, buffer, start, end)
     if (kind === KIND_PRODUCE) return this.#takeProduced(buffer, start, end)
     if (kind === KIND_PRODUCED) {

@@ -49,6 +49,8 @@ export interface ReplicaHost {
 
 /** Clocks that differ by less are as good as equal: a difference may as well come from the way here. */
 const AHEAD_MS_MIN = 20
+/** Looking up this many settled indexes that are not here takes about a millisecond. */
+const ABSENT_INDEXES_MAX = 65_536
 
 export class Replica implements TurnMember {
   marked = false
@@ -261,8 +263,9 @@ export class Replica implements TurnMember {
   settle(runs: IndexRuns): void {
     for (let i = 0; i < runs.size; i += 1) {
       const first = runs.firsts[i] as number // i < size.
-      const end = first + (runs.counts[i] as number)
-      for (let index = first; index < end; index += 1) this.#drop(index)
+      const count = runs.counts[i] as number
+      if (count > this.size + ABSENT_INDEXES_MAX) this.#dropHeld(first, count)
+      else for (let index = first; index < first + count; index += 1) this.#drop(index)
     }
   }
 
@@ -371,6 +374,12 @@ export class Replica implements TurnMember {
     messageLog.appendSettle(this.uid, this.#epoch, this.#lastIndex as LogIndex, firsts, counts, size)
     this.#settled.clear()
     turn.logLater()
+  }
+
+  /** Takes time for the messages that are here, not for the length of the run. */
+  #dropHeld(first: number, count: number): void {
+    const held = this.#runs()
+    this.settle(held.without(held.without(new IndexRuns(Float64Array.of(first), Float64Array.of(count)))))
   }
 
   #drop(index: number): void {
