@@ -6,6 +6,7 @@
 //   npm run soak -- moves 30 7      mirrored queues moved about 30 times under load, by seed 7
 //   npm run soak -- paged 30 7      30 random kill -9s of a node whose backlog leaves memory and comes back, by seed 7
 //   npm run soak -- steady 30 7 5000   30 minutes of 5,000 messages a second, with consumers that stop at random, by seed 7
+//   npm run soak -- faults          plants each known fault in a copy of the tree and names the test that catches it
 import { SeededRandom } from '@warren/kernel'
 import { chaos } from '../test/support/chaos.ts'
 import { bystander, openAndDrop } from '../test/support/hostile.ts'
@@ -16,8 +17,12 @@ import { moveQueues } from '../test/support/queue-moves.ts'
 import { stop } from './command-line.ts'
 import { residentMib } from './measure/process-usage.ts'
 import { steadyLoad } from './measure/steady-load.ts'
+import { runPlantedFaults } from './planted-faults/run-planted-faults.ts'
 
+// The exit takes the nodes along.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130))
 const [what, countText, seedText, rateText] = process.argv.slice(2)
+if (what === 'faults') process.exit((await runPlantedFaults(process.argv.slice(3))) ? 0 : 1)
 const COUNTS: Readonly<Record<string, number>> = {
   kill: 200,
   drop: 100_000,
@@ -37,11 +42,9 @@ const DROP_KEPT_SHARE_MAX = 0.3
 /** A node collects its heap after 10 to 15 s of rest, and V8 keeps the pages for 8 s more; the rest is for a slow machine. */
 const DROP_QUIET_MS = 45_000
 const usage =
-  'Usage: npm run soak -- kill [ROUNDS] [SEED] | drop [CONNECTIONS] | chaos|mirrored [ROUNDS] [SEED] | moves [MOVES] [SEED] | paged [ROUNDS] [SEED] | steady [MINUTES] [SEED] [RATE]'
+  'Usage: npm run soak -- kill [ROUNDS] [SEED] | drop [CONNECTIONS] | chaos|mirrored [ROUNDS] [SEED] | moves [MOVES] [SEED] | paged [ROUNDS] [SEED] | steady [MINUTES] [SEED] [RATE] | faults [--sample COUNT] [NAME...]'
 if (!Number.isInteger(count) || count < 1 || !Number.isInteger(seed) || !Number.isInteger(rate) || rate < 1)
   stop(`${usage}\nROUNDS, CONNECTIONS, MOVES, MINUTES, SEED and RATE (messages a second) are whole numbers from 1 up.`)
-// The exit takes the nodes along.
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130))
 if (what === 'kill') await kill()
 else if (what === 'drop') await drop()
 else if (what === 'chaos') report(await chaos({ rounds: count, seed, log: console.log }))

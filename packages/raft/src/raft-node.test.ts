@@ -64,6 +64,18 @@ test('a lone voter leads when its disk has its own vote, not before', () => {
   expect(group.node('a').term).toBe(2)
 })
 
+test('a lone voter does not take the end of an earlier write for the sync of its vote', () => {
+  const group = new RaftGroup(['a'])
+  const node = group.node('a')
+  node.campaign()
+  const earlier = present(node.ready())
+  node.campaign()
+  node.advance(earlier)
+  expect(node).toMatchObject({ role: 'candidate', term: 2 })
+  node.advance(present(node.ready()))
+  expect(node).toMatchObject({ role: 'leader', term: 2 })
+})
+
 test('a leader’s appends do not wait for its own disk', () => {
   const group = elected()
   group.hold('a')

@@ -18,6 +18,8 @@ test('it is let go at the next start, once the node knows all that was decided b
   await cluster.quiet()
   expect(anew.messageLog.liveMessages).toBe(10)
   await announce(cluster, 2)
+  cluster.time.advance(1_000)
+  await cluster.quiet()
   // On the other side of a partition the same is said of this node: then both would let go.
   expect(anew.messageLog.liveMessages).toBe(10)
   cluster.network.connect(a, b)

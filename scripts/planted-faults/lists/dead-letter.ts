@@ -1,0 +1,54 @@
+/** Faults in dead-lettering. */
+import type { PlantedFault } from '../planted-fault.ts'
+
+export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
+  {
+    name: 'dead-letter/drops-a-message-that-its-target-refused',
+    file: 'packages/broker/src/dead-letters/letter-writer.ts',
+    original: 'if (!isSafe) this.#repeat(dead, reached)',
+    faulty: 'if (!isSafe) this.#leave(dead)',
+    test: 'packages/broker/src/queues/local/queue-arguments.test.ts',
+  },
+  {
+    name: 'dead-letter/repeats-to-targets-that-have-the-message',
+    file: 'packages/broker/src/dead-letters/letter-writer.ts',
+    original: '!reached.includes(queue.uid) && ',
+    faulty: '',
+    test: 'packages/broker/src/queues/local/queue-arguments.test.ts',
+  },
+  {
+    name: 'dead-letter/overtakes-a-refused-message',
+    file: 'packages/broker/src/dead-letters/letter-writer.ts',
+    original: ' || this.#failing.size > 0',
+    faulty: '',
+    test: 'packages/broker/src/queues/local/queue-arguments.test.ts',
+  },
+  {
+    name: 'dead-letter/drops-an-unroutable-message-despite-retention',
+    file: 'packages/broker/src/dead-letters/letter-writer.ts',
+    original: 'this.#retain(dead)\n',
+    faulty: 'this.#leave(dead)\n',
+    test: 'packages/broker/src/dead-letters/retention.test.ts',
+  },
+  {
+    name: 'dead-letter/counts-deaths-before-a-republish-as-a-cycle',
+    file: 'packages/broker/src/dead-letters/death-record.ts',
+    original: 'deaths.value.slice(0, recentDeaths)',
+    faulty: 'deaths.value',
+    test: 'packages/broker/src/dead-letters/dead-letter.test.ts',
+  },
+  {
+    name: 'dead-letter/takes-a-rejection-for-a-cycle',
+    file: 'packages/broker/src/dead-letters/death-record.ts',
+    original: " || isText(death.value, 'reason', 'rejected')) return false",
+    faulty: ') return false',
+    test: 'packages/broker/src/dead-letters/dead-letter.test.ts',
+  },
+  {
+    name: 'dead-letter/full-target-dead-letters-each-retry',
+    file: 'packages/broker/src/queues/local/local-queue.ts',
+    original: "this.#refusesNext && message.isLetter ? 'taken' : admittance",
+    faulty: 'admittance',
+    test: 'packages/broker/src/queues/local/queue-arguments.test.ts',
+  },
+]

@@ -1,0 +1,54 @@
+/** Faults in deduplication. Most of them discard a confirmed retry whose first attempt was never stored. */
+import type { PlantedFault } from '../planted-fault.ts'
+
+export const DEDUPLICATION_FAULTS: readonly PlantedFault[] = [
+  {
+    name: 'deduplication/mirror-stores-an-id-before-its-message',
+    file: 'packages/broker/src/queues/mirror/replica.ts',
+    original: 'this.#withheldIds.withhold(notes, alive.without(held))',
+    faulty: 'notes',
+    test: 'packages/broker/src/queues/deduplication/failover.test.ts',
+  },
+  {
+    name: 'deduplication/keeps-an-id-whose-message-was-lost',
+    file: 'packages/broker/src/queues/deduplication/seen-ids.ts',
+    original: '(index > lastIndex && !isSure) || ',
+    faulty: '',
+    test: 'packages/broker/src/queues/deduplication/deduplication.test.ts',
+  },
+  {
+    name: 'deduplication/keeps-a-transient-id-after-a-restart',
+    file: 'packages/broker/src/queues/deduplication/seen-ids.ts',
+    original: ' || (isRestart && isTransient)',
+    faulty: '',
+    test: 'packages/broker/src/queues/deduplication/deduplication.test.ts',
+  },
+  {
+    name: 'deduplication/keeps-ids-after-a-purge',
+    file: 'packages/broker/src/queues/deduplication/seen-ids.ts',
+    original: ' && index > this.#voidTo)',
+    faulty: ')',
+    test: 'packages/broker/src/queues/deduplication/deduplication.test.ts',
+  },
+  {
+    name: 'deduplication/records-the-id-of-a-refused-publish',
+    file: 'packages/broker/src/queues/local/admission.ts',
+    original: "if (admittance !== 'taken') this.#deduplication.refused()",
+    faulty: "if (admittance !== 'taken') this.#deduplication.note()",
+    test: 'packages/broker/src/queues/deduplication/deduplication.test.ts',
+  },
+  {
+    name: 'deduplication/confirms-a-duplicate-before-the-original-is-synced',
+    file: 'packages/broker/src/queues/local/local-publisher.ts',
+    original: 'if (persistent && queue.isDurable && appendedSequence > durableSequence) last = appendedSequence',
+    faulty: '',
+    test: 'packages/broker/src/queues/deduplication/deduplication.test.ts',
+  },
+  {
+    name: 'deduplication/discards-a-dead-letter-as-a-duplicate',
+    file: 'packages/broker/src/queues/deduplication/deduplication.ts',
+    original: ' || isDeadLetteredOrMoved(headers.value)',
+    faulty: '',
+    test: 'packages/broker/src/queues/deduplication/deduplication.test.ts',
+  },
+]

@@ -1,0 +1,16 @@
+import type { PlantedFault } from '../planted-fault.ts'
+import { CLUSTER_FAULTS } from './cluster.ts'
+import { DEAD_LETTER_FAULTS } from './dead-letter.ts'
+import { DEDUPLICATION_FAULTS } from './deduplication.ts'
+import { MIRROR_FAULTS } from './mirror.ts'
+import { RAFT_FAULTS } from './raft.ts'
+import { STORAGE_FAULTS } from './storage.ts'
+
+export const PLANTED_FAULTS: readonly PlantedFault[] = [
+  ...RAFT_FAULTS,
+  ...CLUSTER_FAULTS,
+  ...MIRROR_FAULTS,
+  ...STORAGE_FAULTS,
+  ...DEDUPLICATION_FAULTS,
+  ...DEAD_LETTER_FAULTS,
+]

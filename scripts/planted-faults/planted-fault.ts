@@ -1,0 +1,30 @@
+/** A planted fault: a small patch that removes one safety check, with the test file that must then fail. */
+import { createHash } from 'node:crypto'
+
+export interface PlantedFault {
+  /** `area/what-goes-wrong`. */
+  readonly name: string
+  /** Relative to the repository, as is `test`. */
+  readonly file: string
+  /** Must occur exactly once in the file. */
+  readonly original: string
+  readonly faulty: string
+  readonly test: string
+}
+
+/** Returns the source with the fault in it. Throws if the patch no longer applies. */
+export function applyFault(source: string, { name, file, original, faulty }: PlantedFault): string {
+  const parts = source.split(original)
+  if (parts.length === 2) return parts.join(faulty)
+  throw new Error(
+    `planted fault ${name}: ${file} contains its original text ${parts.length - 1} times instead of once. ` +
+      `Update the fault in scripts/planted-faults/lists. The text is: ${original}`,
+  )
+}
+
+/** Selects `count` faults. The same commit always selects the same ones, and successive commits rotate through the list. */
+export function sampleFaults(faults: readonly PlantedFault[], count: number, commit: string): readonly PlantedFault[] {
+  const rank = ({ name }: PlantedFault): string => createHash('sha256').update(`${commit} ${name}`).digest('hex')
+  const chosen = new Set(faults.toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1)).slice(0, count))
+  return faults.filter((fault) => chosen.has(fault))
+}
