@@ -139,5 +139,5 @@ function addressOf({ remoteAddress, remotePort }: Socket): string {
 }
 
 function mismatchText(host: string, { subjectaltname, subject }: PeerCertificate): string {
-  return hostMismatchText(host, subjectaltname ?? `CN=${String(subject?.CN)}`)
+  return hostMismatchText(host, subjectaltname ?? `CN=${String(subject.CN)}`)
 }

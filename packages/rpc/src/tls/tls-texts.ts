@@ -69,7 +69,7 @@ export function tlsDialText(
   return "the node ended the connection after the TLS handshake; it may not accept this side's certificate, which its log would say"
 }
 
-/** Joins the lines of a subject or issuer. Contrary to its declared type, an empty name is undefined in Node. */
+/** Joins the lines of a subject or issuer. Older versions of Node report an empty name as undefined. */
 export function oneLine(name: string | undefined): string {
   return (name ?? '').trim().replaceAll('\n', ', ')
 }

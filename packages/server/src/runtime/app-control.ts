@@ -72,9 +72,10 @@ export class RunningApp implements AppControl {
     this.#self = self
     this.#silences = new PeerSilences(application.metadata, Date.now)
     application.metadata.handle(CTL_REQUEST, (_from, payload, answer) => {
-      const asked = async () => answerPeer(JSON.parse(Buffer.from(payload).toString()) as Json) // Which may throw.
+      // Parsing the query, answering it and encoding a very large answer may all throw.
+      const asked = async () => JSON.stringify(await answerPeer(JSON.parse(Buffer.from(payload).toString()) as Json))
       asked().then(
-        (json) => answer(ok(Buffer.from(JSON.stringify(json)))),
+        (json) => answer(ok(Buffer.from(json))),
         (error: unknown) => answer(fail(error instanceof Error ? error.message : String(error))),
       )
     })

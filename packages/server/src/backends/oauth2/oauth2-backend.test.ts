@@ -129,6 +129,7 @@ test.each([
   'auth_oauth2.resource_servers.1.verify_aud = maybe',
   'auth_oauth2.resource_servers.1.oauth_provider = misspelt',
   'auth_oauth2.oauth_providers.1.https.crl_check = true',
+  'auth_oauth2.oauth_providers.1.https.cacerts.1 = inline',
   'auth_oauth2.https.crl_check = peer',
   'auth_oauth2.scope_pattern_syntax = regexpr',
 ])('the node does not start with %s', (line) => {

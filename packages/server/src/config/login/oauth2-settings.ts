@@ -23,6 +23,8 @@ const PATTERN_SYNTAX = oneOf({ wildcard: 'wildcard' }, 'wildcard')
 /** `advanced.config` holds keys inline, as PEM or as a JSON Web Key. */
 export const INLINE_KEY = /^\s*(?:-----BEGIN|\{)/
 export const DISCOVERY_PATH = '.well-known/openid-configuration'
+/** Ignoring these would trust the system's CAs in place of the listed ones. */
+const UNSUPPORTED_TRUST = /\.https\.cacerts\./
 const ENDPOINTS = ['authorization_endpoint', 'token_endpoint', 'end_session_endpoint'] as const
 
 export function oauth2Settings() {
@@ -236,6 +238,7 @@ export function oauth2Of(values: SettingValues, dependencies: Dependencies): Oau
     for (const member of members?.keys() ?? []) {
       // The name of an alias or a key may contain dots.
       const known = member.replace(/\.(scope_aliases|signing_keys)\..+/, '.$1.name')
+      if (UNSUPPORTED_TRUST.test(member)) problems.push(`${key}.${member} is not supported. Use https.cacertfile`)
       if (!isKnownKey(`${key}.${known}`)) problems.push(`${key}.${member}: unknown key. All keys are in CONFIG.md.`)
     }
     return KeyGroup.byName(key, members, problems)

@@ -153,7 +153,7 @@ describe('TLS for clients', () => {
 
   test('what is missing refuses the start, and options without a port are told', () => {
     expect(problems('listeners.ssl.default = 5671')).toEqual([
-      'a port with TLS for clients needs ssl_options.certfile, and ssl_options.keyfile unless the key is in the same file',
+      'listeners.ssl needs ssl_options.certfile, and ssl_options.keyfile unless the key is in the same file',
     ])
     expect(problems('listeners.ssl.1 = 1\nssl_options.certfile = a\nssl_options.verify = verify_peer')).toEqual([
       'ssl_options.verify = verify_peer needs ssl_options.cacertfile',
@@ -171,7 +171,7 @@ describe('TLS for clients', () => {
       ...{ minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2', ciphers: ['ECDHE-RSA-AES256-GCM-SHA384'] },
     })
     expect(old.warnings).toHaveLength(2)
-    expect(problems(given('ssl_options.versions.1 = tlsv1'))[0]).toContain('Right: tlsv1.3, tlsv1.2 or both')
+    expect(problems(given('ssl_options.versions.1 = tlsv1'))[0]).toContain('Use tlsv1.3, tlsv1.2 or both')
     expect(problems(given('ssl_options.ciphers.1 = NONE'))[0]).toContain('See ctl cipher_suites')
   })
 

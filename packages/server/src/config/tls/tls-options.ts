@@ -6,7 +6,7 @@ import { BOOLEAN, oneOf, text, wholeNumber } from '../setting-type.ts'
 
 /** The groups by the names that their fields begin with. */
 const GROUPS = {
-  clientTls: { key: 'ssl_options', asked: 'a port with TLS for clients' },
+  clientTls: { key: 'ssl_options', asked: 'listeners.ssl' },
   https: { key: 'management.ssl', asked: 'management.ssl.port' },
   metricsTls: { key: 'prometheus.ssl', asked: 'prometheus.ssl.port' },
 } as const
@@ -282,7 +282,7 @@ function versionsOf(
 ): Pick<TlsConfig, 'minVersion' | 'maxVersion'> {
   const spoken = asked.filter((version) => version !== 'old').toSorted()
   if (asked.length > 0 && spoken.length === 0) {
-    problems.push(`${key}.versions: none of these versions is supported. Right: tlsv1.3, tlsv1.2 or both`)
+    problems.push(`${key}.versions: none of these versions is supported. Use tlsv1.3, tlsv1.2 or both`)
   } else if (spoken.length < asked.length) {
     warnings.push(`${key}.versions: TLS versions before 1.2 are not supported; clients that need them cannot connect`)
   }

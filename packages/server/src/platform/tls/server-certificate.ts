@@ -60,7 +60,7 @@ function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string
   })
 }
 
-/** Joins Node's lines to `CN=a, O=b`. Contrary to its declared type, an empty subject is undefined. */
+/** Joins Node's lines to `CN=a, O=b`. Older versions of Node report an empty subject as undefined. */
 export function nameLine(name: string | undefined): string {
   return (name ?? '').trim().replaceAll('\n', ', ')
 }
