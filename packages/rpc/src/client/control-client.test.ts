@@ -44,6 +44,15 @@ test('a command brings its rows in order and then its value', async () => {
   expect(rows[999]).toEqual({ name: 'q999', messages: 999 })
 })
 
+test('a list of 500,000 rows arrives in full, even if the node emits it faster than ctl reads', async () => {
+  const node = await nodeWith(async (_request, emitRow) => {
+    for (let i = 0; i < 500_000; i++) emitRow({ name: `a-queue-with-a-name-of-the-usual-length-${i}`, messages: i })
+    return { kind: 'ok' }
+  })
+  const { result, rows } = await run(node, {}, { timeoutMs: 120_000 })
+  expect([result.ok, rows.length]).toEqual([true, 500_000])
+}, 150_000)
+
 test('another node than the one that was named is asked nothing', async () => {
   let asked = 0
   const node = await nodeWith(async () => {
