@@ -15,6 +15,7 @@ import type {
   VhostName,
 } from '@warren/kernel'
 import type { ChangeQueue } from './in-place/change-queue.ts'
+import type { FormerQueue } from './in-place/former-queue.ts'
 import type {
   AddReplica,
   GrowSyncSet,
@@ -71,6 +72,8 @@ export interface DeclareQueue {
   /** Where a new queue goes; the proposer has placed it. A policy with a list of nodes may say otherwise. */
   readonly leader: NodeId
   readonly mirrors: readonly NodeId[] // Only where no policy mirrors the queue, which then keeps them: for tests.
+  /** For a queue that was changed in place in another cluster or history. Needs `portable_queue_changes`. */
+  readonly former?: FormerQueue
 }
 
 /** `if-unused` and `if-empty` are for the queue's leader to decide before this is proposed. */

@@ -144,6 +144,7 @@ type OperatorError = Extract<
       | 'noSuchMember'
       | 'memberNameTaken'
       | 'lastDiscMember'
+      | 'partitioned'
       | 'diskFull'
       | 'featureFlagUnsupported'
       | 'featureFlagsMissing'
@@ -196,6 +197,8 @@ function operatorText(error: OperatorError): string {
       return `a node called '${error.node}' is in the cluster already`
     case 'lastDiscMember':
       return `'${error.node}' is the only disc node in the cluster`
+    case 'partitioned':
+      return `this change is refused during a network partition: wait until ${error.nodes.join(', ')} is reachable, or run forget_cluster_node`
     case 'diskFull':
       return `the disk of node '${error.node}' is full: until there is room on it things can be deleted, not made or set`
     case 'featureFlagUnsupported':

@@ -127,6 +127,8 @@ export type DomainError =
   // Members.
   | { readonly kind: 'noSuchMember'; readonly node: string }
   | { readonly kind: 'memberNameTaken'; readonly node: string }
+  /** The change would be undone if this side lost against the side of `nodes`. */
+  | { readonly kind: 'partitioned'; readonly nodes: readonly string[] }
   // Feature flags.
   /** `node` is a member whose software does not have it. */
   | { readonly kind: 'featureFlagUnsupported'; readonly flag: string; readonly node: string }

@@ -219,6 +219,14 @@ export const MESSAGE_GROUP_POLICY: FeatureFlag = {
   commands: [],
 }
 
+/** Older members would not remember a `changeQueue` for a later merge, and would ignore `DeclareQueue.former`. */
+export const PORTABLE_QUEUE_CHANGES: FeatureFlag = {
+  name: 'portable_queue_changes',
+  description: 'Changes of a queue in place survive a lost partition, and the export and import of definitions',
+  stability: 'stable',
+  commands: [],
+}
+
 /** All that this software supports. A flag is never removed or renamed: clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   {
@@ -268,6 +276,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   CHANGED_QUEUES,
   RESCUED_MESSAGES,
   NEWER_POLICIES,
+  PORTABLE_QUEUE_CHANGES,
   RABBITMQ_4_DEFINITIONS,
   {
     name: 'parameters',
@@ -285,6 +294,10 @@ const FLAG_OF_COMMAND: ReadonlyMap<Command['kind'], string> = new Map(
 
 /** The flag that has to be enabled before `command` may be proposed, if it is not. */
 export function disabledFlagOf(command: Command, enabled: ReadonlySet<string>): string | undefined {
+  const inner = command.kind === 'mergeDefinition' ? command.command : command
+  const hasFormer = inner.kind === 'declareQueue' && inner.former !== undefined
+  const isMergedChange = inner !== command && inner.kind === 'changeQueue'
+  if ((hasFormer || isMergedChange) && !enabled.has(PORTABLE_QUEUE_CHANGES.name)) return PORTABLE_QUEUE_CHANGES.name
   const flag = FLAG_OF_COMMAND.get(command.kind)
   return flag === undefined || enabled.has(flag) ? undefined : flag
 }

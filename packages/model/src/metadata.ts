@@ -28,7 +28,8 @@ import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
 import { StateHash } from './encoding/state-hash.ts'
 import { includes, mayComeYet, type PlaceInHistory, placeOf } from './history/lineage.ts'
-import { asItIs, noteDefinition } from './history/merge-definition.ts'
+import { asItIs, changesReplacement, noteDefinition } from './history/merge-definition.ts'
+import { partitionRefusal } from './history/partition-rules.ts'
 import { memberKey } from './history/recent-definitions.ts'
 import type { MetadataEvent } from './metadata-event.ts'
 import { DEFAULT_QUEUE_TYPE } from './parameters/parameter.ts'
@@ -186,6 +187,11 @@ export class Metadata {
    */
   get apart(): readonly NodeId[] {
     return this.#state.apart()
+  }
+
+  /** Why the command must not be proposed now: another side of a partition may exist, and it could not be merged. */
+  partitionRefusal(command: Command): DomainError | undefined {
+    return partitionRefusal(this.#state, command)
   }
 
   /** Those begun after the founding one, oldest first. */
@@ -352,7 +358,14 @@ export class Metadata {
     const side = running.map(({ id, incarnation }) => ({ node: id, incarnation }))
     for (const { command, seen, isAnew } of this.#state.recent.values()) {
       const now = asItIs(this.#state, command)
-      if (now !== undefined) yield { kind: 'mergeDefinition', command: now, seen, isAnew, side }
+      if (now === undefined) continue
+      yield {
+        kind: 'mergeDefinition',
+        command: now,
+        seen,
+        isAnew: isAnew || changesReplacement(this.#state, now),
+        side,
+      }
     }
   }
 

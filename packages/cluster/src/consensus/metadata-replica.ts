@@ -169,6 +169,11 @@ export class MetadataReplica {
       this.#options.timers.soon(() => done(fail({ kind: 'featureFlagDisabled', flag })))
       return
     }
+    const refusal = this.metadata.partitionRefusal(command)
+    if (refusal !== undefined) {
+      this.#options.timers.soon(() => done(fail(refusal)))
+      return
+    }
     const fullNode = needsRoom(command) ? this.#options.fullDisk() : undefined
     if (fullNode !== undefined) {
       this.#options.timers.soon(() => done(fail({ kind: 'diskFull', node: fullNode })))
@@ -211,7 +216,7 @@ export class MetadataReplica {
     const others = [...voters, ...learners].filter((id) => id !== self.id && !forgotten.includes(id as NodeId))
     const command: Command = { kind: 'startLineage', lineage, node: self.id, ...how }
     const pending = this.#book.add(command, clock.nowMs() + settings.deadlineMs, () => undefined, true)
-    assert(pending !== undefined, 'there is room for what decides everything else')
+    assert(pending !== undefined, 'a configuration change is always accepted')
     pending.sentInTerm = this.node.forceConfiguration(others, encodeProposal(this.#book.proposalOf(pending))).term
     this.visibility.beganAlone()
     this.#driver.wake()

@@ -89,3 +89,15 @@ test('what cannot be read is passed over, and what cannot be proposed is for lat
   expect(merge(bytes, true)).toBe('unavailable')
   expect(encodeLostDefinitions(cluster.add('blank').service.metadata)).toHaveLength(0)
 })
+
+test('a node continues alone although the changes of clients have reached their limit', () => {
+  const cluster = new TestCluster({ settings: { proposalsMax: 4, deadlineMs: 60_000 } })
+  const [a, b] = cluster.running('a', 'b') as Pair
+  const { lineage } = a.service.status()
+  cluster.network.cut(a.id, b.id)
+  cluster.network.cut(b.id, a.id)
+  const outcomes = ['1', '2', '3', '4'].map((name) => a.propose(addVhost(name)))
+  cluster.until(() => outcomes.every((outcome) => outcome() !== undefined), 'all have an outcome')
+  expect(a.service.status().lineage).not.toBe(lineage)
+  expect(a.failures).toEqual([])
+})

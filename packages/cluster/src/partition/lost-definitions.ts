@@ -3,7 +3,14 @@
  * the node is up: the queues among them wait for their nodes, and nobody has used meanwhile what was deleted.
  */
 import { type Log, ok, type Result, type Timers } from '@warren/kernel'
-import { type Command, decodeProposal, encodeProposal, type MergeDefinition, type Metadata } from '@warren/model'
+import {
+  type Command,
+  decodeProposal,
+  encodeProposal,
+  MERGED_DEFINITIONS,
+  type MergeDefinition,
+  type Metadata,
+} from '@warren/model'
 import type { ProposeOutcome } from '../consensus/proposals/proposal-book.ts'
 import type { MetadataAccess } from '../metadata-access.ts'
 
@@ -54,9 +61,12 @@ export type MergeResult = { readonly kind: 'merged'; readonly changed: number } 
 export function mergeLostDefinitions(options: MergeOptions, done: (result: MergeResult) => void): void {
   const { bytes, log, timers } = options
   const decoded = decodeLostDefinitions(bytes)
-  if (!decoded.ok) log.error('the definitions of a lost history cannot be read', { reason: decoded.error })
-  const waves = [0, 1, 2, 3, 4].map((rank) => {
-    return decoded.ok ? decoded.value.filter(({ command }) => rankOf(command) === rank) : []
+  if (!decoded.ok)
+    log.error('changes from the losing side of a partition not merged: their file cannot be read', {
+      reason: decoded.error,
+    })
+  const waves = WAVES.map((wave) => {
+    return decoded.ok ? decoded.value.filter(({ command }) => waveOf(command) === wave) : []
   })
   let changed = 0
   const finish = (result: MergeResult): void => {
@@ -93,8 +103,14 @@ function proposeAll(
     open -= 1
     if (outcome.ok) changed += outcome.value.changed ? 1 : 0
     else if (outcome.error.kind === 'unavailable') isUnavailable = true
-    else if (outcome.error.kind === 'featureFlagDisabled') isDisabled = true
-    else log.warn('a definition of a lost history is not made again', { ...definition.command, reason: outcome.error })
+    else if (outcome.error.kind === 'featureFlagDisabled' && outcome.error.flag === MERGED_DEFINITIONS.name) {
+      isDisabled = true
+    } else {
+      // The command itself is not logged: it may contain a password hash or the credentials of a shovel.
+      const { command } = definition
+      const object = { kind: command.kind, name: 'name' in command ? command.name : '' }
+      log.warn('change from the losing side of a partition not merged', { ...object, reason: outcome.error })
+    }
     more()
   }
   const more = (): void => {
@@ -105,15 +121,30 @@ function proposeAll(
       access.propose(definition, (outcome) => told(definition, outcome))
     }
     if (open > 0) return
-    if (isDisabled) log.warn('the definitions of a lost history are not made again: a feature flag is missing')
+    if (isDisabled) log.warn('changes from the losing side of a partition not merged: a feature flag is not enabled')
     done(isUnavailable || isOver() ? undefined : changed)
   }
   more()
 }
 
-function rankOf({ kind }: Command): number {
-  if (kind === 'unbind' || kind.startsWith('delete') || kind.startsWith('clear')) return 0
-  if (kind === 'addVhost') return 1
-  if (kind === 'declareQueue' || kind === 'setPermissions' || kind === 'setTopicPermissions') return 3
-  return kind === 'bind' ? 4 : 2
+/** The waves of a merge. Renames come twice, because one may need the name that a later one frees. */
+const WAVES = [
+  'removals',
+  'vhosts',
+  'queue changes',
+  'queue changes',
+  'unbinds',
+  'rules',
+  'queues',
+  'bindings',
+] as const
+
+function waveOf(command: Command): (typeof WAVES)[number] {
+  const { kind } = command
+  if (kind === 'changeQueue') return command.result === undefined ? 'removals' : 'queue changes'
+  if (kind.startsWith('delete') || kind.startsWith('clear')) return 'removals'
+  if (kind === 'addVhost') return 'vhosts'
+  if (kind === 'unbind') return 'unbinds' // They name queues by their new names.
+  if (kind === 'declareQueue' || kind === 'setPermissions' || kind === 'setTopicPermissions') return 'queues'
+  return kind === 'bind' ? 'bindings' : 'rules'
 }

@@ -1,7 +1,9 @@
 /** From a command to the entity that decides it. */
 import type { Command } from '../command.ts'
-import type { Decision } from '../decision/decision.ts'
+import { type Decision, refuse } from '../decision/decision.ts'
+import { PORTABLE_QUEUE_CHANGES } from '../feature-flags.ts'
 import { decideMergeDefinition, decideSettleDefinitions } from '../history/merge-definition.ts'
+import { partitionRefusal } from '../history/partition-rules.ts'
 import { decideChangeQueue } from '../in-place/change-queue.ts'
 import { decideAddReplica, decideRemoveReplica } from '../mirroring/replicas.ts'
 import { decideClearParameter, decideSetParameter } from '../parameters/parameter.ts'
@@ -73,6 +75,8 @@ const DECIDERS: Deciders = {
 }
 
 export function decide(state: MetadataState, command: Command): Decision {
+  const refusal = state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name) ? partitionRefusal(state, command) : undefined
+  if (refusal !== undefined) return refuse(refusal)
   const decideKind = DECIDERS[command.kind] as (state: MetadataState, command: Command) => Decision // Of its own kind.
   return decideKind(state, command)
 }

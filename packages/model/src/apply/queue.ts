@@ -11,7 +11,7 @@ import type { DomainError } from '../domain-error.ts'
 import { queueUid } from '../history/lineage.ts'
 import { differenceInPlace } from '../in-place/former-queue.ts'
 import type { QueueDeletedReason } from '../metadata-event.ts'
-import { placeNew } from '../mirroring/placement.ts'
+import { placeGroup, placeNew } from '../mirroring/placement.ts'
 import { withQuorum } from '../mirroring/quorum.ts'
 import { quorumObstacle } from '../mirroring/quorum-obstacle.ts'
 import { isReservedName } from '../names.ts'
@@ -40,6 +40,8 @@ export function decideDeclareQueue(state: MetadataState, command: DeclareQueue):
     const error = objection(state, existing, command)
     return error === undefined ? keep({ kind: 'queueDeclared', changed: false, queue: existing }) : refuse(error)
   }
+  const taken = command.former?.names.find((former) => topology.queue(former) !== undefined)
+  if (taken !== undefined) return refuse({ kind: 'queueExists', queue: taken, vhost })
   const problem = checkQueueArguments(command.arguments, state.featureFlags)
   if (problem !== undefined) return refuse({ ...problem, entity: 'queue', name, vhost })
   const isQuorum = queueTypeOf(command.arguments) === 'quorum'
@@ -75,7 +77,8 @@ export function decideMergeQueue(state: MetadataState, command: DeclareQueue): D
   const home = state.members.has(leader) ? leader : [...state.members.values()].find(({ running }) => running)?.id
   return change((target) => {
     const queue = newQueue(state, { ...command, leader: home ?? leader }, target.index)
-    target.addQueue(withQuorum(state.isRunning(queue.leader) ? placeNew(state, queue) : { ...queue, state: 'down' }))
+    const waiting = placeGroup(state, { ...queue, state: 'down' }, target.index)
+    target.addQueue(withQuorum(state.isRunning(queue.leader) ? placeNew(state, queue) : waiting))
   })
 }
 
@@ -168,7 +171,11 @@ function newQueue(state: MetadataState, command: DeclareQueue, index: number): Q
     parted: NOBODY,
     quorum: NOBODY,
     state: 'running',
-    former: undefined,
+    former: command.former && {
+      ...command.former,
+      names: command.former.names.filter((former) => state.queue(vhost, former) === undefined),
+      reorderedAt: 0,
+    },
   }
 }
 

@@ -15,6 +15,7 @@ import type { ClearPolicy, Command, DeclareExchange, DeclareQueue, DeleteQueue, 
 import {
   readApart,
   readBinding,
+  readFormer,
   readNode,
   readParameter,
   readPermission,
@@ -126,7 +127,8 @@ const READERS: Readers = {
     const message = embedded<'ChangeQueue'>(command.changeQueue)
     const { name, forgets } = message
     const facts = { uid: wireInteger(message.uid) as QueueUid, name: name as QueueName }
-    return { kind: 'changeQueue', ...facts, arguments: bytesToTable(message.arguments), forgets }
+    const result = message.result == null ? {} : { result: readDeclareQueue(embedded<'DeclareQueue'>(message.result)) }
+    return { kind: 'changeQueue', ...facts, arguments: bytesToTable(message.arguments), forgets, ...result }
   },
   transferLeader(command) {
     const { uid, to, isRescue } = embedded<'TransferLeader'>(command.transferLeader)
@@ -218,6 +220,7 @@ function readDeclareQueue(message: Read<'DeclareQueue'>): DeclareQueue {
     arguments: bytesToTable(message.arguments),
     leader: message.leader as NodeId,
     mirrors: message.mirrors as NodeId[],
+    ...(message.former == null ? {} : { former: readFormer(embedded<'FormerQueue'>(message.former)) }),
   }
 }
 

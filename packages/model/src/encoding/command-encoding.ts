@@ -1,6 +1,6 @@
 /** Commands to their protobuf messages. The oneof's cases are called as the kinds of `Command` are. */
 import type { AddMember, Command, DeclareQueue, NodeUp } from '../command.ts'
-import { writeBinding, writeUser, writeVhost } from './record-encoding.ts'
+import { writeBinding, writeFormer, writeUser, writeVhost } from './record-encoding.ts'
 import { tableToBytes, type Written } from './wire.ts'
 
 type Writers = {
@@ -13,7 +13,10 @@ const WRITERS: Writers = {
   deleteExchange: (command) => ({ deleteExchange: command }),
   declareQueue: (command) => ({ declareQueue: writeDeclareQueue(command) }),
   deleteQueue: (command) => ({ deleteQueue: command }),
-  changeQueue: (command) => ({ changeQueue: { ...command, arguments: tableToBytes(command.arguments) } }),
+  changeQueue({ result, ...command }) {
+    const written = result === undefined ? null : writeDeclareQueue(result)
+    return { changeQueue: { ...command, arguments: tableToBytes(command.arguments), result: written } }
+  },
   bind: (command) => ({ bind: { ...writeBinding(command), connection: command.connection ?? null } }),
   unbind: (command) => ({ unbind: { ...writeBinding(command), connection: command.connection ?? null } }),
   addVhost: (command) => ({ addVhost: writeVhost(command) }),
@@ -62,7 +65,8 @@ export function writeCommand(command: Command): Written<'Command'> {
 }
 
 function writeDeclareQueue(command: DeclareQueue): Written<'DeclareQueue'> {
-  return { ...command, arguments: tableToBytes(command.arguments), mirrors: [...command.mirrors] }
+  const former = command.former === undefined ? null : writeFormer(command.former)
+  return { ...command, arguments: tableToBytes(command.arguments), mirrors: [...command.mirrors], former }
 }
 
 function writeAddMember(command: AddMember): Written<'AddMember'> {

@@ -124,12 +124,12 @@ export function writeQueue(queue: QueueRecord): Written<'Queue'> {
   }
 }
 
-function writeFormer({ names, declarations, original, reorderedAt }: FormerQueue): Written<'FormerQueue'> {
+export function writeFormer({ names, declarations, original, reorderedAt }: FormerQueue): Written<'FormerQueue'> {
   const tables = { declarations: declarations.map(tableToBytes), original: tableToBytes(original) }
   return { names: [...names], ...tables, reorderedAt }
 }
 
-function readFormer(message: Read<'FormerQueue'>): FormerQueue {
+export function readFormer(message: Read<'FormerQueue'>): FormerQueue {
   return {
     names: message.names as QueueName[],
     declarations: message.declarations.map(bytesToTable),

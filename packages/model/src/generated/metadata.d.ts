@@ -675,6 +675,9 @@ export namespace warren {
             /** ChangeQueue forgets. */
             forgets: boolean;
 
+            /** ChangeQueue result. */
+            result?: (warren.metadata.DeclareQueue.$Properties|null);
+
             /**
              * Creates a new ChangeQueue instance using the specified properties.
              * @param [properties] Properties to set
@@ -718,6 +721,9 @@ export namespace warren {
 
                 /** ChangeQueue forgets */
                 forgets?: (boolean|null);
+
+                /** ChangeQueue result */
+                result?: (warren.metadata.DeclareQueue.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -856,6 +862,9 @@ export namespace warren {
             /** DeclareQueue user. */
             user?: (string|null);
 
+            /** DeclareQueue former. */
+            former?: (warren.metadata.FormerQueue.$Properties|null);
+
             /**
              * Creates a new DeclareQueue instance using the specified properties.
              * @param [properties] Properties to set
@@ -920,6 +929,9 @@ export namespace warren {
 
                 /** DeclareQueue user */
                 user?: (string|null);
+
+                /** DeclareQueue former */
+                former?: (warren.metadata.FormerQueue.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

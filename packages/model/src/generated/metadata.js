@@ -1692,6 +1692,7 @@ export const warren = $root.warren = (() => {
              * @property {string|null} [name] ChangeQueue name
              * @property {Uint8Array|null} ["arguments"] ChangeQueue arguments
              * @property {boolean|null} [forgets] ChangeQueue forgets
+             * @property {warren.metadata.DeclareQueue.$Properties|null} [result] ChangeQueue result
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -1756,6 +1757,14 @@ export const warren = $root.warren = (() => {
             ChangeQueue.prototype.forgets = false;
 
             /**
+             * ChangeQueue result.
+             * @member {warren.metadata.DeclareQueue.$Properties|null|undefined} result
+             * @memberof warren.metadata.ChangeQueue
+             * @instance
+             */
+            ChangeQueue.prototype.result = null;
+
+            /**
              * Creates a new ChangeQueue instance using the specified properties.
              * @function create
              * @memberof warren.metadata.ChangeQueue
@@ -1795,6 +1804,8 @@ export const warren = $root.warren = (() => {
                     writer.uint32(/* id 3, wireType 2 =*/26).bytes(message["arguments"]);
                 if (message.forgets != null && $Object.hasOwnProperty.call(message, "forgets") && message.forgets !== false)
                     writer.uint32(/* id 4, wireType 0 =*/32).bool(message.forgets);
+                if (message.result != null && $Object.hasOwnProperty.call(message, "result"))
+                    $root.warren.metadata.DeclareQueue.encode(message.result, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1873,6 +1884,12 @@ export const warren = $root.warren = (() => {
                                 message.forgets = value;
                             else
                                 delete message.forgets;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            message.result = $root.warren.metadata.DeclareQueue.decode(reader, reader.size(), $undefined, _depth + 1, message.result);
                             continue;
                         }
                     }
@@ -2103,6 +2120,7 @@ export const warren = $root.warren = (() => {
              * @property {string|null} [leader] DeclareQueue leader
              * @property {Array.<string>|null} [mirrors] DeclareQueue mirrors
              * @property {string|null} [user] DeclareQueue user
+             * @property {warren.metadata.FormerQueue.$Properties|null} [former] DeclareQueue former
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -2223,6 +2241,14 @@ export const warren = $root.warren = (() => {
              */
             DeclareQueue.prototype.user = null;
 
+            /**
+             * DeclareQueue former.
+             * @member {warren.metadata.FormerQueue.$Properties|null|undefined} former
+             * @memberof warren.metadata.DeclareQueue
+             * @instance
+             */
+            DeclareQueue.prototype.former = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
@@ -2293,6 +2319,8 @@ export const warren = $root.warren = (() => {
                         writer.uint32(/* id 10, wireType 2 =*/82).string(message.mirrors[i]);
                 if (message.user != null && $Object.hasOwnProperty.call(message, "user"))
                     writer.uint32(/* id 11, wireType 2 =*/90).string(message.user);
+                if (message.former != null && $Object.hasOwnProperty.call(message, "former"))
+                    $root.warren.metadata.FormerQueue.encode(message.former, writer.uint32(/* id 12, wireType 2 =*/98).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -2429,6 +2457,12 @@ export const warren = $root.warren = (() => {
                                 break;
                             message.user = reader.stringVerify();
                             message._user = "user";
+                            continue;
+                        }
+                    case 12: {
+                            if (wireType !== 2)
+                                break;
+                            message.former = $root.warren.metadata.FormerQueue.decode(reader, reader.size(), $undefined, _depth + 1, message.former);
                             continue;
                         }
                     }

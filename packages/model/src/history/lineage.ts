@@ -59,3 +59,8 @@ export function mayComeYet(
   if (lineage === state.lineage) return uid % INDEXES > state.appliedIndex
   return lineage !== FOUNDING_LINEAGE && state.lineages.every((known) => known.lineage !== lineage)
 }
+
+/** Where the queue with this uid was declared. */
+export function placeOfQueue(uid: QueueUid): PlaceInHistory {
+  return { lineage: Math.floor(uid / INDEXES) as Lineage, index: uid % INDEXES }
+}

@@ -20,7 +20,7 @@ import {
 } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { clearPolicy, setPolicy } from '../policies/policy.arbitrary.ts'
-import { definitionKey } from './recent-definitions.ts'
+import { definitionKey } from './partition-rules.ts'
 
 /** Both have hare and mole; `lost` is mole's side, on which hare is down, and `won` hare's. */
 let lost: Replica

@@ -5,18 +5,22 @@
 
 import { decideBind } from '../apply/binding.ts'
 import { decideMergeQueue } from '../apply/queue.ts'
-import type { Command, MergeDefinition, Proposal, SettleDefinitions } from '../command.ts'
+import type { Command, DeclareQueue, MergeDefinition, Proposal, SettleDefinitions } from '../command.ts'
 import { change, changeTo, type Decision, keep } from '../decision/decision.ts'
-import { MERGED_DEFINITIONS } from '../feature-flags.ts'
+import { MERGED_DEFINITIONS, PORTABLE_QUEUE_CHANGES } from '../feature-flags.ts'
+import { type ChangeQueue, decideMergeChange } from '../in-place/change-queue.ts'
 import type { QueueRecord } from '../record.ts'
 import { bindingIdentity } from '../routing/binding-identity.ts'
 import { type MetadataState, parameterKey } from '../state.ts'
-import { definitionKey, takesAway } from './recent-definitions.ts'
+import { includes, placeOfQueue } from './lineage.ts'
+import { definitionKey, keyOf } from './partition-rules.ts'
+import { takesAway } from './recent-definitions.ts'
 
 type Decide = (state: MetadataState, command: Command) => Decision
 
 export function decideMergeDefinition(state: MetadataState, merged: MergeDefinition, decide: Decide): Decision {
   const { command, seen, isAnew, side } = merged
+  if (command.kind === 'changeQueue') return decideMergedChange(state, command, merged, decide)
   if (isChangedHere(state, command, seen) || isInUse(state, command, side)) return keep()
   // To be remembered all the same: a node that left that side before may have it still, and tell of it later.
   if (takesAway(command) && !isHere(state, command)) return changeTo(() => ({ kind: 'done', changed: false }))
@@ -30,6 +34,41 @@ export function decideMergeDefinition(state: MetadataState, merged: MergeDefinit
     const made = decideMerged(target.state, command, decide)
     if (made.ok && made.kind === 'change') made.perform(target)
   })
+}
+
+/** Sets the queue to a state, so merging it again is harmless, and completes a rename whose name has become free. */
+function decideMergedChange(
+  state: MetadataState,
+  command: ChangeQueue,
+  { seen, side, isAnew }: MergeDefinition,
+  decide: Decide,
+): Decision {
+  const { uid, result } = command
+  const lastChange = state.recent.get(definitionKey(command) ?? '')?.seen.at(-1)
+  if (lastChange !== undefined && !seen.includes(lastChange)) return keep()
+  const common = state.queueByUid(uid)
+  if (result === undefined) {
+    if (common === undefined || !waitsFor(state, common, side)) return keep()
+    return decide(state, { kind: 'deleteQueue', vhost: common.vhost, name: common.name, force: true })
+  }
+  if (common !== undefined) return decideMergeChange(state, common, result)
+  if (includes(state.lineages, placeOfQueue(uid))) return keep() // This side has deleted it.
+  // Only that side declared it. Another node of that side may have merged it already, under an earlier name.
+  // Or it replaced a queue of that name, which has lost its messages with the deletion and can become the new one.
+  const merged = [...(result.former?.names ?? []), result.name]
+    .map((name) => state.queue(result.vhost, name))
+    .findLast(
+      (queue) => queue !== undefined && waitsFor(state, queue, side) && (isAnew || isDeclaredSince(state, queue, uid)),
+    )
+  if (merged !== undefined) return decideMergeChange(state, merged, result)
+  return lastChange === seen.at(-1) ? keep() : decideMergeQueue(state, result)
+}
+
+/** False for a queue that both sides had when they parted: that one is not a copy of the queue `uid`. */
+function isDeclaredSince({ recent }: MetadataState, queue: QueueRecord, uid: QueueRecord['uid']): boolean {
+  const declaredAt = placeOfQueue(queue.uid).index
+  const keys = [keyOf('queue', queue.vhost, queue.name), keyOf('queue change', String(uid))]
+  return keys.some((key) => (recent.get(key)?.changedAt ?? 0) >= declaredAt)
 }
 
 function decideMerged(state: MetadataState, command: Command, decide: Decide): Decision {
@@ -96,6 +135,8 @@ function isLasting(state: MetadataState, command: Command): boolean {
       return command.durable && !command.exclusive
     case 'declareExchange':
       return command.durable
+    case 'changeQueue':
+      return state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name) && state.queueByUid(command.uid)?.durable !== false
     case 'deleteQueue':
       return state.queue(command.vhost, command.name)?.durable !== false
     case 'deleteExchange':
@@ -118,6 +159,13 @@ function isLasting(state: MetadataState, command: Command): boolean {
  */
 export function asItIs(state: MetadataState, command: Command): Command | undefined {
   switch (command.kind) {
+    case 'changeQueue':
+      return changeAsItIs(state, command)
+    case 'declareQueue': {
+      // A change of the queue carries all of it.
+      const queue = state.queue(command.vhost, command.name)
+      return queue === undefined || state.recent.get(keyOf('queue change', String(queue.uid))) ? undefined : command
+    }
     case 'addUser':
     case 'changePassword':
     case 'setUserTags': {
@@ -129,6 +177,37 @@ export function asItIs(state: MetadataState, command: Command): Command | undefi
       return undefined
     default:
       return takesAway(command) || isHere(state, command) ? command : undefined
+  }
+}
+
+function changeAsItIs(state: MetadataState, { result: merged, ...command }: ChangeQueue): ChangeQueue {
+  // A queue that came from a third side has another uid here.
+  const queue = state.queueByUid(command.uid) ?? (merged && state.queue(merged.vhost, merged.name))
+  return queue === undefined ? command : { ...command, result: declarationOf(queue) }
+}
+
+/** True for a change of a queue that was declared after another one of its first name was deleted. */
+export function changesReplacement({ recent }: MetadataState, command: Command): boolean {
+  if (command.kind !== 'changeQueue' || command.result === undefined) return false
+  const { vhost, name, former } = command.result
+  return recent.get(keyOf('queue', vhost, former?.names[0] ?? name))?.isAnew === true
+}
+
+function declarationOf(queue: QueueRecord): DeclareQueue {
+  const { vhost, name, durable, autoDelete, leader, declaredBy, former } = queue
+  return {
+    kind: 'declareQueue',
+    vhost,
+    name,
+    durable,
+    autoDelete,
+    exclusive: false,
+    serverNamed: false,
+    arguments: queue.arguments,
+    leader,
+    mirrors: [],
+    ...(declaredBy === undefined ? {} : { user: declaredBy }),
+    ...(former === undefined ? {} : { former }),
   }
 }
 

@@ -8,9 +8,9 @@
  * Of each definition the last command is kept. Where a member is away for long, and names come and go that nobody uses twice, the oldest of
  * those that have gone again are forgotten.
  */
-import type { NodeId } from '@warren/kernel'
+import type { NodeId, QueueName, VhostName } from '@warren/kernel'
 import type { Command } from '../command.ts'
-import { bindingIdentity } from '../routing/binding-identity.ts'
+import { definitionKey, endsOf, keyOf } from './partition-rules.ts'
 
 export interface RecentDefinition {
   readonly command: Command
@@ -84,6 +84,18 @@ export class RecentDefinitions {
     if (oldest !== undefined) this.#forget(oldest)
   }
 
+  /** Makes the remembered bindings of a renamed queue name it by its new name, which is valid after a merge too. */
+  renameDestination(vhost: VhostName, from: QueueName, to: QueueName, changedAt: number): void {
+    for (const key of [...(this.#bindings.get(keyOf('queue', vhost, from)) ?? [])]) {
+      const known = this.#definitions.get(key)
+      if (known?.command.kind !== 'bind' && known?.command.kind !== 'unbind') continue
+      const command = { ...known.command, destination: { kind: 'queue', name: to } as const }
+      this.#forget(key)
+      this.#forget(definitionKey(command) ?? key)
+      this.restore({ ...known, command, changedAt })
+    }
+  }
+
   restore(definition: RecentDefinition): void {
     const key = definitionKey(definition.command)
     if (key !== undefined) this.#enter(key, definition)
@@ -120,65 +132,8 @@ export class RecentDefinitions {
   }
 }
 
-/** What the command defines; undefined for all that is no definition. */
-export function definitionKey(command: Command): string | undefined {
-  switch (command.kind) {
-    case 'declareQueue':
-    case 'deleteQueue':
-      return keyOf('queue', command.vhost, command.name)
-    case 'declareExchange':
-    case 'deleteExchange':
-      return keyOf('exchange', command.vhost, command.name)
-    case 'bind':
-    case 'unbind':
-      return keyOf('binding', ...endsOf(command), bindingIdentity(command))
-    case 'addVhost':
-    case 'deleteVhost':
-      return keyOf('vhost', command.name)
-    case 'addUser':
-    case 'deleteUser':
-    case 'changePassword':
-    case 'setUserTags':
-      return keyOf('user', command.name)
-    case 'setPermissions':
-    case 'clearPermissions':
-      return keyOf('permissions', command.user, command.vhost)
-    case 'setTopicPermissions':
-    case 'clearTopicPermissions':
-      return keyOf('topic permissions', command.user, command.vhost, command.exchange ?? '')
-    case 'setPolicy':
-    case 'clearPolicy':
-      return keyOf('policy', command.vhost, command.name)
-    case 'setOperatorPolicy':
-    case 'clearOperatorPolicy':
-      return keyOf('operator policy', command.vhost, command.name)
-    case 'setParameter':
-    case 'clearParameter':
-      return keyOf('parameter', command.component, command.vhost, command.name)
-    case 'setClusterName':
-      return keyOf('cluster name')
-    case 'addMember':
-    case 'removeMember':
-      return memberKey(command.id)
-    default:
-      return undefined
-  }
-}
-
 export function memberKey(id: NodeId): string {
   return keyOf('member', id)
-}
-
-/** Every character may be in a name. */
-function keyOf(...parts: readonly string[]): string {
-  return JSON.stringify(parts)
-}
-
-/** The keys of what a binding joins; nothing for other commands. */
-function endsOf(command: Command): readonly string[] {
-  if (command.kind !== 'bind' && command.kind !== 'unbind') return []
-  const { vhost, source, destination } = command
-  return [keyOf('exchange', vhost, source), keyOf(destination.kind, vhost, destination.name)]
 }
 
 function makes({ kind }: Command): boolean {

@@ -7,9 +7,12 @@ import type { QueueName, QueueUid } from '@warren/kernel'
 import { equalFieldValues } from '../arguments/field-equality.ts'
 import { checkQueueArguments, queueTypeOf } from '../arguments/queue-arguments.ts'
 import { retentionQueueArguments } from '../arguments/retention-arguments.ts'
+import type { DeclareQueue } from '../command.ts'
+import type { Change } from '../decision/change.ts'
 import { change, type Decision, keep, refuse } from '../decision/decision.ts'
 import { homeNodeDown } from '../decision/refusal.ts'
 import type { DomainError } from '../domain-error.ts'
+import { PORTABLE_QUEUE_CHANGES } from '../feature-flags.ts'
 import { place, placeGroup, withoutMirrors } from '../mirroring/placement.ts'
 import { quorumObstacle } from '../mirroring/quorum-obstacle.ts'
 import { isReservedName } from '../names.ts'
@@ -17,7 +20,7 @@ import { queueSettings } from '../policies/effective-settings.ts'
 import type { QueueRecord } from '../record.ts'
 import { retentionQueueName } from '../routing/kept/retention-queue.ts'
 import type { MetadataState } from '../state.ts'
-import { formerOf } from './former-queue.ts'
+import { type FormerQueue, formerOf } from './former-queue.ts'
 
 export interface ChangeQueue {
   readonly kind: 'changeQueue'
@@ -28,6 +31,8 @@ export interface ChangeQueue {
   readonly arguments: FieldTable
   /** What it was called, and how it was declared, holds no more. */
   readonly forgets: boolean
+  /** Only in a `mergeDefinition`: the queue as the losing side has it. Absent if that side has deleted the queue. */
+  readonly result?: DeclareQueue
 }
 
 export function decideChangeQueue(state: MetadataState, command: ChangeQueue): Decision {
@@ -38,11 +43,38 @@ export function decideChangeQueue(state: MetadataState, command: ChangeQueue): D
   const isSame = before.name === command.name && areSameTables(before.arguments, command.arguments)
   const { names = [], declarations = [] } = before.former ?? {}
   if (isSame && (!command.forgets || names.length + declarations.length === 0)) return keep()
+  return change((target) => performChange(target, before, command))
+}
+
+/**
+ * Makes `before` what `result` is on the losing side of a partition, also if it is down. A name that another queue has
+ * here stays with that queue: the other changes still apply, because a lifted limit must not drop salvaged messages.
+ */
+export function decideMergeChange(state: MetadataState, before: QueueRecord, result: DeclareQueue): Decision {
+  const { uid, vhost } = before
+  const isFree = (name: QueueName): boolean => (state.queue(vhost, name)?.uid ?? uid) === uid
+  const name = isFree(result.name) ? result.name : before.name
+  const command: ChangeQueue = { kind: 'changeQueue', uid, name, arguments: result.arguments, forgets: false }
+  const error = objection(state, { ...before, state: 'running' }, command)
+  if (error !== undefined) return refuse(error)
+  const { names = [], declarations = [] } = result.former ?? {}
+  const known = { names: names.filter((former) => former !== name && isFree(former)), declarations }
+  const isSame = name === before.name && areSameTables(before.arguments, result.arguments)
+  const hasSameNames = JSON.stringify(before.former?.names ?? []) === JSON.stringify(known.names)
+  if (isSame && hasSameNames && (before.former?.declarations.length ?? 0) === declarations.length) return keep()
+  return change((target) => performChange(target, before, command, known))
+}
+
+/** `known` replaces the former names and declarations that the change would leave. */
+function performChange(target: Change, before: QueueRecord, command: ChangeQueue, known?: Partial<FormerQueue>): void {
+  const { state, index } = target
   const kept = state.queue(before.vhost, retentionQueueName(before.name))
-  return change((target) => {
-    target.changeQueue(before, changedQueue(state, before, command, target.index))
-    if (kept !== undefined) target.changeQueue(kept, changedQueue(state, kept, keptAlike(kept, command), target.index))
-  })
+  const changed = changedQueue(state, before, command, index)
+  target.changeQueue(before, { ...changed, former: changed.former && { ...changed.former, ...known } })
+  if (kept !== undefined) target.changeQueue(kept, changedQueue(state, kept, keptAlike(kept, command), index))
+  if (state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name) && before.name !== command.name) {
+    state.recent.renameDestination(before.vhost, before.name, command.name, index)
+  }
 }
 
 /** What the queue keeps of what it has dropped follows it. */

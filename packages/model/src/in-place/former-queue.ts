@@ -9,7 +9,7 @@ import { differentQueueArgument } from '../arguments/queue-arguments.ts'
 import type { QueueRecord, QueueSettings } from '../record.ts'
 
 /** Of each sort; the oldest are forgotten. */
-const FORMER_MAX = 8
+export const FORMER_MAX = 8
 
 export interface FormerQueue {
   /** The queue still goes by these, the newest last. */

@@ -15,6 +15,7 @@
  * P8  The group of a quorum queue (`group`) is chosen when it is declared, of the running members first, and stays: who is down comes back.
  */
 import type { Epoch, NodeId, NodeName } from '@warren/kernel'
+import { PORTABLE_QUEUE_CHANGES } from '../feature-flags.ts'
 import { begunAt } from '../history/lineage.ts'
 import type { MirrorPlaces, QueueRecord } from '../record.ts'
 import type { MetadataState } from '../state.ts'
@@ -46,9 +47,12 @@ export function placeNew(state: MetadataState, queue: QueueRecord): QueueRecord 
 /** A queue that becomes a quorum queue: its group is chosen now, of the mirrors that it has first (P8). */
 export function placeGroup(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   const { mirroring } = queue.settings
-  if (queue.state === 'down' || mirroring?.mode !== 'group') return queue // P1
-  const count = Math.max(mirroring.size, mirroring.target) - 1
-  const kept = exactly(state, queue, count)
+  if (mirroring?.mode !== 'group') return queue
+  // Only a merge after a partition makes a quorum queue of one that is down. Before this flag it got no group.
+  const isDown = queue.state === 'down'
+  if (isDown && !state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name)) return queue
+  const count = Math.max(Math.max(mirroring.size, mirroring.target) - 1, isDown ? queue.mirrors.length : 0) // P1
+  const kept = isDown ? group(state, queue, count + 1) : exactly(state, queue, count)
   const away = [...state.members.keys()].filter((id) => id !== queue.leader && !kept.includes(id))
   return withMirrors(queue, [...kept, ...away].slice(0, count), index)
 }

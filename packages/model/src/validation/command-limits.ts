@@ -3,9 +3,10 @@
  * none: an object that an earlier release accepted must remain removable and must survive a partition.
  */
 import { type FieldTable, tableLookup } from '@warren/codec'
-import type { Command, SetOperatorPolicy, SetParameter, SetPolicy } from '../command.ts'
+import type { Command, DeclareQueue, SetOperatorPolicy, SetParameter, SetPolicy } from '../command.ts'
 import type { InvalidCommand } from '../domain-error.ts'
-import { NAME_BYTES_MAX, stripLineBreaks } from '../names.ts'
+import { FORMER_MAX } from '../in-place/former-queue.ts'
+import { isReservedName, NAME_BYTES_MAX, stripLineBreaks } from '../names.ts'
 import { PATTERN_LENGTH_MAX } from '../patterns/pattern.ts'
 import { retainedFrom } from '../routing/kept/retention-queue.ts'
 import { integerProblem, jsonProblem, lengthProblem } from './value-problems.ts'
@@ -33,7 +34,7 @@ const LIMITS: Limits = {
     // The broker derives this kind of queue, with a longer name, from a queue that exists.
     retainedFrom(command.name) !== undefined
       ? undefined
-      : (amqpName('queue name', command.name) ?? routingArguments(command.arguments)),
+      : (amqpName('queue name', command.name) ?? routingArguments(command.arguments) ?? formerQueue(command)),
   changeQueue: (command) => amqpName('queue name', command.name) ?? routingArguments(command.arguments),
   bind: (command) => invalid('routing key', lengthProblem(command.routingKey, NAME_BYTES_MAX)),
   addVhost: (command) =>
@@ -105,6 +106,17 @@ function requiredName(field: string, name: string, bytesMax = NAME_BYTES_MAX): P
  */
 function amqpName(field: string, name: string): Problem {
   return name === stripLineBreaks(name) ? requiredName(field, name) : invalid(field, 'must not contain a line break')
+}
+
+function formerQueue({ name, former }: DeclareQueue): Problem {
+  const { names = [], declarations = [] } = former ?? {}
+  if (Math.max(names.length, declarations.length) > FORMER_MAX) {
+    return invalid('former names and arguments', `must not be more than ${FORMER_MAX} each`)
+  }
+  if (names.some(isReservedName) || new Set([name, ...names]).size <= names.length) {
+    return invalid('former names', "must differ from each other and from the name, and must not begin with 'amq.'")
+  }
+  return names.map((one) => amqpName('former name', one)).find(Boolean)
 }
 
 function passwordHash(hash: string): Problem {

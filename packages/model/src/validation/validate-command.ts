@@ -15,6 +15,8 @@ import { integerProblem, tableProblem, textProblem } from './value-problems.ts'
 
 /** Eight times the default AMQP frame size. Every node keeps a command in memory and in its Raft log. */
 const COMMAND_BYTES_MAX = 1024 * 1024
+/** The fields that are field tables, in whichever command they occur. `declarations` is a list of tables. */
+const TABLE_FIELDS = ['arguments', 'original']
 const WRONG_TYPE = 'has a value of the wrong type'
 
 /** Returns the command in normal form: exactly as every node will decode it. Never throws. */
@@ -45,12 +47,13 @@ function encodedAndDecoded(command: Command): Result<Command, InvalidCommand> {
 
 /** Visits every field, so that the fields of a new command are covered without an entry here. */
 function unencodable(field: string, value: unknown): InvalidCommand | undefined {
-  if (field === 'arguments') return invalid(field, tableProblem(value as FieldTable)) // In every command that has it.
+  if (TABLE_FIELDS.includes(field)) return invalid(field, tableProblem(value as FieldTable))
   if (typeof value === 'string') return invalid(field, textProblem(value))
   if (typeof value === 'number' || typeof value === 'bigint') return invalid(field, integerProblem(Number(value)))
   if (typeof value !== 'object' || value === null) return undefined
   for (const [key, inner] of Object.entries(value)) {
-    const problem = unencodable(Array.isArray(value) ? field : key, inner)
+    const itemField = field === 'declarations' ? 'arguments' : field
+    const problem = unencodable(Array.isArray(value) ? itemField : key, inner)
     if (problem !== undefined) return problem
   }
   return undefined
@@ -62,6 +65,6 @@ function hasSameTypes(given: unknown, decoded: unknown): boolean {
   if (typeof given !== typeof decoded || given === null) return false
   if (typeof given !== 'object') return true
   return Object.entries(given).every(
-    ([key, inner]) => key === 'arguments' || hasSameTypes(inner, Reflect.get(Object(decoded), key)),
+    ([key, inner]) => TABLE_FIELDS.includes(key) || hasSameTypes(inner, Reflect.get(Object(decoded), key)),
   )
 }

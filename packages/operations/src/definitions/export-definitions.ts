@@ -86,6 +86,7 @@ export function definitionSections(metadata: Metadata, vhost?: VhostName): reado
         durable: queue.durable,
         auto_delete: queue.autoDelete,
         arguments: plain(queue.arguments),
+        ...formerFields(queue),
       })),
     },
     {
@@ -137,6 +138,13 @@ function vhostDefinition({ name, description, tags, defaultQueueType, isProtecte
   if (!isDescribed && defaultQueueType === undefined && !isProtected) return { name }
   const type = defaultQueueType === undefined ? {} : { default_queue_type: defaultQueueType }
   return { name, metadata: { ...type, description, tags, ...(isProtected ? { protected_from_deletion: true } : {}) } }
+}
+
+/** What clients may still use of a queue that was changed in place. RabbitMQ ignores the field. */
+function formerFields({ former }: QueueRecord): JsonObject {
+  if (former === undefined) return {}
+  const { names, declarations, original } = former
+  return { former: { names, arguments: declarations.map(plain), original_arguments: plain(original) } }
 }
 
 function globalParameters(metadata: Metadata): JsonObject[] {

@@ -15,7 +15,7 @@ export interface QueueWishes {
   readonly forgets: boolean
 }
 
-export type ChangeRefusal = DomainError | Unavailable | { readonly kind: 'invalidName' }
+export type ChangeRefusal = DomainError | Unavailable
 
 /** They say something of one type only, and nothing that a queue of the other one would be without: they go with it. */
 const ARGUMENTS_OF_TYPE: { readonly [type: string]: readonly string[] } = {

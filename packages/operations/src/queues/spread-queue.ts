@@ -51,7 +51,9 @@ function beforeSpreading(queue: QueueRecord): FieldTable | undefined {
   const { original, declarations } = queue.former ?? { original: queue.arguments, declarations: [] }
   const now = plainOf(queue.arguments, GROUP_KEY)
   if (now === null) return undefined
-  return [original, ...declarations].findLast((declared) => plainOf(declared, GROUP_KEY) !== now)
+  // An earlier spread by another key is skipped. A queue that always had groups returns to its first key.
+  const ungrouped = [original, ...declarations].findLast((declared) => plainOf(declared, GROUP_KEY) === null)
+  return ungrouped ?? (plainOf(original, GROUP_KEY) === now ? undefined : original)
 }
 
 /** Null when it is absent, as `QueueWishes` has it. */

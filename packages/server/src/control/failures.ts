@@ -139,6 +139,7 @@ export function changeRefused(error: DomainError | Unavailable, inPermissions = 
     case 'noSuchQueue':
     case 'featureFlagDisabled':
     case 'diskFull':
+    case 'partitioned':
       return refused(domainErrorText(error).text)
     case 'outcomeUnknown':
       return refused('The change was submitted but not confirmed. Check whether it was applied before retrying.')

@@ -3,7 +3,7 @@
  * that are used once tell whether a confirmed change was lost or an old one came back.
  */
 import type { ProposeOutcome } from '@warren/cluster'
-import type { Lineage, UserName } from '@warren/kernel'
+import type { Lineage, QueueName, UserName, VhostName } from '@warren/kernel'
 import type { Command, Metadata } from '@warren/model'
 import type { ClusterSafety } from '../checkers/cluster-safety.ts'
 import type { World } from '../world.ts'
@@ -15,6 +15,7 @@ type Confirmed = { readonly lineage: Lineage; readonly index: number }
 
 /** Names that are used once begin so. */
 const ONCE = 'once-'
+const ROOT = '/' as VhostName
 
 export class MetadataWorkload {
   readonly #world: World
@@ -24,6 +25,10 @@ export class MetadataWorkload {
   readonly #kept = new Map<string, Confirmed>()
   /** Users added, confirmed, deleted, confirmed: no late retry may bring them back. */
   readonly #dead = new Map<string, Confirmed>()
+  /** Queues whose one rename was confirmed, by their first name. */
+  readonly #renamed = new Map<QueueName, Confirmed>()
+  /** Queues that were declared once, and that nobody has tried to rename yet. */
+  readonly #toRename: QueueName[] = []
   readonly #commands: RandomCommand
   #serial = 0
   #isOver = false
@@ -58,6 +63,7 @@ export class MetadataWorkload {
   expectations(isWhole = false): (node: MetadataNode, metadata: Metadata) => void {
     const kept = [...this.#kept]
     const dead = [...this.#dead]
+    const renamed = [...this.#renamed]
     return (node, metadata) => {
       const { name } = node
       const lineage = this.#safety.lineageOf(node)
@@ -70,6 +76,11 @@ export class MetadataWorkload {
         if (metadata.user(user as UserName) === undefined || !isOf(deleted)) continue
         this.#world.fail(`the deleted ${user} is back on ${name}`)
       }
+      for (const [first, change] of renamed) {
+        // The queue may be gone: it is deleted with the only member that holds it.
+        if (metadata.queue(ROOT, first)?.name !== first || !isOf(change)) continue
+        this.#world.fail(`${name} lost the rename of ${first}, confirmed at ${change.lineage}:${change.index}`)
+      }
     }
   }
 
@@ -77,6 +88,7 @@ export class MetadataWorkload {
     const roll = this.#world.random.next()
     if (roll < 0.25) this.#addOnce(node)
     else if (roll < 0.4) this.#barrier(node)
+    else if (roll < 0.5) this.#declareOrRename(node)
     else this.#propose(node, this.#commands.next(node), () => {})
   }
 
@@ -119,6 +131,27 @@ export class MetadataWorkload {
       this.#propose(other, { kind: 'deleteUser', name }, (deleted) => {
         if (deleted.ok) this.#dead.set(name, this.#whereConfirmed(other))
       })
+    })
+  }
+
+  /** Two queues stay in reserve, so that a queue is often renamed on another node and during another fault. */
+  #declareOrRename(node: MetadataNode): void {
+    const first = this.#toRename.length > 2 ? this.#toRename.shift() : undefined
+    if (first === undefined) {
+      this.#serial += 1
+      const name = `${ONCE}${this.#serial}` as QueueName
+      const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+      const queue = { vhost: ROOT, name, ...flags, arguments: [], leader: node.id, mirrors: [] }
+      this.#propose(node, { kind: 'declareQueue', ...queue }, (declared) => {
+        if (declared.ok) this.#toRename.push(name)
+      })
+      return
+    }
+    const uid = node.service?.metadata.queue(ROOT, first)?.uid
+    if (uid === undefined) return
+    const name = `${first}-renamed` as QueueName
+    this.#propose(node, { kind: 'changeQueue', uid, name, arguments: [], forgets: false }, (changed) => {
+      if (changed.ok) this.#renamed.set(first, this.#whereConfirmed(node))
     })
   }
 

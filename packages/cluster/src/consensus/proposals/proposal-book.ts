@@ -47,9 +47,9 @@ export class ProposalBook {
     return this.#pending.size
   }
 
-  /** Undefined when too many wait already. */
+  /** Undefined when too many are pending. The changes of clients never keep out a configuration change. */
   add(command: Command, deadlineMs: number, done: ProposeDone, isConfiguration = false): PendingProposal | undefined {
-    if (this.#pending.size >= this.#pendingMax) return undefined
+    if (!isConfiguration && this.#pending.size >= this.#pendingMax) return undefined
     this.#lastSequence += 1
     const pending: PendingProposal = {
       sequence: this.#lastSequence,

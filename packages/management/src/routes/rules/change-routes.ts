@@ -64,5 +64,5 @@ function answered({ vhost }: Call, name: string, outcome: Awaited<ReturnType<typ
   const { error } = outcome
   if (error.kind === 'unavailable') throw unavailable(error.text)
   if (error.kind === 'notSpread') throw badRequest('the queue is not spread')
-  throw badRequest(error.kind === 'invalidName' ? 'a queue name has 1 to 255 bytes' : domainErrorText(error).text)
+  throw badRequest(domainErrorText(error).text)
 }

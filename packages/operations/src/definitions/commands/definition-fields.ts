@@ -59,3 +59,15 @@ export function tagsField(item: JsonObject, key: string): readonly string[] {
   }
   return [...new Set(given.map((tag) => tag.trim()).filter((tag) => tag !== ''))]
 }
+
+/** Reads each entry of an array with one of the functions above. */
+export function listField<Entry>(
+  item: JsonObject,
+  key: string,
+  read: (item: JsonObject, key: string) => Entry,
+): readonly Entry[] {
+  const value = item[key] ?? []
+  if (!Array.isArray(value)) throw new InvalidDefinition(`"${key}" must be an array`)
+  const entryKey = `${key}[]`
+  return (value as readonly Json[]).map((entry) => read({ [entryKey]: entry }, entryKey))
+}

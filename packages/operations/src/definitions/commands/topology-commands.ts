@@ -8,6 +8,7 @@ import {
   type DeclareExchange,
   type DeclareQueue,
   EVENT_EXCHANGE,
+  type FormerQueue,
   isReservedName,
   queueTypeOf,
   RABBITMQ_4_DEFINITIONS,
@@ -16,7 +17,7 @@ import {
 } from '@warren/model'
 import { eventExchangeCommand } from '../../vhosts/event-exchange.ts'
 import type { JsonObject } from '../definition-document.ts'
-import { flagField, InvalidDefinition, tableField, textField } from './definition-fields.ts'
+import { flagField, InvalidDefinition, listField, objectField, tableField, textField } from './definition-fields.ts'
 import { type ImportContext, vhostField } from './import-context.ts'
 
 /** Exports contain server-named queues unless they are exclusive. They are only restored as part of a copy. */
@@ -47,6 +48,7 @@ export function queueCommands(context: ImportContext, item: JsonObject): readonl
     arguments: context.isCopy === true ? given : withDefaultType(given, defaultType, flags),
     leader: node.id,
     mirrors: [],
+    ...(item['former'] === undefined ? {} : { former: formerOf(objectField(item, 'former')) }),
   }
   const known = app.metadata.queue(vhost, name)
   if (known !== undefined) return isAlike(known, command) ? [] : skipped(context, DIFFERS)
@@ -55,6 +57,15 @@ export function queueCommands(context: ImportContext, item: JsonObject): readonl
     context.warn(`"type" is ignored, as in RabbitMQ, and the queue is ${type}: use the argument x-queue-type`)
   }
   return [command]
+}
+
+function formerOf(former: JsonObject): FormerQueue {
+  return {
+    names: listField(former, 'names', textField<QueueName>),
+    declarations: listField(former, 'arguments', tableField),
+    original: tableField(former, 'original_arguments'),
+    reorderedAt: 0,
+  }
 }
 
 /** An exchange that exists is never changed, as in RabbitMQ. */

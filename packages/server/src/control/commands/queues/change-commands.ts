@@ -68,6 +68,5 @@ function argumentsIn(json: string): { readonly [name: string]: unknown } {
 
 function textOf(error: SpreadRefusal): string {
   if (error.kind === 'notSpread') return 'The queue is not spread'
-  if (error.kind === 'invalidName') return 'A queue name has 1 to 255 bytes'
   return error.kind === 'unavailable' ? error.text : domainErrorText(error).text
 }
