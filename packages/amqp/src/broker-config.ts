@@ -34,6 +34,10 @@ export interface BrokerConfig {
   readonly loopbackUsers: readonly string[]
   /** Prefetch of consumers on a channel without basic.qos; 0 is no limit. */
   readonly defaultConsumerPrefetch: number
+  /** Whether `defaultConsumerPrefetch` limits the whole channel rather than each consumer. */
+  readonly isDefaultPrefetchGlobal: boolean
+  /** The maximum number of consumers on one channel; undefined is no limit. */
+  readonly consumersPerChannelMax: number | undefined
   /** Where a new queue goes unless its arguments say: `client-local`, `min-masters` or `random`. */
   readonly queueMasterLocator: string
   /** Of a queue that is declared without a type in a vhost that names none. */
@@ -70,6 +74,8 @@ export const DEFAULT_BROKER_CONFIG: BrokerConfig = Object.freeze({
   unfinishedBytesMax: 268_435_456,
   loopbackUsers: Object.freeze(['guest']),
   defaultConsumerPrefetch: 0,
+  isDefaultPrefetchGlobal: false,
+  consumersPerChannelMax: undefined,
   queueMasterLocator: 'client-local',
   defaultQueueType: 'classic',
   consumerTimeoutMs: 1_800_000,

@@ -80,13 +80,15 @@ export class Channel implements ChannelScope {
     this.number = number
     this.serial = broker.nextSerial()
     this.name = `${host.name} (${number})`
-    this.prefetch = broker.config.defaultConsumerPrefetch
+    const { defaultConsumerPrefetch, isDefaultPrefetchGlobal } = broker.config
+    this.prefetch = isDefaultPrefetchGlobal ? 0 : defaultConsumerPrefetch
     this.deliveries = new Deliveries({
       channelNumber: number,
       frameBytesMax: host.frameBytesMax,
       ...{ outbox: host.outbox, ofQuorum: broker.counters.ofQuorum },
       tap: new ChannelTap(broker.firehose, host, number),
     })
+    if (isDefaultPrefetchGlobal) this.deliveries.limit(defaultConsumerPrefetch)
     broker.directory.claims.holders.add(this.deliveries)
     this.publisher = new Publisher(this)
     this.#backlog = new Backlog(host.frameBytesMax)

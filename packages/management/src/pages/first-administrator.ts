@@ -40,6 +40,8 @@ export async function firstAdministrator(
   const [name, password] = [form.get('username') ?? '', form.get('password') ?? '']
   if (name === '' || password === '') return page(formText(key, 'A name and a password are needed.'))
   if (app.metadata.user(name as UserName) !== undefined) return page(formText(key, 'There is a user of that name.'))
+  const problem = node.settings.passwordProblem(password)
+  if (problem !== undefined) return page(formText(key, `The password is refused: ${problem}.`))
   if (!invitation.take()) return page('<p>Somebody else has just used this link.</p>')
   const user = name as UserName // Checked by the metadata.
   try {

@@ -12,6 +12,8 @@ export interface NodeSettings {
   readonly vhostsMax: number | undefined
   /** For queues that are declared without a type in a vhost that has no default of its own. */
   readonly defaultQueueType: QueueType
+  /** Why `credential_validator` refuses a new password; undefined if it accepts it. */
+  passwordProblem(password: string): string | undefined
   /** Resident memory from which on publishers are blocked. */
   setMemoryLimit(amount: Amount): void
   /** Free room on the disk below which publishers are blocked. */

@@ -95,6 +95,8 @@ export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, Tl
   /** Settings that were ignored or adjusted, one sentence each, for the log. */
   readonly warnings: readonly string[]
   readonly vhostDefaults: VhostDefaults
+  /** The enabled plugins include `rabbitmq_event_exchange`. */
+  readonly hasEventExchange: boolean
   readonly staticShovels: readonly StaticShovel[]
 }
 
@@ -108,6 +110,7 @@ export interface Surroundings {
   /** The memory of the machine or container. */
   readonly memoryBytes: number
   readonly configFiles: readonly string[]
+  readonly plugins: readonly string[]
   readonly staticShovels: readonly StaticShovel[]
   /** The AMQP TLS port that environment variables ask for. It replaces the default plain listener. */
   readonly tlsPort: number | undefined
@@ -184,6 +187,7 @@ export function assembleConfig(values: SettingValues, surroundings: Surroundings
     scopeLevels: Object.freeze(scopeLevelsOf(values)),
     tracing: tracingOf(values, { absolute, warnings }),
     vhostDefaults: vhostDefaultsOf(values, findings),
+    hasEventExchange: surroundings.plugins.includes('rabbitmq_event_exchange'),
     staticShovels: surroundings.staticShovels,
     warnings,
   })

@@ -24,6 +24,7 @@ export function describeConfig(config: Config): { readonly [key: string]: Json }
     default_user: config.defaultUser,
     default_vhost: config.defaultVhost,
     'cluster_formation.target_cluster_size_hint': config.targetClusterSize,
+    'event_exchange.vhost': config.eventExchangeVhost ?? config.defaultVhost,
     net_ticktime: config.netTicktimeSeconds,
     ...describePartitionHandling(config.partitionHandling),
     'cluster_partition_handling.autoheal.salvage': config.salvage,

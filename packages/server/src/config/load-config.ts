@@ -7,7 +7,7 @@ import { parseCommandLine } from './command-line.ts'
 import { assembleConfig, type Config, type Findings } from './config.ts'
 import { type FileSources, matchingFiles, readConfigFiles, readOptionalFile } from './file/config-files.ts'
 import { findConfigFiles } from './rabbitmq/config-locations.ts'
-import { checkEnabledPlugins } from './rabbitmq/enabled-plugins.ts'
+import { readEnabledPlugins } from './rabbitmq/enabled-plugins.ts'
 import { reportUnsupported } from './rabbitmq/unsupported-keys.ts'
 import { rabbitmqVariables } from './rabbitmq/variables.ts'
 import { settingsTable } from './schema.ts'
@@ -72,8 +72,8 @@ function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, fi
   ]
   const { entries, erlangFiles } = readConfigFiles(configFiles, sources, problems)
   const advanced = readOptionalFile(located.advanced, sources, problems)
-  const plugins = readOptionalFile(located.plugins, sources, problems)
-  if (plugins !== undefined) checkEnabledPlugins(plugins, findings)
+  const pluginsFile = readOptionalFile(located.plugins, sources, problems)
+  const plugins = variables.plugins ?? (pluginsFile === undefined ? [] : readEnabledPlugins(pluginsFile, findings))
   const fromFiles = [...erlangFiles, ...(advanced === undefined ? [] : [advanced])].flatMap((file) =>
     readErlangFile(file, problems),
   )
@@ -101,6 +101,7 @@ function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, fi
     memoryBytes,
     configFiles,
     staticShovels,
+    plugins,
     tlsPort,
     httpsPort,
   }

@@ -6,6 +6,7 @@ import type { Json } from '@warren/rpc'
 export class FakeSettings implements NodeSettings {
   vhostsMax: number | undefined = undefined
   defaultQueueType: NodeSettings['defaultQueueType'] = 'classic'
+  passwordProblem: NodeSettings['passwordProblem'] = () => undefined
   readonly changes: Json[] = []
   readonly lines: string[] = []
   readonly #listeners = new Set<(line: string) => void>()

@@ -36,6 +36,7 @@ import { Application, type ApplicationOptions } from './application.ts'
 import { formNode } from './formation/form-node.ts'
 import type { PeerState } from './formation/formation-rules.ts'
 import { type InterNode, localMember } from './inter-node.ts'
+import { applyConfiguredTopology } from './management/load-definitions.ts'
 import { askForcedStart, type ForcedStartFiles, takeForcedStart } from './membership/forced-start.ts'
 import { type Identity, isBlank } from './membership/identity.ts'
 import { type IdentityFiles, IdentityKeeper, type LeftHistory } from './membership/identity-keeper.ts'
@@ -81,6 +82,7 @@ export class NodeRuntime implements NodeControl {
   #last: Promise<unknown> = Promise.resolve()
   readonly #told = new EventEmitter().setMaxListeners(0)
   #hasFailed = false
+  #hasRun = false
   /** How often a stop was asked for. */
   #stops = 0
 
@@ -117,7 +119,22 @@ export class NodeRuntime implements NodeControl {
     return this.#state.kind === 'running' ? this.#state.control : undefined
   }
 
-  startApp(): Promise<Result<void, StartRefusal>> {
+  async startApp(): Promise<Result<void, StartRefusal>> {
+    // After a reset, the node is a new cluster that needs its configured definitions again.
+    const wasReset = this.#hasRun && this.isBlank
+    const started = await this.#startInTurn()
+    this.#hasRun ||= started.ok
+    if (!started.ok || !wasReset) return started
+    try {
+      await applyConfiguredTopology(this, this.#options.config, this.#options.log)
+      return started
+    } catch (error) {
+      await this.stopApp()
+      return fail({ kind: 'bootFailed', text: error instanceof Error ? error.message : String(error) })
+    }
+  }
+
+  #startInTurn(): Promise<Result<void, StartRefusal>> {
     const stops = this.#stops
     return this.#inTurn(async () => {
       if (this.#state.kind === 'running') return ok(undefined)

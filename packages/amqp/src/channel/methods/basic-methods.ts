@@ -46,6 +46,10 @@ export function consume(scope: ChannelScope, method: BasicConsume): void {
   if (scope.consumers.has(method.consumerTag) || scope.replyConsumer?.tag === method.consumerTag) {
     throw new AmqpError(ReplyCode.notAllowed, `attempt to reuse consumer tag '${method.consumerTag}'`)
   }
+  const { consumersPerChannelMax: max } = scope.broker.config
+  if (max !== undefined && scope.consumers.size + (scope.replyConsumer === undefined ? 0 : 1) >= max) {
+    throw new AmqpError(ReplyCode.notAllowed, `reached maximum (${max}) of consumers per channel`)
+  }
   if (method.queue === REPLY_QUEUE) {
     consumeReplies(scope, method)
     return

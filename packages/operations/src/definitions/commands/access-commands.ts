@@ -49,6 +49,8 @@ function passwordHashOf(context: ImportContext, item: JsonObject, currentHash: s
     throw new InvalidDefinition('"password" and "password_hash" cannot be combined')
   }
   const password = textField(item, 'password', '')
+  const problem = item['password'] === undefined ? undefined : node.settings.passwordProblem(password)
+  if (problem !== undefined) throw new InvalidDefinition(problem)
   // Each hash has a new salt. Keeping the current one means that importing the same file again changes nothing.
   if (password !== '') return node.verifyPassword(currentHash, password) ? currentHash : node.hashPassword(password)
   const hash = textField(item, 'password_hash', '').trim()

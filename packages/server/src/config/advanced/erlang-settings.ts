@@ -50,6 +50,7 @@ const RENAMES: readonly (readonly [RegExp, string])[] = [
   [/^cluster_formation\.peer_discovery_(dns|k8s)$/, 'cluster_formation.$1'],
   [/^cluster_formation\.(k8s|node_cleanup)\.(?:k8s|cleanup)_/, 'cluster_formation.$1.'],
   [/^definitions\.local_path$/, 'definitions.local.path'],
+  [/^definitions\.hashing_algorithm$/, 'definitions.hashing.algorithm'],
   [/^definitions\.url$/, 'definitions.https.url'],
   [/^(classic|quorum|stream)_queues_enabled$/, 'queue_types.$1.enabled'],
   [/^local_random_exchange_enabled$/, 'exchange_types.local_random.enabled'],

@@ -1,19 +1,20 @@
-/** Checks RabbitMQ's `enabled_plugins` file. Warren's equivalents of plugins are built in and always enabled. */
-import { BUILT_IN_PLUGINS } from '@warren/kernel'
+/** Reads RabbitMQ's `enabled_plugins` file. Warren's plugins are built in, and all but the event exchange are always on. */
+import { BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN } from '@warren/kernel'
 import type { Findings } from '../config.ts'
 import type { ConfigFile } from '../file/config-files.ts'
 import { isList, readErlangTerm } from './erlang-terms.ts'
 
-/** Warns about plugins that Warren does not have. */
-export function checkEnabledPlugins({ file, text }: ConfigFile, { problems, warnings }: Findings): void {
-  if (text.split('\n').every((line) => /^\s*(?:%|$)/.test(line))) return
+/** Returns the names in the file, and warns about plugins that Warren does not have. */
+export function readEnabledPlugins({ file, text }: ConfigFile, { problems, warnings }: Findings): readonly string[] {
+  if (text.split('\n').every((line) => /^\s*(?:%|$)/.test(line))) return []
   const names = readErlangTerm(text)
   if (!names.ok || !isList(names.value) || names.value.some((name) => typeof name !== 'string')) {
     const where = names.ok ? file : `${file} ${names.error}`
     problems.push(`${where}. Expected a list of plugins, for example [rabbitmq_management,rabbitmq_shovel].`)
-    return
+    return []
   }
-  const known = new Set(BUILT_IN_PLUGINS.map(({ name }) => name))
+  const known = new Set([...BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN].map(({ name }) => name))
   const absent = names.value.map(String).filter((name) => !known.has(name))
   if (absent.length > 0) warnings.push(`${file}: Warren does not have these plugins: ${absent.join(', ')}`)
+  return names.value.map(String)
 }

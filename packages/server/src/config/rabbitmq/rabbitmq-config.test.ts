@@ -356,7 +356,7 @@ describe('enabled_plugins', () => {
   const withPlugins = (text: string) => ({ files: { [MAIN]: '', '/etc/rabbitmq/enabled_plugins': text } })
 
   test('is read beside rabbitmq.conf, and plugins that Warren lacks are named', () => {
-    expect(warnings(withPlugins('[rabbitmq_management,rabbitmq_shovel].\n'))).toEqual([])
+    expect(warnings(withPlugins('[rabbitmq_management,rabbitmq_event_exchange].\n'))).toEqual([])
     expect(warnings(withPlugins('[rabbitmq_management,rabbitmq_mqtt,rabbitmq_stomp].'))).toEqual([
       '/etc/rabbitmq/enabled_plugins: Warren does not have these plugins: rabbitmq_mqtt, rabbitmq_stomp',
     ])

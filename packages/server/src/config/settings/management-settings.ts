@@ -16,7 +16,7 @@ const HTTP_PORT: SettingType<HttpPort> = {
 const HOUR_MS = 3_600_000
 
 export function managementSettings() {
-  return { ...httpSettings(), ...metricsSettings() }
+  return { ...httpSettings(), ...metricsSettings(), ...startupSettings() }
 }
 
 function httpSettings() {
@@ -52,13 +52,6 @@ function httpSettings() {
       default: 60_000,
       unit: 'milliseconds',
       text: 'Time after which an HTTP connection is closed if the client neither sends a request nor reads its response.',
-    }),
-    definitionsFile: optional({
-      key: 'load_definitions',
-      aliases: ['management.load_definitions', 'definitions.local.path'],
-      type: text('a file name', '/etc/rabbitmq/definitions.json'),
-      defaultText: 'none',
-      text: 'Definitions file (JSON, as from `GET /api/definitions`) that the node imports at each start, or a directory of such files. With this key a new cluster has no user guest, unless the definitions contain it.',
     }),
   }
 }
@@ -96,6 +89,30 @@ function metricsSettings() {
       type: BOOLEAN,
       default: false,
       text: 'Whether `/metrics` has a series for each queue, channel and connection, like `/metrics/per-object`.',
+    }),
+  }
+}
+
+function startupSettings() {
+  return {
+    definitionsFile: optional({
+      key: 'load_definitions',
+      aliases: ['management.load_definitions', 'definitions.local.path'],
+      type: text('a file name', '/etc/rabbitmq/definitions.json'),
+      defaultText: 'none',
+      text: 'Definitions file (JSON, as from `GET /api/definitions`) that the node imports at each start, or a directory whose files are imported in the order of their names. With this key a new cluster has no user guest, unless the definitions contain it.',
+    }),
+    skipsUnchangedDefinitions: single({
+      key: 'definitions.skip_if_unchanged',
+      type: BOOLEAN,
+      default: false,
+      text: 'Whether a start skips the import if the cluster last imported the same definitions. Changes made since, such as a deleted user, then survive the restart.',
+    }),
+    eventExchangeVhost: optional({
+      key: 'event_exchange.vhost',
+      type: text('a virtual host name', 'events'),
+      defaultText: 'the value of default_vhost',
+      text: 'The virtual host of `amq.rabbitmq.event`. A node enables that exchange at its start if `enabled_plugins` or `RABBITMQ_ENABLED_PLUGINS` names `rabbitmq_event_exchange`.',
     }),
   }
 }

@@ -1,40 +1,74 @@
-/** Definitions that the configuration names are imported at each start of the application (RabbitMQ: load_definitions). */
+/** Creates what the configuration asks for after a start: the event exchange and the definitions (`load_definitions`). */
+import { createHash } from 'node:crypto'
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Log, UserName } from '@warren/kernel'
-import { importDefinitions, type NodeControl, parseDefinitions, sectionOf } from '@warren/operations'
+import type { Log, VhostName } from '@warren/kernel'
+import { domainErrorText } from '@warren/model'
+import {
+  type AppControl,
+  enableEventExchange,
+  importDefinitions,
+  type NodeControl,
+  parseDefinitions,
+} from '@warren/operations'
+import type { Config } from '../../config/load-config.ts'
 
-const GUEST = 'guest' as UserName
+/** The internal parameter that holds the hash of the last import. It is neither listed nor exported. */
+const IMPORTED = { component: 'imported-definitions', vhost: '', name: 'sha256' } as const
 
-export interface DefinitionsOptions {
-  readonly path: string
-  /** The cluster was founded just now, with a guest that nobody asked for. */
-  readonly isFirstBoot: boolean
-  readonly log: Log
-}
-
-/** Rejects with a text for the operator: a cluster without its users and queues is not the one that was asked for. */
-export async function loadDefinitions(
-  node: NodeControl,
-  { path, isFirstBoot, log }: DefinitionsOptions,
-): Promise<void> {
+/** Rejects with a text for the operator: a node must not run without the users and queues that it was given. */
+export async function applyConfiguredTopology(node: NodeControl, config: Config, log: Log): Promise<void> {
   const app = node.app()
   if (app === undefined) return
-  const names = new Set<string>()
-  for (const file of await filesOf(path)) {
-    const document = parseDefinitions(await readFile(file))
+  if (config.hasEventExchange) {
+    // First, because the definitions may bind queues to it.
+    const enabled = await enableEventExchange(app, (config.eventExchangeVhost ?? config.defaultVhost) as VhostName)
+    if (!enabled.ok) {
+      const reason = enabled.error.kind === 'unavailable' ? enabled.error.text : domainErrorText(enabled.error).text
+      log.warn('event exchange not enabled', { reason })
+    }
+  }
+  const { definitionsFile: path, skipsUnchangedDefinitions } = config
+  if (path === undefined) return
+  const files: DefinitionsFile[] = []
+  for (const file of await filesOf(path)) files.push({ file, bytes: await readFile(file) })
+  const value = JSON.stringify(
+    files.reduce((hash, { bytes }) => hash.update(bytes), createHash('sha256')).digest('hex'),
+  )
+  const imported = [...app.metadata.parameters()].find(({ component }) => component === IMPORTED.component)
+  if (skipsUnchangedDefinitions && imported?.value === value) {
+    log.info('definitions unchanged: import skipped', { path })
+    return
+  }
+  await importFiles({ node, app }, path, files, log)
+  // If this fails, the next start only imports once more.
+  if (skipsUnchangedDefinitions || imported !== undefined)
+    await app.propose({ kind: 'setParameter', ...IMPORTED, value })
+}
+
+interface DefinitionsFile {
+  readonly file: string
+  readonly bytes: Buffer
+}
+
+async function importFiles(
+  place: { readonly node: NodeControl; readonly app: AppControl },
+  path: string,
+  files: readonly DefinitionsFile[],
+  log: Log,
+): Promise<void> {
+  for (const { file, bytes } of files) {
+    const document = parseDefinitions(bytes)
     if (!document.ok && file !== path && !file.endsWith('.json')) {
       log.warn('file in the definitions folder skipped', { file, reason: document.error })
       continue
     }
     if (!document.ok) throw new Error(`${file}: ${document.error}`)
-    const outcome = await importDefinitions({ node, app }, document.value)
+    const outcome = await importDefinitions(place, document.value)
     if (!outcome.ok) throw new Error(`${file}: ${outcome.error.text}`)
     for (const warning of outcome.value.warnings) log.warn('definitions imported with a warning', { file, warning })
-    for (const { name } of sectionOf(document.value, 'users')) names.add(String(name))
     log.info('definitions imported', { file })
   }
-  if (isFirstBoot && names.size > 0 && !names.has(GUEST)) await app.propose({ kind: 'deleteUser', name: GUEST })
 }
 
 /** Skips hidden files and subfolders, such as those of a Kubernetes volume. Follows symbolic links. */

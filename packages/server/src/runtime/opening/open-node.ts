@@ -18,7 +18,7 @@ import { AuditLog } from '../auditing/audit-log.ts'
 import { probePeer } from '../formation/peer-probe.ts'
 import type { InterNode } from '../inter-node.ts'
 import { openHttpPorts } from '../management/http-ports.ts'
-import { loadDefinitions } from '../management/load-definitions.ts'
+import { applyConfiguredTopology } from '../management/load-definitions.ts'
 import { CookieKeeper } from '../membership/cookie-keeper.ts'
 import { type Identity, newIdentity, readIdentity, writeIdentity } from '../membership/identity.ts'
 import type { IdentityFiles } from '../membership/identity-keeper.ts'
@@ -109,7 +109,8 @@ export async function openNode(around: NodeSurroundings): Promise<OpenNode> {
     clusterPort: endpoint.port,
     start: async () => {
       const isFirstBoot = runtime.isBlank
-      const started = await startWithDefinitions(runtime, config, log)
+      const started = await runtime.startApp()
+      if (started.ok) await applyConfiguredTopology(runtime, config, log)
       if (started.ok && isFirstBoot) parts.invitation = invite(runtime, config, { listeners: otherListeners, log })
       return started
     },
@@ -125,17 +126,6 @@ export async function openNode(around: NodeSurroundings): Promise<OpenNode> {
 
 function keeperOf({ clientTls: config }: Config, log: Log): CertificateKeeper | undefined {
   return config && new CertificateKeeper({ config, purpose: 'AMQP listener', log })
-}
-
-async function startWithDefinitions(
-  runtime: NodeRuntime,
-  { definitionsFile: path }: Config,
-  log: Log,
-): Promise<Result<void, StartRefusal>> {
-  const isFirstBoot = runtime.isBlank
-  const started = await runtime.startApp()
-  if (started.ok && path !== undefined) await loadDefinitions(runtime, { path, isFirstBoot, log })
-  return started
 }
 
 async function ownIdentity(disk: Disk, config: Config): Promise<Identity> {

@@ -21,6 +21,9 @@ export function brokerConfig(config: Config): BrokerConfig {
     ...reportedAs(config.reportedVersion),
     ownVersion: VERSION,
     platform: `Node.js ${process.version}`,
+    defaultConsumerPrefetch: config.defaultPrefetch,
+    isDefaultPrefetchGlobal: config.isDefaultPrefetchGlobal,
+    consumersPerChannelMax: config.consumersPerChannelMax,
     channelsPerNodeMax: config.channelsPerNodeMax,
     connectionsMax: smaller(clientSocketsMax(), config.connectionsMax),
   })

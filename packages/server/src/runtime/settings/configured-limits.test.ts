@@ -1,4 +1,7 @@
 /** The limits and defaults of the configuration, through AMQP and the HTTP API of brokers in this process. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { connect } from 'amqplib'
 import { expect, onTestFinished, test } from 'vitest'
 import { problems } from '../../../test-support/config-fixture.ts'
@@ -125,4 +128,63 @@ test.each([
   ['credential_validator.validation_backend = my_validator', 'unknown value'],
 ])('%j refuses the start', (lines, reason) => {
   expect(problems(lines)).toEqual([expect.stringContaining(reason)])
+})
+
+test('consumer_max_per_channel closes the connection at one consumer more', async () => {
+  const connection = await connect((await start({ consumer_max_per_channel: 1 })).url)
+  const closed = new Promise((resolve) => connection.on('error', resolve))
+  const channel = await connection.createChannel()
+  const { queue } = await channel.assertQueue('orders')
+  await channel.consume(queue, () => undefined)
+  await expect(channel.consume(queue, () => undefined)).rejects.toThrow()
+  expect(String(await closed)).toMatch(/530.*reached maximum \(1\) of consumers per channel/)
+})
+
+test.each([
+  [false, 1],
+  [true, 3],
+])('default_consumer_prefetch limits deliveries (global: %s)', async (isGlobal, ready) => {
+  const broker = await start({ 'default_consumer_prefetch.count': 2, 'default_consumer_prefetch.global': isGlobal })
+  const connection = await connect(broker.url)
+  const channel = await connection.createConfirmChannel()
+  const { queue } = await channel.assertQueue('orders')
+  for (let count = 0; count < 5; count += 1) channel.sendToQueue(queue, Buffer.from('x'))
+  await channel.waitForConfirms()
+  for (let count = 0; count < 2; count += 1) await channel.consume(queue, () => undefined)
+  await expect.poll(async () => (await channel.checkQueue(queue)).messageCount).toBe(ready)
+  await connection.close()
+})
+
+test('credential_validator refuses a weak password from an import', async () => {
+  const broker = await start({
+    'credential_validator.validation_backend': 'rabbit_credential_validator_password_regexp',
+    'credential_validator.regexp': '^(guest|.{12,})$',
+  })
+  const weak = refusal('does not match the validator regular expression')
+  expect(await api(broker, 'POST', 'definitions', { users: [{ name: 'app', password: 'short', tags: [] }] })).toEqual(
+    weak,
+  )
+  expect((await api(broker, 'PUT', 'users/app', { password: 'twelve or more', tags: '' })).status).toBe(201)
+})
+
+test('guest does not survive a failed first import, and unchanged definitions are not imported again', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'warren-definitions-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const file = join(directory, 'definitions.json')
+  const settings = { load_definitions: file, 'definitions.skip_if_unchanged': true }
+  const users = ['admin', 'former'].map((name) => ({ name, password: name, tags: ['administrator'] }))
+  const usersAfterStart = async (): Promise<unknown> => {
+    const broker = await startBroker({ settings, directory: join(directory, 'data'), http: true })
+    const { body } = await api(broker, 'GET', 'users?columns=name', undefined, 'admin:admin')
+    await api(broker, 'DELETE', 'users/former', undefined, 'admin:admin')
+    await broker.stop()
+    return body
+  }
+  writeFileSync(file, '{"users": [],}')
+  await expect(usersAfterStart()).rejects.toThrow('definitions.json')
+  writeFileSync(file, JSON.stringify({ users }))
+  expect(await usersAfterStart()).toEqual([{ name: 'admin' }, { name: 'former' }])
+  expect(await usersAfterStart()).toEqual([{ name: 'admin' }])
+  writeFileSync(file, JSON.stringify({ users, queues: [] }))
+  expect(await usersAfterStart()).toEqual([{ name: 'admin' }, { name: 'former' }])
 })

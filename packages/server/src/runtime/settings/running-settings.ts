@@ -1,6 +1,7 @@
 /** What an operator has changed since the process started, over what its configuration says. */
 import type { Amount, LogLevelName, NodeSettings } from '@warren/operations'
 import type { Config } from '../../config/load-config.ts'
+import { passwordProblem } from '../../config/settings/password-settings.ts'
 import type { LogControl } from '../../logging.ts'
 import { collectGarbage } from '../../platform/heap/collect-garbage.ts'
 import { memoryBytes, type ResourceLimits } from '../resource-monitor.ts'
@@ -12,6 +13,7 @@ export class RunningSettings implements NodeSettings, ResourceLimits {
   readonly dataDirectory: string
   readonly vhostsMax: number | undefined
   readonly defaultQueueType: NodeSettings['defaultQueueType']
+  readonly passwordProblem: NodeSettings['passwordProblem']
   readonly #log: LogControl
 
   constructor(config: Config, log: LogControl) {
@@ -21,6 +23,7 @@ export class RunningSettings implements NodeSettings, ResourceLimits {
     this.dataDirectory = config.dataDirectory
     this.vhostsMax = config.vhostsMax
     this.defaultQueueType = config.defaultQueueType
+    this.passwordProblem = (password) => passwordProblem(config, password)
     this.#log = log
   }
 

@@ -9,13 +9,14 @@ import {
   type AppContext,
   argument,
   type CommandContext,
+  CommandRefusal,
   type ControlCommandTable,
   DONE,
   done,
   exactArguments,
   nameArgument,
 } from '../../command.ts'
-import { changeRefused, noSuchUserTerm, notAuthenticated } from '../../failures.ts'
+import { changeRefused, noSuchUserTerm, notAuthenticated, refused } from '../../failures.ts'
 
 /** From where everybody may log in. */
 const LOOPBACK = '127.0.0.1'
@@ -82,6 +83,8 @@ function userName(request: AppContext['request'], index: number): UserName {
 
 /** An empty password is no password: nobody logs in with it. */
 function hash(node: AppContext['node'], password: string): string {
+  const problem = node.settings.passwordProblem(password)
+  if (problem !== undefined) throw new CommandRefusal(refused(problem))
   return password === '' ? '' : node.hashPassword(password)
 }
 
