@@ -15,8 +15,9 @@ const CLOSE: Method = { kind: 'channel.close', replyCode: 200, replyText: '', cl
 const ack = (deliveryTag: number): Method => ({ kind: 'basic.ack', deliveryTag, multiple: false })
 
 /** Queue `q` is led by `a` and mirrored on `b`. */
-async function open(declared: PlainTable) {
+async function open(declared: PlainTable, mirrorAheadMs = 0) {
   const cluster = await BrokerCluster.open([a, b, c])
+  cluster.clocksAheadMs.set(b, mirrorAheadMs)
   await cluster.commit({
     kind: 'declareQueue',
     vhost,
@@ -242,4 +243,19 @@ test.each([
   first.send(1, ack(1))
   await publish('c')
   expect([await received(first), await received(preferred)]).toEqual(expected)
+})
+
+test.each([-3_000, 3_000])('a retry delay ends on time at a new leader whose clock is %d ms ahead', async (aheadMs) => {
+  const retry = { 'x-delayed-retry-type': 'all', 'x-delayed-retry-min': 5_000 }
+  const { cluster, uid, publish, consumer } = await open(retry, aheadMs)
+  const holder = await consumer(c, 0)
+  await publish('a')
+  holder.send(1, { kind: 'basic.reject', deliveryTag: 1, requeue: true })
+  await holder.all()
+  await cluster.pass(1_000)
+  await cluster.commit({ kind: 'transferLeader', uid, to: b })
+  await cluster.pass(3_500)
+  expect(await received(holder)).toBe('')
+  await cluster.pass(500)
+  expect(await received(holder)).toBe('a')
 })

@@ -30,6 +30,7 @@ import type { Turn, TurnMember } from '../../turn.ts'
 import { transientIdKeys } from '../deduplication/seen-ids.ts'
 import { WithheldIds } from '../deduplication/withheld-ids.ts'
 import { DROPPED_MAX } from '../local/contents/sliced-work.ts'
+import { inMirrorTime } from '../local/inherited/adopt-messages.ts'
 import { DELIVERED_NOTE, type Note, QueueNotes, takeProducer } from '../queue-notes.ts'
 import { metaOf, recoveredBatches } from '../resend/recover-messages.ts'
 import type { MirrorOpen } from './mirror-codec.ts'
@@ -170,7 +171,9 @@ export class Replica implements TurnMember {
     this.#aheadMs = Math.abs(aheadMs) < AHEAD_MS_MIN ? 0 : Math.round(aheadMs)
     const held = this.#runs()
     const storable = this.#withheldIds.withhold(notes, alive.without(held)) // R5
-    this.notes.takeAll(storable.filter(([key]) => key !== DELIVERED_NOTE))
+    this.notes.takeAll(
+      storable.filter(([key]) => key !== DELIVERED_NOTE).map((note) => inMirrorTime(note, this.#aheadMs)),
+    )
     this.#deliveredWord = notes.find(([key]) => key === DELIVERED_NOTE)?.[1]
     const producers = new ProducerTable(producersSince)
     for (const note of notes) takeProducer(note, producers)
@@ -209,7 +212,7 @@ export class Replica implements TurnMember {
     }
     this.#withheldIds.supersede(note[0])
     const isOfProducer = takeProducer(note, this.#leaderProducers ?? this.notes.producers)
-    if (!isOfProducer) this.notes.set(...note)
+    if (!isOfProducer) this.notes.set(...inMirrorTime(note, this.#aheadMs))
     // What the leader has of it from before a restart may be missing here (R3).
     else if (this.#leaderProducers !== undefined)
       this.notes.producers = this.#leaderProducers.sharedWith(this.notes.producers)

@@ -3,7 +3,7 @@ import { type LogIndex, NO_TTL, type Position, type PositionBatch } from '@warre
 import { MESSAGE_REDELIVERED, MESSAGE_TIMED, type QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { TurnTime } from '../../../message/turn-time.ts'
-import type { QueueNotes } from '../../queue-notes.ts'
+import type { Note, QueueNotes } from '../../queue-notes.ts'
 import type { LocalRequest } from '../queue-pump.ts'
 import type { TtlEras } from './ttl-eras.ts'
 
@@ -17,6 +17,14 @@ export function returnsNote(index: LogIndex): string {
 /** What it says: how often, and of a message that rests until when (ms since 1970), and its group (0 for none). */
 export function returnsText(returns: number, untilMs: number, group: number): string {
   return untilMs === 0 ? String(returns) : `${returns} ${Math.ceil(untilMs)} ${group}`
+}
+
+/** The leader's note for a mirror whose clock is `aheadMs` ahead: a retry delay ends at the same moment on both. */
+export function inMirrorTime(note: Note, aheadMs: number): Note {
+  const [key, text] = note
+  if (aheadMs === 0 || !key.startsWith(RETURNS_NOTE)) return note
+  const [returns = 0, untilMs = 0, group = 0] = text.split(' ').map(Number)
+  return untilMs === 0 ? note : [key, returnsText(returns, untilMs + aheadMs, group)]
 }
 
 export interface AdoptionOptions {
