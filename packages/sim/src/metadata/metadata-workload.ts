@@ -28,7 +28,7 @@ export class MetadataWorkload {
   /** Queues whose one rename was confirmed, by their first name. */
   readonly #renamed = new Map<QueueName, Confirmed>()
   /** Queues that were declared once, and that nobody has tried to rename yet. */
-  readonly #toRename: QueueName[] = []
+  readonly #toRename = new Set<QueueName>()
   readonly #commands: RandomCommand
   #serial = 0
   #isOver = false
@@ -134,19 +134,21 @@ export class MetadataWorkload {
     })
   }
 
-  /** Two queues stay in reserve, so that a queue is often renamed on another node and during another fault. */
+  /** A node renames its own queues, and keeps some in reserve: they are still available when it is cut off. */
   #declareOrRename(node: MetadataNode): void {
-    const first = this.#toRename.length > 2 ? this.#toRename.shift() : undefined
+    const own = [...this.#toRename].filter((name) => node.service?.metadata.queue(ROOT, name)?.leader === node.id)
+    const first = own.length > 0 && (own.length > 2 || node.service?.metadata.apart.length !== 0) ? own[0] : undefined
     if (first === undefined) {
       this.#serial += 1
       const name = `${ONCE}${this.#serial}` as QueueName
       const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
       const queue = { vhost: ROOT, name, ...flags, arguments: [], leader: node.id, mirrors: [] }
       this.#propose(node, { kind: 'declareQueue', ...queue }, (declared) => {
-        if (declared.ok) this.#toRename.push(name)
+        if (declared.ok) this.#toRename.add(name)
       })
       return
     }
+    this.#toRename.delete(first)
     const uid = node.service?.metadata.queue(ROOT, first)?.uid
     if (uid === undefined) return
     const name = `${first}-renamed` as QueueName
