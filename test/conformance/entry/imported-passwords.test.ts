@@ -83,3 +83,25 @@ test.each(['ctl', 'http'] as const)('users who were imported over %s log in with
   const exported = (await (await api('/definitions', 'guest:guest')).json()) as { users: readonly { name: string }[] }
   expect(exported.users.filter(({ name }) => name.startsWith(`${from}-`))).toEqual(definitions(from).users)
 })
+
+test('a form uploads a UTF-16 file with a plain password, and warnings come back in a header', async () => {
+  const document = {
+    users: [{ name: 'form', password: 'grün', tags: '' }],
+    vhosts: [{ name: 'uploaded' }],
+    permissions: [{ user: 'form', vhost: '/', configure: '', write: '', read: '' }],
+    exchanges: [{ vhost: '/', name: 'amq.größe', type: 'direct' }],
+  }
+  const body = new FormData()
+  body.set('file', new Blob([Buffer.from(`\uFEFF${JSON.stringify(document)}`, 'utf16le')]), 'definitions.json')
+  const headers = { authorization: `Basic ${btoa('guest:guest')}` }
+  const response = await fetch(`http://127.0.0.1:${httpPort}/api/definitions`, { method: 'POST', headers, body })
+  expect(response.status).toBe(204)
+  expect(decodeURIComponent(response.headers.get('x-warren-warning') ?? '')).toContain("exchange 'amq.größe'")
+  expect(await logsIn('form', 'grün')).toBe(true)
+  expect((await api('/permissions/uploaded/guest', 'guest:guest')).status).toBe(200)
+})
+
+test('a syntax error in an uploaded file names its line', async () => {
+  const response = await api('/definitions', 'guest:guest', { method: 'POST', body: '{\n"users": [],\n}' })
+  expect([response.status, await response.json()]).toMatchObject([400, { detail: expect.stringContaining('line 3') }])
+})

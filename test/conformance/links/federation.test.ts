@@ -77,6 +77,23 @@ test('a federated queue is fed while its consumers wait, and only then', async (
   })
 })
 
+test('a federated queue that is renamed keeps its name upstream', async () => {
+  const { here, there } = brokers
+  expect((await brokers.ask('POST', '/queues/%2F/fed.q/change', { name: 'fed.renamed' })).status).toBe(200)
+  await until('the link of the new name runs', async () =>
+    (await links()).some(({ queue, status }) => queue === 'fed.renamed' && status === 'running'),
+  )
+  await withChannel(there, async (remote) => {
+    remote.sendToQueue('fed.q', Buffer.from('after the rename'))
+    await remote.waitForConfirms()
+  })
+  await withChannel(here, async (local) => {
+    const bodies: string[] = []
+    await local.consume('fed.renamed', (message) => bodies.push(String(message?.content)), { noAck: true })
+    await until('the message arrives', () => bodies.includes('after the rename'))
+  })
+})
+
 test('a link that is restarted works on; without its policy it is gone', async () => {
   const [link] = await links()
   const path = `/federation-links/vhost/%2F/${link?.['id']}/${link?.['node']}/restart`
