@@ -93,6 +93,11 @@ export class SettingReader {
     const { key, value, place, erlangName } = entry
     const { problems } = this.#findings
     const match = this.#match(key)
+    // A group such as `management.listener` must not be dropped because one item in it is malformed.
+    if (entry.isUntranslatable && (match !== undefined || this.#isGroup(key))) {
+      problems.push(`${place}: ${erlangName}: this form of the value is not supported. See ${key} in CONFIG.md`)
+      return
+    }
     if (match === undefined) {
       // Erlang applications have no schema, so RabbitMQ accepts any name there.
       if (erlangName === undefined && !isKnownKey(key))
@@ -101,15 +106,17 @@ export class SettingReader {
       return
     }
     const { field, setting, member } = match
-    if (entry.isUntranslatable)
-      problems.push(`${place}: ${erlangName}: this form of the value is not supported. See ${key} in CONFIG.md`)
-    else if (setting.kind === 'single' || member !== '') this.#take(match, `${place}: ${key} = `, value, key)
+    if (setting.kind === 'single' || member !== '') this.#take(match, `${place}: ${key} = `, value, key)
     else if (value === 'none') this.#values.set(field, new Map())
     else if (setting.acceptsBareKey) this.#take(match, `${place}: ${key} = `, value, key)
     else {
       const form = `${key}.<${setting.memberName}> = ${setting.type.example}`
       problems.push(`${place}: ${key} = ${shown(value)}: this key only accepts none. Expected ${form}`)
     }
+  }
+
+  #isGroup(key: string): boolean {
+    return [...this.#byKey.keys()].some((known) => known.startsWith(`${key}.`))
   }
 
   /** The setting with this key, or else the family with the longest matching prefix. */

@@ -74,6 +74,41 @@ const SPELLINGS: readonly (readonly [string, Readonly<Record<string, string>>, s
      ssl_options.versions.1 = tlsv1.3\nssl_options.versions.2 = tlsv1.2`,
   ],
   [
+    'rabbit',
+    {
+      cluster_queue_limit: '5',
+      quorum_queues_enabled: 'false',
+      default_consumer_prefetch: '{false,250}',
+      runtime_parameters: '[{limits,[{<<"shovel">>,2}]}]',
+      credential_validator: '[{validation_backend,rabbit_credential_validator_min_password_length},{min_length,3}]',
+      default_limits: '[{vhosts,[{<<"a">>,[{<<"pattern">>,"^t"},{<<"max_queues">>,9}]}]}]',
+      default_policies: '[{operator,[{<<"a">>,[{<<"expires">>,1000},{<<"queue_version">>,2}]}]}]',
+      default_users: '[{<<"m">>,[{<<"password">>,<<"s3cret">>},{<<"tags">>,[monitoring,management]}]}]',
+    },
+    `cluster_queue_limit = 5\nqueue_types.quorum.enabled = false\ndefault_consumer_prefetch.count = 250
+     runtime_parameters.limits.shovel = 2\ncredential_validator.min_length = 3
+     credential_validator.validation_backend = rabbit_credential_validator_min_password_length
+     default_limits.vhosts.a.pattern = ^t\ndefault_limits.vhosts.a.max_queues = 9
+     default_policies.operator.a.expires = 1s\ndefault_policies.operator.a.classic_queues.queue_version = 2
+     default_users.m.password = s3cret\ndefault_users.m.tags = monitoring,management`,
+  ],
+  [
+    'rabbitmq_auth_backend_oauth2',
+    {
+      resource_servers: '#{<<"a">>=>[{id,<<"shop">>},{oauth_provider_id,<<"p">>},{extra_scopes_source,<<"roles">>}]}',
+      oauth_providers: '#{<<"p">>=>[{issuer,"https://localhost"},{https,[{cacertfile,"/ca.pem"}]}]}',
+    },
+    `auth_oauth2.resource_servers.a.id = shop\nauth_oauth2.resource_servers.a.oauth_provider_id = p
+     auth_oauth2.resource_servers.a.additional_scopes_key = roles\nauth_oauth2.oauth_providers.p.issuer = https://localhost
+     auth_oauth2.oauth_providers.p.https.cacertfile = /ca.pem`,
+  ],
+  [
+    'rabbitmq_management',
+    { disable_basic_auth: 'true', restrictions: '[{operator_policy_changes,[{disabled,true}]}]' },
+    'management.disable_basic_auth = true\nmanagement.restrictions.operator_policy_changes.disabled = true',
+  ],
+  ['rabbitmq_prometheus', { authentication: '[{enabled,true}]' }, 'prometheus.authentication.enabled = true'],
+  [
     'kernel',
     { net_ticktime: '20', inet_dist_listen_min: '25700', inet_dist_use_interface: '{127,0,0,1}' },
     'net_ticktime = 20\ndistribution.listener.port_range.min = 25700\ndistribution.listener.interface = 127.0.0.1',
@@ -170,6 +205,12 @@ test('a syntax error, a wrong structure and a wrong value each name their place'
     `${ADVANCED}: heartbeat = "soon": not an integer`,
   )
   expect(problems(advanced('{rabbit, [{default_pass, {a, b}}]}'))[0]).toContain('rabbit.default_pass: this form')
+})
+
+test('a malformed item does not drop the rest of its group, and an empty password does not mean guest', () => {
+  const listener = '{rabbitmq_management, [{listener, [{ssl, true}, {port, 15671, tcp}]}]}'
+  expect(problems(advanced(listener))).toEqual([expect.stringContaining('rabbitmq_management.listener: this form')])
+  expect(problems(advanced('{rabbit, [{default_pass, []}]}'))[0]).toContain('default_pass = <secret>: empty')
 })
 
 test('Erlang arguments: several pairs after one flag, quotes for a shell, the cookie, and flags for the VM', () => {

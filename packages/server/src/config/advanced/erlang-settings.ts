@@ -154,6 +154,8 @@ function plainValue(key: string, value: ErlangTerm): readonly Pair[] | undefined
   if (OPTIONAL.test(key) && (value === 'none' || value === 'undefined' || textOf(value) === '')) return []
   if (typeof value !== 'object') return scalar(key, value)
   if (!isList(value)) return undefined
+  // The empty list is also the empty string, which must not leave the default user or password in force.
+  if (value.length === 0 && /^default_(?:user|pass)$/.test(key)) return [[key, '']]
   if (value.length === 0) return isKnownKey(`${key}.1`) ? [[key, 'none']] : []
   if (value.every((item) => typeof item === 'number')) return scalar(key, value)
   return value.every((item) => typeof item === 'string') ? numbered(key, value) : undefined

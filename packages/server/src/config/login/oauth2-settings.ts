@@ -239,7 +239,7 @@ export function oauth2Of(values: SettingValues, dependencies: Dependencies): Oau
       // The name of an alias or a key may contain dots.
       const known = member.replace(/\.(scope_aliases|signing_keys)\..+/, '.$1.name')
       if (UNSUPPORTED_TRUST.test(member)) problems.push(`${key}.${member} is not supported. Use https.cacertfile`)
-      if (!isKnownKey(`${key}.${known}`)) problems.push(`${key}.${member}: unknown key. All keys are in CONFIG.md.`)
+      if (!isKnownKey(`${key}.${known}`)) problems.push(`${key}.${member}: unknown key. CONFIG.md lists all keys.`)
     }
     return KeyGroup.byName(key, members, problems)
   }

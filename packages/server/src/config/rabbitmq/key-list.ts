@@ -1,9 +1,9 @@
 /**
- * Every key that rabbitmq.conf can have with one of RabbitMQ 3.7 to 4.3 and the plugins that come with it: the mappings of their schema
- * files. `$` stands for a name of the operator's choice.
+ * Every key of `rabbitmq.conf` in RabbitMQ 3.7 to 4.3 and its bundled plugins, from the mappings in their schema files.
+ * `$` stands for a name of the operator's choice.
  */
 
-/** Of each group in TLS_GROUPS; not every version knows all of them in every group. */
+/** The options of each group in TLS_GROUPS. Not every version has all of them in every group. */
 export const TLS_OPTIONS = `
 backlog bypass_pem_cache cacertfile cacerts.$ cert certfile ciphers.$ client_renegotiation compress crl_check
 crl_sources.$ crl_sources.$.path crl_sources.$.timeout depth dh dhfile fail_if_no_peer_cert honor_cipher_order

@@ -16,6 +16,7 @@ test.each<[string, Given | string]>([
   ['rabbit.ssl_options.verify_fun', advanced(`{rabbit, [${TLS}, {verify_fun, {fun m:f/3, []}}]}]}`)],
   ['rabbit.ssl_options.cacerts', advanced(`{rabbit, [${TLS}, {cacerts, [<<48, 130>>]}]}]}`)],
   ['rabbit.tcp_listen_options.ip', flags('-rabbit tcp_listen_options [binary,{ip,{127,0,0,1}}]')],
+  ['http_dispatch.auth_backends.1', 'http_dispatch.auth_backends.1 = ldap'],
   ['-proto_dist', flags('-pa /ssl -proto_dist inet_tls')],
   ['-config', flags('-config /etc/other')],
   ['prevent_startup_if_node_was_reset', 'prevent_startup_if_node_was_reset = true'],

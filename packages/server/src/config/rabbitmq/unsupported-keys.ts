@@ -23,12 +23,6 @@ const ON = /^(?:true|on)$/i
 
 export const HAZARDS: readonly Hazard[] = [
   {
-    key: /^(?:management\.(?:disable_basic_auth|restrictions\.)|prometheus\.authentication\.)/,
-    harmless: OFF,
-    settings: '`management.disable_basic_auth`, `management.restrictions.*`, `prometheus.authentication.enabled`',
-    consequence: 'allow HTTP requests that it forbids',
-  },
-  {
     key: /^http_dispatch\.auth_backends\./,
     settings: '`http_dispatch.auth_backends.*`',
     consequence: 'let the users of auth_backends use the HTTP API',
