@@ -91,7 +91,6 @@ describe('publishing', () => {
   test.each([
     [{ properties: { priority: 300 } }, 'priority must be an integer from 0 to 255'],
     [{ properties: { delivery_mode: 258 } }, 'delivery_mode must be an integer from 0 to 255'],
-    [{ properties: { delivery_mode: 3 } }, 'delivery_mode_unknown'],
     [{ properties: { expiration: 'soon' } }, 'invalid expiration'],
     [{ properties: { user_id: 'other' } }, 'user_id property'],
     [{ properties: { reply_to: 'amq.rabbitmq.reply-to' } }, 'reply consumer'],

@@ -4,8 +4,10 @@ import { AmqpError, ReplyCode } from '@warren/codec'
 import type { UserName, VhostName } from '@warren/kernel'
 import { domainErrorToAmqp } from './domain-errors.ts'
 
+export type RefusedRoute = Pick<Route, 'exchange' | 'outcome'> & { readonly routingKey: string }
+
 /** Why a message with this route is refused. */
-export function routeError(route: Route, vhost: VhostName, user: UserName): AmqpError {
+export function routeError(route: RefusedRoute, vhost: VhostName, user: UserName): AmqpError {
   const entity = { entity: 'exchange', name: route.exchange, vhost } as const
   switch (route.outcome) {
     case 'accessRefused':

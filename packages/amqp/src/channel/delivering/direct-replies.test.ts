@@ -68,11 +68,11 @@ test('a correlation id need not be text', async () => {
   expect(responder.transport.take().includes(id)).toBe(true)
 })
 
-test('a reply counts as not routed', async () => {
+test('a mandatory reply counts as routed', async () => {
   const { requester, responder, name } = await open()
   responder.send(1, { kind: 'confirm.select', noWait: true })
   responder.publish(1, name, 'answer', { mandatory: true })
-  expect(await responder.kinds()).toEqual(['basic.return', 'basic.ack'])
+  expect(await responder.kinds()).toEqual(['basic.ack'])
   expect(await requester.kinds()).toEqual(['basic.deliver'])
 })
 

@@ -2,13 +2,13 @@
 import { type Principal, REPLY_QUEUE } from '@warren/broker'
 import { AmqpError, type BasicProperties } from '@warren/codec'
 import { noReplyConsumer } from '../delivering/reply-consumer.ts'
-import { checkBodySize, checkDeliveryMode, checkExpiration, checkUserId, senderSelectedKeys } from './message-checks.ts'
+import { checkBodySize, checkExpiration, checkUserId, senderSelectedKeys } from './message-checks.ts'
 
 /** The error that would close a channel which has no direct reply-to consumer; undefined if the content is accepted. */
 export function contentError(
   messageBytesMax: number,
   user: Principal,
-  { userId, expiration, deliveryMode, headers, replyTo }: BasicProperties,
+  { userId, expiration, headers, replyTo }: BasicProperties,
   bodyBytes: number,
 ): AmqpError | undefined {
   try {
@@ -17,7 +17,6 @@ export function contentError(
     if (userId !== undefined) checkUserId(userId, user.name, user.tags)
     if (expiration !== undefined) checkExpiration(expiration)
     if (headers !== undefined) senderSelectedKeys(headers)
-    if (deliveryMode !== undefined) checkDeliveryMode(deliveryMode)
     return undefined
   } catch (error) {
     if (error instanceof AmqpError) return error

@@ -29,11 +29,6 @@ export function checkBodySize(bodyBytes: number, bytesMax: number): void {
   )
 }
 
-export function checkDeliveryMode(mode: number): void {
-  if (mode === 1 || mode === 2) return
-  throw new AmqpError(ReplyCode.preconditionFailed, `invalid message: {delivery_mode_unknown,${mode}}`)
-}
-
 /** The additional routing keys in the headers CC and BCC. */
 export function senderSelectedKeys(headers: FieldTable): readonly string[] {
   return [...keysIn(headers, 'CC'), ...keysIn(headers, 'BCC')]

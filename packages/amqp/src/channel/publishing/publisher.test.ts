@@ -229,7 +229,6 @@ test.each<[string, PublishOptions, string]>([
   ['an expiration with a quote', { properties: { expiration: '5"\n' } }, '{leftover_string,"\\"\\n"}'],
   ['a negative expiration', { properties: { expiration: '-1' } }, "'-1': {value_negative,-1}"],
   ['an expiration beyond ten years', { properties: { expiration: '315360000001' } }, '{value_too_large,315360000001}'],
-  ['another delivery mode', { properties: { deliveryMode: 3 } }, 'invalid message: {delivery_mode_unknown,3}'],
   [
     'CC that is no array',
     { properties: { headers: [{ name: 'CC', value: longstr('x') }] } },
@@ -260,6 +259,20 @@ test('the topic right on the routing key is checked', async () => {
   client.publish(1, 'w.a', 'x', { exchange: 'amq.topic' })
   expect(await client.all()).toEqual([])
   client.publish(1, 'a.b', 'x', { exchange: 'amq.topic' })
+  expect(closeText(await client.next())).toContain("access to topic 'a.b' in exchange 'amq.topic' in vhost '/' refused")
+})
+
+test.each(['CC', 'BCC'])('topic permissions apply to the routing keys in %s', async (name) => {
+  const { cluster, client } = await open()
+  const facts = { user: 'guest' as UserName, vhost: '/' as VhostName, exchange: 'amq.topic' as never }
+  await cluster.commit({ kind: 'setTopicPermissions', ...facts, write: '^w', read: '^r' })
+  const publish = (key: string): void => {
+    const headers = [{ name, value: { type: 'array', value: [longstr(key)] } as const }]
+    client.publish(1, 'w.a', 'x', { exchange: 'amq.topic', properties: { headers } })
+  }
+  publish('w.b')
+  expect(await client.all()).toEqual([])
+  publish('a.b')
   expect(closeText(await client.next())).toContain("access to topic 'a.b' in exchange 'amq.topic' in vhost '/' refused")
 })
 

@@ -21,7 +21,6 @@ import {
   decodeErrorToAmqp,
   expectedContentBody,
   expectedContentHeader,
-  FLAG_DELIVERY_MODE,
   FLAG_EXPIRATION,
   FLAG_HEADERS,
   FLAG_REPLY_TO,
@@ -40,11 +39,11 @@ import {
   undecodableMethod,
 } from '@warren/codec'
 import { MessageInHand, NO_TTL } from '@warren/kernel'
-import { routeError } from '../../errors/route-errors.ts'
+import { type RefusedRoute, routeError } from '../../errors/route-errors.ts'
 import type { ChannelScope } from '../channel-scope.ts'
 import { ConfirmTracker } from './confirm-tracker.ts'
 import { copyContent } from './copy-content.ts'
-import { checkBodySize, checkDeliveryMode } from './message-checks.ts'
+import { checkBodySize } from './message-checks.ts'
 import { writeReturn } from './message-return.ts'
 import { examineMessage } from './special-message.ts'
 import type { Transaction } from './transaction.ts'
@@ -182,9 +181,7 @@ export class Publisher {
     }
     const route = this.#findRoute(source, start, bits)
     if (route.outcome !== 'routed' && route.outcome !== 'unroutable') {
-      const isSettled = this.#scope.host.principal.rights?.isUnsettled !== true
-      if (this.#isFresh && isSettled) throw routeError(route, this.#scope.host.vhost, this.#scope.host.user)
-      this.#lookAgain(source, start, end)
+      this.#refuseRoute(route, source, start, end)
       return
     }
     if (route.isReply) this.#scope.broker.replies.deliver(route.routingKey, source, start, end)
@@ -192,17 +189,31 @@ export class Publisher {
       this.#publishSpecial(route, source, start, bits, end)
       return
     }
-    this.#checkMode()
     if (route.outcome === 'unroutable' && !route.isReply && !this.#isSettled(source, start, bits, end)) return
     this.#message.begin(source, start, end, scan.isPersistent, scan.bodyBytes, scan.priority, NO_TTL)
-    this.#send(route.targets, bits, NO_TTL, this.#confirms)
+    this.#send(route.targets, bits, NO_TTL, this.#confirms, route.isReply)
+  }
+
+  /** Throws once the refusal rests on current metadata and permissions; until then it retries the publish. */
+  #refuseRoute(route: RefusedRoute, source: Buffer, start: number, end: number): void {
+    const { principal, vhost, user } = this.#scope.host
+    if (this.#isFresh && principal.rights?.isUnsettled !== true) throw routeError(route, vhost, user)
+    this.#lookAgain(source, start, end)
   }
 
   /** What has to be looked into. In a function of its own, so that V8 has less to put into one for all others. */
   #publishSpecial(route: Route, source: Buffer, start: number, bits: number, end: number): void {
     const scan = this.#properties
     const message = examineMessage(this.#scope, scan, route, source, start, end)
-    this.#checkMode()
+    if ('refusedKey' in message) {
+      this.#refuseRoute(
+        { exchange: route.exchange, routingKey: message.refusedKey, outcome: 'topicAccessRefused' },
+        source,
+        start,
+        end,
+      )
+      return
+    }
     const { replies } = this.#scope.broker
     for (const name of message.replyNames) replies.deliver(name, message.source, message.start, message.end)
     const isReply = route.isReply || message.replyNames.length > 0
@@ -215,16 +226,23 @@ export class Publisher {
     this.#routedBesides += message.targets.length - route.targets.length
     const { trace, targets, delayMs } = message
     const confirms = trace === undefined ? this.#confirms : trace.before(this.#confirms)
-    this.#send(targets, contentBitsOffset(message.source, message.start), delayMs, confirms)
+    this.#send(targets, contentBitsOffset(message.source, message.start), delayMs, confirms, isReply)
     trace?.handedOn()
   }
 
   /** The message in hand, whose publish bits are at `bits`. `confirms` is told what becomes of it. */
-  #send(targets: readonly QueueHandle[], bits: number, delayMs: number, confirms: ConfirmParts | undefined): void {
+  #send(
+    targets: readonly QueueHandle[],
+    bits: number,
+    delayMs: number,
+    confirms: ConfirmParts | undefined,
+    isReply: boolean,
+  ): void {
     const { host, number, broker } = this.#scope
     const message = this.#message
     const { source, contentStart, contentEnd } = message
-    const isMandatory = ((source[bits] as number) & PUBLISH_MANDATORY) !== 0
+    // A direct reply reaches no queue, but counts as routed (RabbitMQ 4.2).
+    const isMandatory = ((source[bits] as number) & PUBLISH_MANDATORY) !== 0 && !isReply
     this.published += 1
     broker.counters.messageBytes.add(message.bodyBytes)
     const { tap } = this.#scope.deliveries
@@ -329,11 +347,6 @@ export class Publisher {
     scope.host.whenAlarmsEnd(() => {
       scope.finish(() => this.#publish(copy, 0, contentBitsOffset(copy, 0), copy.length))
     })
-  }
-
-  #checkMode(): void {
-    const { flags, deliveryMode } = this.#properties
-    if ((flags & FLAG_DELIVERY_MODE) !== 0) checkDeliveryMode(deliveryMode)
   }
 
   #accountForAssembly(): void {

@@ -7,6 +7,7 @@ import {
   isAnyDelaying,
   isAnyTraced,
   isReplyName,
+  mayAccessTopic,
   type QueueHandle,
   REPLY_QUEUE,
   type Route,
@@ -48,8 +49,13 @@ export interface ExaminedMessage {
 }
 
 const NO_NAMES: readonly string[] = []
+/** An authentication backend is asked about each key, and all its answers must fit the connection's cache at once. */
+const BACKEND_KEYS_MAX = 1_000
 
-/** `scan` holds the properties of the content from `start` to `end` of `source`. Throws what RabbitMQ refuses. */
+/**
+ * `scan` holds the properties of the content from `start` to `end` of `source`. Throws what RabbitMQ refuses, except for a CC or BCC
+ * key that topic permissions do not allow: an authentication backend may not have been asked about that key yet.
+ */
 export function examineMessage(
   scope: ChannelScope,
   scan: PropertyScan,
@@ -57,7 +63,7 @@ export function examineMessage(
   source: Buffer,
   start: number,
   end: number,
-): ExaminedMessage {
+): ExaminedMessage | { readonly refusedKey: string } {
   const { host, broker } = scope
   const replyTo = scan.replyToStart >= 0 ? replyToOf(scope, source, scan.replyToStart) : undefined
   if (scan.userIdStart >= 0) {
@@ -77,6 +83,8 @@ export function examineMessage(
   if (selection === SENDER_SELECTED_SOME) {
     const headers = headersOf(source, start)
     const keys = senderSelectedKeys(headers)
+    const refusedKey = refusedTopic(scope, route, keys)
+    if (refusedKey !== undefined) return { refusedKey }
     targets = host.routes.routeMessage(
       route,
       (part) => (part === undefined ? headers : routingPart(source, start, part)),
@@ -149,4 +157,18 @@ function headersOf(source: Buffer, start: number): FieldTable {
 
 function shortstrAt(buffer: Buffer, at: number): string {
   return buffer.toString('utf8', at + 1, at + 1 + (buffer[at] as number)) // The scan found it within the buffer.
+}
+
+/** The first CC or BCC key that the user's topic permissions do not allow. */
+function refusedTopic(
+  { host, broker }: ChannelScope,
+  { exchange }: Route,
+  keys: readonly string[],
+): string | undefined {
+  const { metadata } = broker.metadata
+  if (metadata.exchange(host.vhost, exchange)?.type !== 'topic') return undefined
+  if (host.principal.rights !== undefined && host.user !== '' && keys.length > BACKEND_KEYS_MAX)
+    throw new AmqpError(ReplyCode.preconditionFailed, `CC and BCC have more than ${BACKEND_KEYS_MAX} routing keys`)
+  const resource = { vhost: host.vhost, name: exchange }
+  return keys.find((key) => !mayAccessTopic(metadata, host.principal, resource, 'write', key))
 }
