@@ -1,5 +1,6 @@
-// `npm run compare`: plays every case of test/conformance/semantics on Debian's RabbitMQ 3.10 and on one Warren node, and
-// prints where they differ. Exits with 1 if a difference is not one that is meant (test/conformance/semantics/deviations.ts).
+// `npm run compare`: plays every case of test/conformance/semantics on RabbitMQ 3.10 or 4.2 and on one Warren node, and
+// prints where they differ. Exits with 1 unless deviations.ts or rabbitmq-4.ts in that folder lists the difference.
+// COMPARED_RABBITMQ selects the release (scripts/rabbitmq-node.ts).
 //
 //   npm run compare                       all cases
 //   npm run compare -- --only routing     cases whose `group: name` contains the text
@@ -16,11 +17,11 @@ import { randomConversation } from '../test/conformance/semantics/random-convers
 import type { CaseGroup } from '../test/conformance/semantics/script.ts'
 import { prepare, rabbitmqTarget, type Target, warrenTarget } from '../test/conformance/semantics/target.ts'
 import {
-  expectedOfWarren,
+  comparison,
   playAll,
+  type Release,
   readTranscripts,
   type Transcripts,
-  withoutLastDeath,
   writeTranscripts,
 } from '../test/conformance/semantics/transcripts.ts'
 import { startCluster } from '../test/support/process-cluster.ts'
@@ -59,12 +60,12 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.once(signal, () => void stop().finally(() => process.exit(130)))
 }
 
-const rabbitmq = await onRabbitmq()
+const { release, played: rabbitmq } = await onRabbitmq()
 if (isRecording) {
   for (const group of GROUPS) {
     const played = rabbitmq.get(group.name)
     if (played !== undefined)
-      writeTranscripts(group, { ...(only === undefined ? {} : readTranscripts(group)), ...played })
+      writeTranscripts(group, release, { ...(only === undefined ? {} : readTranscripts(group, release)), ...played })
   }
 }
 const warren = await onWarren()
@@ -72,7 +73,7 @@ process.exitCode = report(rabbitmq, warren) === 0 ? 0 : 1
 
 type Played = ReadonlyMap<string, Transcripts>
 
-async function onRabbitmq(): Promise<Played> {
+async function onRabbitmq(): Promise<{ readonly release: Release; readonly played: Played }> {
   const folder = mkdtempSync(join(tmpdir(), 'warren-compare-'))
   const node = new RabbitmqNode({
     name: `compare${process.pid}@localhost`,
@@ -87,7 +88,10 @@ async function onRabbitmq(): Promise<Played> {
   }
   try {
     await node.start()
-    return await playGroups(rabbitmqTarget(node, quietMs))
+    const release = (['3.10', '4.2'] as const).find((known) => node.release.startsWith(`${known}.`))
+    if (release === undefined && isRecording) throw new Error(`only 3.10 and 4.2 are recorded, not ${node.release}`)
+    const played = await playGroups(rabbitmqTarget(node, quietMs))
+    return { release: release ?? (node.hasMirroredQueues ? '3.10' : '4.2'), played }
   } finally {
     await stop()
   }
@@ -129,8 +133,10 @@ function report(rabbitmqPlayed: Played, warrenPlayed: Played): number {
     for (const { name } of group.cases) {
       cases += 1
       const theirs = rabbitmqPlayed.get(group.name)?.[name] ?? []
-      const ours = withoutLastDeath(warrenPlayed.get(group.name)?.[name] ?? [])
-      const expected = expectedOfWarren(group.name, name, theirs)
+      const played = warrenPlayed.get(group.name)?.[name] ?? []
+      const pair = comparison(release, { group: group.name, name }, { rabbitmq: theirs, warren: played })
+      if (pair === undefined) continue
+      const { expected, actual: ours } = pair
       const isSame = expected.length === ours.length && expected.every((line, i) => line === ours[i])
       if (isSame && !isShowing) continue
       if (!isSame) differences += 1

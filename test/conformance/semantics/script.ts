@@ -64,6 +64,11 @@ export class Script {
     await this.#target.control(command)
   }
 
+  /** A command that only sets the scene, and is not part of the transcript. */
+  prepare(command: ControlCommand): Promise<void> {
+    return this.#target.control(command)
+  }
+
   /** What comes at the end without being waited for. */
   async rest(): Promise<void> {
     await new Promise((wake) => setTimeout(wake, this.#target.quietMs))

@@ -1,12 +1,15 @@
-// The table of behaviour on one Warren node, compared with what RabbitMQ 3.10 did (recorded by `npm run compare`).
+// The table of behaviour on one Warren node, compared with what RabbitMQ 3.10 and 4.2 did (recorded by `npm run compare`).
+import { isDeepStrictEqual } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type ProcessCluster, startCluster } from '../../support/process-cluster.ts'
 import { DEVIATIONS } from './deviations.ts'
 import { GROUPS } from './groups.ts'
+import { comparable, differenceFrom4 } from './rabbitmq-4.ts'
 import { type CaseGroup, play } from './script.ts'
 import { prepare, type Target, warrenTarget } from './target.ts'
-import { expectedOfWarren, playAll, readTranscripts, withoutLastDeath } from './transcripts.ts'
+import { comparison, playAll, readTranscripts } from './transcripts.ts'
 
+const RELEASES = ['3.10', '4.2'] as const
 const QUIET_MS = 10
 /** A machine that is busy may need longer for what comes unasked. */
 const PATIENT_MS = 400
@@ -26,15 +29,25 @@ afterAll(() => cluster.close())
 
 for (const group of GROUPS) {
   describe(group.name, () => {
-    const recorded = readTranscripts(group)
+    const recordings = RELEASES.map((release) => ({ release, transcripts: readTranscripts(group, release) }))
 
     test.for(group.cases)('$name', async (one) => {
-      const theirs = recorded[one.name]
-      if (theirs === undefined) throw new Error('RabbitMQ was not asked yet: npm run compare -- --record')
-      const expected = expectedOfWarren(group.name, one.name, theirs)
-      const first = withoutLastDeath(await (concurrent.get(group)?.get(one.name) ?? play(one, target)))
-      const isSame = first.length === expected.length && first.every((line, i) => line === expected[i])
-      expect(isSame ? first : withoutLastDeath(await play(one, { ...target, quietMs: PATIENT_MS }))).toEqual(expected)
+      const compare = (warren: readonly string[]) =>
+        recordings.flatMap(({ release, transcripts }) => {
+          const rabbitmq = transcripts[one.name]
+          if (rabbitmq === undefined)
+            throw new Error(`not recorded with RabbitMQ ${release}: npm run compare -- --record`)
+          const pair = comparison(release, { group: group.name, name: one.name }, { rabbitmq, warren })
+          return pair === undefined ? [] : [{ release, ...pair }]
+        })
+      let warren = await (concurrent.get(group)?.get(one.name) ?? play(one, target))
+      if (compare(warren).some(({ expected, actual }) => !isDeepStrictEqual(expected, actual)))
+        warren = await play(one, { ...target, quietMs: PATIENT_MS })
+      for (const { release, expected, actual } of compare(warren))
+        expect(actual, `RabbitMQ ${release}`).toEqual(expected)
+      // A listed difference that has disappeared must be removed from the list and from the manual.
+      if (differenceFrom4(group.name, one.name) !== undefined)
+        expect(warren.map(comparable)).not.toEqual(recordings[1]?.transcripts[one.name]?.map(comparable))
     })
   })
 }

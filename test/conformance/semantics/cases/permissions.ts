@@ -155,6 +155,12 @@ const publishes: readonly Case[] = [
 function topics(name: string, type: string, act: (al: Actor) => Promise<void>): Case {
   return acts(name, async (a, script) => {
     await a.calls(declareExchange('al-topic-m', type), declareQueue('al-m'), bindQueue('al-m', 'al-topic-m', 'w'))
+    // For each case, because RabbitMQ 4.2 deletes topic permissions together with their exchange.
+    await script.prepare({
+      command: 'set_topic_permissions',
+      vhost: '/',
+      arguments: ['al', 'al-topic-m', '^w', '^(r|{username})'],
+    })
     const al = await script.client(AL)
     await act(al)
     await al.quiet()
