@@ -47,7 +47,7 @@ async function mistakes({ warren, rabbitmq, warrenNode }: Pair): Promise<string>
   await refuse(/password is wrong/, rabbitmq.api('guest:wrong'))
   await refuse(/tag administrator/, rabbitmq.api('watcher:w'))
   await refuse(/may not read/, rabbitmq.api('rightless:r'))
-  await refuse(/AMQP: .*nothing listens/, rabbitmq.api(), '--amqp', `amqp://${closed}`)
+  await refuse(/AMQP: .*connection refused/, rabbitmq.api(), '--amqp', `amqp://${closed}`)
   await refuse(/AMQP: .*ACCESS_REFUSED/, rabbitmq.api(), '--amqp', rabbitmq.uri().replace(':guest@', ':wrong@'))
   await warren.ask('PUT', `/vhosts/${SHOP}`, {})
   await warren.ask('PUT', `/queues/${SHOP}/plain`, { durable: true, arguments: { 'x-max-length': 1 } })

@@ -210,5 +210,5 @@ test('one that cannot work says at which end, and why', async () => {
   await define('stranger', { ...ends, 'dest-uri': brokers.there.url.replace('guest:guest', 'guest:no') })
   await define('nowhere', { ...ends, 'dest-uri': 'amqp://127.0.0.1:1' })
   expect(await reasonOf('stranger')).toMatch(/^destination: ACCESS_REFUSED - Login was refused/)
-  expect(await reasonOf('nowhere')).toBe('destination: amqp://127.0.0.1:1: nothing listens there')
+  expect(await reasonOf('nowhere')).toBe('destination: amqp://127.0.0.1:1: connection refused')
 })

@@ -10,13 +10,13 @@ import { systemAuthorities } from '../../platform/tls/trust.ts'
 const READ_BYTES = 262_144
 /** In words for operators; others as Node has them. */
 const REASONS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'nothing listens there',
-  ECONNRESET: 'the connection was cut',
-  EPIPE: 'the connection was cut',
-  ENOTFOUND: 'the host is unknown',
-  EAI_AGAIN: 'the host cannot be looked up',
-  ETIMEDOUT: 'nobody answers there',
-  EHOSTUNREACH: 'there is no way to the host',
+  ECONNREFUSED: 'connection refused',
+  ECONNRESET: 'connection reset',
+  EPIPE: 'connection reset',
+  ENOTFOUND: 'unknown host',
+  EAI_AGAIN: 'DNS lookup failed',
+  ETIMEDOUT: 'connection timed out',
+  EHOSTUNREACH: 'no route to host',
 }
 
 export class SocketStream implements ByteStream {
@@ -38,7 +38,7 @@ export class SocketStream implements ByteStream {
     this.#socket = tls === undefined ? connect(place) : connectTls({ ...place, ...tlsOptions(host, tls) })
     this.#socket.on('drain', () => owner.drained())
     this.#socket.on('error', (error: NodeJS.ErrnoException) => owner.closed(reasonOf(error, address)))
-    this.#socket.on('close', () => owner.closed('the broker has closed the connection'))
+    this.#socket.on('close', () => owner.closed('connection closed by the broker'))
   }
 
   get unsentBytes(): number {
@@ -83,6 +83,6 @@ function reasonOf({ code = '', message }: NodeJS.ErrnoException, { shown, tls }:
   const known = REASONS[code]
   if (known !== undefined) return `${shown}: ${known}`
   return tls?.verifies === true && /certificate|altnames/i.test(message)
-    ? `${shown}: ${message} (cacertfile=FILE in the address names who is trusted)`
+    ? `${shown}: ${message} (cacertfile=FILE in the address sets the trusted CA)`
     : `${shown}: ${message}`
 }
