@@ -46,3 +46,8 @@ test('the cache backend keeps a separate authorization backend', () => {
     { authn: { kind: 'http' }, authz: [{ kind: 'internal' }] },
   ])
 })
+
+test.each(['auth_http.user_path = node:hush@auth.example.org/user', 'auth_ldap.other_bind = {"cn=a", "hush"}'])(
+  'the error for %s does not quote the value',
+  (line) => expect(() => configOf([line])).toThrow('= <secret>'),
+)

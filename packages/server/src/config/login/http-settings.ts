@@ -7,8 +7,15 @@ import { duration } from '../values/amount.ts'
 import { ADDRESS } from './oauth2-settings.ts'
 
 export function httpBackendSettings() {
+  // A URL may contain credentials, so an invalid one is not quoted in the error.
   const path = (name: string, text: string) =>
-    single({ key: `auth_http.${name}_path`, type: ADDRESS, default: `http://localhost:8000/auth/${name}`, text })
+    single({
+      key: `auth_http.${name}_path`,
+      type: ADDRESS,
+      default: `http://localhost:8000/auth/${name}`,
+      text,
+      isSecret: true,
+    })
   return {
     authHttpMethod: single<'GET' | 'POST'>({
       key: 'auth_http.http_method',

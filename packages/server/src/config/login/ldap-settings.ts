@@ -89,7 +89,8 @@ function serverSettings() {
 
 function userSettings() {
   const bind = (name: 'dn_lookup_bind' | 'other_bind', what: string) => ({
-    kind: single({ key: `auth_ldap.${name}`, type: BIND, default: 'as_user' as const, text: what }),
+    // In advanced.config this key holds a DN and a password, which may be copied here by mistake.
+    kind: single({ key: `auth_ldap.${name}`, type: BIND, default: 'as_user' as const, text: what, isSecret: true }),
     user: optional({
       key: `auth_ldap.${name}.user_dn`,
       type: DN,
