@@ -8,8 +8,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { unmeant } from '../../test/conformance/http/deviations.ts'
-import { differences } from '../../test/conformance/http/differences.ts'
+import { differencesFrom, unmeant } from '../../test/conformance/http/deviations.ts'
 import { type HttpAnswer, playRequests } from '../../test/conformance/http/play.ts'
 import { RELEASES, type Release, readAnswers, releaseOf, writeAnswers } from '../../test/conformance/http/recorded.ts'
 import { warrenTarget } from '../../test/conformance/http/warren-target.ts'
@@ -40,8 +39,8 @@ stop = warren.close
 const ours = await playRequests(warren.target).finally(stop)
 let unexplainedCount = 0
 for (const { release, answers } of recordings) {
-  const found = differences(answers, ours)
-  const unexplained = unmeant(found)
+  const found = differencesFrom(release, ours, answers)
+  const unexplained = unmeant(found, release)
   let request = ''
   for (const one of unexplained) {
     if (one.request !== request) console.log(`\n${one.request}`)

@@ -42,6 +42,8 @@ export class BrokerCounters {
   readonly lastLogins = new LRUCache<string, number>({ max: USERS_MAX })
   /** Of connections that are closed. */
   readonly connections = { receivedBytes: 0, receivedCount: 0, sentBytes: 0, sentCount: 0 }
+  /** Of closed connections, by vhost. An entry is removed with its vhost. */
+  readonly vhostBytes = new Map<string, readonly [received: number, sent: number]>()
 
   loggedIn(protocol: keyof BrokerCounters['logins'], user: string, atMs: number): void {
     this.logins[protocol].succeeded += 1
@@ -54,6 +56,12 @@ export class BrokerCounters {
     this.connections.receivedCount += receivedCount
     this.connections.sentBytes += sentBytes
     this.connections.sentCount += sentCount
+  }
+
+  /** Only for a vhost that exists. */
+  vhostConnectionClosed({ vhost, receivedBytes, sentBytes }: ConnectionFacts): void {
+    const [received, sent] = this.vhostBytes.get(vhost) ?? [0, 0]
+    this.vhostBytes.set(vhost, [received + receivedBytes, sent + sentBytes])
   }
 
   channelClosed({ publisher, deliveries }: Channel): void {

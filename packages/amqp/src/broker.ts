@@ -355,7 +355,11 @@ export class Broker {
 
   #forget(connection: Connection): void {
     if (!this.#connections.delete(connection.serial)) return
-    this.counters.connectionClosed(connection.facts())
+    const facts = connection.facts()
+    this.counters.connectionClosed(facts)
+    const vhost = connection.session?.vhost
+    if (vhost !== undefined && this.#context.metadata.metadata.vhost(vhost) !== undefined)
+      this.counters.vhostConnectionClosed(facts)
     if (connection.session !== undefined) this.#context.events.connection('closed', connection)
     if (this.#connections.size === 0) this.#allGone?.()
   }
@@ -368,6 +372,7 @@ export class Broker {
     } else if (event.kind === 'vhostDeleted') {
       const { name } = event.vhost
       this.#context.exchangeCounts.forgetVhost(name)
+      this.counters.vhostBytes.delete(name)
       this.closeConnections(`vhost '${name}' is deleted`, (facts) => facts.vhost === name)
     } else if (event.kind === 'userDeleted') {
       const { name } = event.user

@@ -3,10 +3,7 @@ import type { ExchangeCount } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import type { ExchangeName, VhostName } from '@warren/kernel'
 
-interface Count {
-  published: number
-  routed: number
-}
+type Count = { -readonly [Name in Exclude<keyof ExchangeCount, 'vhost' | 'exchange'>]: number }
 
 export class ExchangeCounts {
   readonly #metadata: MetadataAccess
@@ -16,9 +13,13 @@ export class ExchangeCounts {
     this.#metadata = metadata
   }
 
-  /** `routed`: how often one of the messages went to a queue. An exchange that is gone is left out, so that these are never more than there are. */
+  /** The counters to add to. Undefined for a deleted exchange, so that there are never more counters than exchanges. */
+  of(vhost: VhostName, exchange: ExchangeName): Count | undefined {
+    return this.#byVhost.get(vhost)?.get(exchange) ?? this.#enter(vhost, exchange)
+  }
+
   add(vhost: VhostName, exchange: ExchangeName, published: number, routed: number): void {
-    const count = this.#byVhost.get(vhost)?.get(exchange) ?? this.#enter(vhost, exchange)
+    const count = this.of(vhost, exchange)
     if (count === undefined) return
     count.published += published
     count.routed += routed
@@ -40,7 +41,7 @@ export class ExchangeCounts {
 
   #enter(vhost: VhostName, exchange: ExchangeName): Count | undefined {
     if (this.#metadata.metadata.exchange(vhost, exchange) === undefined) return undefined
-    const count: Count = { published: 0, routed: 0 }
+    const count: Count = { published: 0, routed: 0, confirmed: 0, returned: 0, dropped: 0 }
     const exchanges = this.#byVhost.get(vhost)
     if (exchanges === undefined) this.#byVhost.set(vhost, new Map([[exchange, count]]))
     else exchanges.set(exchange, count)

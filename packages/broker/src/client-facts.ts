@@ -115,6 +115,10 @@ export interface ExchangeCount {
   readonly published: number
   /** How often one of these messages went to a queue. */
   readonly routed: number
+  readonly confirmed: number
+  /** Unroutable messages that were returned to the publisher, and those that were dropped. */
+  readonly returned: number
+  readonly dropped: number
 }
 
 /** A message that a client has been handed, and has not settled. */

@@ -1,4 +1,5 @@
 /** Finds the endpoint of a request, lets in who may use it, and answers. Loaded with the first request. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { siteVersion } from '@warren/console'
 import type { Log, VhostName } from '@warren/kernel'
@@ -32,6 +33,7 @@ import { CLUSTER_ROUTES } from './routes/insight/cluster-routes.ts'
 import { FINDING_ROUTES } from './routes/insight/finding-routes.ts'
 import { LIMIT_ROUTES } from './routes/insight/limit-routes.ts'
 import { PREVIEW_ROUTES } from './routes/insight/preview-routes.ts'
+import { PROBE_ROUTES } from './routes/insight/probe-routes.ts'
 import { RIGHTS_ROUTES } from './routes/insight/rights-routes.ts'
 import { SEARCH_ROUTES } from './routes/insight/search-routes.ts'
 import { FEDERATION_ROUTES } from './routes/links/federation-routes.ts'
@@ -94,6 +96,7 @@ export const RESOURCES: Resources = {
   ...PARAMETER_ROUTES,
   ...DEFINITION_ROUTES,
   ...HEALTH_ROUTES,
+  ...PROBE_ROUTES,
 }
 const PREFIX = '/api'
 /** RabbitMQ's interval. */
@@ -102,7 +105,7 @@ const ATTENTION_MS = 600_000
 /** A name of 255 octets, each percent-encoded twice. */
 const PARAMETER_LENGTH_MAX = 255 * 5
 /** What the browser is told before anybody logs in. */
-const LOGIN_FACTS = { enable_uaa: false, uaa_client_id: '', uaa_location: '' }
+const LOGIN_FACTS = { oauth_enabled: false, enable_uaa: false, uaa_client_id: '', uaa_location: '' }
 
 export class Api {
   readonly #node: NodeControl
@@ -224,6 +227,7 @@ export class Api {
     const endpoint = Object.hasOwn(resource, method) ? resource[method] : undefined
     if (endpoint === undefined) throw new HttpRefusal(405, undefined, { allow })
     demandRouteEnabled(this.#options.restrictions, method, route)
+    if (endpoint.needs === 'nobody') return endpoint.run({ node: this.#node })
     return this.#run(endpoint, request, url, found.params as Readonly<Record<string, string>>)
   }
 
@@ -259,6 +263,7 @@ export class Api {
       growthOf: (key: string, counters: Counters) => this.#rates.of(key, counters, query),
       log: this.#log,
       visitor,
+      restrictions: this.#options.restrictions,
       parameters,
       vhost,
       query,

@@ -41,7 +41,17 @@ import { Returns, TOO_OFTEN } from './returns/returns.ts'
 const APPETITE_MAX = 4096
 
 export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
-  readonly counts: QueueCounts = { published: 0, logged: 0, delivered: 0, redelivered: 0, got: 0, acknowledged: 0 }
+  readonly counts: QueueCounts = {
+    published: 0,
+    logged: 0,
+    delivered: 0,
+    deliveredNoAck: 0,
+    redelivered: 0,
+    got: 0,
+    gotNoAck: 0,
+    getsEmpty: 0,
+    acknowledged: 0,
+  }
   /** All messages, wherever they are. */
   readonly held: HeldMessages
   /** Those that have ended, and wait for their dead letters. */
@@ -391,7 +401,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
       reach.advance(index, ready.takenPriority)
       counts.delivered += 1
       if (isRedelivered) counts.redelivered += 1
-      if (!consumer.noAck) this.#unacked.add(index, position, meta, ready.takenPriority, ready.takenDeadlineMs)
+      if (consumer.noAck) counts.deliveredNoAck += 1
+      else this.#unacked.add(index, position, meta, ready.takenPriority, ready.takenDeadlineMs)
       deliverer.deliver(consumer, index as LogIndex, position as Position, isRedelivered)
       if (consumer.noAck) this.endings.end(index, position, meta, 'acknowledged')
     }

@@ -40,6 +40,7 @@ const OWN = new RegExp(
       '(?:connection|channel|queue)_(?:created|closed|declared|deleted)',
       'erlang',
       'allocated',
+      'ok',
       'consumer_(?:capacity|utilisation)',
     ],
   ].join('|')})$`,
@@ -66,6 +67,10 @@ function compare(at: string, left: JsonValue | undefined, right: JsonValue | und
   if (Array.isArray(left) && Array.isArray(right)) {
     if (left.length !== right.length) note(`${at}.length`, left.length, right.length)
     const [ours, theirs] = [inOrder(right), inOrder(left)]
+    if (left.length !== right.length && theirs.every(hasName)) {
+      compareByName(at, theirs, ours, note)
+      return
+    }
     for (let i = 0; i < Math.min(left.length, right.length); i += 1) compare(`${at}[]`, theirs[i], ours[i], note)
   } else if (isObject(left) && isObject(right)) {
     for (const name of new Set([...Object.keys(left), ...Object.keys(right)])) {
@@ -78,9 +83,24 @@ function compare(at: string, left: JsonValue | undefined, right: JsonValue | und
 /** What has a name is compared with its namesake: the order is promised only where it was asked for. */
 const NAMES = ['vhost', 'source', 'destination', 'user', 'name', 'protocol', 'routing_key', 'properties_key']
 
+function key(value: JsonValue): string {
+  return isObject(value) ? JSON.stringify(NAMES.map((name) => value[name] ?? '')) : ''
+}
+
+function hasName(value: JsonValue): boolean {
+  return isObject(value) && value['name'] !== undefined
+}
+
+/** One member more or less must not shift all the others. A member that Warren lacks is reported as `list[name]`. */
+function compareByName(at: string, theirs: readonly JsonValue[], ours: readonly JsonValue[], note: Note): void {
+  for (const member of theirs) {
+    const namesake = ours.find((one) => key(one) === key(member))
+    if (namesake !== undefined) compare(`${at}[]`, member, namesake, note)
+    else if (isObject(member)) note(`${at}[${String(member['name'])}]`, member, undefined)
+  }
+}
+
 function inOrder(list: readonly JsonValue[]): readonly JsonValue[] {
-  const key = (value: JsonValue): string =>
-    isObject(value) ? JSON.stringify(NAMES.map((name) => value[name] ?? '')) : ''
   return [...list].sort((left, right) => (key(left) < key(right) ? -1 : key(left) > key(right) ? 1 : 0))
 }
 

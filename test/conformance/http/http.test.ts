@@ -1,32 +1,31 @@
-// The HTTP API of one Warren node, compared with what RabbitMQ 3.10 answered (recorded by `npm run compare-http`).
+// The HTTP API of one Warren node, compared with the responses of RabbitMQ 3.10 and 4.2 (`npm run compare-http`).
 import { beforeAll, describe, expect, test } from 'vitest'
-import { covers, DEVIATIONS, unmeant } from './deviations.ts'
-import { type Difference, differences } from './differences.ts'
+import { covers, DEVIATIONS, differencesFrom, unmeant } from './deviations.ts'
+import type { Difference } from './differences.ts'
 import { playRequests } from './play.ts'
-import { readAnswers } from './recorded.ts'
+import { RELEASES, type Release, readAnswers } from './recorded.ts'
 import { warrenTarget } from './warren-target.ts'
 
-/** Some hundred requests, one after the other, on a machine that may be busy. */
+/** Several hundred requests in sequence, on a machine that may be busy. */
 const PLAY_MS = 240_000
-const recorded = readAnswers('3.10')
-let found: readonly Difference[] = []
+const found: Record<Release, readonly Difference[]> = { '3.10': [], '4.2': [] }
 
 beforeAll(async () => {
   const { target, close } = await warrenTarget()
-  try {
-    found = differences(recorded, await playRequests(target))
-  } finally {
-    await close()
-  }
+  const ours = await playRequests(target).finally(close)
+  for (const release of RELEASES) found[release] = differencesFrom(release, ours)
 }, PLAY_MS)
 
-describe('answers are those of RabbitMQ', () => {
-  test.each([...new Set(recorded.map(({ request }) => request))])('%s', (request) => {
-    expect(unmeant(found.filter((one) => one.request === request))).toEqual([])
+describe.each(RELEASES)('responses are those of RabbitMQ %s', (release) => {
+  test.each([...new Set(readAnswers(release).map(({ request }) => request))])('%s', (request) => {
+    const ofRequest = found[release].filter((one) => one.request === request)
+    expect(unmeant(ofRequest, release)).toEqual([])
   })
 })
 
-test('every deviation that is meant is one', () => {
-  const idle = DEVIATIONS.filter((deviation) => !found.some((one) => covers(deviation, one)))
+test('every listed deviation occurs', () => {
+  const idle = DEVIATIONS.filter(
+    (deviation) => !RELEASES.some((release) => found[release].some((one) => covers(deviation, one, release))),
+  )
   expect(idle.map(({ why }) => why)).toEqual([])
 })

@@ -121,8 +121,7 @@ test.runIf(hasPromtool)('each alert fires when it should, and says what is wrong
 const LACKING = [
   ...['erlang_(?:processes|gc|scheduler)_\\w+', 'io_\\w+', 'schema_db_\\w+', 'msg_store_\\w+', 'queue_index_\\w+'],
   '\\w+_process_reductions_total',
-  ...['queue_messages_persistent\\w*', 'queue_messages_\\w*ram\\w*', 'queue_messages_paged_out_bytes'],
-  'queue_head_message_timestamp',
+  ...['queue_messages_\\w*ram\\w*', 'queue_messages_paged_out_bytes'],
 ]
 const isLacking = new RegExp(`^rabbitmq_(?:${LACKING.join('|')})$`)
 
@@ -137,6 +136,34 @@ test('metrics have the names and types of those of RabbitMQ 3.10', async () => {
   await client.close()
   const ours = new Set(Array.from(text.matchAll(/^# TYPE (\S+ \S+)$/gm), ([, type]) => type))
   expect(theirs.filter((type) => !ours.has(type) && !isLacking.test(type.split(' ')[0] ?? ''))).toEqual([])
+})
+
+test('exchanges, the first message of a queue and unreachable peers have metrics', async () => {
+  const client = await (await import('amqplib')).connect(cluster.node(1).uri)
+  const channel = await client.createConfirmChannel()
+  await channel.assertExchange('measured', 'direct')
+  await channel.assertQueue('stamped')
+  await channel.bindQueue('stamped', 'measured', 'k')
+  channel.publish('measured', 'k', Buffer.from('x'), { timestamp: 1_700_000_000 })
+  channel.publish('measured', 'none', Buffer.from('x'), { mandatory: true })
+  channel.publish('measured', 'none', Buffer.from('x'))
+  await channel.waitForConfirms()
+  const [perObject, detailed] = [
+    await scrape('/metrics/per-object'),
+    await scrape('/metrics/detailed?family=exchange_metrics'),
+  ]
+  await client.close()
+  const counts = { published: 3 }
+  for (const [name, count] of Object.entries(counts)) {
+    const line = `exchange_messages_${name}_total{vhost="/",exchange="measured"} ${count}\n`
+    expect(perObject).toContain(`rabbitmq_${line}`)
+    expect(detailed).toContain(`rabbitmq_detailed_${line}`)
+  }
+  expect(await scrape()).toMatch(/^rabbitmq_exchange_messages_published_total [1-9]/m)
+  expect(await scrape()).toMatch(/^rabbitmq_unreachable_cluster_peers_count 0$/m)
+  const leaders = [perObject, await scrape('/metrics/detailed?family=queue_metrics')].join('')
+  expect(leaders).toContain('rabbitmq_queue_head_message_timestamp{vhost="/",queue="stamped"} 1700000000')
+  expect(leaders).toContain('rabbitmq_detailed_queue_head_message_timestamp{vhost="/",queue="stamped"} 1700000000')
 })
 
 test('queues are named with their type', async () => {

@@ -28,13 +28,25 @@ function rows(tag: Tag, isOwn: boolean, lines: string): Row[] {
 
 const BY_TAG: readonly Row[] = [
   ...rows(
+    'nobody',
+    false,
+    `GET /version
+    GET /health/checks/is-in-service
+    GET /health/checks/ready-to-serve-clients
+    GET /health/checks/below-node-connection-limit
+    GET /health/checks/reached-target-cluster-size`,
+  ),
+  ...rows(
     'management',
     false,
     `GET /overview
     GET /cluster-name
     GET /extensions
     GET /whoami
+    GET /deprecated-features
+    GET /deprecated-features/used
     GET /queues
+    GET /queues/detailed
     GET /queues/:vhost
     GET /queues/:vhost/:name
     GET /queues/:vhost/:name/bindings
@@ -51,6 +63,7 @@ const BY_TAG: readonly Row[] = [
     GET /connections
     GET DELETE /connections/:name
     GET /connections/:name/channels
+    GET /connections/:name/sessions
     GET /connections/username/:user
     GET /channels
     GET /channels/:name
@@ -75,6 +88,12 @@ const BY_TAG: readonly Row[] = [
     GET /health/checks/certificate-expiration/:within/:unit
     GET /health/checks/node-is-mirror-sync-critical
     GET /health/checks/node-is-quorum-critical
+    GET /health/checks/metadata-store/initialized
+    GET /health/checks/metadata-store/initialized/with-data
+    GET /health/checks/quorum-queues-without-elected-leaders/all-vhosts
+    GET /health/checks/quorum-queues-without-elected-leaders/all-vhosts/pattern/:pattern
+    GET /health/checks/quorum-queues-without-elected-leaders/vhost/:vhost
+    GET /health/checks/quorum-queues-without-elected-leaders/vhost/:vhost/pattern/:pattern
     GET /healthchecks/node
     GET /healthchecks/node/:node`,
   ),
@@ -115,6 +134,10 @@ const BY_TAG: readonly Row[] = [
     GET /nodes/:node
     GET /nodes/:node/memory
     GET /nodes/:node/memory/relative
+    GET /nodes/:node/memory/ets
+    GET /nodes/:node/memory/ets/relative
+    GET /nodes/:node/memory/ets/:filter
+    GET /nodes/:node/memory/ets/:filter/relative
     GET DELETE /auth/attempts/:node
     GET DELETE /auth/attempts/:node/source
     GET /shovels
@@ -135,6 +158,8 @@ const BY_TAG: readonly Row[] = [
     GET /parameters/:component
     GET /parameters/:component/:vhost
     GET PUT DELETE /parameters/:component/:vhost/:name
+    GET /parameters/vhost-limits/:vhost/:name
+    GET /parameters/operator_policy/:vhost/:name
     GET /global-parameters
     GET PUT DELETE /global-parameters/:name
     DELETE /shovels/:vhost/:name
@@ -175,6 +200,10 @@ const BY_TAG: readonly Row[] = [
     DELETE /topic-permissions/:vhost/:user/:exchange
     PUT DELETE /operator-policies/:vhost/:name
     PUT DELETE /vhost-limits/:vhost/:limit
+    PUT DELETE /parameters/vhost-limits/:vhost/:name
+    PUT DELETE /parameters/operator_policy/:vhost/:name
+    GET /config/effective
+    GET /auth/hash_password/:password
     GET /user-limits
     GET /user-limits/:user
     PUT DELETE /user-limits/:user/:limit

@@ -41,6 +41,8 @@ export class SpanReceiver {
   readonly requests: IncomingMessage[] = []
   /** Status of the answers; undefined: it never answers. */
   status: number | undefined = 200
+  /** Body of the responses. */
+  body: string | Uint8Array = ''
   readonly #server: Server
 
   private constructor() {
@@ -51,7 +53,7 @@ export class SpanReceiver {
         this.requests.push(request)
         if (this.status === undefined) return
         if (this.status === 200) this.#read(Buffer.concat(parts), request.headers['content-type'] ?? '')
-        response.writeHead(this.status).end()
+        response.writeHead(this.status).end(this.body)
       })
     })
   }

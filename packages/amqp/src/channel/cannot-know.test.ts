@@ -52,5 +52,7 @@ test.each([
   ['basic.consume', consumeOf('orders')],
 ] as const)('%s of what is not there is refused, with the reason', async (_name, method) => {
   const { client } = await open()
-  expect(await client.refusal(1, method as never)).toContain(DOUBT)
+  const refusal = await client.refusal(1, method as never)
+  expect(refusal).toContain(DOUBT)
+  expect(refusal).not.toContain('NOT_FOUND - NOT_FOUND')
 })

@@ -8,7 +8,7 @@ import { operationTimedOut } from './queue-errors.ts'
 /** `not found` is all that the node can say, and less than it sounds. */
 export function doubted(error: unknown, doubt: string | undefined): unknown {
   if (doubt === undefined || !(error instanceof AmqpError) || error.code !== ReplyCode.notFound) return error
-  return new AmqpError(error.code, `${error.text}, as far as this node knows (${doubt})`)
+  return new AmqpError(error.code, `${error.explanation}, as far as this node knows (${doubt})`)
 }
 
 /** Throws what is to be answered when the change was not made. */

@@ -96,6 +96,12 @@ export interface QueueStatistics {
   readonly acknowledged: number
   readonly redelivered: number
   readonly got: number
+  /** As in `QueueCounts`. These are known only on the leader, and are absent where an older node leads. */
+  readonly deliveredNoAck?: number
+  readonly gotNoAck?: number
+  readonly getsEmpty?: number
+  /** Reads of paged-out messages that the queue has started. */
+  readonly diskReads?: number
 }
 
 export type QueueError =
@@ -139,6 +145,8 @@ export interface QueueHandle {
   consume(options: ConsumeOptions, done: (result: Result<ConsumerHandle, QueueError>) => void): void
   /** Who is no longer interested when `done` comes must settle the message with 'return' (unless `noAck`). */
   get(noAck: boolean, done: (result: Result<GotMessage | undefined, QueueError>) => void): void
+  /** For statistics: the client of a get needs no acknowledgement, so the channel settles it. Absent on a remote queue. */
+  countGotNoAck?(): void
   /** Hot. An index that is not outstanding is ignored, so that late and repeated settles do no harm. */
   settle(index: LogIndex, outcome: SettleOutcome): void
   /** All of them come back, as settled with 'requeue': what one client had outstanding, who has gone. The array is the queue's from now on. */

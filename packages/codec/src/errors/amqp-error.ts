@@ -37,17 +37,18 @@ export class AmqpError extends Error {
   /** The same error laid on the method that caused it, unless it names one already. */
   withMethod(classId: number, methodId: number): AmqpError {
     if (this.classId !== 0) return this
-    return new AmqpError(this.code, this.#explanation(), { scope: this.scope, classId, methodId, cause: this.cause })
+    return new AmqpError(this.code, this.explanation, { scope: this.scope, classId, methodId, cause: this.cause })
   }
 
   /** The same error as a connection error: channel 0 has no channel to close. */
   asConnectionError(): AmqpError {
     if (this.scope === 'connection') return this
     const { classId, methodId, cause } = this
-    return new AmqpError(this.code, this.#explanation(), { scope: 'connection', classId, methodId, cause })
+    return new AmqpError(this.code, this.explanation, { scope: 'connection', classId, methodId, cause })
   }
 
-  #explanation(): string | undefined {
+  /** The text without the name of the reply code. */
+  get explanation(): string | undefined {
     const prefix = `${replyName(this.code)} - `
     return this.text.startsWith(prefix) ? this.text.slice(prefix.length) : undefined
   }

@@ -1,5 +1,5 @@
 /**
- * JSON that keeps 64-bit integers exact. Text from outside is first checked by a scan that allocates nothing, so the
+ * JSON that keeps 64-bit integers exact. Text from outside is first checked by a scan that builds no value, so the
  * limits apply before memory is spent; the engine's own parser then builds the value. Both steps take linear time.
  */
 import { fail, ok, type Result } from '../result.ts'
@@ -23,6 +23,8 @@ export const JSON_LIMITS: JsonLimits = { depthMax: 128, valuesMax: 5_000_000 }
 
 /** 2^53 has 16 digits. Text without such a run of digits needs no reviver, which is several times slower. */
 const LONG_DIGIT_RUN = /\d{16}/
+/** A low surrogate, with which no valid string starts. */
+const INTEGER_MARK = '\udc00'
 const INTEGER = /^-?\d{16,19}$/
 
 /**
@@ -32,7 +34,25 @@ const INTEGER = /^-?\d{16,19}$/
 export function parseJson(text: string, limits: Partial<JsonLimits> = {}): Result<ExactJson, JsonProblem> {
   const scan = scanJson(text, { ...JSON_LIMITS, ...limits }, rawJson() !== undefined)
   if (!scan.ok) return fail(scan.error)
-  return ok(scan.value.hasLargeIntegers ? JSON.parse(text, reviveInteger) : JSON.parse(text))
+  return ok(scan.value.length === 0 ? JSON.parse(text) : restoreIntegers(JSON.parse(quoteIntegers(text, scan.value))))
+}
+
+/**
+ * A reviver would take four times the memory of the value. Instead, each large integer is parsed as a string that starts
+ * with an unpaired surrogate, which the scan has refused in every other string.
+ */
+function quoteIntegers(text: string, bounds: readonly number[]): string {
+  const parts = [0, ...bounds].map((start, at) => text.slice(start, bounds[at]))
+  return parts.map((part, at) => (at % 2 === 0 ? part : `"${INTEGER_MARK}${part}"`)).join('')
+}
+
+function restoreIntegers(value: unknown): unknown {
+  if (typeof value === 'string') return value.startsWith(INTEGER_MARK) ? BigInt(value.slice(1)) : value
+  if (typeof value !== 'object' || value === null) return value
+  const members = value as Record<string | number, unknown>
+  for (const key of Array.isArray(value) ? value.keys() : Object.keys(value))
+    members[key] = restoreIntegers(members[key])
+  return value
 }
 
 /** Parses text that Warren wrote itself, without limits. Throws SyntaxError. */

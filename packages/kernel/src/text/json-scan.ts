@@ -17,16 +17,12 @@ export interface JsonProblem {
   readonly message: string
 }
 
-/** `isExact`: the parser can keep integers beyond 2^53. */
-export function scanJson(
-  text: string,
-  limits: JsonLimits,
-  isExact: boolean,
-): Result<{ hasLargeIntegers: boolean }, JsonProblem> {
+/** Returns where each integer beyond 2^53 starts and ends. `isExact`: such integers are allowed. */
+export function scanJson(text: string, limits: JsonLimits, isExact: boolean): Result<readonly number[], JsonProblem> {
   const scanner = new Scanner(text, limits, isExact)
   try {
     scanner.document()
-    return ok({ hasLargeIntegers: scanner.hasLargeIntegers })
+    return ok(scanner.largeIntegerBounds)
   } catch (error) {
     if (!(error instanceof ScanError)) throw error
     const { line, column } = positionOf(text, scanner.at)
@@ -56,7 +52,7 @@ const LONG_LENGTH_MAX = 20
 
 class Scanner {
   at = 0
-  hasLargeIntegers = false
+  readonly largeIntegerBounds: number[] = []
   readonly #text: string
   readonly #limits: JsonLimits
   readonly #isExact: boolean
@@ -121,7 +117,7 @@ class Scanner {
     if (Math.abs(value) <= Number.MAX_SAFE_INTEGER) return
     const isInteger = !/[.eE]/.test(source)
     if (isInteger && source.length <= LONG_LENGTH_MAX && BigInt.asIntN(64, BigInt(source)) === BigInt(source)) {
-      this.hasLargeIntegers = true
+      this.largeIntegerBounds.push(start, this.at)
       if (this.#isExact) return
       this.at = start
       throw new ScanError('badNumber', 'JSON integer beyond 2^53 requires Node.js 22 or later')

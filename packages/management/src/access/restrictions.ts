@@ -15,7 +15,10 @@ export function demandPasswordsEnabled({ refusesPasswords }: Restrictions): void
 /** `route` is the pattern under which the resource is registered, not the path that the client sent. */
 export function demandRouteEnabled(restrictions: Restrictions, method: string, route: string): void {
   if (method === 'GET') return
-  if (restrictions.refusesOperatorPolicyChanges && route.startsWith('/operator-policies/')) {
+  if (
+    restrictions.refusesOperatorPolicyChanges &&
+    /^\/(?:operator-policies|parameters\/operator_policy)\//.test(route)
+  ) {
     throw disallowed('editing of operator policies')
   }
   if (restrictions.refusesReplicaChanges && route.startsWith('/queues/quorum/') && route.includes('/replicas/')) {

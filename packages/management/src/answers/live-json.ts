@@ -78,6 +78,7 @@ export function channelJson(row: Row, growthOf: GrowthOf): JsonObject {
     connection_details: { name: connection_name, peer_host, peer_port },
     name,
     node: nodeOf(row['pid']),
+    cached_segments: 0,
     pending_raft_commands: 0,
     state: 'running',
     user_who_performed_action: row['user'] ?? '',

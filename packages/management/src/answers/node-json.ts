@@ -24,16 +24,24 @@ export const EXCHANGE_TYPES: Json = [
 ]
 
 export function listenerJson({ interface: address, port, protocol }: ListenerSnapshot, node: string): JsonObject {
-  return { node, protocol, ip_address: address.replace(/^\[(.*)\]$/, '$1'), port, socket_opts: {} }
+  return {
+    node,
+    protocol,
+    ip_address: address.replace(/^\[(.*)\]$/, '$1'),
+    port,
+    tls: /^https|\/ssl$/.test(protocol),
+    socket_opts: {},
+  }
 }
 
 /** The path of an HTTP port, as the page with all ports shows it. The port is a text (RabbitMQ). */
 export function contextsJson(listeners: readonly ListenerSnapshot[], node: string): Json[] {
   return listeners
     .filter(({ protocol }) => protocol.startsWith('http'))
-    .map(({ port, purpose, protocol }) => {
+    .map(({ interface: address, port, purpose, protocol }) => {
       const tls = protocol.startsWith('https') ? { ssl: 'true' } : {}
-      return { node, description: purpose, path: '/', port: String(port), ...tls, ssl_opts: [] }
+      const ip = address === '[::]' ? {} : { ip: address } // RabbitMQ shows it only when it is configured.
+      return { node, description: purpose, path: '/', ...ip, port: String(port), ...tls, ssl_opts: [] }
     })
 }
 
@@ -79,6 +87,7 @@ export function nodeJson({ member, snapshot, totals, partitions }: NodeFacts, gr
     disk_free_alarm: snapshot.alarms.includes('disk'),
     disk_free_limit: snapshot.diskFreeLimitBytes,
     enabled_plugins: ['rabbitmq_management', 'rabbitmq_prometheus'],
+    ...versionsJson(snapshot),
     exchange_types: EXCHANGE_TYPES,
     fd_total: fileDescriptors.totalLimit,
     log_files: snapshot.logFiles,
@@ -100,10 +109,36 @@ export function nodeJson({ member, snapshot, totals, partitions }: NodeFacts, gr
   }
 }
 
+/** Node.js takes the place of Erlang. */
+export function versionsJson({ rabbitmqVersion, runtimeVersion }: NodeSnapshot): JsonObject {
+  return {
+    rabbitmq_version: rabbitmqVersion,
+    erlang_version: runtimeVersion.replace(/^v/, ''),
+    erlang_full_version: `Node.js ${runtimeVersion}`,
+  }
+}
+
 function mechanismsJson(enabled: readonly string[] = ['PLAIN', 'AMQPLAIN']): Json {
   return Object.entries(AUTH_MECHANISMS).flatMap(([name, description]) =>
     enabled.includes(name) ? [{ name, description, enabled: true }] : [],
   )
+}
+
+/** Categories of the Erlang runtime that have no counterpart. rabbitmqadmin 2 fails on a response without them. */
+const EMPTY_CATEGORIES = `allocated_unused atom code connection_channels connection_other connection_readers
+connection_writers metadata_store metadata_store_ets metrics mgmt_db mnesia msg_index other_ets plugins queue_procs
+quorum_ets quorum_queue_procs reserved_unallocated stream_queue_coordinator_procs stream_queue_procs
+stream_queue_replica_reader_procs`.split(/\s/)
+
+/** The same memory under RabbitMQ's categories. */
+export function memoryCategoriesJson({ memory }: NodeSnapshot): JsonObject {
+  const { heap = 0, buffers = 0 } = Object.fromEntries(memory.parts)
+  return {
+    ...Object.fromEntries(EMPTY_CATEGORIES.map((name) => [name, 0])),
+    binary: buffers,
+    other_proc: heap,
+    other_system: Math.max(0, memory.totalBytes - heap - buffers),
+  }
 }
 
 /** Parts by name, and the whole. */

@@ -23,6 +23,8 @@ export function queueBasics({ record, members }: Pick<QueueView, 'record' | 'mem
     auto_delete: record.autoDelete,
     durable: record.durable,
     exclusive: record.exclusiveOwner !== undefined,
+    internal: false,
+    internal_owner: false,
     name: record.name,
     node: members.get(record.leader)?.name ?? record.leader,
     type: record.settings.type,
@@ -42,9 +44,15 @@ function memberFields(record: QueueRecord, members: QueueView['members']): JsonO
 
 /** With `disable_stats=true`. */
 export function queueWithoutStatistics(view: QueueView): JsonObject {
-  const { policy } = view.record
-  const state = view.isDown ? 'down' : 'live'
-  return { ...queueBasics(view), ...(policy === undefined ? {} : { policy }), state }
+  return { ...queueBasics(view), ...policyFields(view), state: view.isDown ? 'down' : 'live' }
+}
+
+function policyFields({ record, definition }: QueueView): JsonObject {
+  return {
+    effective_policy_definition: (definition ?? {}) as Json, // It was JSON.
+    operator_policy: record.operatorPolicy ?? null,
+    policy: record.policy ?? null,
+  }
 }
 
 export function queueJson(view: QueueView, growthOf: GrowthOf): JsonObject {
@@ -54,10 +62,8 @@ export function queueJson(view: QueueView, growthOf: GrowthOf): JsonObject {
   if (state === 'down') return { ...basics, state }
   return {
     ...basics,
-    effective_policy_definition: (view.definition ?? {}) as Json, // It was JSON.
+    ...policyFields(view),
     exclusive_consumer_tag: null,
-    operator_policy: record.operatorPolicy ?? null,
-    policy: record.policy ?? null,
     recoverable_slaves: null,
     single_active_consumer_tag: null,
     state: typeof state === 'string' ? state : 'syncing',
@@ -97,6 +103,7 @@ function numbers(record: QueueRecord, statistics: StatisticsJson, growthOf: Grow
     ...(record.settings.retry === undefined ? {} : { messages_delayed: statistics.messagesDelayed ?? 0 }),
     ...(statistics.messagesDeadLettered === undefined ? {} : { messages_dlx: statistics.messagesDeadLettered }),
     ...(statistics.messageGroups === undefined ? {} : { message_groups: statistics.messageGroups }),
+    storage_version: 2,
     ...contentPlaces(statistics),
     ...contents(statistics),
     // Not RabbitMQ's: of the message that waits longest.
@@ -117,10 +124,18 @@ function contents({ messagesPersistent, messageBytesPersistent }: StatisticsJson
   return { messages_persistent: messagesPersistent, message_bytes_persistent: messageBytesPersistent }
 }
 
-export function queueCounters({ published, delivered, got, acknowledged, redelivered }: StatisticsJson): Counters {
+export function queueCounters(statistics: StatisticsJson): Counters {
+  const { delivered, got, deliveredNoAck = 0, gotNoAck = 0, getsEmpty = 0 } = statistics
   return {
-    ...{ ack: acknowledged, deliver: delivered, deliver_get: delivered + got, get: got },
-    ...{ publish: published, redeliver: redelivered },
+    ack: statistics.acknowledged - gotNoAck,
+    deliver: delivered - deliveredNoAck,
+    deliver_get: delivered + got,
+    deliver_no_ack: deliveredNoAck,
+    get: got - gotNoAck,
+    get_empty: getsEmpty,
+    get_no_ack: gotNoAck,
+    publish: statistics.published,
+    redeliver: statistics.redelivered,
   }
 }
 

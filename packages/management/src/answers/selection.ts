@@ -79,6 +79,12 @@ export function withColumns(query: URLSearchParams): (item: JsonObject) => JsonO
   return (item) => picked(item, wanted) as JsonObject // Of an object comes an object.
 }
 
+/** Whether the response shows, or is sorted by, a field that matches: costly fields are computed only then. */
+export function isWanted(query: URLSearchParams, fields: RegExp): boolean {
+  const columns = query.get('columns') ?? ''
+  return columns === '' || fields.test(`${columns} ${query.get('sort') ?? ''}`)
+}
+
 function columnsOf(paths: readonly (readonly string[])[]): Columns {
   const inner = grouped(paths, ([name]) => name ?? '')
   const rests = [...inner].map(([name, own]) => [name, own.map((path) => path.slice(1))] as const)

@@ -59,7 +59,6 @@ export function strictEndpoint<Body = unknown>(
 ): Endpoint {
   return {
     needs,
-    isStrict: true,
     run(call) {
       const isRead = call.request.method === 'GET' || call.request.method === 'HEAD'
       checkQuery(call.query, { ...(isRead ? COMMON_QUERY : {}), ...input.query })

@@ -26,8 +26,18 @@ export function* clusterLines(prefix: string, { raft, peers }: ScrapedFacts): It
   yield* one(prefix, ['raft_log_snapshot_index', 'gauge', 'Raft log snapshot index'], raft.snapshotIndex)
   const latency: Family = ['raft_entry_commit_latency_seconds', 'gauge', 'Time taken for a log entry to be committed']
   yield* one(prefix, latency, raft.commitLatencyMs / 1000)
+  const unreachable: Family = [
+    'unreachable_cluster_peers_count',
+    'gauge',
+    'Number of peers that this node cannot reach',
+  ]
+  yield* one(prefix, unreachable, peers.filter(({ reachable }) => !reachable).length)
   const states = peers.map(({ name, reachable }) => sample({ peer: name }, reachable ? PEER_UP : PEER_PENDING))
-  yield* lines('', ['erlang_vm_dist_node_state', 'gauge', 'Whether another node is heard: 3, or 1 if not'], states)
+  yield* lines(
+    '',
+    ['erlang_vm_dist_node_state', 'gauge', 'State of the link to a peer: 3 if it is reachable, 1 if not'],
+    states,
+  )
 }
 
 /** Queues that this node leads, and quorum queues that it follows (RabbitMQ). */

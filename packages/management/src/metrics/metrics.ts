@@ -36,7 +36,13 @@ import {
   RESOURCES,
   WAITS,
 } from './node-metrics.ts'
-import { CHANNEL_FAMILIES, CONNECTION_FAMILIES, QUEUE_FAMILIES } from './object-metrics.ts'
+import {
+  CHANNEL_FAMILIES,
+  CONNECTION_FAMILIES,
+  EXCHANGE_FAMILIES,
+  type ExchangeCounters,
+  QUEUE_FAMILIES,
+} from './object-metrics.ts'
 import { deliveriesByType, QUEUE_TYPES } from './queue-types.ts'
 
 export interface MetricsOptions {
@@ -52,6 +58,7 @@ const TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 const PREFIX = 'rabbitmq_'
 const DETAILED = 'rabbitmq_detailed_'
 const CLUSTER = 'rabbitmq_cluster_'
+const ALL_OF_EXCHANGES = Object.values(EXCHANGE_FAMILIES).flat()
 const ALL_OF_CHANNELS = Object.values(CHANNEL_FAMILIES).flat()
 const ALL_OF_CONNECTIONS = Object.values(CONNECTION_FAMILIES).flat()
 /** Queues whose numbers are taken in one turn: a few milliseconds. */
@@ -128,6 +135,7 @@ async function aggregated(node: NodeControl, app: AppControl): Promise<Iterable<
     yield* tableLines(PREFIX, AGGREGATES, [{ labels: '', subject }])
     yield* tableLines(PREFIX, ALL_OF_CHANNELS, [{ labels: '', subject: channelSum(subject) }])
     yield* tableLines(PREFIX, ALL_OF_CONNECTIONS, [{ labels: '', subject: connectionSum(subject) }])
+    yield* tableLines(PREFIX, ALL_OF_EXCHANGES, [{ labels: '', subject: subject.totals }])
     yield* histogramLines(PREFIX, WAITS, subject.scraped.waitsMs)
   })()
 }
@@ -149,7 +157,7 @@ function* nodeLines(subject: NodeSubject): Iterable<string> {
 
 async function perObject(node: NodeControl, app: AppControl): Promise<Iterable<string>> {
   const subject = await subjectOf(node, app)
-  const queues = await queueSubjects(node, app)
+  const queues = await queueSubjects(node, app, { contents: true })
   const [channels, connections] = [await rowsOf(node, app, 'channels'), await rowsOf(node, app, 'connections')]
   return (function* () {
     yield* identityLines(PREFIX, node, { app, endpoint: 'per-object' })
@@ -157,6 +165,7 @@ async function perObject(node: NodeControl, app: AppControl): Promise<Iterable<s
     yield* tableLines(PREFIX, OBJECT_COUNTS, [{ labels: '', subject }])
     yield* tableLines(PREFIX, Object.values(QUEUE_FAMILIES).flat(), queues)
     yield* queueInfoLines(PREFIX, node, { queues: app.metadata.queues() })
+    yield* tableLines(PREFIX, ALL_OF_EXCHANGES, exchangeSubjects(app))
     yield* tableLines(PREFIX, ALL_OF_CHANNELS, channels)
     yield* tableLines(PREFIX, ALL_OF_CONNECTIONS, connections)
   })()
@@ -172,7 +181,10 @@ async function detailed(node: NodeControl, app: AppControl, query: URLSearchPara
     asked(CHANNEL_FAMILIES),
     asked(CONNECTION_FAMILIES),
   ]
-  const queues = ofQueues.length === 0 ? [] : await queueSubjects(node, app, query.getAll('vhost'))
+  const queues =
+    ofQueues.length === 0
+      ? []
+      : await queueSubjects(node, app, { vhosts: query.getAll('vhost'), contents: families.includes('queue_metrics') })
   const channels = ofChannels.length === 0 ? [] : await rowsOf(node, app, 'channels')
   const connections = ofConnections.length === 0 ? [] : await rowsOf(node, app, 'connections')
   const own = asked({ connection_churn_metrics: CHURN, node_metrics: RESOURCE_LIMITS, node_coarse_metrics: RESOURCES })
@@ -182,6 +194,7 @@ async function detailed(node: NodeControl, app: AppControl, query: URLSearchPara
     yield* tableLines(DETAILED, ofQueues, queues)
     if (ofQueues.length > 0)
       yield* queueInfoLines(DETAILED, node, { queues: app.metadata.queues(), vhosts: query.getAll('vhost') })
+    yield* tableLines(DETAILED, asked(EXCHANGE_FAMILIES), exchangeSubjects(app, query.getAll('vhost')))
     yield* tableLines(DETAILED, ofChannels, channels)
     yield* tableLines(DETAILED, ofConnections, connections)
     if (families.includes('auth_attempt_metrics')) yield* loginLines(DETAILED, app.totals())
@@ -228,11 +241,19 @@ function* definitionLines({ metadata }: AppControl, families: readonly string[])
   )
 }
 
+/** Exchanges that clients of this node have published to. */
+function exchangeSubjects(app: AppControl, vhosts: readonly string[] = []): Subjects<ExchangeCounters> {
+  return app
+    .listExchangeCounts()
+    .filter(({ vhost }) => vhosts.length === 0 || vhosts.includes(vhost))
+    .map((subject) => ({ labels: labelText({ vhost: subject.vhost, exchange: subject.exchange }), subject }))
+}
+
 /** Those that the node leads. */
 async function queueSubjects(
   node: NodeControl,
   app: AppControl,
-  vhosts: readonly string[] = [],
+  { vhosts = [], contents }: { readonly vhosts?: readonly string[]; readonly contents: boolean },
 ): Promise<Subjects<StatisticsJson>> {
   const isWanted = ({ leader, state, vhost }: QueueRecord): boolean =>
     leader === node.id && state === 'running' && (vhosts.length === 0 || vhosts.includes(vhost))
@@ -244,7 +265,7 @@ async function queueSubjects(
     const numbers = await localStatistics(
       app,
       batch.map(({ uid }) => uid),
-      false,
+      contents,
     )
     batch.forEach(({ vhost, name }, index) => {
       const subject = numbers[index] ?? undefined

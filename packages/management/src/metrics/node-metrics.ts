@@ -122,7 +122,11 @@ const QUEUE_SUMS = metrics<NodeSubject>('gauge', [
   ],
 ])
 const QUEUE_TOTALS = metrics<NodeSubject>('counter', [
-  ['queue_disk_reads_total', 'Total number of times queue read messages from disk', () => 0],
+  [
+    'queue_disk_reads_total',
+    'Total number of times queue read messages from disk',
+    ({ totals }) => totals.diskReads ?? 0,
+  ],
   ['queue_messages_published_total', 'Total number of messages published to queues', ({ totals }) => totals.enqueued],
   ['queue_disk_writes_total', 'Total number of times queue wrote messages to disk', ({ totals }) => totals.diskWrites],
   // Not RabbitMQ's.

@@ -1,5 +1,7 @@
 /** Metrics of single queues, channels and connections, by the families that `/metrics/detailed` is asked for. */
+import type { ExchangeCount } from '@warren/broker'
 import { consumerCapacity, messagesIn, queueMemoryBytes, type Row, type StatisticsJson } from '@warren/operations'
+import { queueCounters } from '../answers/queue-json.ts'
 import type { Metric } from './exposition.ts'
 
 const gauge = <Subject>(name: string, help: string, value: (subject: Subject) => number): Metric<Subject> => ({
@@ -22,6 +24,10 @@ const column =
     Number(row[name] ?? 0)
 
 const bytes = (one: StatisticsJson): number => one.messageBytesReady + one.messageBytesUnacknowledged
+
+function delivery(name: string, help: string, field: string): Metric<StatisticsJson> {
+  return counter(`queue_${name}_total`, help, (one) => queueCounters(one)[field] ?? 0)
+}
 
 export const QUEUE_FAMILIES: Readonly<Record<string, readonly Metric<StatisticsJson>[]>> = {
   queue_coarse_metrics: [
@@ -46,6 +52,27 @@ export const QUEUE_FAMILIES: Readonly<Record<string, readonly Metric<StatisticsJ
       (one) => one.messageBytesUnacknowledged,
     ),
     counter('queue_messages_published_total', 'Total number of messages published to queues', (one) => one.published),
+    gauge(
+      'queue_head_message_timestamp',
+      'Timestamp of the first message in the queue; 0 if it has none',
+      (one) => one.headTimestamp ?? 0,
+    ),
+    gauge('queue_messages_persistent', 'Persistent messages', (one) => one.messagesPersistent ?? 0),
+    gauge(
+      'queue_messages_persistent_bytes',
+      'Size in bytes of persistent messages',
+      (one) => one.messageBytesPersistent ?? 0,
+    ),
+    counter(
+      'queue_disk_reads_total',
+      'Total number of times queue read messages from disk',
+      (one) => one.diskReads ?? 0,
+    ),
+    counter(
+      'queue_disk_writes_total',
+      'Total number of times queue wrote messages to disk',
+      (one) => one.diskWrites ?? 0,
+    ),
     // Not RabbitMQ's.
     gauge(
       'queue_oldest_message_age_seconds',
@@ -56,6 +83,23 @@ export const QUEUE_FAMILIES: Readonly<Record<string, readonly Metric<StatisticsJ
       (one) => (one.waitedMs ?? 0) / 1000,
       (one) => one.waitedCount ?? 0,
     ]),
+  ],
+  queue_delivery_metrics: [
+    delivery('get_ack', 'Messages fetched with basic.get in manual acknowledgement mode', 'get'),
+    delivery('get', 'Messages fetched with basic.get in automatic acknowledgement mode', 'get_no_ack'),
+    delivery('get_empty', 'Times that basic.get fetched no message', 'get_empty'),
+    delivery('messages_delivered_ack', 'Messages delivered in manual acknowledgement mode', 'deliver'),
+    delivery('messages_delivered', 'Messages delivered in automatic acknowledgement mode', 'deliver_no_ack'),
+    delivery('messages_redelivered', 'Messages redelivered to consumers', 'redeliver'),
+    delivery('messages_acked', 'Messages acknowledged by consumers', 'ack'),
+  ],
+}
+
+export type ExchangeCounters = Pick<ExchangeCount, 'published' | 'confirmed' | 'returned' | 'dropped'>
+
+export const EXCHANGE_FAMILIES: Readonly<Record<string, readonly Metric<ExchangeCounters>[]>> = {
+  exchange_metrics: [
+    counter('exchange_messages_published_total', 'Messages published to an exchange', (one) => one.published),
   ],
 }
 

@@ -1,5 +1,7 @@
 /** Connections, channels and consumers, gathered from all nodes. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import type { QueueName, VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import {
   applicationOf,
@@ -27,8 +29,9 @@ import {
 } from '../answers/selection.ts'
 import { type Answer, DONE, json } from '../http/answer.ts'
 import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
-import { notAuthorised, notFound, unavailable } from '../http/refusal.ts'
+import { badRequest, notAuthorised, notFound, unavailable } from '../http/refusal.ts'
 import type { JsonObject } from '../http/request-body.ts'
+import { consumerTimeouts } from './queue-lookup.ts'
 
 const LIST_CONNECTIONS = { GET: endpoint('management', listConnections) }
 const LIST_CHANNELS = { GET: endpoint('management', listChannels) }
@@ -39,6 +42,7 @@ export const CLIENT_ROUTES: Resources = {
   '/vhosts/:vhost/connections': LIST_CONNECTIONS,
   '/connections/:name': { GET: endpoint('management', showConnection), DELETE: endpoint('management', closeOne) },
   '/connections/:name/channels': { GET: endpoint('management', connectionChannels) },
+  '/connections/:name/sessions': { GET: endpoint('management', connectionSessions) },
   '/connections/username/:user': {
     GET: endpoint('management', userConnections),
     DELETE: endpoint('management', closeOfUser),
@@ -150,7 +154,15 @@ async function listConsumers(call: Call): Promise<Answer> {
     isOwn(row) && (vhost === '' ? visible.has(row['vhost'] ?? '') : row['vhost'] === vhost)
   const queue = call.query.get('queue')
   const rows = consumers.rows.filter((row) => (queue === null || row['queue_name'] === queue) && isShown(row))
-  return selected(await inTurns(rows, (row) => consumerJson(row, users, call.growthOf)), call.query)
+  return selected(await inTurns(rows, consumerShower(call, users)), call.query)
+}
+
+function consumerShower(call: Call, users: ReadonlyMap<string, Json>): (row: Row) => JsonObject {
+  const timeoutOf = consumerTimeouts(call)
+  return (row) => {
+    const queue = call.app.metadata.queue(row['vhost'] as VhostName, row['queue_name'] as QueueName) // Looked up only.
+    return { ...consumerJson(row, users, call.growthOf), consumer_timeout: timeoutOf(queue) }
+  }
 }
 
 /** `seeing`: the tag with which others' are the visitor's business too. */
@@ -174,9 +186,7 @@ async function showChannel(call: Call): Promise<Answer> {
   const row = await named(call, 'channels', 'monitoring')
   const { rows } = await gatherRows(call, { kind: 'list', what: 'consumers', columns: COLUMNS.consumers })
   const users = new Map([[String(row['name']), row['user'] ?? '']])
-  const own = rows
-    .filter((one) => one['channel_name'] === row['name'])
-    .map((one) => consumerJson(one, users, call.growthOf))
+  const own = rows.filter((one) => one['channel_name'] === row['name']).map(consumerShower(call, users))
   const details = { consumer_details: own, deliveries: [], publishes: [] }
   return json(withColumns(call.query)({ ...channelJson(row, call.growthOf), ...details }))
 }
@@ -188,6 +198,12 @@ async function connectionChannels(call: Call): Promise<Answer> {
     rows.map((row) => channelJson(row, call.growthOf)),
     call.query,
   )
+}
+
+/** Only AMQP 1.0 has sessions. */
+async function connectionSessions(call: Call): Promise<Answer> {
+  await named(call, 'connections', 'monitoring')
+  throw badRequest('connection does not use AMQP 1.0')
 }
 
 async function userConnections(call: Call): Promise<Answer> {

@@ -5,7 +5,7 @@ import type { BindingRecord, ExchangeRecord, Json } from '@warren/model'
 import { EXCHANGE_COLUMNS, gatherRows } from '@warren/operations'
 import { asUser } from '../amqp/as-user.ts'
 import { bindingJson, defaultBindingJson, isKeyOf, propertiesKey, quoted, quotedKey } from '../answers/binding-json.ts'
-import { selected, withColumns } from '../answers/selection.ts'
+import { isWanted, selected, withColumns } from '../answers/selection.ts'
 import { type Answer, CREATED, DONE, json, list } from '../http/answer.ts'
 import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
 import { notFound } from '../http/refusal.ts'
@@ -52,9 +52,7 @@ function exchangeJson(exchange: ExchangeRecord): JsonObject {
 /** What went in, and how often a message went on to a queue, by vhost and name; on all nodes. */
 async function exchangeCounts(call: Call): Promise<(exchange: ExchangeRecord) => JsonObject> {
   const { query, growthOf } = call
-  const columns = query.get('columns') ?? ''
-  const isWanted = columns === '' || `${columns} ${query.get('sort')}`.includes('message_stats')
-  if (!isWanted || query.get('disable_stats') === 'true') return () => ({})
+  if (!isWanted(query, /message_stats/) || query.get('disable_stats') === 'true') return () => ({})
   const { rows } = await gatherRows(call, { kind: 'list', what: 'exchanges', columns: Object.keys(EXCHANGE_COLUMNS) })
   const sums = new Map<string, { publish_in: number; publish_out: number }>()
   for (const row of rows) {

@@ -1,22 +1,27 @@
 /** Health checks for load balancers, orchestrators and monitors. A failed one is answered with 503. */
-import type { Json } from '@warren/model'
+
+import { isBelowMinimum, type Json } from '@warren/model'
 import {
   alarmsOf,
   clusterAlarms,
   expiringListeners,
   isPeriodUnit,
+  isQueueDown,
   mirrorCriticalQueues,
   type NodeAlarm,
   PERIOD_UNITS,
   protocolName,
   quorumCriticalQueues,
 } from '@warren/operations'
+import { nameMatcher } from '../answers/name-matcher.ts'
 import { type Answer, json } from '../http/answer.ts'
 import { type Call, endpoint, parameter, type Resources, type Run } from '../http/call.ts'
 import { badRequest, HttpRefusal, notFound } from '../http/refusal.ts'
+import { membersOf, queuesOf } from './queue-lookup.ts'
 
 const check = (run: Run) => ({ GET: endpoint('management', run) })
 const OK: Answer = json({ status: 'ok' })
+const LEADERLESS = '/health/checks/quorum-queues-without-elected-leaders'
 
 export const HEALTH_ROUTES: Resources = {
   '/health/checks/alarms': check(checkAlarms),
@@ -28,6 +33,13 @@ export const HEALTH_ROUTES: Resources = {
   '/health/checks/certificate-expiration/:within/:unit': check(checkCertificates),
   '/health/checks/node-is-mirror-sync-critical': check(checkMirrors),
   '/health/checks/node-is-quorum-critical': check(checkQuorum),
+  // The application runs only with its metadata.
+  '/health/checks/metadata-store/initialized': check(() => OK),
+  '/health/checks/metadata-store/initialized/with-data': check(checkMetadata),
+  [`${LEADERLESS}/all-vhosts`]: check(checkLeaders),
+  [`${LEADERLESS}/all-vhosts/pattern/:pattern`]: check(checkLeaders),
+  [`${LEADERLESS}/vhost/:vhost`]: check(checkLeaders),
+  [`${LEADERLESS}/vhost/:vhost/pattern/:pattern`]: check(checkLeaders),
   '/healthchecks/node': check(() => OK), // Deprecated: it answers, so it runs.
   '/healthchecks/node/:node': check(checkNode),
 }
@@ -57,12 +69,16 @@ function checkPort(call: Call): Answer {
   throw failed({ reason: 'No active listener', missing: port, ports })
 }
 
+/** Takes several protocols with commas between them. `missing` is a list then, as in RabbitMQ 4.1. */
 function checkProtocol(call: Call): Answer {
   const given = parameter(call, 'protocol')
-  const protocol = protocolName(given)
-  const protocols = [...new Set(call.node.snapshot().listeners.map((listener) => listener.protocol))]
-  if (protocols.includes(protocol)) return json({ status: 'ok', protocol })
-  throw failed({ reason: 'No active listener', missing: given, protocols })
+  const wanted = given.split(',').map(protocolName)
+  const protocols = [...new Set(call.node.snapshot().listeners.map((listener) => listener.protocol))].sort()
+  const absent = wanted.filter((protocol) => !protocols.includes(protocol))
+  const isSingle = wanted.length === 1
+  if (absent.length === 0)
+    return json({ status: 'ok', ...(isSingle ? { protocol: protocolName(given) } : {}), protocols })
+  throw failed({ reason: 'No active listener', missing: isSingle ? given : absent, protocols })
 }
 
 /** Of the ports of this node that clients use. */
@@ -98,16 +114,31 @@ function checkQuorum({ app, node }: Call): Answer {
   if ([...app.metadata.members()].length === 1) return json({ status: 'ok', reason: 'single node cluster' })
   const critical = quorumCriticalQueues(app.metadata.queues(), node.id)
   if (critical.length === 0) return OK
-  const queues = critical.map(({ name, vhost }) => ({
-    name,
-    readable_name: `queue '${name}' in vhost '${vhost}'`,
-    type: 'quorum',
-    virtual_host: vhost,
-  }))
+  const queues = critical.map(quorumQueueJson)
   throw failed({
     reason: 'There are quorum queues that would lose their quorum if the target node is shut down',
     queues,
   })
+}
+
+/** Covers only the vhosts that the user has access to. */
+function checkLeaders(call: Call): Answer {
+  const matches = nameMatcher(call.parameters['pattern'] ?? '.*', (reason) => badRequest(`invalid pattern: ${reason}`))
+  const members = membersOf(call)
+  const queues = queuesOf(call)
+    .filter((queue) => queue.settings.type === 'quorum' && (isQueueDown(queue, members) || isBelowMinimum(queue)))
+    .filter(({ name }) => matches(name))
+  if (queues.length === 0) return OK
+  throw failed({ reason: 'Detected quorum queues without an elected leader', queues: queues.map(quorumQueueJson) })
+}
+
+function quorumQueueJson({ name, vhost }: { readonly name: string; readonly vhost: string }): Json {
+  return { name, readable_name: `queue '${name}' in vhost '${vhost}'`, type: 'quorum', virtual_host: vhost }
+}
+
+function checkMetadata({ app }: Call): Answer {
+  if ([...app.metadata.vhosts()].length > 0) return OK
+  throw failed({ reason: 'Metadata store has not yet been initialized: it reports to have no virtual hosts' })
 }
 
 function checkNode(call: Call): Answer {

@@ -23,9 +23,11 @@ import {
   contextsJson,
   EXCHANGE_TYPES,
   listenerJson,
+  memoryCategoriesJson,
   memoryJson,
   type NodeFacts,
   nodeJson,
+  versionsJson,
 } from '../answers/node-json.ts'
 import { queueCounters } from '../answers/queue-json.ts'
 import type { Counters, GrowthOf } from '../answers/rates.ts'
@@ -36,7 +38,10 @@ import { badRequest, notFound, unavailable } from '../http/refusal.ts'
 import { type JsonObject, requireKeys, textOf } from '../http/request-body.ts'
 import { RATES_QUERY, strictEndpoint } from '../http/strict-endpoint.ts'
 import { change } from './change.ts'
+import { DEPRECATED_FEATURE_ROUTES } from './insight/deprecated-feature-routes.ts'
 import { membersOf, vhostsOf } from './queue-lookup.ts'
+
+const ETS_TABLES = { GET: endpoint('monitoring', showEtsTables) }
 
 export const NODE_ROUTES: Resources = {
   '/overview': { GET: endpoint('management', overview) },
@@ -49,6 +54,11 @@ export const NODE_ROUTES: Resources = {
   '/nodes/:node': { GET: endpoint('monitoring', showNode) },
   '/nodes/:node/memory': { GET: endpoint('monitoring', showMemory) },
   '/nodes/:node/memory/relative': { GET: endpoint('monitoring', showMemoryShares) },
+  '/nodes/:node/memory/ets': ETS_TABLES,
+  '/nodes/:node/memory/ets/relative': ETS_TABLES,
+  '/nodes/:node/memory/ets/:filter': ETS_TABLES,
+  '/nodes/:node/memory/ets/:filter/relative': ETS_TABLES,
+  '/config/effective': { GET: endpoint('administrator', showConfiguration) },
   '/auth/attempts/:node': {
     GET: endpoint('monitoring', listLogins),
     DELETE: endpoint('monitoring', forgetLogins),
@@ -63,6 +73,7 @@ export const NODE_ROUTES: Resources = {
   '/feature-flags': { GET: endpoint('administrator', listFeatureFlags) },
   '/feature-flags/:name/enable': { PUT: endpoint('administrator', enableFeatureFlag) },
   '/rebalance/queues': { POST: endpoint('administrator', rebalance) },
+  ...DEPRECATED_FEATURE_ROUTES,
   '/extensions': { GET: endpoint('management', () => json([])) },
   '/whoami': {
     GET: endpoint('management', ({ visitor }) => json({ name: visitor.user.name, tags: visitor.user.tags })),
@@ -112,10 +123,9 @@ async function overview(call: Call): Promise<Answer> {
       exchange_types: EXCHANGE_TYPES,
       product_version: snapshot.version,
       product_name: 'Warren',
-      rabbitmq_version: snapshot.rabbitmqVersion,
+      ...versionsJson(snapshot),
+      crypto_lib_version: `OpenSSL ${process.versions['openssl']}`,
       cluster_name: app.metadata.clusterName,
-      erlang_version: snapshot.runtimeVersion.replace(/^v/, ''),
-      erlang_full_version: `Node.js ${snapshot.runtimeVersion}`,
       // They are cheap, and there all the same.
       disable_stats: call.query.get('disable_stats') === 'true',
       enable_queue_totals: call.query.get('enable_queue_totals') === 'true',
@@ -124,6 +134,7 @@ async function overview(call: Call): Promise<Answer> {
       queue_totals: growth.details(lengths, 'lengths'),
       object_totals: isMonitor ? { ...objects, consumers } : objects,
       statistics_db_event_queue: 0,
+      is_op_policy_updating_enabled: !call.restrictions.refusesOperatorPolicyChanges,
       ...(isMonitor ? await portsJson(call) : {}),
     }),
   )
@@ -175,6 +186,7 @@ function messageCounters(sum: Sum): Counters {
     deliver: delivered - noAck - get - getNoAck,
     deliver_get: delivered,
     deliver_no_ack: noAck,
+    disk_reads: sum((one) => one.diskReads ?? 0),
     disk_writes: sum((one) => one.diskWrites),
     drop_unroutable: sum((one) => one.dropped),
     get,
@@ -244,7 +256,19 @@ async function showNode(call: Call): Promise<Answer> {
 async function showMemory(call: Call): Promise<Answer> {
   const snapshot = (await snapshotsByName(call)).get(parameter(call, 'node'))
   if (snapshot === undefined) throw notFound()
-  return json({ memory: memoryJson(snapshot) })
+  return json({ memory: { ...memoryCategoriesJson(snapshot), ...memoryJson(snapshot) } })
+}
+
+/** ETS tables are part of the Erlang runtime; this is RabbitMQ's response when a node has none that match. */
+function showEtsTables(call: Call): Answer {
+  if (![...membersOf(call).values()].some(({ name }) => name === parameter(call, 'node'))) throw notFound()
+  return json({ ets_tables_memory: 'no_tables' })
+}
+
+/** One `key = value` per line, without secrets. */
+function showConfiguration({ node }: Call): Answer {
+  const parts = Object.entries(node.environment()).map(([key, value]) => `${key} = ${JSON.stringify(value)}\n`)
+  return { kind: 'text', type: 'text/plain; charset=utf-8', parts }
 }
 
 /** In hundredths of what the process has. */

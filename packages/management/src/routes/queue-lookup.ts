@@ -75,3 +75,9 @@ export async function queueViews(
     definition: app.metadata.policyDefinitionOf(record),
   })
 }
+
+/** The acknowledgement timeout of a queue's consumers in milliseconds; 0 if there is none. */
+export function consumerTimeouts({ node }: Pick<Call, 'node'>): (queue: QueueRecord | undefined) => number {
+  const ofNode = Number(node.environment()['consumer_timeout']) || 0
+  return (queue) => queue?.settings.consumerTimeoutMs ?? ofNode
+}

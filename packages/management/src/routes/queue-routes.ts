@@ -5,7 +5,15 @@ import { permissionsToDeclareQueue } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import { declarer, domainErrorText, type QueueRecord, withDefaultType } from '@warren/model'
-import { isQueueDown, messagesIn, PEER_TIMEOUT_MS, type QueueView, queueNumbers } from '@warren/operations'
+import {
+  gatherRows,
+  isQueueDown,
+  messagesIn,
+  PEER_TIMEOUT_MS,
+  type QueueView,
+  queueNumbers,
+  queueOwner,
+} from '@warren/operations'
 import { asUser } from '../amqp/as-user.ts'
 import { bindingJson, defaultBindingJson } from '../answers/binding-json.ts'
 import { queueConsumerJson } from '../answers/live-json.ts'
@@ -13,6 +21,7 @@ import { readTable } from '../answers/properties-json.ts'
 import { queueJson, queueWithoutStatistics } from '../answers/queue-json.ts'
 import { inOrder, type QueueOrder, queueOrder } from '../answers/queue-order.ts'
 import {
+  isWanted,
   nameFilter,
   pageAnswer,
   pageOf,
@@ -27,7 +36,7 @@ import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
 import { demandPermissions } from '../http/permissions.ts'
 import { badRequest, unavailable } from '../http/refusal.ts'
 import { isObject, type JsonObject, requireKeys, textOf } from '../http/request-body.ts'
-import { membersOf, queueOf, queuesOf, queueViews } from './queue-lookup.ts'
+import { consumerTimeouts, membersOf, queueOf, queuesOf, queueViews } from './queue-lookup.ts'
 
 /** Some milliseconds. */
 const SHOWN_AT_ONCE = 250
@@ -35,6 +44,7 @@ const CONTENTS_KEYS = /\b(?:messages_persistent|message_bytes_persistent|head_me
 
 export const QUEUE_ROUTES: Resources = {
   '/queues': { GET: endpoint('management', listQueues) },
+  '/queues/detailed': { GET: endpoint('management', listQueues) },
   '/queues/:vhost': { GET: endpoint('management', listQueues) },
   '/queues/:vhost/:name': {
     GET: endpoint('management', showQueue),
@@ -51,11 +61,12 @@ async function listQueues(call: Call): Promise<Answer> {
   const records = queuesOf(call)
   const isPlain = query.get('disable_stats') === 'true'
   const hasTotals = query.get('enable_queue_totals') === 'true'
+  const ownerOf = await ownerDetails(call, isPlain ? [] : records)
   const show = (view: QueueView): JsonObject => {
-    if (!isPlain) return queueJson(view, growthOf)
+    if (!isPlain) return { ...queueJson(view, growthOf), ...ownerOf(view) }
     return hasTotals ? withTotals(view) : queueWithoutStatistics(view)
   }
-  const contents = CONTENTS_KEYS.test(`${query.get('columns')} ${query.get('sort')}`)
+  const contents = !isPlain && isWanted(query, CONTENTS_KEYS)
   const options = { statistics: !isPlain || hasTotals, contents }
   const page = pageOf(query)
   const field = sortPath(query).join('.')
@@ -78,6 +89,21 @@ async function listQueues(call: Call): Promise<Answer> {
   if (page !== undefined || field !== '')
     return selected(await inTurns(records, (record) => show(viewOf(record))), query, true)
   return list(shownQueues(records, (record) => withColumns(query)(show(viewOf(record)))))
+}
+
+/** The connection that owns an exclusive queue. Connections are gathered only if the response can show one. */
+async function ownerDetails(call: Call, records: readonly QueueRecord[]): Promise<(view: QueueView) => JsonObject> {
+  if (!isWanted(call.query, /owner_pid_details/)) return () => ({})
+  const members = membersOf(call)
+  const pids = [...new Set(records.flatMap((record) => queueOwner(record, members) ?? []))]
+  if (pids.length === 0) return () => ({})
+  const columns = ['pid', 'name', 'peer_host', 'peer_port']
+  const { rows } = await gatherRows(call, { kind: 'list', what: 'connections', columns, pids })
+  const owners = new Map(rows.map(({ pid, ...details }) => [pid, details]))
+  return ({ record }) => {
+    const details = owners.get(queueOwner(record, members))
+    return details === undefined ? {} : { owner_pid_details: details }
+  }
 }
 
 async function ordered(
@@ -128,12 +154,16 @@ async function showQueue(call: Call): Promise<Answer> {
   }
   const viewOf = await queueViews(call, [record], { contents: true })
   const view = viewOf(record)
-  const shown = queueJson(view, call.growthOf)
+  const shown = { ...queueJson(view, call.growthOf), ...(await ownerDetails(call, [record]))(view) }
   if (view.isDown) return json(withColumns(call.query)(shown))
   const consumers = await call.app.queueConsumers(record)
   const known = consumers.ok ? consumers.value : []
   const tagOf = (consumer: (typeof known)[number] | undefined) => consumer?.consumerTag ?? null
-  const details = known.map((consumer) => queueConsumerJson(consumer, record, view.members))
+  const timeoutMs = consumerTimeouts(call)(record)
+  const details = known.map((consumer) => ({
+    ...queueConsumerJson(consumer, record, view.members),
+    consumer_timeout: timeoutMs,
+  }))
   return json(
     withColumns(call.query)({
       ...shown,
@@ -171,7 +201,7 @@ async function declareOn(
   if (member === undefined) throw badRequest(`Node ${node} could not be contacted`)
   const isNew = app.metadata.queue(vhost, name) === undefined
   await demandPermissions(call, permissionsToDeclareQueue(name, queue.arguments, isNew))
-  const type = app.metadata.defaultQueueType(vhost)
+  const type = app.metadata.defaultQueueType(vhost) ?? call.node.settings.defaultQueueType
   const typed = withDefaultType(queue.arguments, type, { ...queue, exclusive: false })
   const outcome = await app.propose({
     ...{ kind: 'declareQueue', vhost, name, ...queue, arguments: typed, exclusive: false, serverNamed: false },

@@ -20,6 +20,9 @@ export const USER_ROUTES: Resources = {
   '/users': {
     GET: endpoint('administrator', listUsers),
   },
+  '/auth/hash_password/:password': {
+    GET: endpoint('administrator', (call) => json({ ok: call.node.hashPassword(parameter(call, 'password')) })),
+  },
   '/users/without-permissions': { GET: endpoint('administrator', usersWithoutPermissions) },
   '/users/bulk-delete': { POST: endpoint('administrator', deleteUsers) },
   '/users/:user': {

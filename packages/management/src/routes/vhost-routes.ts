@@ -3,7 +3,9 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { UserName, VhostName } from '@warren/kernel'
 import type { Json, QueueType, VhostRecord } from '@warren/model'
 import {
+  clusterTotals,
   defaultQueueTypeCommand,
+  gatherRows,
   isQueueDown,
   isQueueType,
   isVhostProtected,
@@ -19,7 +21,7 @@ import {
 import { has } from '../access/visitor.ts'
 import { queueCounters } from '../answers/queue-json.ts'
 import type { Counters } from '../answers/rates.ts'
-import { selected, withColumns } from '../answers/selection.ts'
+import { isWanted, selected, withColumns } from '../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../http/answer.ts'
 import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
 import { badRequest, HttpRefusal, notFound } from '../http/refusal.ts'
@@ -70,6 +72,7 @@ async function vhostsJson(call: Call, names: readonly VhostName[]): Promise<Json
   )
   const records = names.flatMap((name) => app.metadata.vhost(name) ?? [])
   const counted = query.get('disable_stats') === 'true' ? undefined : await messageCounts(call, names)
+  const traffic = counted !== undefined && isWanted(query, /_oct/) ? await trafficOf(call) : undefined
   return vhostFacts(app.metadata, records).map(({ name, description, tags, isTraced, isProtected }) => ({
     cluster_state,
     default_queue_type: app.metadata.defaultQueueType(name) ?? 'undefined',
@@ -85,6 +88,7 @@ async function vhostsJson(call: Call, names: readonly VhostName[]): Promise<Json
     tags,
     tracing: isTraced,
     ...(counted?.get(name) ?? {}),
+    ...(traffic?.get(name) ?? {}),
   }))
 }
 
@@ -114,6 +118,28 @@ async function messageCounts(call: Call, names: readonly VhostName[]): Promise<R
       const stats = isActive ? { message_stats: growth.details(counters, 'msg_rates') } : {}
       return [vhost, { ...growth.details(lengths, 'lengths'), ...stats }]
     }),
+  )
+}
+
+/** Bytes received and sent by the open and closed connections of each vhost that has had any. */
+async function trafficOf(call: Call): Promise<ReadonlyMap<string, JsonObject>> {
+  const [totals, { rows }] = await Promise.all([
+    clusterTotals(call),
+    gatherRows(call, { kind: 'list', what: 'connections', columns: ['vhost', 'recv_oct', 'send_oct'] }),
+  ])
+  const closed = [...totals.values()].flatMap(({ vhostBytes = [] }) => vhostBytes)
+  const open = rows.map((row) => [String(row['vhost']), Number(row['recv_oct']), Number(row['send_oct'])] as const)
+  const sums = new Map<string, Sum>()
+  for (const [vhost, recv_oct, send_oct] of [...closed, ...open]) {
+    const sum = sums.get(vhost) ?? {}
+    add(sum, { recv_oct, send_oct })
+    sums.set(vhost, sum)
+  }
+  return new Map(
+    Array.from(sums, ([vhost, sum]) => [
+      vhost,
+      call.growthOf(`vhost traffic ${vhost}`, sum).details(sum, 'data_rates'),
+    ]),
   )
 }
 

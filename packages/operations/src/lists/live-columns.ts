@@ -111,6 +111,9 @@ export const EXCHANGE_COLUMNS: Columns<ExchangeCount> = {
   name: ({ exchange }) => exchange,
   published: ({ published }) => published,
   routed: ({ routed }) => routed,
+  confirmed: ({ confirmed }) => confirmed,
+  returned: ({ returned }) => returned,
+  dropped: ({ dropped }) => dropped,
 }
 
 /** By the names of their limits. */

@@ -72,6 +72,8 @@ export type NodeSnapshot = {
   /** Of the machine; absent from older nodes. */
   readonly processors?: number
   readonly connectionCount: number
+  /** `cluster_formation.target_cluster_size_hint`; absent from older nodes. */
+  readonly targetClusterSize?: number
   /** The longest that the event loop was held up in each of the last seconds, at most sixty, newest last. */
   readonly loopDelayMsBySecond: readonly number[]
   /** For how much of it the loop's thread ran at most; in the rest the machine gave it no processor. */

@@ -56,4 +56,8 @@ export type NodeTotals = DeliveryTotals & {
   /** Of the queues that it leads, or has led. */
   readonly enqueued: number
   readonly diskWrites: number
+  /** Reads of paged-out messages from the message log. Absent from older nodes. */
+  readonly diskReads?: number
+  /** Traffic of closed connections. Absent from older nodes. */
+  readonly vhostBytes?: readonly (readonly [vhost: string, received: number, sent: number])[]
 }

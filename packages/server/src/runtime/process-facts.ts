@@ -57,6 +57,7 @@ export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
     authMechanisms: config.authMechanisms,
     processors: availableParallelism(),
     connectionCount: connections,
+    targetClusterSize: config.targetClusterSize,
     ...{ loopDelayMsBySecond: loopDelays.maxMsBySecond, loopDelayCpuMsBySecond: loopDelays.maxCpuMsBySecond },
     keptAside: shownKeptAside(config.dataDirectory, application?.salvager.facts()),
   }

@@ -1,19 +1,23 @@
 /** One request after the other to the collector, and what its answer means (OTLP/HTTP Response). */
+
 import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
 import { finished } from 'node:stream/promises'
 import { outgoingContext } from '../backends/outgoing-context.ts'
 import type { TracingConfig } from '../config/settings/tracing-settings.ts'
+import { type PartialSuccess, readPartialSuccess } from './partial-success.ts'
 
 /** `again`: later it may take the same spans. */
 export type CollectorAnswer =
-  | { readonly kind: 'taken' }
+  | ({ readonly kind: 'taken' } & PartialSuccess)
   | { readonly kind: 'again'; readonly reason: string; readonly afterMs: number }
   | { readonly kind: 'refused'; readonly reason: string }
 
 const BUSY = new Set([429, 502, 503, 504])
 /** What a collector that asks for patience may ask for. */
 const PATIENCE_MS_MAX = 60_000
+/** A response holds a count and one message. */
+const RESPONSE_BYTES_MAX = 65_536
 
 export class Collector {
   readonly #config: TracingConfig
@@ -35,8 +39,9 @@ export class Collector {
     try {
       const response = await this.#request(body)
       const { statusCode = 0 } = response
-      await finished(response.resume()).catch(() => undefined) // Its status has said it all; the connection is of use again.
-      if (statusCode >= 200 && statusCode < 300) return { kind: 'taken' }
+      const responseBody = await bodyOf(response)
+      const isJson = response.headers['content-type']?.includes('json') ?? this.#config.isJson
+      if (statusCode >= 200 && statusCode < 300) return { kind: 'taken', ...readPartialSuccess(responseBody, isJson) }
       const reason = `it answered with status ${statusCode}`
       if (!BUSY.has(statusCode)) return { kind: 'refused', reason }
       const seconds = Number(response.headers['retry-after'] ?? 0)
@@ -66,6 +71,18 @@ export class Collector {
       asked.on('response', resolve).on('error', reject).end(body)
     })
   }
+}
+
+/** Reads the whole response, so that the connection can be used again, and keeps its beginning. Never rejects. */
+async function bodyOf(response: IncomingMessage): Promise<Buffer> {
+  const parts: Buffer[] = []
+  let bytes = 0
+  response.on('data', (part: Buffer) => {
+    if (bytes < RESPONSE_BYTES_MAX) parts.push(part)
+    bytes += part.length
+  })
+  await finished(response).catch(() => undefined) // The status stands even if the body is cut off.
+  return Buffer.concat(parts)
 }
 
 function reasonOf(error: unknown): string {

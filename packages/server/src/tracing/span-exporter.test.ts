@@ -67,6 +67,18 @@ test.each([
   await until('it is counted', () => exporter.counts.sent === 1)
 })
 
+test.each([
+  [false, Buffer.from([0x0a, 0x07, 0x08, 0x02, 0x12, 0x03, ...Buffer.from('old')])],
+  [true, '{"partialSuccess":{"rejectedSpans":"2","errorMessage":"old"}}'],
+])('spans that a partial success rejects count as lost and are not sent again, in JSON: %s', async (isJson, body) => {
+  const { receiver, exporter, lines } = await opened({ isJson })
+  receiver.body = body
+  for (let taken = 0; taken < 3; taken += 1) exporter.take(span)
+  await exporter.stop()
+  expect([exporter.counts, receiver.requests.length]).toEqual([{ sent: 1, lost: 2 }, 1])
+  expect(lines).toEqual([expect.stringContaining('rejected 2 of 3 spans: old')])
+})
+
 test('a collector that is busy gets the same spans again, and the log says so once', async () => {
   const { receiver, exporter, lines } = await opened()
   receiver.status = 503

@@ -17,6 +17,7 @@ const BATCH_MAX = 256
 const GATHERING_MS = 1_000
 const ATTEMPTS_MAX = 5
 const PAUSE_MS = 1_000
+const QUOTED_LENGTH_MAX = 200
 /** For what is left when the node stops. */
 const FAREWELL_MS = 2_000
 
@@ -104,8 +105,15 @@ export class SpanExporter implements SpanSink {
     for (let attempt = 1; ; attempt += 1) {
       const answer = await this.#ask(body)
       if (answer.kind === 'taken') {
-        this.counts.sent += batch.length
-        this.#troubleOver()
+        // OTLP forbids sending the rejected spans of a partial success again.
+        const rejected = Math.min(batch.length, Math.max(0, answer.rejectedSpans))
+        this.counts.sent += batch.length - rejected
+        if (rejected === 0) this.#troubleOver()
+        else
+          this.#trouble(
+            `it rejected ${rejected} of ${batch.length} spans: ${answer.errorMessage.slice(0, QUOTED_LENGTH_MAX)}`,
+          )
+        this.#lose(rejected)
         return
       }
       this.#trouble(answer.reason)

@@ -223,8 +223,10 @@ export class Deliveries {
 
   /** Answers a basic.get with a message. */
   writeGot(queue: QueueHandle, message: GotMessage, noAck: boolean): void {
-    if (noAck) this.gotNoAck += 1
-    else this.got += 1
+    if (noAck) {
+      this.gotNoAck += 1
+      queue.countGotNoAck?.()
+    } else this.got += 1
     const tag = this.nextTag(noAck ? undefined : this.#getSource(queue), message.index)
     const { source, contentStart: start, contentEnd: end, redelivered, remaining } = message
     if (redelivered) this.redelivered += 1

@@ -287,6 +287,10 @@ export class LocalQueue implements QueueHandle {
     this.#desk.get(noAck, done, isWanted)
   }
 
+  countGotNoAck(): void {
+    this.#machine.counts.gotNoAck += 1
+  }
+
   settle(index: LogIndex, outcome: MachineOutcome): void {
     if (this.#pump.settle(index, outcome)) this.#pump.markIfBusy()
   }

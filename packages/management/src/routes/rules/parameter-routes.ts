@@ -15,12 +15,14 @@ import {
 import { maySee } from '../../access/visitor.ts'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../../http/answer.ts'
-import { type Call, endpoint, parameter, type Resources } from '../../http/call.ts'
+import { type Call, endpoint, parameter, type Resource, type Resources, type Run } from '../../http/call.ts'
 import { badRequest, escaped, type HttpRefusal, notFound } from '../../http/refusal.ts'
-import { type JsonObject, requireKeys } from '../../http/request-body.ts'
+import { isObject, type JsonObject, requireKeys } from '../../http/request-body.ts'
 import { change } from '../change.ts'
 import { vhostsOf } from '../queue-lookup.ts'
-import { policyJson } from './policy-routes.ts'
+import { deletePolicy, policyJson, putPolicy } from './policy-routes.ts'
+
+const OPERATOR_POLICY = 'operator_policy'
 
 export const PARAMETER_ROUTES: Resources = {
   '/parameters': { GET: endpoint('policymaker', listParameters) },
@@ -31,6 +33,13 @@ export const PARAMETER_ROUTES: Resources = {
     PUT: endpoint('policymaker', putParameter),
     DELETE: endpoint('policymaker', deleteParameter),
   },
+  // These change the same as `/vhost-limits` and `/operator-policies`, and so require the same tag.
+  [`/parameters/${VHOST_LIMITS}/:vhost/:name`]: operatorComponent(VHOST_LIMITS, putLimitsParameter, deleteParameter),
+  [`/parameters/${OPERATOR_POLICY}/:vhost/:name`]: operatorComponent(
+    OPERATOR_POLICY,
+    (call) => putPolicy({ ...call, body: () => objectValueOf(call) }, 'operatorPolicies'),
+    (call) => deletePolicy(call, 'operatorPolicies'),
+  ),
   '/global-parameters': { GET: endpoint('policymaker', listGlobal) },
   '/global-parameters/:name': {
     GET: endpoint('policymaker', (call) => json(globalJson(globalOf(call) ?? missing()))),
@@ -53,6 +62,37 @@ export const PARAMETER_ROUTES: Resources = {
 
 const LISTED: ReadonlySet<string> = new Set([VHOST_LIMITS, ...COMPONENTS])
 
+function operatorComponent(component: string, put: Run, remove: Run): Resource {
+  const withComponent =
+    (run: Run): Run =>
+    (call) =>
+      run({ ...call, parameters: { ...call.parameters, component } })
+  return {
+    GET: endpoint('policymaker', withComponent(showParameter)),
+    PUT: endpoint('administrator', withComponent(put)),
+    DELETE: endpoint('administrator', withComponent(remove)),
+  }
+}
+
+function objectValueOf(call: Call): JsonObject {
+  const body = call.body()
+  requireKeys(body, ['value'])
+  if (!isObject(body['value'])) throw badRequest('"value" must be an object')
+  return body['value']
+}
+
+/** Replaces all limits of the vhost. */
+async function putLimitsParameter(call: Call): Promise<Answer> {
+  const owner = { kind: 'vhost', name: call.vhost } as const
+  const { name } = limitsParameter(owner)
+  if (parameter(call, 'name') !== name) throw badRequest(`the parameter of ${VHOST_LIMITS} must be named "${name}"`)
+  const checked = checkLimits('vhost', objectValueOf(call))
+  if (!checked.ok) throw badRequest(`Validation failed\n\n${checked.error}\n`)
+  const exists = parametersOf(call).length > 0
+  await store(call, owner, checked.value)
+  return exists ? DONE : CREATED
+}
+
 function missing(): never {
   throw notFound()
 }
@@ -71,7 +111,7 @@ function parametersOf(call: Call): readonly JsonObject[] {
   const policies = vhostsOf(call).flatMap((vhost) => [...call.app.metadata.operatorPolicies(vhost)])
   const operators = policies.map((policy) => {
     const { vhost, name, ...value } = policyJson(policy)
-    return { value, vhost: vhost ?? '', component: 'operator_policy', name: name ?? '' }
+    return { value, vhost: vhost ?? '', component: OPERATOR_POLICY, name: name ?? '' }
   })
   const component = call.parameters['component']
   return [...limits, ...operators].filter((one) => component === undefined || one.component === component)
@@ -85,7 +125,7 @@ function showParameter(call: Call): Answer {
   return json(parametersOf(call).find(({ name }) => name === parameter(call, 'name')) ?? missing())
 }
 
-/** Components are those of plugins; limits and policies have places of their own. */
+/** For the components of plugins. */
 async function putParameter(call: Call): Promise<Answer> {
   const { app, vhost, visitor } = call
   const body = call.body()

@@ -23,16 +23,17 @@ export const POLICY_ROUTES: Resources = {
 }
 
 function policyResource(table: Table, needs: 'policymaker' | 'administrator'): Resource {
-  const isOperators = table === 'operatorPolicies'
   return {
     GET: endpoint('management', (call) => json(policyJson(policyOf(call, table)))),
     PUT: endpoint(needs, (call) => putPolicy(call, table)),
-    DELETE: endpoint(needs, async (call) => {
-      const { vhost, name } = policyOf(call, table)
-      await change(call, { kind: isOperators ? 'clearOperatorPolicy' : 'clearPolicy', vhost, name })
-      return DONE
-    }),
+    DELETE: endpoint(needs, (call) => deletePolicy(call, table)),
   }
+}
+
+export async function deletePolicy(call: Call, table: Table): Promise<Answer> {
+  const { vhost, name } = policyOf(call, table)
+  await change(call, { kind: table === 'operatorPolicies' ? 'clearOperatorPolicy' : 'clearPolicy', vhost, name })
+  return DONE
 }
 
 export function policyJson({ vhost, name, pattern, applyTo, definition, priority }: PolicyRecord): JsonObject {
@@ -57,7 +58,7 @@ function policyOf(call: Call, table: Table): PolicyRecord {
   return policy
 }
 
-async function putPolicy(call: Call, table: Table): Promise<Answer> {
+export async function putPolicy(call: Call, table: Table): Promise<Answer> {
   const body = call.body()
   requireKeys(body, ['pattern', 'definition'])
   const exists = find(call, table) !== undefined

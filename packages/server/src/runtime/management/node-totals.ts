@@ -8,6 +8,8 @@ export function nodeTotals(broker: Broker): NodeTotals {
     ...broker.channelSums(),
     ...queueSums(broker),
     messagesPagedOut: broker.directory.messageLog.paging.awayMessages,
+    diskReads: broker.directory.messageLog.paging.readCount,
+    vhostBytes: Array.from(counters.vhostBytes, ([vhost, [received, sent]]) => [vhost, received, sent]),
     logins: counters.logins,
     ofQuorum: { ...counters.ofQuorum },
     connections: broker.connectionCount,

@@ -39,6 +39,8 @@ interface OpenFile {
 }
 
 export class ChunkReader {
+  /** Chunks that were asked for since the log was opened. */
+  requestedCount = 0
   readonly #options: ChunkReaderOptions
   readonly #awaited: AwayChunk[] = []
   #ahead: AwayChunk[] = []
@@ -66,6 +68,7 @@ export class ChunkReader {
     if (away.awaited === undefined) {
       away.awaited = []
       if (!away.isReading) this.#awaited.push(away)
+      if (!away.isReading && !this.#ahead.includes(away)) this.requestedCount += 1
     }
     away.awaited.push(arrived)
     this.#start()
@@ -75,6 +78,7 @@ export class ChunkReader {
   readAhead(away: AwayChunk): void {
     if (away.isDamaged || away.awaited !== undefined || away.isReading || this.#ahead.includes(away)) return
     this.#ahead.push(away)
+    this.requestedCount += 1
     this.#start()
   }
 

@@ -64,6 +64,11 @@ export class Paging {
     return this.#reader.underWay > 0
   }
 
+  /** How often a chunk of messages was to be read back from disk. */
+  get readCount(): number {
+    return this.#reader.requestedCount
+  }
+
   /** Live messages whose contents are only on disk. O(chunks), a thousand for a gibibyte. */
   get awayMessages(): number {
     return this.#memory.chunks.countAwayMessages()

@@ -79,8 +79,10 @@ export class ConsumerDesk {
     if (queue.isClosed || !isWanted() || !machine.get(nowMs)) {
       if (queue.isClosed) done(fail(queue.gone))
       else if (isWanted() && machine.isFirstAway) pump.contents.whenHere(() => this.#take(noAck, done, isWanted))
-      else if (!isWanted() || !machine.isFirstWithheld) done(ok(undefined))
-      else pump.notes.whenAllowed(() => this.#take(noAck, done, isWanted))
+      else if (!isWanted() || !machine.isFirstWithheld) {
+        machine.counts.getsEmpty += 1
+        done(ok(undefined))
+      } else pump.notes.whenAllowed(() => this.#take(noAck, done, isWanted))
       return
     }
     pump.mark()

@@ -43,7 +43,7 @@ export class LocalConsumer implements ConsumerHandle {
   widen(): void {}
 }
 
-export function statisticsOf({ machine, blockedLetterCount }: QueuePump): QueueStatistics {
+export function statisticsOf({ machine, contents, blockedLetterCount }: QueuePump): QueueStatistics {
   return {
     messagesReady: machine.readyCount,
     messagesUnacknowledged: machine.unackedCount,
@@ -58,6 +58,10 @@ export function statisticsOf({ machine, blockedLetterCount }: QueuePump): QueueS
     acknowledged: machine.counts.acknowledged,
     redelivered: machine.counts.redelivered,
     got: machine.counts.got,
+    deliveredNoAck: machine.counts.deliveredNoAck,
+    gotNoAck: machine.counts.gotNoAck,
+    getsEmpty: machine.counts.getsEmpty,
+    diskReads: contents.diskReads,
   }
 }
 

@@ -15,6 +15,8 @@ export class ContentFetcher {
   #waiting: (() => void)[] = []
   /** Who waits until the first message is here, or has yet to look at it now that it is. */
   waitingCount = 0
+  /** Reads from disk that the queue has started. */
+  diskReads = 0
   /** The next ones are to be asked for when so many have been handed out. */
   #aheadAt = 1
 
@@ -38,9 +40,10 @@ export class ContentFetcher {
     if (readyCount === 0) return
     if (handedOut < this.#aheadAt) return
     const { held } = this.#machine
-    const step = this.#messageLog.paging.fetchAhead(this, readyBytes / readyCount, (places) =>
-      held.positionAhead(places),
-    )
+    const { paging } = this.#messageLog
+    const readsBefore = paging.readCount
+    const step = paging.fetchAhead(this, readyBytes / readyCount, (places) => held.positionAhead(places))
+    this.diskReads += paging.readCount - readsBefore
     this.#aheadAt = handedOut + step
   }
 
@@ -64,7 +67,10 @@ export class ContentFetcher {
   #fetch(): void {
     if (this.#isFetching) return
     this.#isFetching = true
+    const { paging } = this.#messageLog
+    const readsBefore = paging.readCount
     this.#messageLog.fetch(this.#machine.held.nextPosition, this.#arrived)
+    this.diskReads += paging.readCount - readsBefore
   }
 
   readonly #arrived = (): void => {

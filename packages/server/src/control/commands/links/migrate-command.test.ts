@@ -327,7 +327,14 @@ test('what was carried and has not come is missing, and the exit code tells; wha
   const link = { vhost: '/', name: 'migrate-q', again: 4, uncertain: 3, open: 2, samples: [] }
   const { running } = node
   running.carriedReport = { sinceMs: 0, links: [{ ...link, isInward: true, confirmed: 7 }] }
-  const exchange = { vhost: '/' as never, exchange: 'migrate-to-q' as never, routed: 9 }
+  const exchange = {
+    vhost: '/' as never,
+    exchange: 'migrate-to-q' as never,
+    confirmed: 0,
+    returned: 0,
+    dropped: 0,
+    routed: 9,
+  }
   running.exchangeCounts = [{ ...exchange, published: 9 }]
   const proof = async () => (await run(node, 'migrate', ['verify'])).reply
   const totals = { carried_here: 7, under_way: 2, twice: 3, missing: 0, messages_there: 1 }

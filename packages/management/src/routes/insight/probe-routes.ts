@@ -1,0 +1,59 @@
+/** Routes without a login, as in RabbitMQ: the probes that orchestrators send, and the version. They ask no other node. */
+import type { NodeControl } from '@warren/operations'
+import { json } from '../../http/answer.ts'
+import type { Resource, Resources } from '../../http/call.ts'
+import type { JsonObject } from '../../http/request-body.ts'
+
+/** Returns the details of a failure, or undefined. */
+type Check = (node: NodeControl) => JsonObject | undefined
+
+export const PROBE_ROUTES: Resources = {
+  '/version': { GET: { needs: 'nobody', run: ({ node }) => json(node.snapshot().rabbitmqVersion) } },
+  '/health/checks/is-in-service': probe(notInService),
+  '/health/checks/below-node-connection-limit': probe(atConnectionLimit),
+  '/health/checks/ready-to-serve-clients': probe(
+    (node) => notInService(node) ?? noListener(node) ?? atConnectionLimit(node),
+  ),
+  '/health/checks/reached-target-cluster-size': probe(belowTargetSize),
+}
+
+function probe(check: Check): Resource {
+  return {
+    GET: {
+      needs: 'nobody',
+      run({ node }) {
+        const failure = check(node)
+        if (failure === undefined) return json({ status: 'ok' })
+        return { kind: 'json', status: 503, value: { status: 'failed', ...failure } }
+      },
+    },
+  }
+}
+
+/** Stopped, starting, paused by a partition, or in maintenance mode. */
+function notInService(node: NodeControl): JsonObject | undefined {
+  const isServing = node.appState === 'running' && node.app()?.metadata.member(node.id)?.isDraining !== true
+  return isServing ? undefined : { reason: 'this rabbit node is not currently available to serve' }
+}
+
+function noListener(node: NodeControl): JsonObject | undefined {
+  const isListening = node.snapshot().listeners.some(({ protocol }) => protocol.startsWith('amqp'))
+  return isListening ? undefined : { reason: 'no active listeners for AMQP/AMQPS' }
+}
+
+/** The limit is `connection_max`, or what the file descriptors allow. */
+function atConnectionLimit(node: NodeControl): JsonObject | undefined {
+  const { connectionCount: connections, fileDescriptors } = node.snapshot()
+  const configured = Number(node.environment()['connection_max'] ?? Number.POSITIVE_INFINITY)
+  const limit = Math.min(configured, fileDescriptors.socketsLimit || Number.POSITIVE_INFINITY)
+  return connections < limit ? undefined : { reason: 'node connection limit is reached', connections }
+}
+
+/** Counts members whether they run or not, as RabbitMQ does: a restarted node must not wait for the others. */
+function belowTargetSize(node: NodeControl): JsonObject | undefined {
+  const members = [...(node.app()?.metadata.members() ?? [])]
+  const target = node.snapshot().targetClusterSize ?? 1
+  if (members.length >= target) return undefined
+  const online = members.filter(({ running }) => running).length
+  return { reason: `target cluster size not reached: ${online} of ${target} nodes are online`, online, target }
+}
