@@ -1,4 +1,5 @@
 /** Queues that change in place: change_queue spread_queue join_queue. */
+import { parseJson } from '@warren/kernel'
 import { domainErrorText } from '@warren/model'
 import {
   changeQueue,
@@ -57,12 +58,10 @@ function wishesOf(request: ControlRequest): QueueWishes {
 }
 
 function argumentsIn(json: string): { readonly [name: string]: unknown } {
-  try {
-    const value: unknown = JSON.parse(doubleQuoted(json))
-    if (typeof value === 'object' && value !== null && !Array.isArray(value)) return { ...value }
-  } catch {
-    // Answered like any other text that is no object.
-  }
+  const parsed = parseJson(doubleQuoted(json))
+  if (!parsed.ok && parsed.error.kind !== 'syntax') throw new CommandRefusal(badArgument(parsed.error.message))
+  const value: unknown = parsed.ok ? parsed.value : undefined
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return { ...value }
   throw new CommandRefusal(badArgument('--arguments must be a JSON object, such as {"x-max-length":1000}'))
 }
 

@@ -51,3 +51,10 @@ test('a global parameter is listed as JSON', async () => {
   await reply('set_global_parameter', ['p', '{"a": 1}'])
   expect((await run(node, 'list_global_parameters')).rows).toEqual([{ name: 'p', value: '{"a":1}' }])
 })
+
+test('JSON arguments have the limits of the HTTP API, and keep the digits of 64-bit integers', async () => {
+  const deep = `{"max-queues":${'['.repeat(5_000)}${']'.repeat(5_000)}}`
+  expect(await reply('set_vhost_limits', [deep])).toMatchObject({ text: expect.stringContaining('nesting limit') })
+  expect(await reply('set_global_parameter', ['id', '9007199254740993'])).toEqual(DONE)
+  expect((await run(node, 'list_global_parameters', [])).rows).toContainEqual({ name: 'id', value: '9007199254740993' })
+})

@@ -1,5 +1,5 @@
 /** Runtime parameters and limits: set_*, clear_* and list_* of parameter, global_parameter, vhost_limits, user_limits. */
-import type { UserName, VhostName } from '@warren/kernel'
+import { parseJson, stringifyJson, type UserName, type VhostName } from '@warren/kernel'
 import type { ParameterRecord } from '@warren/model'
 import { checkLimits, componentCommand, type LimitOwner, limitsOf, limitsParameter } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
@@ -46,7 +46,7 @@ async function clearParameter(context: AppContext): Promise<ControlReply> {
 
 async function setGlobalParameter({ app, request }: AppContext): Promise<ControlReply> {
   const [name = '', value = ''] = exactArguments(request, 2)
-  const text = JSON.stringify(parsed(value))
+  const text = stringifyJson(parsed(value))
   const outcome = await app.propose({ kind: 'setParameter', component: '', vhost: '', name, value: text })
   return outcome.ok ? DONE : changeRefused(outcome.error)
 }
@@ -94,7 +94,7 @@ async function storeLimits(
   const place = { component, vhost: vhost as VhostName, name } // It was looked up.
   const isEmpty = Object.keys(limits).length === 0
   const outcome = await app.propose(
-    isEmpty ? { kind: 'clearParameter', ...place } : { kind: 'setParameter', ...place, value: JSON.stringify(limits) },
+    isEmpty ? { kind: 'clearParameter', ...place } : { kind: 'setParameter', ...place, value: stringifyJson(limits) },
   )
   return outcome.ok ? DONE : changeRefused(outcome.error)
 }
@@ -122,9 +122,8 @@ async function listLimits(context: AppContext, kind: LimitOwner['kind']): Promis
 }
 
 function parsed(text: string): Json {
-  try {
-    return JSON.parse(text) as Json
-  } catch {
-    throw new CommandRefusal(refused('JSON decoding error. Reason: badarg'))
-  }
+  const value = parseJson(text)
+  if (value.ok) return value.value as Json // An integer beyond 2^53 is a bigint, which `stringifyJson` writes exactly.
+  const reason = value.error.kind === 'syntax' ? 'badarg' : value.error.message
+  throw new CommandRefusal(refused(`JSON decoding error. Reason: ${reason}`))
 }
