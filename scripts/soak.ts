@@ -7,7 +7,9 @@
 //   npm run soak -- paged 30 7      30 random kill -9s of a node whose backlog leaves memory and comes back, by seed 7
 //   npm run soak -- steady 30 7 5000   30 minutes of 5,000 messages a second, with consumers that stop at random, by seed 7
 //   npm run soak -- faults          plants each known fault in a copy of the tree and names the test that catches it
+//   npm run soak -- inputs 200000 7   that many awkward values through every route, command and declaration, by seed 7
 import { SeededRandom } from '@warren/kernel'
+import { runAwkwardInputs } from '../test/support/awkward/awkward-run.ts'
 import { chaos } from '../test/support/chaos.ts'
 import { bystander, openAndDrop } from '../test/support/hostile.ts'
 import { killRounds } from '../test/support/kills/kill-round.ts'
@@ -31,6 +33,7 @@ const COUNTS: Readonly<Record<string, number>> = {
   moves: 30,
   paged: 30,
   steady: 30,
+  inputs: 200_000,
 }
 const count = Number(countText ?? COUNTS[what ?? ''] ?? 1)
 const seed = Number(seedText ?? 1)
@@ -42,9 +45,11 @@ const DROP_KEPT_SHARE_MAX = 0.3
 /** A node collects its heap after 10 to 15 s of rest, and V8 keeps the pages for 8 s more; the rest is for a slow machine. */
 const DROP_QUIET_MS = 45_000
 const usage =
-  'Usage: npm run soak -- kill [ROUNDS] [SEED] | drop [CONNECTIONS] | chaos|mirrored [ROUNDS] [SEED] | moves [MOVES] [SEED] | paged [ROUNDS] [SEED] | steady [MINUTES] [SEED] [RATE] | faults [--sample COUNT] [NAME...]'
+  'Usage: npm run soak -- kill [ROUNDS] [SEED] | drop [CONNECTIONS] | chaos|mirrored [ROUNDS] [SEED] | moves [MOVES] [SEED] | paged [ROUNDS] [SEED] | steady [MINUTES] [SEED] [RATE] | inputs [INPUTS] [SEED] | faults [--sample COUNT] [NAME...]'
 if (!Number.isInteger(count) || count < 1 || !Number.isInteger(seed) || !Number.isInteger(rate) || rate < 1)
-  stop(`${usage}\nROUNDS, CONNECTIONS, MOVES, MINUTES, SEED and RATE (messages a second) are whole numbers from 1 up.`)
+  stop(
+    `${usage}\nROUNDS, CONNECTIONS, INPUTS, MOVES, MINUTES, SEED and RATE (messages a second) are whole numbers from 1 up.`,
+  )
 if (what === 'kill') await kill()
 else if (what === 'drop') await drop()
 else if (what === 'chaos') report(await chaos({ rounds: count, seed, log: console.log }))
@@ -52,7 +57,14 @@ else if (what === 'mirrored') report(await chaos({ rounds: count, seed, isMirror
 else if (what === 'moves') report(await moveQueues({ moves: count, seed, log: console.log }))
 else if (what === 'paged') console.log(JSON.stringify(await pagedKills({ rounds: count, seed, log: console.log })))
 else if (what === 'steady') await steadyLoad({ minutes: count, seed, rate, log: console.log })
+else if (what === 'inputs') await inputs()
 else stop(usage)
+
+async function inputs(): Promise<void> {
+  const result = await runAwkwardInputs(count, seed, console.log)
+  console.log(JSON.stringify(result, undefined, 2))
+  if (result.problems.length > 0) process.exitCode = 1
+}
 
 /** Two thirds of the rounds on one node; one third on the owner of a queue that another node forwards to. */
 async function kill(): Promise<void> {

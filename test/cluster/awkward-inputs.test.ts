@@ -1,0 +1,11 @@
+import { expect, test } from 'vitest'
+import { runAwkwardInputs } from '../support/awkward/awkward-run.ts'
+
+test('no awkward input stops a node, causes an internal error or changes the state over a restart', async () => {
+  const { outcomes, problems } = await runAwkwardInputs(3_000, 1)
+  expect(problems).toEqual([])
+  for (const entryPoint of ['http', 'ctl', 'amqp']) {
+    expect(outcomes[`${entryPoint} accepted`]).toBeGreaterThan(20)
+    expect(outcomes[`${entryPoint} refused`]).toBeGreaterThan(20)
+  }
+})
