@@ -131,8 +131,13 @@ function tagsOf({ tags }: JsonObject): readonly string[] {
 /** Without a password nobody logs in as that user. */
 function hashOf({ node }: Call, { password, password_hash: hash }: JsonObject): string {
   if (password !== undefined && hash !== undefined) throw badRequest('both_password_and_password_hash_are_provided')
-  if (password !== undefined)
-    return password === '' || password === null ? '' : node.hashPassword(textOf(password, 'password'))
+  if (password === null) return ''
+  if (password !== undefined) {
+    const plain = textOf(password, 'password')
+    const problem = node.settings.passwordProblem(plain)
+    if (problem !== undefined) throw badRequest(problem)
+    return plain === '' ? '' : node.hashPassword(plain)
+  }
   const text = textOf(hash, 'password_hash')
   if (text !== '' && hashingAlgorithm(text) === undefined) throw badRequest(['not_base64', text])
   return text

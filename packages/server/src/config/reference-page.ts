@@ -24,7 +24,7 @@ An unknown key, an invalid value or an unreadable file prevents the start (exit 
 If RabbitMQ accepts a number that is outside Warren's range, the node uses the nearest supported value and logs a warning.
 `
 
-const OF_RABBITMQ = `## A configuration that was made for RabbitMQ
+const OF_RABBITMQ = `## Using a RabbitMQ configuration
 
 Beside a main file named \`rabbitmq.conf\`, the node also reads these files if they exist:
 

@@ -132,7 +132,7 @@ function cookieOf(
 function logStart(config: Config, log: Log): void {
   const { pid, version } = process
   log.info('warren starts', { version: VERSION, data: config.dataDirectory, process: pid, runtime: version })
-  for (const what of config.warnings) log.warn('a setting was passed over', { what })
+  for (const what of config.warnings) log.warn('configuration warning', { what })
 }
 
 async function takeDirectory(config: Config): Promise<DirectoryLock> {

@@ -155,12 +155,14 @@ test.each([
   await connection.close()
 })
 
-test('credential_validator refuses a weak password from an import', async () => {
+test('credential_validator refuses a weak password from the HTTP API and from an import', async () => {
   const broker = await start({
     'credential_validator.validation_backend': 'rabbit_credential_validator_password_regexp',
     'credential_validator.regexp': '^(guest|.{12,})$',
   })
   const weak = refusal('does not match the validator regular expression')
+  expect(await api(broker, 'PUT', 'users/app', { password: 'short', tags: '' })).toEqual(weak)
+  expect(await api(broker, 'PUT', 'users/guest', { password: 'short', tags: 'administrator' })).toEqual(weak)
   expect(await api(broker, 'POST', 'definitions', { users: [{ name: 'app', password: 'short', tags: [] }] })).toEqual(
     weak,
   )
