@@ -30,6 +30,7 @@ export { forgetLost, type LostMessages, lostMessages } from './queues/damage/dam
 export { contentMessageId } from './queues/deduplication/message-id.ts'
 export type { FlowGate } from './queues/flow-gate.ts'
 export type { SeenFacts } from './queues/local/admission.ts'
+export type { Claim } from './queues/local/consumers/claimed-messages.ts'
 export { IDLE_STATISTICS, type QueueContents } from './queues/local/consumers/local-consumer.ts'
 export type { QueueWaits } from './queues/local/contents/message-waits.ts'
 export type { LocalQueue } from './queues/local/local-queue.ts'

@@ -260,6 +260,18 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.#isSettling ||= this.#roster.isSingleActive
   }
 
+  /**
+   * The consumer holds these unacknowledged messages from an earlier registration. It continues with their groups, or as
+   * the single active consumer, without settling them first: it may acknowledge in batches.
+   */
+  resume(consumer: QueueConsumer<Request>, indexes: readonly LogIndex[]): void {
+    if (this.#isSettling && this.#roster.isSingleActive && this.#roster.reinstate(consumer)) {
+      this.#isSettling = false
+      this.#roster.displaced = undefined
+    }
+    for (const index of indexes) this.groups?.assign(index, consumer)
+  }
+
   /** In the order of registration; a copy. */
   consumers(): readonly QueueConsumer<Request>[] {
     return this.#roster.all()

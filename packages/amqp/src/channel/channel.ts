@@ -8,7 +8,7 @@
  * C3 After channel.close was sent nothing of the channel is looked at but open, close and close-ok, wherever they wait.
  */
 
-import type { ChannelConsumerFacts, ChannelFacts } from '@warren/broker'
+import type { ChannelConsumerFacts, ChannelFacts, Claim, QueueHandle } from '@warren/broker'
 import {
   type AmqpError,
   BASIC_ACK,
@@ -89,7 +89,7 @@ export class Channel implements ChannelScope {
       tap: new ChannelTap(broker.firehose, host, number),
     })
     if (isDefaultPrefetchGlobal) this.deliveries.limit(defaultConsumerPrefetch)
-    broker.directory.claims.holders.add(this.deliveries)
+    broker.directory.claims.holders.add(this)
     this.publisher = new Publisher(this)
     this.#backlog = new Backlog(host.frameBytesMax)
     this.#inHand = new MethodInHand(this)
@@ -203,6 +203,13 @@ export class Channel implements ChannelScope {
     })
   }
 
+  /** As `DeliveryHolder.claim`. */
+  claim(queue: QueueHandle, claims: Claim[]): void {
+    for (const [consumerTag, indexes] of this.deliveries.claim(queue)) {
+      claims.push({ connectionId: this.host.ownerId, channelName: this.name, consumerTag, indexes })
+    }
+  }
+
   facts(): ChannelFacts {
     return channelFacts(this)
   }
@@ -277,7 +284,7 @@ export class Channel implements ChannelScope {
   }
 
   #leave(state: ChannelState): void {
-    this.broker.directory.claims.holders.delete(this.deliveries)
+    this.broker.directory.claims.holders.delete(this)
     this.publisher.close()
     this.publisher.transaction?.rollback()
     this.replyConsumer?.close()

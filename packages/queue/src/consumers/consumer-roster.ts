@@ -80,6 +80,17 @@ export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
     if (best !== undefined) this.#activate(best)
   }
 
+  /** Makes the consumer the single active one. False if the active one outranks it, or is being handed over. */
+  reinstate(consumer: QueueConsumer<Request>): boolean {
+    const active = this.#active
+    if (active === consumer) return true
+    if (active?.isActive !== true) return false
+    if (this.#isPreemptive && active.request.priority > consumer.request.priority) return false
+    this.#deactivate(active)
+    this.#activate(consumer)
+    return true
+  }
+
   /** Whether one at a time is given messages, from now on. What the others hold stays with them. */
   serveSingly(isSingleActive: boolean, isPreemptive: boolean): void {
     this.#isPreemptive = isPreemptive

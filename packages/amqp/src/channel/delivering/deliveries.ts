@@ -127,17 +127,19 @@ export class Deliveries {
     return undefined
   }
 
-  /** As `DeliveryHolder.claim`. */
-  claim(queue: QueueHandle, claimed: LogIndex[]): void {
-    const sources = this.#holding(queue)
-    if (sources.length === 0) return
-    for (const source of sources) {
+  /** The indexes held of that queue, by consumer tag. They are settled through `queue` from now on. */
+  claim(queue: QueueHandle): ReadonlyMap<string, readonly LogIndex[]> {
+    const held = new Map<string, LogIndex[]>()
+    for (const source of this.#holding(queue)) {
       source.queue = queue
       source.isMoved = false
+      held.set(source.consumer?.tag ?? '', [])
     }
-    this.findUnacked((_tag, from, index) => {
-      if (from === queue) claimed.push(index)
+    if (held.size === 0) return held
+    this.findUnacked((_tag, from, index, consumer) => {
+      if (from === queue) held.get(consumer?.tag ?? '')?.push(index)
     })
+    return held
   }
 
   /** Whether the channel holds deliveries of which the present leader of `queue` does not know. */

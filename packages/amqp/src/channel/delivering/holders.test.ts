@@ -153,6 +153,35 @@ test.each(Object.keys(CHANGES))('no second single active consumer works beside t
   expect(await received(other)).toBe('a b')
 })
 
+test.each(HOLDERS.flatMap(([node, change]) => [SINGLE, GROUPS].map((declared) => [node, change, declared] as const)))(
+  'a holder on %s that acknowledges in batches receives more after %s (%j)',
+  async (node, change, declared) => {
+    const scene = await open(declared)
+    const holder = await scene.consumer(node, 10)
+    await scene.publish('a1', 'a2')
+    expect(await received(holder)).toBe('a1 a2')
+    const other = await scene.consumer(b, 0)
+    await CHANGES[change]?.(scene)
+    await scene.cluster.pass(3_000)
+    await scene.publish('a3')
+    expect([await received(holder), await received(other)]).toEqual(['a3', ''])
+  },
+)
+
+test('a group continues with its holder when an earlier message of it is redelivered after a transfer', async () => {
+  const { cluster, uid, publish, consumer } = await open(GROUPS)
+  const holder = await consumer(c, 10)
+  await publish('a1', 'a2', 'a3')
+  await holder.all()
+  const other = await consumer(b, 0)
+  cluster.network.port(c).hold(a)
+  holder.send(1, ack(1))
+  await cluster.commit({ kind: 'transferLeader', uid, to: b })
+  await cluster.pass(3_000)
+  await publish('a4')
+  expect([await received(holder), await received(other)]).toEqual(['a1 a4', ''])
+})
+
 test('the channel of a holder that is cut off from the leader is closed before its group is reassigned', async () => {
   const { cluster, publish, consumer } = await open(GROUPS)
   const holder = await consumer(c, 1)

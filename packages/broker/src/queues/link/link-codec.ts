@@ -17,7 +17,8 @@
  *   settled     u8 failed | u32 count | count x (u64 first, u32 length) of publish sequences
  *   flow        u8 stopped: the log is behind, publishers are to wait
  *   deliver     u32 consumer | u64 index | u8 flags (bit 0 redelivered, bit 1 in your replica) | content, or with bit 1 its u32 length
- *   claims      request | u32 epoch; the reply has u32 count | count x u64 index. Older nodes reply that the owner is down
+ *   claims      request | u32 epoch; the reply has u32 count | count x (connection | channel | consumer tag | u32 n | n x u64 index).
+ *               Older nodes reply that the owner is down
  *   cancelled   u32 consumer | u8 whether its queue leads elsewhere, rather than being deleted
  *   reply       u32 id | u8 status | by request
  *   gotReply    u32 id | u64 uid | u8 status | u8 flags (bit 0 message, bit 1 redelivered) | u64 index | u32 remaining | content
@@ -29,6 +30,7 @@
 import { type ByteReader, type ByteWriter, encodeTable, type FieldTable, readTable } from '@warren/codec'
 import { assertNever, type LogIndex } from '@warren/kernel'
 import type { MachineOutcome } from '@warren/queue'
+import type { Claim } from '../local/consumers/claimed-messages.ts'
 import type { CancelReason, ConsumerFacts, QueueError, QueueStatistics } from '../queue-handle.ts'
 
 /** 2: messages come with their heads. */
@@ -236,16 +238,26 @@ export function readStatistics(reader: ByteReader): QueueStatistics {
   }
 }
 
-export function writeClaims(indexes: readonly number[], writer: ByteWriter): void {
-  writer.u32(indexes.length)
-  for (const index of indexes) writer.u64(index)
+export function writeClaims(claims: readonly Claim[], writer: ByteWriter): void {
+  writer.u32(claims.length)
+  for (const { connectionId, channelName, consumerTag, indexes } of claims) {
+    for (const text of [connectionId, channelName, consumerTag]) writer.longstr(text)
+    writer.u32(indexes.length)
+    for (const index of indexes) writer.u64(index)
+  }
 }
 
-export function readClaims(reader: ByteReader): readonly LogIndex[] {
-  const count = reader.u32()
-  const indexes: LogIndex[] = []
-  for (let i = 0; i < count && reader.error === undefined; i += 1) indexes.push(reader.u64() as LogIndex)
-  return indexes
+export function readClaims(reader: ByteReader): readonly Claim[] {
+  const claims: Claim[] = []
+  for (let left = reader.u32(); left > 0 && reader.error === undefined; left -= 1) {
+    const identity = { connectionId: reader.longstr(), channelName: reader.longstr(), consumerTag: reader.longstr() }
+    const indexes: LogIndex[] = []
+    for (let count = reader.u32(); count > 0 && reader.error === undefined; count -= 1) {
+      indexes.push(reader.u64() as LogIndex)
+    }
+    claims.push({ ...identity, indexes })
+  }
+  return claims
 }
 
 export function writeConsumerFacts(consumers: readonly ConsumerFacts[], writer: ByteWriter): void {

@@ -249,9 +249,9 @@ export class LinkHandler implements ConfirmParts, GateWaiter {
       return true
     }
     if (kind === KIND_CLAIMS) {
-      const indexes = this.#owned.claims.answer(uid, reader.u32())
-      if (indexes !== undefined) this.#answers.status(id, undefined, (body) => writeClaims(indexes, body))
-      return indexes !== undefined
+      const claims = this.#owned.claims.answer(uid, reader.u32())
+      if (claims !== undefined) this.#answers.status(id, undefined, (body) => writeClaims(claims, body))
+      return claims !== undefined
     }
     const queue = this.#owned.localQueue(uid)
     if (queue === undefined) {

@@ -19,6 +19,7 @@ import { MessageLook } from '../look/message-look.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { ConsumeOptions, ConsumerSink } from '../queue-handle.ts'
 import { rulesOf } from './admission.ts'
+import { type Claim, ClaimedMessages } from './consumers/claimed-messages.ts'
 import { ContentFetcher } from './contents/content-fetcher.ts'
 import { orderOf, priorityIn } from './contents/message-order.ts'
 import { MessageWaits } from './contents/message-waits.ts'
@@ -86,6 +87,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   #traces: QueueTraces | undefined = undefined
   #letters: LetterWriter | undefined = undefined
   #mover: MessageMover | undefined = undefined
+  #claimed: ClaimedMessages | undefined = undefined
   /** When it will be told that a message may have expired. */
   #wakesAtMs = Number.POSITIVE_INFINITY
   #end: PumpEnd | undefined = undefined
@@ -207,6 +209,19 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
     this.mark()
   }
 
+  /** The messages are unacknowledged, and with that consumer. `resumeHolders` follows. */
+  noteClaim(claim: Claim): void {
+    this.#claimed ??= new ClaimedMessages()
+    this.#claimed.add(claim)
+  }
+
+  /** As `ClaimedMessages.resume`. */
+  resumeHolders(): void {
+    this.#claimed?.resume(this.machine)
+    if (this.#claimed?.isEmpty === true) this.#claimed = undefined
+    this.markIfBusy()
+  }
+
   /** As `SlicedWork.purge`. */
   purge(done: (count: number) => void): void {
     this.sliced.purge(done)
@@ -219,6 +234,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
 
   /** Hot. False, and no effect, for an index that nobody has. */
   settle(index: LogIndex, outcome: MachineOutcome): boolean {
+    this.#claimed?.settled(index)
     return this.machine.settle(index, outcome, outcome === 'ack' ? 0 : this.#givenBack(index, outcome))
   }
 

@@ -138,6 +138,19 @@ export class GroupLines {
     group.apart += 1
   }
 
+  /** A message that is out is with that consumer, which gets more of its group, unless another active one has that. */
+  assign(index: number, holder: Holder): void {
+    const group = this.#groupOf(index)
+    if (group === undefined || (group.holder?.isActive === true && group.holder !== holder)) return
+    const flags = this.#links.takenMeta
+    if ((flags & APART) !== 0) group.apart -= 1
+    if ((flags & LINED) !== 0) this.#unlink(group, index)
+    else this.#links.take(index)
+    this.#links.set(index, 0, metaOf(group, OUT))
+    group.holder = holder
+    this.open(group)
+  }
+
   /** What is out rests now (G3). */
   rest(index: number): void {
     const group = this.#groupOf(index)
@@ -199,6 +212,19 @@ export class GroupLines {
 
   #isLined(index: number): boolean {
     return index !== 0 && this.#links.find(index) && (this.#links.takenMeta & LINED) !== 0
+  }
+
+  /** Takes a message out of the line. O(messages before it). */
+  #unlink(group: Group, index: number): void {
+    if (group.first === index) {
+      this.#shift(group)
+      return
+    }
+    let before = group.first
+    while (this.#behind(before) !== index) before = this.#behind(before)
+    this.#point(before, this.#behind(index))
+    this.#links.take(index)
+    if (group.last === index) group.last = before
   }
 
   /** Takes the first one out of the line, and those behind it that are gone. */

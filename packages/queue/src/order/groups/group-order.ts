@@ -30,6 +30,8 @@ export class GroupOrder extends ArrivalOrder {
   readonly #setAside = new WeakMap<Holder, MinHeap>()
   /** Positions, by index, of messages that were taken out of the order before their group was known. */
   readonly #unplaced = new Map<number, number>()
+  /** Of the unplaced messages that `assign` was called for. */
+  readonly #unplacedHolders = new Map<number, Holder>()
   /** Up to this index each message has its group; Infinity when all have. */
   #sortedTo = Number.POSITIVE_INFINITY
   /** So many more may be looked at until `lookOn`. */
@@ -91,6 +93,7 @@ export class GroupOrder extends ArrivalOrder {
 
   override giveBack(index: number, position: number, meta: number, priority: number, deadlineMs: number): void {
     super.giveBack(index, position, meta, priority, deadlineMs)
+    if (this.#unplacedHolders.size > 0) this.#unplacedHolders.delete(index)
     if (this.#lines.has(index)) this.#lines.giveBack(index)
     else this.#unplaced.set(index, position)
   }
@@ -121,8 +124,15 @@ export class GroupOrder extends ArrivalOrder {
 
   /** What is out rests now. `key`: of its group, which counts if nobody has looked at it here. */
   rest(index: number, key: number): void {
+    this.#unplacedHolders.delete(index)
     if (this.#lines.has(index)) this.#lines.rest(index)
     else if (key !== NO_GROUP && this.#unplaced.delete(index)) this.#lines.addOut(index, key)
+  }
+
+  /** As `GroupLines.assign`. */
+  assign(index: number, holder: Holder): void {
+    if (this.#unplaced.has(index)) this.#unplacedHolders.set(index, holder)
+    else this.#lines.assign(index, holder)
   }
 
   /** What lies there is out, and was before there were groups. */
@@ -133,7 +143,7 @@ export class GroupOrder extends ArrivalOrder {
 
   /** Hot. The message has ended, wherever it was. */
   ended(index: number): void {
-    if (this.#unplaced.size > 0) this.#unplaced.delete(index)
+    if (this.#unplaced.size > 0 && this.#unplaced.delete(index)) this.#unplacedHolders.delete(index)
     this.#lines.end(index)
   }
 
@@ -156,6 +166,9 @@ export class GroupOrder extends ArrivalOrder {
       this.#unplaced.delete(index)
       if (!this.has(index)) this.#lines.addOut(index, this.#groupOf(position))
       else if (index <= this.#sortedTo) this.#lines.add(index, this.#groupOf(position))
+      const holder = this.#unplacedHolders.get(index)
+      if (holder !== undefined) this.#lines.assign(index, holder)
+      this.#unplacedHolders.delete(index)
     }
     return true
   }

@@ -38,7 +38,7 @@ export class ConsumerDesk {
     const { sink, exclusive, priority } = options
     const added = this.#pump.machine.addConsumer({ sink, noAck, exclusive, priority, options })
     if (!added.ok) return fail({ kind: added.error })
-    this.#pump.markIfBusy()
+    this.#pump.resumeHolders()
     return ok(new LocalConsumer(this.#queue, added.value))
   }
 

@@ -9,6 +9,7 @@
  *    The answer and those settlements share a lane, so the leader knows every claim before its settlement.
  * C4 The leader stops waiting for a node that is down, and for any node after `CLAIM_WAIT_MS`. A node that was not
  *    asked closes the channels that hold messages of a group before that (`closeIfUnclaimed` in amqp).
+ * C5 A holder that subscribes again continues with its groups, or as the single active consumer, at once.
  *
  * Claims live in memory only. An older node answers with an error, which counts as no claims.
  */
@@ -20,6 +21,7 @@ import type { PeerLink } from '../../link/peer-link.ts'
 import { AnsweredRequest } from '../../link/requests/link-requests.ts'
 import type { QueueHandle } from '../../queue-handle.ts'
 import type { LocalQueue } from '../local-queue.ts'
+import type { Claim } from './claimed-messages.ts'
 
 /** Longer than it takes to declare a dead node down, so it only ends the wait for a running node that is cut off. */
 const CLAIM_WAIT_MS = 20_000
@@ -28,8 +30,8 @@ const POLL_MS = 50
 
 /** A channel of this node. */
 export interface DeliveryHolder {
-  /** Adds its unacknowledged deliveries from that queue to `claimed`, and settles them through `queue` from now on. */
-  claim(queue: QueueHandle, claimed: LogIndex[]): void
+  /** Adds its unacknowledged deliveries from that queue to `claims`, and settles them through `queue` from now on. */
+  claim(queue: QueueHandle, claims: Claim[]): void
 }
 
 export interface DeliveryClaimsOptions {
@@ -63,15 +65,18 @@ export class DeliveryClaims {
     const answered = (): void => {
       waitingFor -= 1
       if (waitingFor > 0) return
-      pump.machine.awaitHolders()
+      pump.resumeHolders()
       pump.sliced.goOn()
       pump.mark()
     }
     pump.sliced.holdUp()
+    pump.machine.awaitHolders()
     // The caller has yet to finish opening the queue.
     timers.soon(() => {
       if (queue.isClosed || this.#isStopped) return
-      for (const index of this.#claim(queue)) pump.machine.pull(index)
+      for (const claim of this.#claim(queue)) {
+        queue.pump.noteClaim({ ...claim, indexes: claim.indexes.filter((index) => pump.machine.pull(index)) })
+      }
       for (const { id } of peers) this.#ask(queue, id, (index) => pump.machine.pull(index), answered)
       answered()
     })
@@ -89,12 +94,15 @@ export class DeliveryClaims {
       queue,
       node,
       (index) => unclaimed.delete(index),
-      () => queue.takeBack(Float64Array.from(unclaimed)),
+      () => {
+        queue.takeBack(Float64Array.from(unclaimed))
+        queue.pump.resumeHolders()
+      },
     )
   }
 
   /** C3. Undefined until this node has applied the epoch. */
-  answer(uid: QueueUid, epoch: number): readonly LogIndex[] | undefined {
+  answer(uid: QueueUid, epoch: number): readonly Claim[] | undefined {
     const { metadata } = this.#options.metadata
     const record = metadata.queueByUid(uid)
     if (record === undefined) return metadata.mayComeYet(uid) ? undefined : []
@@ -108,10 +116,10 @@ export class DeliveryClaims {
     this.#isStopped = true
   }
 
-  #claim(queue: QueueHandle): readonly LogIndex[] {
-    const claimed: LogIndex[] = []
-    for (const holder of this.holders) holder.claim(queue, claimed)
-    return claimed
+  #claim(queue: QueueHandle): readonly Claim[] {
+    const claims: Claim[] = []
+    for (const holder of this.holders) holder.claim(queue, claims)
+    return claims
   }
 
   /** `accept`: whether the node gets a message that it claims. `done` is called once, unless the queue closes first. */
@@ -120,10 +128,14 @@ export class DeliveryClaims {
     const deadlineMs = clock.nowMs() + CLAIM_WAIT_MS
     let state: 'idle' | 'asking' | 'done' = 'idle'
     const isOver = (): boolean => state === 'done' || queue.isClosed || this.#isStopped
-    const finish = (claimed: readonly LogIndex[]): void => {
+    const finish = (claims: readonly Claim[]): void => {
       if (isOver()) return
       state = 'done'
-      for (const index of claimed) if (accept(index)) openLane(node)?.handler?.hold(queue, index)
+      for (const claim of claims) {
+        const indexes = claim.indexes.filter((index) => accept(index))
+        for (const index of indexes) openLane(node)?.handler?.hold(queue, index)
+        queue.pump.noteClaim({ ...claim, indexes })
+      }
       done()
     }
     const request = new AnsweredRequest(
