@@ -177,7 +177,7 @@ test('a renewed certificate is shown from then on, on each port, and nobody is s
   }
   expect(await names()).toEqual(['first', 'first', 'first'])
   copyFileSync(authority.file('ca'), authority.file('server')) // No key in it: the old one stays.
-  await until('it is told', () => log().includes('new certificate does not fit'))
+  await until('it is told', () => log().includes('new certificate files are unusable'))
   expect(await names()).toEqual(['first', 'first', 'first'])
   takeCertificate('second')
   await until('all ports have it', async () => (await names()).every((name) => name === 'second'))

@@ -72,7 +72,7 @@ export class CertificateKeeper {
       if (this.#unfit === version) {
         this.#version = version
         const fields = { port: this.#purpose, reason: read.error.join('; ') }
-        this.#log.error('new certificate does not fit, the one before stays', fields)
+        this.#log.error('new certificate files are unusable: keeping the previous ones', fields)
       }
       this.#unfit = version
       return

@@ -1,10 +1,8 @@
 /** The way from a shovel to a broker elsewhere: TCP, or TLS. */
-import { readFileSync } from 'node:fs'
 import { connect, isIP, type Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
-import { readPrivateKey } from '@warren/rpc'
 import type { BrokerAddress, ByteStream, StreamOwner, TlsWishes } from '@warren/shovel'
-import { systemAuthorities } from '../../platform/tls/trust.ts'
+import { clientContext } from '../../backends/outgoing-context.ts'
 
 /** Several times what the kernel hands over at once. */
 const READ_BYTES = 262_144
@@ -66,16 +64,12 @@ export class SocketStream implements ByteStream {
 }
 
 function tlsOptions(host: string, wishes: TlsWishes): ConnectionOptions {
-  const { caCertFile, certFile, keyFile, password, verifies, serverName } = wishes
-  const key = keyFile === undefined ? undefined : readPrivateKey(keyFile, password)
-  if (key !== undefined && !key.ok) throw new Error(key.error)
+  const { verifies, serverName } = wishes
   const name = serverName === undefined && isIP(host) === 0 ? host : serverName
   return {
     rejectUnauthorized: verifies,
     ...(typeof name === 'string' ? { servername: name } : {}),
-    ca: caCertFile === undefined ? [...systemAuthorities()] : readFileSync(caCertFile),
-    ...(certFile === undefined ? {} : { cert: readFileSync(certFile) }),
-    ...(key === undefined ? {} : { key: key.value.export({ type: 'pkcs8', format: 'pem' }) }),
+    secureContext: clientContext(wishes),
   }
 }
 
