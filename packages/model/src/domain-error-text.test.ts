@@ -39,8 +39,8 @@ function refusal(...commands: readonly Command[]): string {
 
 describe('texts that were measured on RabbitMQ 3.10', () => {
   test.each<[string, readonly Command[]]>([
-    ["connection 503 COMMAND_INVALID - unknown exchange type 'nope'", [declareExchange('x', { type: 'nope' })]],
-    ["connection 503 COMMAND_INVALID - invalid exchange type ''", [declareExchange('x', { type: '' })]],
+    ["channel 406 PRECONDITION_FAILED - unknown exchange type 'nope'", [declareExchange('x', { type: 'nope' })]],
+    ["channel 406 PRECONDITION_FAILED - invalid exchange type ''", [declareExchange('x', { type: '' })]],
     [
       "channel 406 PRECONDITION_FAILED - inequivalent arg 'x-queue-type' for queue 'q1' in vhost '/': received the value 'quorum' of type 'longstr' but current is none",
       [declareQueue('q1'), declareQueue('q1', { arguments: table({ 'x-queue-type': longstr('quorum') }) })],

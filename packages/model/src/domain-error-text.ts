@@ -27,8 +27,6 @@ function codeOf(error: DomainError): ReplyCode {
       return ReplyCode.notFound
     case 'noSuchVhost':
       return ReplyCode.notAllowed
-    case 'unknownExchangeType':
-      return ReplyCode.commandInvalid
     case 'defaultExchange':
     case 'reservedPrefix':
     case 'systemExchange':

@@ -104,7 +104,7 @@ const ARGUMENTS: readonly Deviation[] = [
     group: 'exchanges',
     name: 'declare of a type that is another thing',
     from: 'a/0 < connection.close 503',
-    warren: ['a/0 < connection.close 503 "COMMAND_INVALID - unknown exchange type \'classic\'" of 40/10'],
+    warren: ['a/1 < channel.close 406 "PRECONDITION_FAILED - unknown exchange type \'classic\'" of 40/10'],
   },
   // RabbitMQ's channel process crashes with 541.
   refused('x-queue-master-locator: 1', 'a/0 <', "'x-queue-master-locator' for queue 'q'", '{unacceptable_type,byte}'),

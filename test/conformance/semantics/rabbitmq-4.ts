@@ -5,6 +5,10 @@
 const FOLLOWS_4: readonly RegExp[] = [
   /^direct-replies: a (mandatory reply comes|reply after the cancel)/,
   /^permissions: publish with a copy to a topic/,
+  /^quorum-queues: a consumer that is to be cancelled on a failover/,
+  /^exchanges: declare of (an unknown type|an empty type|a type in upper case)/,
+  /^permissions: declare of an unknown type/,
+  /^exchange-types: x-jms-topic/,
   /^publishing: delivery mode (0|3|255)$/,
 ]
 
@@ -33,11 +37,6 @@ const DIFFERENCES: readonly (readonly [reason: string, cases: RegExp])[] = [
     '4.2 rewrites properties: it normalises an expiration and drops a repeated header',
     /^publishing: (expiration '\+60000'|a header twice)/,
   ],
-  [
-    '4.2 closes only the channel',
-    /^exchanges: declare of (an unknown type(?! passively)|an empty type|a type in upper case)|^permissions: declare of an unknown type|^exchange-types: x-jms-topic/,
-  ],
-  ['4.2 accepts the argument', /^quorum-queues: a consumer that is to be cancelled on a failover/],
   ['4.2 does not check the type of x-cancel-on-ha-failover', /^consuming: x-cancel-on-ha-failover (1|"true")/],
   [
     '4.2 ignores the x-death and x-first-death headers of a publish',
@@ -63,13 +62,15 @@ export function differenceFrom4(group: string, name: string): string | undefined
 }
 
 /**
- * Removes three differences that run through many cases. 4.2 sorts headers, names the permission in ACCESS_REFUSED, and
- * omits `x-delivery-count: 0` from basic.get. The comparison with 3.10 checks Warren's form of each.
+ * Removes four differences that run through many cases. 4.2 sorts headers, names the permission in ACCESS_REFUSED,
+ * calls some unknown exchange types invalid, and omits `x-delivery-count: 0` from basic.get.
+ * The comparison with 3.10 checks Warren's form of each.
  */
 export function comparable(line: string): string {
   const plain = line
     .replace(/ACCESS_REFUSED - (?:configure|write|read) access/, 'ACCESS_REFUSED - access')
     .replace(/headers=\{x-delivery-count: long 0\} ?/, '')
+    .replace('invalid exchange type', 'unknown exchange type')
     .replace(' properties=()', '')
   return withSortedTables(plain)
 }

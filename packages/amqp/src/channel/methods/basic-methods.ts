@@ -58,7 +58,7 @@ export function consume(scope: ChannelScope, method: BasicConsume): void {
   checkQueueAccess(scope, 'read', name)
   const queue = openQueue(scope, name)
   checkConsumeArguments(method.arguments, `queue '${name}' in vhost '${scope.host.vhost}'`)
-  checkQuorumConsumer(queue, method, scope.deliveries.globalPrefetch)
+  checkQuorumConsumer(queue, scope.deliveries.globalPrefetch)
   const tag = method.consumerTag === '' ? randomName('amq.ctag-', scope.broker.secrets) : method.consumerTag
   const consumer = new Consumer(
     {

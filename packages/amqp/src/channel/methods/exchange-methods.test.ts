@@ -46,7 +46,7 @@ test.each<[string, Method, string]>([
   [
     'an unknown type',
     exchangeDeclare('x', 'nope'),
-    "connection 40/10: 503 COMMAND_INVALID - unknown exchange type 'nope'",
+    "channel 40/10: 406 PRECONDITION_FAILED - unknown exchange type 'nope'",
   ],
   [
     'the default exchange',

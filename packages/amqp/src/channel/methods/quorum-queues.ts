@@ -1,17 +1,12 @@
 /** What clients cannot do with quorum queues, though with others (RabbitMQ 3.10's codes and texts). */
 import type { QueueHandle } from '@warren/broker'
-import { AmqpError, type BasicConsume, type QueueDelete, ReplyCode, tableLookup } from '@warren/codec'
+import { AmqpError, type QueueDelete, ReplyCode } from '@warren/codec'
 import { entityText } from '@warren/model'
 
 /** `globalPrefetch` is the limit of the whole channel, 0 for none. */
-export function checkQuorumConsumer(queue: QueueHandle, method: BasicConsume, globalPrefetch: number): void {
-  if (!isQuorum(queue)) return
-  const text = textOf(queue)
-  if (tableLookup(method.arguments, 'x-cancel-on-ha-failover') !== undefined) {
-    const why = `invalid arg 'x-cancel-on-ha-failover' for ${text} of queue type rabbit_quorum_queue`
-    throw new AmqpError(ReplyCode.preconditionFailed, why)
-  }
-  if (globalPrefetch > 0) throw new AmqpError(ReplyCode.notImplemented, `${text} does not support global qos`)
+export function checkQuorumConsumer(queue: QueueHandle, globalPrefetch: number): void {
+  if (isQuorum(queue) && globalPrefetch > 0)
+    throw new AmqpError(ReplyCode.notImplemented, `${textOf(queue)} does not support global qos`)
 }
 
 export function checkQuorumDeletion(queue: QueueHandle, { ifUnused, ifEmpty }: QueueDelete): void {

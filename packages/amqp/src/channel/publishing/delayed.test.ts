@@ -195,7 +195,7 @@ test.each<[FieldTable, string]>([
     [{ name: 'x-delayed-type', value: longstr('x-delayed-message') }],
     "406 PRECONDITION_FAILED - Invalid argument, 'x-delayed-message' can't be used for 'x-delayed-type'",
   ],
-  [[{ name: 'x-delayed-type', value: longstr('huh') }], "503 COMMAND_INVALID - unknown exchange type 'huh'"],
+  [[{ name: 'x-delayed-type', value: longstr('huh') }], "406 PRECONDITION_FAILED - unknown exchange type 'huh'"],
 ])('without a type of its own it is refused: %j', async (declared, text) => {
   const cluster = await BrokerCluster.open()
   const client = await cluster.open()
