@@ -18,13 +18,6 @@ export class ExchangeCounts {
     return this.#byVhost.get(vhost)?.get(exchange) ?? this.#enter(vhost, exchange)
   }
 
-  add(vhost: VhostName, exchange: ExchangeName, published: number, routed: number): void {
-    const count = this.of(vhost, exchange)
-    if (count === undefined) return
-    count.published += published
-    count.routed += routed
-  }
-
   forget(vhost: VhostName, exchange: ExchangeName): void {
     this.#byVhost.get(vhost)?.delete(exchange)
   }

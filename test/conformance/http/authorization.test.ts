@@ -93,6 +93,9 @@ test('a batch with one forbidden topic publishes nothing', async () => {
   await admin('POST', '/bindings/%2F/e/amq.topic/q/topics', { routing_key: '#' })
   const messages = ['open', 'closed'].map((routing_key) => ({ routing_key, payload: '' }))
   expect((await apiClient(broker, 'shop')('POST', '/exchanges/%2F/amq.topic/messages', { messages })).status).toBe(401)
+  const copied = [messages[0], { ...messages[0], properties: { headers: { BCC: ['closed'] } } }]
+  const response = await apiClient(broker, 'shop')('POST', '/exchanges/%2F/amq.topic/messages', { messages: copied })
+  expect(response.status).toBe(401)
   expect(await lengthOf('topics')).toBe(0)
 })
 

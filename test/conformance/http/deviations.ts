@@ -131,8 +131,6 @@ export const DEVIATIONS: readonly Deviation[] = [
   },
   { why: 'history is kept for ten minutes', at: /\.sample_retention_policies\./ },
   { why: 'how long the oldest message has waited is shown as well', at: /\.oldest_message_age_seconds$/ },
-  { why: 'there is no service to ask for the end of support', at: /\.release_series_support_status$/ },
-  { why: 'whether a node is being drained is shown as well', at: /\.being_drained$/ },
   { why: 'who made something is not recorded', request: /exchanges/, at: /\.user_who_performed_action$/ },
   { why: 'when something was last used is not recorded', at: /\.idle_since$/ },
   {
@@ -166,11 +164,6 @@ export const DEVIATIONS: readonly Deviation[] = [
     why: 'what a definition leaves out has its usual value',
     request: /^POST \/definitions \{"queues":\[\{"name":"dq","vhost":"\/"\}/,
     at: /./,
-  },
-  {
-    why: 'the export of one vhost names its product, as in RabbitMQ 4, so that an import does not translate its policies',
-    request: /^GET \/definitions\//,
-    at: /^body\.(?:rabbitmq_version|product_name|product_version)$/,
   },
   { why: 'the hash of the arguments is another one', request: /^POST \/bindings/, at: /^headers\.location$/ },
   {

@@ -70,6 +70,8 @@ describe('values', () => {
   test('an object in place of a string is refused', async () => {
     const name = { toString: 1 }
     expectRefusal(await api('PUT', '/cluster-name', { name }), '"name" must be a string')
+    expectRefusal(await api('PUT', '/vhosts/v', { description: name }), '"description" must be a string')
+    expectRefusal(await api('PUT', '/vhosts/v', { tags: [name] }), '"tags" must be a string')
     expectRefusal(await api('PUT', '/users/u', { password: name, tags: '' }), '"password" must be a string')
     expectRefusal(await apiClient(broker, null)('POST', '/session', { username: name }), '"username" must be a string')
   })

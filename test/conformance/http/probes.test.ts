@@ -48,7 +48,7 @@ test("a vhost's traffic includes closed connections, and a queue list has messag
   await expect.poll(async () => (await api('GET', '/connections')).json, { timeout: 30_000 }).toEqual([])
   const vhost = (await api('GET', '/vhosts/%2F')).json as { recv_oct: number; message_stats: object }
   expect(vhost.recv_oct).toBeGreaterThan(50_000)
-  expect(vhost.message_stats).toMatchObject({ publish: 1, get_empty: 0 })
+  expect(vhost.message_stats).toMatchObject({ publish: 1, confirm: 1, return_unroutable: 0, get_empty: 0 })
   expect((await api('GET', '/queues')).json).toMatchObject([{ messages_persistent: 1 }])
 })
 

@@ -100,6 +100,21 @@ export type ExchangeCounters = Pick<ExchangeCount, 'published' | 'confirmed' | '
 export const EXCHANGE_FAMILIES: Readonly<Record<string, readonly Metric<ExchangeCounters>[]>> = {
   exchange_metrics: [
     counter('exchange_messages_published_total', 'Messages published to an exchange', (one) => one.published),
+    counter(
+      'exchange_messages_confirmed_total',
+      'Messages published to an exchange and confirmed',
+      (one) => one.confirmed,
+    ),
+    counter(
+      'exchange_messages_unroutable_returned_total',
+      'Unroutable mandatory messages returned to their publishers',
+      (one) => one.returned,
+    ),
+    counter(
+      'exchange_messages_unroutable_dropped_total',
+      'Unroutable messages that were dropped',
+      (one) => one.dropped,
+    ),
   ],
 }
 

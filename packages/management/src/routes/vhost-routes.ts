@@ -25,7 +25,7 @@ import { isWanted, selected, withColumns } from '../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../http/answer.ts'
 import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
 import { badRequest, HttpRefusal, notFound } from '../http/refusal.ts'
-import type { JsonObject } from '../http/request-body.ts'
+import { type JsonObject, textOf } from '../http/request-body.ts'
 import { change } from './change.ts'
 import { membersOf, vhostsOf } from './queue-lookup.ts'
 import { flag } from './queue-routes.ts'
@@ -111,6 +111,18 @@ async function messageCounts(call: Call, names: readonly VhostName[]): Promise<R
     add(sum.counters, queueCounters(statistics))
     sums.set(vhost, sum)
   }
+  if (isWanted(call.query, /message_stats/)) {
+    const columns = ['vhost', 'confirmed', 'returned', 'dropped']
+    for (const row of (await gatherRows(call, { kind: 'list', what: 'exchanges', columns })).rows) {
+      const count = (name: string): number => Number(row[name] ?? 0) // An older node does not count these.
+      const counters = {
+        confirm: count('confirmed'),
+        return_unroutable: count('returned'),
+        drop_unroutable: count('dropped'),
+      }
+      add(sums.get(row['vhost'] as VhostName)?.counters ?? {}, counters) // Looked up only.
+    }
+  }
   return new Map(
     Array.from(sums, ([vhost, { lengths, counters }]) => {
       const growth = growthOf(`vhost ${vhost}`, { ...lengths, ...counters })
@@ -162,7 +174,7 @@ async function putVhost(call: Call): Promise<Answer> {
   const obstacle = vhostLimitReached(call, name)
   if (obstacle !== undefined) throw badRequest(obstacle)
   const type = typeIn(body)
-  await change(call, { kind: 'addVhost', name, description: String(description ?? ''), tags: tagList(tags) })
+  await change(call, { kind: 'addVhost', name, description: textOf(description, 'description'), tags: tagList(tags) })
   if (type !== undefined) await change(call, defaultQueueTypeCommand(name, type))
   const user = call.visitor.user.name as UserName
   // An administrator from an external backend has no record here, and gets its permissions from that backend.
@@ -180,7 +192,7 @@ async function changeVhost(call: Call, vhost: VhostRecord, body: JsonObject): Pr
   const type = typeIn(body)
   const [now] = vhostFacts(call.app.metadata, [vhost])
   if (description !== undefined && description !== now?.description)
-    await change(call, vhostDescriptionCommand(name, String(description ?? '')))
+    await change(call, vhostDescriptionCommand(name, textOf(description, 'description')))
   const wanted = tagList(tags)
   if (tags !== undefined && wanted.join() !== now?.tags.join()) await change(call, vhostTagsCommand(name, wanted))
   const isTraced = flag({ tracing: tracing ?? now?.isTraced ?? false }, 'tracing')
@@ -201,8 +213,8 @@ function typeField(default_queue_type: string | undefined): JsonObject {
 }
 
 function tagList(tags: Json | undefined): readonly string[] {
-  const given: readonly Json[] = Array.isArray(tags) ? (tags as readonly Json[]) : String(tags ?? '').split(',')
-  return given.map((tag) => String(tag).trim()).filter((tag) => tag !== '')
+  const given: readonly Json[] = Array.isArray(tags) ? (tags as readonly Json[]) : textOf(tags, 'tags').split(',')
+  return given.map((tag) => textOf(tag, 'tags').trim()).filter((tag) => tag !== '')
 }
 
 /** It runs wherever the application does. */

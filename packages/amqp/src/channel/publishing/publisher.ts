@@ -43,6 +43,7 @@ import { type RefusedRoute, routeError } from '../../errors/route-errors.ts'
 import type { ChannelScope } from '../channel-scope.ts'
 import { ConfirmTracker } from './confirm-tracker.ts'
 import { copyContent } from './copy-content.ts'
+import { ExchangeTally } from './exchange-tally.ts'
 import { checkBodySize } from './message-checks.ts'
 import { writeReturn } from './message-return.ts'
 import { examineMessage } from './special-message.ts'
@@ -75,8 +76,7 @@ export class Publisher {
   #lastRoute: Route | undefined = undefined
   #confirms: ConfirmTracker | undefined = undefined
   #lastSeqNo = 0
-  /** Of `published` those that `countRoute` has seen. */
-  #counted = 0
+  readonly #tally = new ExchangeTally()
   /** How many more queues than its route has, or fewer, messages went to whose headers chose them. */
   #routedBesides = 0
   /** The metadata was refreshed for the message in hand: what is not there does not exist. */
@@ -105,10 +105,15 @@ export class Publisher {
   countRoute(): void {
     const { broker, host } = this.#scope
     const route = this.#lastRoute
-    const count = this.published - this.#counted
-    if (route === undefined || count === 0) return
-    broker.exchangeCounts.add(host.vhost, route.exchange, count, count * route.targets.length + this.#routedBesides)
-    this.#counted = this.published
+    if (route === undefined) return
+    this.#tally.report(
+      broker.exchangeCounts,
+      host.vhost,
+      route.exchange,
+      this,
+      route.targets.length,
+      this.#routedBesides,
+    )
     this.#routedBesides = 0
   }
 

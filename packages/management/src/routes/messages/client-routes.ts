@@ -60,11 +60,7 @@ export const CLIENT_MESSAGE_ROUTES: Resources = {
 async function publishMessages(call: Call, { messages }: z.infer<typeof PUBLISH_BODY>): Promise<Answer> {
   const exchange = exchangeName(parameter(call, 'name'))
   const outgoing = messages.map((message, at) => outgoingOf(exchange, message, at))
-  await demandPublish(
-    call,
-    exchange,
-    outgoing.map(({ routingKey }) => routingKey),
-  )
+  await demandPublish(call, exchange, outgoing.flatMap(routingKeysOf))
   const isDelaying = call.app.metadata.exchange(call.vhost, exchange)?.type === 'x-delayed-message'
   const { fates, failure } = await asUser(call, (session) => {
     for (const [at, message] of outgoing.entries()) {
@@ -76,6 +72,14 @@ async function publishMessages(call: Call, { messages }: z.infer<typeof PUBLISH_
   })
   const confirmed = fates.filter((fate) => fate === 'confirmed').length
   return json({ confirmed, results: [...fates], ...(failure === undefined ? {} : { reason: failure.message }) })
+}
+
+/** Topic permissions also apply to the keys in the headers CC and BCC. */
+function routingKeysOf({ routingKey, properties: { headers = [] } }: OutgoingMessage): readonly string[] {
+  const selected = headers.flatMap(({ name, value }) =>
+    (name === 'CC' || name === 'BCC') && value.type === 'array' ? value.value : [],
+  )
+  return [routingKey, ...selected.flatMap((key) => (key.type === 'longstr' ? [key.value] : []))]
 }
 
 function outgoingOf(exchange: string, json: unknown, at: number): OutgoingMessage {

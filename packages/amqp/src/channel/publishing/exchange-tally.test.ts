@@ -1,0 +1,22 @@
+import type { MetadataAccess } from '@warren/cluster'
+import type { ExchangeName, VhostName } from '@warren/kernel'
+import { expect, test } from 'vitest'
+import { ExchangeCounts } from '../../exchange-counts.ts'
+import { ExchangeTally } from './exchange-tally.ts'
+
+test('a confirm that arrives after the channel has turned to another exchange counts for the first one', () => {
+  const counts = new ExchangeCounts({ metadata: { exchange: () => ({}) } } as unknown as MetadataAccess)
+  const tally = new ExchangeTally()
+  const report = (exchange: string, published: number, confirmedCount: number, dropped: number): void => {
+    const totals = { published, returned: 0, dropped, confirms: { publishedCount: published, confirmedCount } }
+    tally.report(counts, '/' as VhostName, exchange as ExchangeName, totals, 2, 0)
+  }
+  report('a', 5, 1, 0)
+  report('b', 8, 6, 3)
+  expect(counts.list()).toMatchObject([
+    { exchange: 'a', published: 5, routed: 10, confirmed: 5, dropped: 0 },
+    { exchange: 'b', published: 3, confirmed: 1, dropped: 3 },
+  ])
+  report('b', 8, 8, 3)
+  expect(counts.list()).toMatchObject([{ confirmed: 5 }, { published: 3, confirmed: 3, dropped: 3 }])
+})
