@@ -57,6 +57,8 @@ export interface ChannelHost {
 export interface ChannelScope {
   readonly broker: BrokerContext
   readonly host: ChannelHost
+  /** Unique among the connections and channels of this node's incarnation. */
+  readonly serial: number
   readonly number: number
   readonly name: string
   readonly deliveries: Deliveries

@@ -43,7 +43,7 @@ import type { ChannelHost, ChannelScope } from './channel-scope.ts'
 import type { Consumer } from './delivering/consumer.ts'
 import { Deliveries } from './delivering/deliveries.ts'
 import { DeliveryTimeout, deliveryTimedOut } from './delivering/delivery-timeout.ts'
-import { releaseConsumers } from './delivering/release-consumers.ts'
+import { forgetConsumers, releaseConsumers } from './delivering/release-consumers.ts'
 import type { ReplyConsumer } from './delivering/reply-consumer.ts'
 import { MethodInHand } from './method-in-hand.ts'
 import { carryOut } from './methods/methods.ts'
@@ -144,7 +144,7 @@ export class Channel implements ChannelScope {
     this.#leave('closing')
     const consumers = Array.from(this.consumers.values())
     const answer = (): void => {
-      this.consumers.clear()
+      forgetConsumers(this)
       this.deliveries.giveBackAll()
       for (const consumer of consumers) consumer.handOver()
       this.#state = 'closed'

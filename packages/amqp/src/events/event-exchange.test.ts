@@ -5,6 +5,7 @@ import { BrokerCluster } from '../../test-support/broker-cluster.ts'
 import { consumeOf } from '../../test-support/test-client.ts'
 
 const PARAMETER = { component: EVENT_EXCHANGE_PARAMETER, vhost: '/' as never, name: EVENT_EXCHANGE_PARAMETER }
+const LOWEST_PRIORITY = [{ name: 'x-priority', value: { type: 'signedint', value: -1 } }] as const
 
 /** Two nodes, and a consumer on node b of the events that match `pattern`. */
 async function watch(pattern: string) {
@@ -57,4 +58,20 @@ test('nothing is reported after the exchange is disabled', async () => {
   await cluster.commit({ kind: 'clearParameter', ...PARAMETER })
   await (await cluster.open('a')).channel()
   expect(await events()).toEqual([])
+})
+
+test('a client on another node is reported from its login to its end', async () => {
+  const { cluster, events } = await watch('#')
+  const client = await cluster.open('a')
+  await client.channel()
+  await client.call(1, consumeOf('events', 'second', { noAck: true, arguments: LOWEST_PRIORITY }))
+  client.vanish()
+  const keys = (await events()).map(({ key }) => key)
+  expect(keys.slice(0, 4)).toEqual([
+    'user.authentication.success',
+    'connection.created',
+    'channel.created',
+    'consumer.created',
+  ])
+  expect(keys.slice(4).sort()).toEqual(['channel.closed', 'connection.closed', 'consumer.deleted'])
 })

@@ -20,7 +20,7 @@ export interface EventExchangeOptions extends DeferredPublisherOptions {
   readonly clock: Clock
 }
 
-type EventChannel = Pick<ChannelScope, 'host' | 'name' | 'number'> & { readonly serial: number }
+type EventChannel = Pick<ChannelScope, 'host' | 'name' | 'number' | 'serial'>
 
 /** The smallest frame size that a client may negotiate. Headers cannot span frames. */
 const EVENT_BYTES_MAX = 4_096

@@ -8,7 +8,7 @@ import type { ChannelScope } from '../channel-scope.ts'
  */
 export function releaseConsumers(channels: readonly ChannelScope[], done: () => void): void {
   const consumers = channels.flatMap((channel) => [...channel.consumers.values()])
-  for (const channel of channels) channel.consumers.clear()
+  for (const channel of channels) forgetConsumers(channel)
   for (const consumer of consumers) consumer.stop()
   const cancel = (ended: () => void): void => whenAll(consumers, (consumer, left) => consumer.cancel(left), ended)
   const requeue = (ended: () => void): void => {
@@ -23,4 +23,10 @@ export function releaseConsumers(channels: readonly ChannelScope[], done: () => 
       done()
     },
   )
+}
+
+/** Removes the consumers from a channel that is closing. */
+export function forgetConsumers(channel: ChannelScope): void {
+  for (const consumer of channel.consumers.values()) channel.broker.events.consumer('deleted', channel, consumer)
+  channel.consumers.clear()
 }

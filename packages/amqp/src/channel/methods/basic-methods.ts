@@ -83,6 +83,7 @@ export function consume(scope: ChannelScope, method: BasicConsume): void {
       scope.consumers.delete(tag)
       throw queueFailure(error, queue.record, leaderName(scope, queue.record))
     }
+    scope.broker.events.consumer('created', scope, consumer)
     if (!method.noWait) scope.reply({ kind: 'basic.consume-ok', consumerTag: tag })
   })
 }
@@ -106,7 +107,7 @@ export function cancel(scope: ChannelScope, method: BasicCancel): void {
   consumer.cancel(() => {
     consumer.handOver()
     scope.finish(() => {
-      scope.consumers.delete(consumerTag)
+      if (scope.consumers.delete(consumerTag)) scope.broker.events.consumer('deleted', scope, consumer)
       scope.deliveries.retireSource(consumer.source)
       answer()
     })
@@ -208,6 +209,7 @@ function consumerCancelled(scope: ChannelScope, consumer: Consumer, reason: Canc
 function tellCancelled(scope: ChannelScope, consumer: Consumer): void {
   if (scope.consumers.get(consumer.tag) !== consumer) return
   scope.consumers.delete(consumer.tag)
+  scope.broker.events.consumer('deleted', scope, consumer)
   scope.deliveries.retireSource(consumer.source)
   if (scope.host.takesConsumerCancel) {
     scope.reply({ kind: 'basic.cancel', consumerTag: consumer.tag, noWait: true })
