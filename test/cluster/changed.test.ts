@@ -29,6 +29,18 @@ test('the HTTP API changes a queue that another node leads, with its messages, b
   for (const priority of [1, 9, 5]) channel.publish('amq.topic', 'order.new', Buffer.from(`${priority}`), { priority })
   await channel.waitForConfirms()
   const ask = (body: object) => cluster.ask(2, '/queues/%2F/orders/change', 'POST', body)
+  const flags = ['--name', 'orders-9', '--type', 'quorum', '--arguments', '{"x-max-length":1}', '--formatter', 'json']
+  expect(
+    JSON.parse(await cluster.node(2).mustCtl('change_queue', 'orders', '--dry-run', ...flags)).value,
+  ).toMatchObject({
+    before: { name: 'orders', type: 'classic' },
+    after: { name: 'orders-9', former_names: ['orders'], type: 'quorum', arguments: { 'x-max-length': 1 } },
+    effects: [`adds a mirror on ${cluster.node(2).name}`, 'drops 2 messages'],
+  })
+  expect((await ask({ arguments: { 'x-max-length': 0 }, dry_run: true })).value).toMatchObject({
+    effects: ['drops 3 messages'],
+  })
+  expect((await ask({ arguments: { 'x-max-length': -1 }, dry_run: true })).status).toBe(400)
   expect(await ask({ name: 'orders-2', arguments: { 'x-max-priority': 9 } })).toMatchObject({ status: 200 })
   await channel.assertQueue('orders', { durable: true }) // As its client always has.
   const got: string[] = []

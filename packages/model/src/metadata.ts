@@ -14,6 +14,7 @@ import {
   type NodeId,
   ok,
   type PolicyName,
+  present,
   type QueueName,
   type QueueUid,
   type Result,
@@ -27,10 +28,12 @@ import type { DomainError } from './domain-error.ts'
 import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
 import { StateHash } from './encoding/state-hash.ts'
+import { disabledFlagOf } from './feature-flags.ts'
 import { includes, mayComeYet, type PlaceInHistory, placeOf } from './history/lineage.ts'
 import { asItIs, changesReplacement, noteDefinition } from './history/merge-definition.ts'
 import { partitionRefusal } from './history/partition-rules.ts'
 import { memberKey } from './history/recent-definitions.ts'
+import { type ChangeQueue, changedQueue } from './in-place/change-queue.ts'
 import type { MetadataEvent } from './metadata-event.ts'
 import { DEFAULT_QUEUE_TYPE } from './parameters/parameter.ts'
 import { type PolicyPreview, previewPolicy } from './policies/policy-preview.ts'
@@ -113,6 +116,16 @@ export class Metadata {
   previewPolicy(command: SetPolicy | SetOperatorPolicy): Result<PolicyPreview, DomainError> {
     const valid = validateCommand(command)
     return valid.ok ? previewPolicy(this.#state, command) : valid
+  }
+
+  /** The queue as `command` would leave it, or the reason why the command would be refused. Nothing changes. */
+  previewChange(command: ChangeQueue): Result<QueueRecord, DomainError> {
+    const flag = disabledFlagOf(command, this.featureFlags)
+    if (flag !== undefined) return fail({ kind: 'featureFlagDisabled', flag })
+    const outcome = this.evaluate(command)
+    if (outcome?.ok === false) return outcome
+    const before = present(this.queueByUid(command.uid)) // An unknown queue has been refused.
+    return ok(outcome === undefined ? changedQueue(this.#state, before, command, this.appliedIndex + 1) : before)
   }
 
   snapshot(): Uint8Array {

@@ -70,7 +70,7 @@ async function setEventExchange(
   const isMeant = names.includes(name) || (options['all'] === true && installed.isRunning)
   if (!isMeant) return said(unchanged(invocation, installed))
   if (!installed.isRunning) {
-    const text = `${name} is a setting of the whole cluster. Run this command against a running node, without --offline.`
+    const text = `${name} is a setting of the whole cluster. Run this command against a running node, or add the plugin to the enabled_plugins file.`
     return refused(`Error:\n${text}`, EXIT_UNAVAILABLE)
   }
   const answer = await run.ask({ 'event-exchange': isWanted })

@@ -84,7 +84,12 @@ function keptAlike({ uid }: QueueRecord, { name, arguments: declared }: ChangeQu
 }
 
 /** It follows the policies of its new name and type, and has the replicas that these ask for. */
-function changedQueue(state: MetadataState, before: QueueRecord, command: ChangeQueue, index: number): QueueRecord {
+export function changedQueue(
+  state: MetadataState,
+  before: QueueRecord,
+  command: ChangeQueue,
+  index: number,
+): QueueRecord {
   const { vhost } = before
   const type = queueTypeOf(command.arguments)
   const policy = state.policies.get(vhost)?.match(type, command.name)?.record.name

@@ -12,9 +12,9 @@ import {
   type SetPolicy,
 } from '@warren/model'
 import type { Place } from '../peers/gather.ts'
-import type { StatisticsJson } from '../peers/peer-answers.ts'
 import { queueNumbers } from '../queues/queue-numbers.ts'
 import { isQueueDown } from '../queues/queue-view.ts'
+import { queueEffects } from './queue-effects.ts'
 
 export type PolicyEffect = {
   readonly object: { readonly kind: 'queue' | 'exchange'; readonly vhost: string; readonly name: string }
@@ -73,7 +73,7 @@ export async function policyEffects(
       object: { kind: 'queue', vhost: before.vhost, name: before.name },
       before: { policy: named(before), definition: plain(definitionBefore) },
       after: { policy: named(after), definition: plain(definitionAfter) },
-      effects: [...mirrorEffects(queue, nameOf), ...limitEffects(queue, numbers.get(before.uid))],
+      effects: queueEffects(queue, numbers.get(before.uid), nameOf),
     }
   }
   return ok({
@@ -97,47 +97,6 @@ function exchangeEffect({ before, policyAfter }: PolicyPreview['exchanges'][numb
     after: { policy: policyAfter?.name ?? null, definition: plain(policyAfter?.definition) },
     effects: isNew ? [`unroutable messages go to alternate exchange ${next}`] : [],
   }
-}
-
-function mirrorEffects({ before, after }: PreviewedQueue, nameOf: (node: typeof before.leader) => string): string[] {
-  const added = after.mirrors.filter((node) => !before.mirrors.includes(node) && node !== before.leader)
-  const removed = before.mirrors.filter((node) => !after.mirrors.includes(node) && node !== after.leader)
-  return [
-    ...(after.leader === before.leader ? [] : [`moves the leader to ${nameOf(after.leader)}`]),
-    ...added.map((node) => `adds a mirror on ${nameOf(node)}`),
-    ...removed.map((node) => `drops the mirror on ${nameOf(node)}`),
-  ]
-}
-
-function limitEffects({ before, after }: PreviewedQueue, numbers: StatisticsJson | undefined): string[] {
-  const [old, now] = [before.settings, after.settings]
-  const { messagesReady = 0, messageBytesReady = 0 } = numbers ?? {}
-  const [tooMany, tooLarge] = [
-    messagesReady - (now.messagesMax ?? Infinity),
-    messageBytesReady - (now.messageBytesMax ?? Infinity),
-  ]
-  const isDropping = now.overflow === 'drop-head'
-  const effects: string[] = []
-  if (isDropping && tooMany > 0) effects.push(`drops ${tooMany} messages`)
-  if (isDropping && tooLarge > 0) effects.push(`drops messages of ${tooLarge} bytes`)
-  if (!isDropping && (tooMany >= 0 || tooLarge >= 0)) effects.push('is full, and refuses messages')
-  if (now.messageTtlMs !== old.messageTtlMs)
-    effects.push(
-      now.messageTtlMs === undefined
-        ? 'new messages do not expire'
-        : `new messages expire after ${now.messageTtlMs} ms`,
-    )
-  if (now.expiresMs !== old.expiresMs)
-    effects.push(
-      now.expiresMs === undefined ? 'does not expire when unused' : `is deleted after ${now.expiresMs} ms without use`,
-    )
-  if (now.deadLetterExchange !== old.deadLetterExchange)
-    effects.push(
-      now.deadLetterExchange === undefined
-        ? 'has no dead-letter exchange'
-        : `dead-letters messages to ${now.deadLetterExchange || 'the default exchange'}`,
-    )
-  return effects
 }
 
 function plain(definition: PolicyDefinition | undefined): Json {

@@ -2,7 +2,7 @@
 import type { Unavailable } from '@warren/cluster'
 import { type FieldTable, longstr, type PlainTable, plainToTable } from '@warren/codec'
 import type { QueueName, Result } from '@warren/kernel'
-import type { CommandOk, DomainError, QueueRecord } from '@warren/model'
+import type { ChangeQueue, CommandOk, DomainError, QueueRecord } from '@warren/model'
 import type { AppControl } from '../node/node-control.ts'
 
 /** What is left out stays as it is. */
@@ -31,14 +31,18 @@ export async function changeQueue(
   queue: QueueRecord,
   wishes: QueueWishes,
 ): Promise<Result<CommandOk, ChangeRefusal>> {
+  return await app.propose(changeCommand(queue, wishes))
+}
+
+export function changeCommand(queue: QueueRecord, wishes: QueueWishes): ChangeQueue {
   const { name = queue.name } = wishes
-  return await app.propose({
+  return {
     kind: 'changeQueue',
     uid: queue.uid,
     name: name as QueueName, // Validated with the command.
     forgets: wishes.forgets,
     arguments: changedArguments(queue, wishes),
-  })
+  }
 }
 
 export function changedArguments({ arguments: declared, settings }: QueueRecord, wishes: QueueWishes): FieldTable {

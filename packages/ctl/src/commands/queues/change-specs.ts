@@ -1,4 +1,4 @@
-/** Queues that change while they are used. Not of RabbitMQ's command line, where a queue is deleted and declared anew. */
+/** Commands that change a queue while it is in use. RabbitMQ has no equivalent commands. */
 import type { CommandSpec } from '../command-spec.ts'
 import { named } from '../user-specs.ts'
 
@@ -7,7 +7,7 @@ export const CHANGE_SPECS: readonly CommandSpec[] = [
     name: 'change_queue',
     section: 'Queues',
     summary: 'Changes the name, type or arguments of a queue, keeping its messages, bindings and consumers',
-    usage: '[--vhost <vhost>] <queue> [--name <name>] [--type <type>] [--arguments <json>] [--forget]',
+    usage: '[--vhost <vhost>] <queue> [--name <name>] [--type <type>] [--arguments <json>] [--forget] [--dry-run]',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
     options: [
       { flags: '--name <name>', text: 'new name; the old name keeps working as an alias' },
@@ -17,11 +17,19 @@ export const CHANGE_SPECS: readonly CommandSpec[] = [
         text: 'arguments to change, such as {"x-max-priority":5}; null removes an argument',
       },
       { flags: '--forget', text: 'stops accepting the former names and arguments of the queue' },
+      { flags: '--dry-run', text: 'validates the change and shows its result and effects without applying it' },
     ],
     needs: 'app',
-    banner: ({ vhost, arguments: [queue] }) => [`Changing queue '${queue}' in vhost '${vhost}' ...`],
+    requestName: ({ options }) => (options['dry-run'] === true ? 'check_queue_change' : 'change_queue'),
+    banner: ({ vhost, arguments: [queue], options }) => [
+      `${options['dry-run'] === true ? 'Previewing the change of' : 'Changing'} queue '${queue}' in vhost '${vhost}' ...`,
+    ],
     check: named('queue name'),
-    result: { kind: 'done' },
+    result: {
+      kind: 'done',
+      text: (preview) => (preview === undefined ? '' : JSON.stringify(preview, undefined, 2)),
+      json: (preview) => preview ?? '',
+    },
   },
   {
     name: 'spread_queue',

@@ -2,7 +2,15 @@
 
 import { permissionsToChangeQueue } from '@warren/broker'
 import { domainErrorText } from '@warren/model'
-import { changeQueue, isSpread, joinQueue, parseSpreadBy, type QueueWishes, spreadQueue } from '@warren/operations'
+import {
+  changeQueue,
+  isSpread,
+  joinQueue,
+  parseSpreadBy,
+  previewQueueChange,
+  type QueueWishes,
+  spreadQueue,
+} from '@warren/operations'
 import { z } from 'zod'
 import { demandAccess } from '../../access/visitor.ts'
 import { readTable, shortString } from '../../answers/properties-json.ts'
@@ -18,6 +26,7 @@ const CHANGE_BODY = z.strictObject({
   type: z.string().optional(),
   arguments: FREE_OBJECT.optional(),
   forget: z.boolean().default(false),
+  dry_run: z.boolean().default(false),
 })
 const SPREAD_BODY = z.strictObject({ by: z.string() })
 
@@ -42,7 +51,9 @@ async function change(call: Call, body: z.infer<typeof CHANGE_BODY>): Promise<An
     call,
     permissionsToChangeQueue(record, shortString(name, 'name'), readTable(wanted, 'arguments')),
   )
-  return answered(call, name, await changeQueue(call.app, record, wishes))
+  if (!body.dry_run) return answered(call, name, await changeQueue(call.app, record, wishes))
+  const preview = await previewQueueChange(call, record, wishes)
+  return preview.ok ? json(preview.value) : answered(call, name, preview)
 }
 
 async function spread(call: Call, body: z.infer<typeof SPREAD_BODY>): Promise<Answer> {

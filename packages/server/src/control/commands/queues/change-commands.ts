@@ -5,22 +5,40 @@ import {
   changeQueue,
   joinQueue,
   parseSpreadBy,
+  previewQueueChange,
   type QueueWishes,
   type SpreadRefusal,
   spreadQueue,
 } from '@warren/operations'
 import type { ControlReply, ControlRequest } from '@warren/rpc'
-import { type AppContext, CommandRefusal, DONE, exactArguments, flagOption, textOption } from '../../command.ts'
+import {
+  type AppContext,
+  allowOptions,
+  CommandRefusal,
+  DONE,
+  done,
+  exactArguments,
+  flagOption,
+  textOption,
+} from '../../command.ts'
 import { badArgument, queueRefusal, refused } from '../../failures.ts'
 import { doubleQuoted } from './policy-commands.ts'
 import { findQueue } from './queue-commands.ts'
 
+/** A dry run has its own command name: an older node would ignore an option, and apply the change. */
+export const CHANGE_DRY_RUN = 'check_queue_change'
+
 export async function change(context: AppContext): Promise<ControlReply> {
   const { app, request } = context
   exactArguments(request, 1)
+  allowOptions(request, ['name', 'type', 'arguments', 'forget', 'dry-run'])
   const wishes = wishesOf(request)
   const record = await findQueue(context)
   if (record === undefined) return queueRefusal('Queue not found')
+  if (request.command === CHANGE_DRY_RUN || flagOption(request, 'dry-run')) {
+    const preview = await previewQueueChange(context, record, wishes)
+    return preview.ok ? done(preview.value) : refused(textOf(preview.error))
+  }
   const outcome = await changeQueue(app, record, wishes)
   return outcome.ok ? DONE : refused(textOf(outcome.error))
 }
@@ -49,10 +67,15 @@ function wishesOf(request: ControlRequest): QueueWishes {
   const forgets = flagOption(request, 'forget')
   if (name === undefined && type === undefined && json === undefined && !forgets)
     throw new CommandRefusal(badArgument('specify at least one of --name, --type, --arguments and --forget'))
+  const wanted = json === undefined ? undefined : argumentsIn(json)
+  const typeArgument = wanted?.['x-queue-type']
+  if (type !== undefined && typeArgument !== undefined && typeArgument !== type) {
+    throw new CommandRefusal(badArgument('--type differs from x-queue-type in --arguments'))
+  }
   return {
     ...(name === undefined ? {} : { name }),
     ...(type === undefined ? {} : { type }),
-    ...(json === undefined ? {} : { arguments: argumentsIn(json) }),
+    ...(wanted === undefined ? {} : { arguments: wanted }),
     forgets,
   }
 }

@@ -15,11 +15,12 @@ import {
   vhostOption,
 } from '../../command.ts'
 import { changeRefused, notClusterNode, queueRefusal, refused } from '../../failures.ts'
-import { change, join, spread } from './change-commands.ts'
+import { CHANGE_DRY_RUN, change, join, spread } from './change-commands.ts'
 import { rebalance } from './rebalance.ts'
 
 export const QUEUE_COMMANDS: ControlCommandTable = {
   change_queue: { needs: 'running', run: change },
+  [CHANGE_DRY_RUN]: { needs: 'running', run: change },
   delete_queue: { needs: 'running', run: deleteQueue },
   purge_queue: { needs: 'running', run: purgeQueue },
   end_pauses: { needs: 'running', run: endPausesOf },

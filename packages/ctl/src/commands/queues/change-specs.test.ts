@@ -1,0 +1,29 @@
+import { ok } from '@warren/kernel'
+import { expect, test } from 'vitest'
+import { captureRun } from '../../../test-support/captured-run.ts'
+
+async function commandSentFor(line: string): Promise<string | undefined> {
+  let sent: string | undefined
+  await captureRun({
+    argv: [...line.split(' '), '--erlang-cookie', 'secret'],
+    executeControl: async ({ request }) => {
+      sent = request.command
+      return ok(undefined)
+    },
+  })
+  return sent
+}
+
+test('a dry run is sent as a command that an older node refuses instead of applying', async () => {
+  expect(await commandSentFor('change_queue q --name r')).toBe('change_queue')
+  expect(await commandSentFor('change_queue q --name r --dry-run')).toBe('check_queue_change')
+})
+
+test.each([
+  ['unspread_queue', 'join_queue', ' q'],
+  ['end_retry_delays', 'end_pauses', ' q'],
+  ['list_unacked', 'holders', ' q'],
+  ['list_findings', 'attention', ''],
+])('%s and its alias %s send the name that every release knows', async (name, alias, rest) => {
+  expect([await commandSentFor(name + rest), await commandSentFor(alias + rest)]).toEqual([alias, alias])
+})
