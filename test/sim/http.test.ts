@@ -7,7 +7,6 @@ const SEEDS = Number(process.env['WARREN_SEEDS'] ?? 4)
 const FIRST = Number(process.env['WARREN_SEEDS_FROM'] ?? 1)
 const SEED_MS_MAX = 30_000
 
-// 3: of two answers for one token at the same time, one never had its response.
 test(
   'what is confirmed over HTTP comes until it is answered for with its own token, whoever fails',
   () => holdSeeds(seedsFrom(FIRST, SEEDS), (seed) => new HttpRun(seed).run()),
