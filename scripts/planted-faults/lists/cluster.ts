@@ -24,6 +24,13 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     test: 'packages/cluster/src/partition/partition.test.ts',
   },
   {
+    name: 'cluster/queue-change-is-not-merged',
+    file: 'packages/model/src/history/merge-definition.ts',
+    original: 'return changeAsItIs(state, command)',
+    faulty: 'return undefined',
+    test: 'packages/cluster/src/partition/queue-changes.test.ts',
+  },
+  {
     name: 'cluster/salvage-considers-only-the-first-successor',
     file: 'packages/broker/src/salvage/salvage-plan.ts',
     original: '...later.map((node) => firstLackedBy(node, lost))',

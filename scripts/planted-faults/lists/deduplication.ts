@@ -21,7 +21,7 @@ export const DEDUPLICATION_FAULTS: readonly PlantedFault[] = [
     file: 'packages/broker/src/queues/deduplication/seen-ids.ts',
     original: ' || (isRestart && isTransient)',
     faulty: '',
-    test: 'packages/broker/src/queues/deduplication/deduplication.test.ts',
+    test: 'packages/broker/src/queues/deduplication/retry.test.ts',
   },
   {
     name: 'deduplication/keeps-ids-after-a-purge',
@@ -35,7 +35,7 @@ export const DEDUPLICATION_FAULTS: readonly PlantedFault[] = [
     file: 'packages/broker/src/queues/local/admission.ts',
     original: "if (admittance !== 'taken') this.#deduplication.refused()",
     faulty: "if (admittance !== 'taken') this.#deduplication.note()",
-    test: 'packages/broker/src/queues/deduplication/deduplication.test.ts',
+    test: 'packages/broker/src/queues/deduplication/retry.test.ts',
   },
   {
     name: 'deduplication/confirms-a-duplicate-before-the-original-is-synced',

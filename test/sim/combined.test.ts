@@ -1,0 +1,14 @@
+import { CombinedRun } from '@warren/sim'
+import { expect, test } from 'vitest'
+import { seedsFrom } from './seeds.ts'
+
+test.each([...seedsFrom(1, 16)])(
+  'combined queue features keep every confirmed message and its order: seed %i',
+  async (seed) => {
+    await new CombinedRun(seed).run()
+  },
+)
+
+test('a seed of the combined workload gives the same run each time', async () => {
+  expect(await new CombinedRun(7).run()).toEqual(await new CombinedRun(7).run())
+})
