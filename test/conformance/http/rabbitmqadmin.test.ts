@@ -144,7 +144,9 @@ function playAll(program: string): readonly (readonly [command: string, code: nu
   return runAll(program, runs).map(({ code, printed }, index) => [
     COMMANDS[index] ?? '',
     code,
-    printed.replace(/^(Uploaded definitions).*/, '$1').replace(/(publish_(?:in|out)(?:_details\.rate)?=")[\d.]+/g, '$1n'),
+    printed
+      .replace(/^(Uploaded definitions).*/, '$1')
+      .replace(/(publish_(?:in|out)(?:_details\.rate)?=")[\d.]+/g, '$1n'),
   ])
 }
 
