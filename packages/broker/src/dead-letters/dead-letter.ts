@@ -6,6 +6,7 @@ import {
   type FieldEntry,
   type FieldTable,
   fieldInteger,
+  readAcceptedHeaders,
   readContentProperties,
   rewriteContent,
   tableLookup,
@@ -52,7 +53,7 @@ export function writeDeadLetter(
   facts: LetterFacts,
   writer: ByteWriter,
 ): Letter {
-  const properties = readContentProperties(source, start)
+  const properties = readContentProperties(source, start, readAcceptedHeaders)
   assert(properties.ok, 'only well-formed publishes become content')
   const { headers = [], expiration } = properties.value
   const extraKeys = keysOf(headers, 'CC')

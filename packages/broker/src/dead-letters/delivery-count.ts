@@ -1,5 +1,5 @@
 /** How often a message has come back from a consumer, for whoever is given it next (RabbitMQ, Quorum Queues: Poison Message Handling). */
-import { type ByteWriter, readContentHeaders, rewriteContent } from '@warren/codec'
+import { type ByteWriter, readAcceptedHeaders, readContentHeaders, rewriteContent } from '@warren/codec'
 import { assert } from '@warren/kernel'
 
 const DELIVERY_COUNT = 'x-delivery-count'
@@ -12,7 +12,7 @@ export function writeWithDeliveryCount(
   count: number,
   writer: ByteWriter,
 ): void {
-  const headers = readContentHeaders(source, start)
+  const headers = readContentHeaders(source, start, readAcceptedHeaders)
   assert(headers.ok, 'only well-formed publishes become content')
   const others = headers.value.filter(({ name }) => name !== DELIVERY_COUNT)
   const counted = [...others, { name: DELIVERY_COUNT, value: { type: 'long', value: count } as const }]

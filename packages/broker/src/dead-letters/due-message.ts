@@ -1,5 +1,11 @@
 /** The message that an exchange has kept until its time has come, as it goes on. */
-import { type ByteWriter, contentRoutingKey, readContentHeaders, rewriteContent } from '@warren/codec'
+import {
+  type ByteWriter,
+  contentRoutingKey,
+  readAcceptedHeaders,
+  readContentHeaders,
+  rewriteContent,
+} from '@warren/codec'
 import { assert } from '@warren/kernel'
 import { keptHeaders, routedHeaders } from '@warren/model'
 import { keysOf, type Letter, type LetterFacts } from './dead-letter.ts'
@@ -12,7 +18,7 @@ export function writeDueMessage(
   { hiddenKeys, recentDeaths }: Pick<LetterFacts, 'hiddenKeys' | 'recentDeaths'>,
   writer: ByteWriter,
 ): Letter {
-  const read = readContentHeaders(source, start)
+  const read = readContentHeaders(source, start, readAcceptedHeaders)
   assert(read.ok, 'only well-formed publishes become content')
   const headers = keptHeaders(read.value)
   rewriteContent(source, start, end, { headers }, writer)

@@ -44,7 +44,12 @@ export interface BasicProperties {
 }
 
 /** From the property flags on; `end` is the end of the header frame's payload. */
-export function decodeProperties(buffer: Buffer, start: number, end: number): Result<BasicProperties, DecodeError> {
+export function decodeProperties(
+  buffer: Buffer,
+  start: number,
+  end: number,
+  readHeaders = readTable,
+): Result<BasicProperties, DecodeError> {
   const reader = new ByteReader(buffer, start, end)
   const flags = reader.u16()
   let more = flags
@@ -55,7 +60,7 @@ export function decodeProperties(buffer: Buffer, start: number, end: number): Re
   const properties: BasicProperties = {
     contentType: text(FLAG_CONTENT_TYPE),
     contentEncoding: text(FLAG_CONTENT_ENCODING),
-    headers: (flags & FLAG_HEADERS) === 0 ? undefined : readTable(reader),
+    headers: (flags & FLAG_HEADERS) === 0 ? undefined : readHeaders(reader),
     deliveryMode: octet(FLAG_DELIVERY_MODE),
     priority: octet(FLAG_PRIORITY),
     correlationId: text(FLAG_CORRELATION_ID),

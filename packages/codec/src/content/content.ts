@@ -81,18 +81,26 @@ export function contentIsPersistent(buffer: Buffer, start: number): boolean {
   return buffer[deliveryModeOffset(buffer, flags)] === DELIVERY_MODE_PERSISTENT
 }
 
-export function readContentProperties(buffer: Buffer, start: number): Result<BasicProperties, DecodeError> {
+export function readContentProperties(
+  buffer: Buffer,
+  start: number,
+  readHeaders = readTable,
+): Result<BasicProperties, DecodeError> {
   const header = contentHeaderOffset(buffer, start)
-  return decodeProperties(buffer, flagsOffset(buffer, start), contentBodyOffset(buffer, header) - 1)
+  return decodeProperties(buffer, flagsOffset(buffer, start), contentBodyOffset(buffer, header) - 1, readHeaders)
 }
 
 /** The headers alone, or an empty table. */
-export function readContentHeaders(buffer: Buffer, start: number): Result<FieldTable, DecodeError> {
+export function readContentHeaders(
+  buffer: Buffer,
+  start: number,
+  readHeaders = readTable,
+): Result<FieldTable, DecodeError> {
   const flagsAt = flagsOffset(buffer, start)
   if ((readU16(buffer, flagsAt) & FLAG_HEADERS) === 0) return ok(EMPTY_TABLE)
   const header = contentHeaderOffset(buffer, start)
   const reader = new ByteReader(buffer, headersOffset(buffer, flagsAt), contentBodyOffset(buffer, header) - 1)
-  const table = readTable(reader)
+  const table = readHeaders(reader)
   return reader.error === undefined ? ok(table) : { ok: false, error: reader.error }
 }
 

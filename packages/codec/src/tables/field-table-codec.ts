@@ -59,6 +59,25 @@ export function readTable(reader: ByteReader, depth = 1): FieldTable {
   return entries
 }
 
+/**
+ * Reads the headers of a message that has been accepted. A publish checks only their top level, so a table or array in
+ * them may be malformed or nested too deeply. Such a value is returned as a byte array with the same content.
+ */
+export function readAcceptedHeaders(reader: ByteReader): FieldTable {
+  const end = readEnd(reader, 1)
+  const entries: FieldEntry[] = []
+  while (reader.error === undefined && reader.position < end) {
+    const name = reader.lenientShortstr()
+    const trial = new ByteReader(reader.buffer, reader.position, end)
+    const value = readValue(trial, 1)
+    const isReadable = trial.error === undefined
+    reader.take(isReadable ? trial.position - reader.position : 1) // The whole value, or only its type.
+    entries.push({ name, value: isReadable ? value : { type: 'binary', value: reader.longBytes() } })
+  }
+  if (reader.position > end) reader.fail({ kind: 'truncated' })
+  return entries
+}
+
 /** Writes a table with its length in front. */
 export function encodeTable(table: FieldTable, writer: ByteWriter): void {
   const lengthAt = writer.reserve(4)

@@ -5,6 +5,7 @@ import {
   type FieldTable,
   type FieldValue,
   longstr,
+  readAcceptedHeaders,
   readContentHeaders,
   tableLookup,
 } from '@warren/codec'
@@ -40,7 +41,7 @@ export function planMove(
 ): MovePlan | MoveObstacle {
   if (order.to.kind === 'nowhere') return { target: 'nowhere', queues: [] }
   const { source, contentStart: start } = message
-  const read = readContentHeaders(source, start)
+  const read = readContentHeaders(source, start, readAcceptedHeaders)
   const headers = read.ok ? read.value : []
   const place = placeOf(order.to, headers, contentRoutingKey(source, start))
   if (place === undefined) return 'no_origin'

@@ -12,6 +12,7 @@ import {
   FRAME_METHOD,
   FRAME_OVERHEAD_BYTES,
   PUBLISH_MANDATORY,
+  readAcceptedHeaders,
   readU32,
   writeU16,
   writeU32,
@@ -65,7 +66,7 @@ export class Publisher {
       return
     }
     const payload = header + FRAME_HEAD_BYTES
-    const properties = decodeProperties(source, payload + FLAGS_OFFSET, body - 1)
+    const properties = decodeProperties(source, payload + FLAGS_OFFSET, body - 1, readAcceptedHeaders)
     const keyStart = addressStart + 1 + (source[addressStart] as number) // Within the address.
     const exchange = source.toString('utf8', addressStart + 1, keyStart)
     const routingKey = source.toString('utf8', keyStart + 1, addressEnd)
