@@ -60,6 +60,7 @@ interface History {
   isSettled: boolean
   /** A single active consumer was cancelled while it held the message. As in RabbitMQ, its successor does not wait. */
   isAbandoned: boolean
+  deliveries: number
   requeue: { readonly deliveredMs: number; readonly atMs: number } | undefined
 }
 
@@ -124,9 +125,10 @@ export class OrderChecker {
     const { subscription, publish, isRedelivered } = delivery
     const history = this.#histories.get(publish)
     if (history === undefined) {
-      this.#histories.set(publish, { isSettled: false, isAbandoned: false, requeue: undefined })
+      this.#histories.set(publish, { isSettled: false, isAbandoned: false, deliveries: 1, requeue: undefined })
     } else {
       this.#checkRetryDelay(delivery, plan, history)
+      history.deliveries += 1
       if (!isRedelivered && !this.#disturbances.mayBePartitioned) {
         this.#world.fail(`O8: ${subscription.tag} received ${publish.name} unmarked, but it was delivered before`)
       }
@@ -176,6 +178,9 @@ export class OrderChecker {
     const { requeue } = history
     history.requeue = undefined
     if (requeue === undefined || plan.retryDelayMs === undefined) return
+    // A requeue beyond the delivery limit starts no delay: it dead-letters the message. If the leader changes before the
+    // target has confirmed that, the new leader delivers the message once more.
+    if (history.deliveries > (plan.deliveryLimit ?? Number.POSITIVE_INFINITY)) return
     const disturbances = this.#disturbances
     if (!disturbances.isStable(plan.name, requeue.deliveredMs - PROPAGATION_MS, requeue.atMs + PROPAGATION_MS)) return
     this.counts.retryChecks += 1
