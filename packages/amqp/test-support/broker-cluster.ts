@@ -1,6 +1,6 @@
 /** Whole brokers in memory: real model, queues and message logs; no consensus, no sockets, time stands still. */
 import { crc32 } from 'node:zlib'
-import type { Span } from '@warren/broker'
+import type { BackendStep, Span } from '@warren/broker'
 import {
   type Log,
   type LogFields,
@@ -44,11 +44,15 @@ export class BrokerCluster {
   readonly #clients: TestClient[] = []
 
   /** As many nodes as names, all connected; user `guest` with password `guest`. */
-  static async open(names: readonly string[] = ['a'], config: Partial<BrokerConfig> = {}): Promise<BrokerCluster> {
+  static async open(
+    names: readonly string[] = ['a'],
+    config: Partial<BrokerConfig> = {},
+    backends?: readonly BackendStep[],
+  ): Promise<BrokerCluster> {
     const cluster = new BrokerCluster()
     cluster.shared.commit({ kind: 'bootstrap', clusterName: 'test', guestPasswordHash: 'guest', featureFlags })
     for (const name of names) cluster.#announce(name)
-    for (const name of names) await cluster.#boot(name, { ...DEFAULT_BROKER_CONFIG, ...config })
+    for (const name of names) await cluster.#boot(name, { ...DEFAULT_BROKER_CONFIG, ...config }, backends)
     names.forEach((a, i) => {
       for (const b of names.slice(i + 1)) cluster.network.connect(a as NodeId, b as NodeId)
     })
@@ -129,7 +133,7 @@ export class BrokerCluster {
     })
   }
 
-  async #boot(name: string, config: BrokerConfig): Promise<void> {
+  async #boot(name: string, config: BrokerConfig, backends: readonly BackendStep[] | undefined): Promise<void> {
     const id = name as NodeId
     const metadata = this.shared.join(id)
     metadata.catchUp()
@@ -154,6 +158,7 @@ export class BrokerCluster {
       hash: { verify: (stored, password) => stored === password },
       spans: { take: (span) => void this.spans.push({ ...span, node: name }), lost: () => undefined },
       config,
+      backends,
       nodeId: id,
       nodeName: `rabbit@${name}` as NodeName,
       incarnation: 1,

@@ -8,6 +8,7 @@ export { LoginDesk } from './auth/login-desk.ts'
 export type { LoginFact, NoteLogin } from './auth/login-fact.ts'
 export type { PasswordHash } from './auth/password-hash.ts'
 export {
+  isReadRevoked,
   mayAccess,
   mayAccessTopic,
   mayEnter,

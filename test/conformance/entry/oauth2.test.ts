@@ -173,3 +173,20 @@ test('an administrator with a token creates a virtual host', async () => {
 test('initial_frame_max admits a token of 12 kB', async () => {
   await (await logIn({ scope: `${OWN} ${'x'.repeat(9_000)}` })).close()
 })
+
+test('a consumer ends with its token, unless the token is renewed', async () => {
+  const connection = await logIn({ scope: OWN })
+  const renewed = await logIn({ scope: OWN })
+  const [ending, staying] = [await connection.createChannel(), await renewed.createChannel()]
+  const closed = new Promise<string>((done) => ending.once('error', (error: Error) => done(error.message)))
+  for (const channel of [ending, staying]) {
+    await channel.assertQueue('ann.subscribed')
+    await channel.consume('ann.subscribed', () => {})
+  }
+  const brief = Buffer.from(await token({ scope: OWN, seconds: 4 }))
+  await Promise.all([connection, renewed].map((each) => each.updateSecret(brief, 'it ends soon')))
+  await renewed.updateSecret(Buffer.from(await token({ scope: OWN })), 'renewal')
+  expect(await closed).toContain("queue 'ann.subscribed' in vhost '/' has expired")
+  expect((await staying.checkQueue('ann.subscribed')).consumerCount).toBe(1)
+  await Promise.all([connection.close(), renewed.close()])
+})

@@ -1,6 +1,7 @@
 /** Looks at all connections of a node twice a second, as long as there are any: heartbeats, and clients that are too slow. */
 import type { Clock, Timer, Timers } from '@warren/kernel'
 import { TIMEOUT_CHECK_MS } from '../channel/delivering/delivery-timeout.ts'
+import { closeIfRevoked, REVOCATION_CHECK_MS } from '../channel/delivering/revoked-consumers.ts'
 import type { Connection } from './connection.ts'
 
 /** Heartbeats and deadlines are kept to this. */
@@ -12,6 +13,7 @@ interface Round {
   readonly nowMs: number
   readonly stallMs: number
   readonly isTimeoutCheckDue: boolean
+  readonly isRevocationCheckDue: boolean
 }
 
 export class Patrol {
@@ -21,6 +23,7 @@ export class Patrol {
   #timer: Timer | undefined = undefined
   #begunAtMs = 0
   #timeoutsCheckedAtMs = 0
+  #revocationsCheckedAtMs = 0
 
   constructor(connections: ReadonlyMap<unknown, Connection>, { clock, timers }: { clock: Clock; timers: Timers }) {
     this.#connections = connections
@@ -50,17 +53,21 @@ export class Patrol {
     this.#begunAtMs = nowMs
     const isTimeoutCheckDue = nowMs - this.#timeoutsCheckedAtMs >= TIMEOUT_CHECK_MS
     if (isTimeoutCheckDue) this.#timeoutsCheckedAtMs = nowMs
-    this.#goOn(this.#connections.values(), { nowMs, stallMs, isTimeoutCheckDue })
+    const isRevocationCheckDue = nowMs - this.#revocationsCheckedAtMs >= REVOCATION_CHECK_MS
+    if (isRevocationCheckDue) this.#revocationsCheckedAtMs = nowMs
+    this.#goOn(this.#connections.values(), { nowMs, stallMs, isTimeoutCheckDue, isRevocationCheckDue })
   }
 
   #goOn(connections: Iterator<Connection>, round: Round): void {
-    const { nowMs, stallMs, isTimeoutCheckDue } = round
+    const { nowMs, stallMs, isTimeoutCheckDue, isRevocationCheckDue } = round
     let closed = 0
     for (let next = connections.next(); next.done !== true; next = connections.next()) {
       const connection = next.value
       if (connection.tick(nowMs, stallMs)) closed += 1
       if (isTimeoutCheckDue)
         for (const channel of Array.from(connection.session?.channels.all() ?? [])) channel.checkTimeout(nowMs)
+      if (isRevocationCheckDue && connection.session?.principal.rights?.isRevoked !== undefined)
+        for (const channel of Array.from(connection.session.channels.all())) closeIfRevoked(channel)
       if (closed < CLOSED_AT_ONCE) continue
       this.#timer = this.#timers.after(0, () => this.#goOn(connections, round))
       return

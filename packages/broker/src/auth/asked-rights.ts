@@ -61,6 +61,19 @@ export class AskedRights implements OutsideRights {
     return this.#allows({ kind: 'topic', vhost, resource: 'topic', name: exchange, permission: access, routingKey })
   }
 
+  isRevoked(vhost: VhostName, source?: { readonly kind: ResourceKind; readonly name: string }): boolean {
+    const question: Question =
+      source === undefined
+        ? { kind: 'vhost', vhost }
+        : { kind: 'resource', vhost, resource: source.kind, name: source.name, permission: 'read' }
+    const key = JSON.stringify(question)
+    // An answer that has been evicted allowed the subscription. It is too old to allow anything else.
+    const answer = this.#answers.get(key) ?? { allowed: true, atMs: Number.NEGATIVE_INFINITY, isRefreshing: false }
+    this.#answers.set(key, answer)
+    this.#refreshIfOld(key, question, answer)
+    return !answer.allowed
+  }
+
   get isUnsettled(): boolean {
     return this.#open.size > 0 || this.#inFlight.size > 0
   }
@@ -101,11 +114,14 @@ export class AskedRights implements OutsideRights {
       if (this.#open.size < OPEN_MAX && !this.#inFlight.has(key)) this.#open.set(key, question)
       return false
     }
-    if (ageMs > this.#holdsMs && !answer.isRefreshing) {
-      answer.isRefreshing = true
-      this.#ask(question, (allowed) => this.#store(key, allowed))
-    }
+    this.#refreshIfOld(key, question, answer)
     return answer.allowed
+  }
+
+  #refreshIfOld(key: string, question: Question, answer: Answer): void {
+    if (answer.isRefreshing || this.#clock.nowMs() - answer.atMs <= this.#holdsMs) return
+    answer.isRefreshing = true
+    this.#ask(question, (allowed) => this.#store(key, allowed))
   }
 
   /** While the backend is unreachable, a connection keeps the permissions that it has, and gains none. */

@@ -16,6 +16,7 @@ export function joinedRights(all: readonly OutsideRights[]): OutsideRights {
     mayEnter: (...question) => each((rights) => rights.mayEnter(...question)),
     mayAccess: (...question) => each((rights) => rights.mayAccess(...question)),
     mayAccessTopic: (...question) => each((rights) => rights.mayAccessTopic(...question)),
+    isRevoked: (...question) => all.some((rights) => rights.isRevoked?.(...question) === true),
     settle: (done) => whenAll(all, (rights, settled) => rights.settle(settled), done),
     renew(secret, done) {
       let problem: string | undefined

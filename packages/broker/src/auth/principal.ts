@@ -19,6 +19,11 @@ export interface OutsideRights {
   /** `name` of a resource; `` is the default exchange. */
   mayAccess(vhost: VhostName, access: Access, kind: ResourceKind, name: string): boolean
   mayAccessTopic(vhost: VhostName, exchange: ExchangeName, access: 'write' | 'read', routingKey: string): boolean
+  /**
+   * For a consumer that is already subscribed: whether its access to the vhost, or its permission to read `source`, is
+   * known to have ended. It never waits, and an unreachable backend revokes nothing. Absent if consumers are not checked.
+   */
+  isRevoked?(vhost: VhostName, source?: { readonly kind: ResourceKind; readonly name: string }): boolean
   /** Something was refused for not being known. */
   readonly isUnsettled: boolean
   /** Finds that out. `done` is called once, perhaps before this returns. */
@@ -42,6 +47,12 @@ export function mayAccess(
   const { kind, name } = (resource.kind === 'queue' ? servedResource(resource.name) : undefined) ?? resource
   if (rights === undefined) return metadata.access.mayAccess(user, vhost, access, name)
   return rights.mayAccess(vhost, access, kind, name === '' ? 'amq.default' : name)
+}
+
+/** Whether a subscribed consumer of the queue has lost the permission that `mayAccess` gave it. */
+export function isReadRevoked({ rights }: Principal, vhost: VhostName, queue: string): boolean {
+  const { kind, name } = servedResource(queue) ?? { kind: 'queue', name: queue }
+  return rights?.isRevoked?.(vhost, { kind, name: name === '' ? 'amq.default' : name }) === true
 }
 
 export function mayAccessTopic(

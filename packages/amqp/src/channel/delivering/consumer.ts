@@ -16,6 +16,8 @@ export interface ConsumerOptions {
   readonly priority: number
   readonly arguments: FieldTable
   readonly record: QueueRecord
+  /** The name for which the permission was checked. A renamed queue has another one in `record`. */
+  readonly requestedQueue: string
 }
 
 export class Consumer implements ConsumerSink {

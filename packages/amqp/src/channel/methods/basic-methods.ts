@@ -70,6 +70,7 @@ export function consume(scope: ChannelScope, method: BasicConsume): void {
       priority: priorityOf(method.arguments),
       arguments: method.arguments,
       record: queue.record,
+      requestedQueue: name,
     },
     queue,
     scope.deliveries,

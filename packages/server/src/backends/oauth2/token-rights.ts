@@ -48,6 +48,10 @@ export class TokenRights implements OutsideRights {
     )
   }
 
+  isRevoked(vhost: string, source?: { readonly kind: ResourceKind; readonly name: string }): boolean {
+    return !(source === undefined ? this.mayEnter(vhost) : this.mayAccess(vhost, 'read', source.kind, source.name))
+  }
+
   settle(done: () => void): void {
     done()
   }
