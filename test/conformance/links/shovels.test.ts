@@ -62,6 +62,26 @@ test('a shovel into this cluster keeps the user_id of a message', async () => {
   expect((await withChannel(here, (channel) => take(channel, 'signed'))).properties.userId).toBe('guest')
 })
 
+test.each(['publish-properties', 'dest-publish-properties'])(
+  'a policymaker needs the impersonator tag to name another user in %s',
+  async (key) => {
+    const setTags = (tags: string) => brokers.ask('PUT', '/users/team', { password: 'team', tags })
+    const path = `/parameters/shovel/%2F/${key}`
+    const ends = { 'src-uri': 'amqp://', 'src-queue': 'unsigned', 'dest-uri': 'amqp://', 'dest-queue': 'stamped' }
+    const stamp = (user_id: string) => brokers.ask('PUT', path, { value: { ...ends, [key]: { user_id } } }, 'team:team')
+    await setTags('policymaker')
+    await brokers.ask('PUT', '/permissions/%2F/team', { configure: '.*', write: '.*', read: '.*' })
+    expect(await stamp('guest')).toMatchObject({
+      status: 400,
+      value: { reason: expect.stringContaining('impersonator') },
+    })
+    expect((await stamp('team')).status).toBe(201)
+    await setTags('policymaker,impersonator')
+    expect((await stamp('guest')).status).toBe(204)
+    await brokers.ask('DELETE', path)
+  },
+)
+
 test('what is published to an exchange is carried, with its key, and tells its way if it is asked to', async () => {
   const { here, there } = brokers
   await define('marked', {

@@ -10,7 +10,12 @@ export interface TwoBrokers {
   readonly here: Broker
   readonly there: Broker
   /** Of the HTTP API `here`; `path` is below /api. */
-  ask(method: string, path: string, body?: unknown): Promise<{ readonly status: number; readonly value: unknown }>
+  ask(
+    method: string,
+    path: string,
+    body?: unknown,
+    login?: string,
+  ): Promise<{ readonly status: number; readonly value: unknown }>
   close(): Promise<void>
 }
 
@@ -19,10 +24,10 @@ export async function startTwoBrokers(settings: NonNullable<BrokerOptions['setti
   const there = await startBroker({ settings })
   return {
     ...{ here, there },
-    async ask(method, path, body) {
+    async ask(method, path, body, login = 'guest:guest') {
       const response = await fetch(`${here.httpUrl}/api${path}`, {
         method,
-        headers: { authorization: `Basic ${Buffer.from('guest:guest').toString('base64')}` },
+        headers: { authorization: `Basic ${Buffer.from(login).toString('base64')}` },
         ...(body === undefined ? {} : { body: JSON.stringify(body) }),
       })
       const text = await response.text()

@@ -134,7 +134,11 @@ async function putParameter(call: Call): Promise<Answer> {
   const command = componentCommand(
     app.metadata,
     { component, vhost, name, value: body['value'] ?? null },
-    { user: visitor.user.name, vhost: (wanted) => mayEnter(app.metadata, visitor.user, wanted) },
+    {
+      user: visitor.user.name,
+      tags: visitor.user.tags,
+      vhost: (wanted) => mayEnter(app.metadata, visitor.user, wanted),
+    },
   )
   if (!command.ok) throw badRequest(escaped(command.error))
   const exists = parametersOf(call).some((one) => one['name'] === name)
