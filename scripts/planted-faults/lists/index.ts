@@ -1,5 +1,6 @@
 import type { PlantedFault } from '../planted-fault.ts'
 import { CLUSTER_FAULTS } from './cluster.ts'
+import { COMBINED_FAULTS } from './combined.ts'
 import { DEAD_LETTER_FAULTS } from './dead-letter.ts'
 import { DEDUPLICATION_FAULTS } from './deduplication.ts'
 import { MIRROR_FAULTS } from './mirror.ts'
@@ -13,4 +14,5 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...STORAGE_FAULTS,
   ...DEDUPLICATION_FAULTS,
   ...DEAD_LETTER_FAULTS,
+  ...COMBINED_FAULTS,
 ]
