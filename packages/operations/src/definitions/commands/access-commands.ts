@@ -45,11 +45,12 @@ function userTags(item: JsonObject): readonly string[] {
 
 function passwordHashOf(context: ImportContext, item: JsonObject, currentHash: string): string {
   const { node } = context.place
-  if (item['password'] !== undefined && item['password_hash'] !== undefined) {
+  const has = (key: string): boolean => item[key] !== undefined && item[key] !== null
+  if (has('password') && has('password_hash')) {
     throw new InvalidDefinition('"password" and "password_hash" cannot be combined')
   }
   const password = textField(item, 'password', '')
-  const problem = item['password'] === undefined ? undefined : node.settings.passwordProblem(password)
+  const problem = has('password') ? node.settings.passwordProblem(password) : undefined
   if (problem !== undefined) throw new InvalidDefinition(problem)
   // Each hash has a new salt. Keeping the current one means that importing the same file again changes nothing.
   if (password !== '') return node.verifyPassword(currentHash, password) ? currentHash : node.hashPassword(password)

@@ -30,7 +30,7 @@ export function queueCommands(context: ImportContext, item: JsonObject): readonl
   const { node, app } = context.place
   const vhost = vhostField(context, item)
   const name = nameField<QueueName>(item, 'name')
-  const serverNamed = context.isCopy === true && name.startsWith(SERVER_NAMED_PREFIX)
+  const serverNamed = isRestoredServerNamed(context, name)
   if (isReservedName(name) && !serverNamed) return skipped(context, RESERVED)
   const flags = {
     durable: flagField(item, 'durable', true),
@@ -57,6 +57,10 @@ export function queueCommands(context: ImportContext, item: JsonObject): readonl
     context.warn(`"type" is ignored, as in RabbitMQ, and the queue is ${type}: use the argument x-queue-type`)
   }
   return [command]
+}
+
+function isRestoredServerNamed({ isCopy }: ImportContext, name: string): boolean {
+  return isCopy === true && name.startsWith(SERVER_NAMED_PREFIX)
 }
 
 function formerOf(former: JsonObject): FormerQueue {
@@ -101,7 +105,7 @@ export function bindingCommands(context: ImportContext, item: JsonObject): reado
     return isImplicit ? [] : skipped(context, 'skipped: the default exchange routes by queue name only')
   }
   const { kind, name } = destination
-  const isToSkipped = kind === 'queue' && isReservedName(name) && context.isCopy !== true
+  const isToSkipped = kind === 'queue' && isReservedName(name) && !isRestoredServerNamed(context, name)
   if (isToSkipped && context.place.app.metadata.queue(vhost, name) === undefined) return skipped(context, RESERVED)
   const bind: Command = {
     kind: 'bind',

@@ -123,6 +123,25 @@ test('an export is restored although it has a password hash that cannot be used'
   expect(await imported({ product_name: 'Warren', users })).toEqual([expect.stringContaining('cannot log in')])
 })
 
+test('an export of Warren is restored although it binds a queue with a reserved name', async () => {
+  const names = ['amq.gen-1', 'amq.mine']
+  const warnings = await imported({
+    product_name: 'Warren',
+    queues: names.map((name) => ({ ...QUEUE, name })),
+    bindings: names.map((destination) => ({ ...BINDING, destination })),
+  })
+  expect(warnings).toEqual([expect.stringContaining("queue 'amq.mine'"), expect.stringContaining("to 'amq.mine'")])
+  expect(JSON.parse(await exportedText()).bindings).toMatchObject([{ destination: 'amq.gen-1' }])
+})
+
+test('a null password or password hash counts as absent', async () => {
+  await imported({ users: [{ name: 'first', password: 'secret', password_hash: null, tags: [] }] })
+  const hash = Buffer.alloc(36).toString('base64')
+  await imported({ users: [{ name: 'second', password: null, password_hash: hash, tags: [] }] })
+  const hashOf = (name: string) => node.running.metadata.user(name as UserName)?.passwordHash
+  expect([hashOf('first'), hashOf('second')]).toEqual([node.hashPassword('secret'), hash])
+})
+
 test('a binding from the event exchange enables that exchange', async () => {
   await imported({ queues: [QUEUE], bindings: [{ ...BINDING, source: 'amq.rabbitmq.event' }] })
   expect(JSON.parse(await exportedText()).bindings).toMatchObject([{ source: 'amq.rabbitmq.event' }])
