@@ -85,6 +85,20 @@ test.each(Object.keys(DEPARTURES).flatMap((how) => [a, c].map((node) => [node, h
   },
 )
 
+test('a successor does not wait for an unresponsive node from which the closed connection also consumed', async () => {
+  const { cluster, publish, consumer } = await open(SINGLE)
+  const [active, successor] = [await consumer(a, 1), await consumer(a, 0)]
+  const declarer = await cluster.open(c)
+  await declarer.channel(1)
+  await declarer.declareQueue(1, 'other', { durable: true })
+  await active.call(1, consumeOf('other', 'o'))
+  await publish('a', 'b')
+  cluster.network.port(c).hold(a)
+  active.vanish()
+  await cluster.pass(500)
+  expect(await received(successor)).toBe('a b')
+})
+
 test.each([a, c])('a successor begins after basic.cancel on %s, while the messages stay held', async (node) => {
   const { publish, consumer } = await open(SINGLE)
   const [active, successor] = [await consumer(node, 1), await consumer(b, 0)]
