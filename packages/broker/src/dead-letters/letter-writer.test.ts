@@ -144,3 +144,17 @@ test('messages that wait for a full queue are counted, and their queue is not em
   expect(waiting()).toBeUndefined()
   expect((await client.call(1, deleteIfEmpty)).method.kind).toBe('queue.delete-ok')
 })
+
+test('no retention queue is requested for a queue that was deleted while its messages waited', async () => {
+  const cluster = await BrokerCluster.open()
+  const client = await clientOf(cluster)
+  await declare(client, 'dead', { 'x-max-length': 1, 'x-overflow': 'reject-publish' })
+  await declare(client, 'q', { 'x-message-ttl': 0, 'x-retain-dropped': 60_000, ...to('dead') })
+  for (const body of 'ab') client.publish(1, 'q', body)
+  await cluster.pass(500)
+  for (const queue of ['q', 'dead']) {
+    await client.call(1, { kind: 'queue.delete', queue, ifEmpty: false, ifUnused: false, noWait: false })
+  }
+  await cluster.pass(3_000)
+  expect(cluster.node().logLines.filter((line) => line.includes('cannot declare'))).toEqual([])
+})

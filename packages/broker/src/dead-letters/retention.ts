@@ -34,10 +34,12 @@ export class Retention {
     this.#around = around
   }
 
-  /** Undefined if the source keeps nothing. Older members would not know what such a queue is. */
+  /** Undefined if the source keeps nothing, or has been deleted. Older members would not know what such a queue is. */
   get settings(): RetentionSettings | undefined {
     const { metadata } = this.#around.metadata
-    return metadata.featureFlags.has(DROPPED_RETENTION.name) ? retentionOf(metadata, this.#source.record) : undefined
+    const { record } = this.#source
+    const isOn = metadata.featureFlags.has(DROPPED_RETENTION.name) && metadata.queueByUid(record.uid) !== undefined
+    return isOn ? retentionOf(metadata, record) : undefined
   }
 
   /** False while the queue is being declared; the source is marked when it exists. */
