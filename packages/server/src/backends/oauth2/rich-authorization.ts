@@ -26,7 +26,12 @@ export function richAuthorizationScopes(
 
 /** Turns `cluster:finance/vhost:prod/queue:orders` into `prod/orders/*`; undefined if it names another cluster. */
 function pathOf(location: string, resourceServerId: string): string | undefined {
-  const fields = new Map(location.split('/').map((field) => [field.split(':')[0], field.split(':')[1]]))
+  const fields = new Map(
+    location
+      .split('/')
+      .map((field) => field.split(/:(.*)/s))
+      .map(([key, value]) => [key, value]),
+  )
   const [cluster, queue, exchange] = [fields.get('cluster'), fields.get('queue'), fields.get('exchange')]
   if (cluster === undefined || parseWildcard(cluster, {})?.(resourceServerId, '') !== true) return undefined
   if (queue !== undefined && exchange !== undefined && queue !== exchange) return undefined

@@ -75,6 +75,12 @@ test('a rich authorization request grants its actions if type and cluster match'
   expect(['q1', 'x'].map((name) => rightsOf(claims).mayAccess('shop', 'read', 'queue', name))).toEqual([true, false])
 })
 
+test('a colon in the location of a rich authorization request belongs to the name', () => {
+  const detail = { type: 'broker', locations: 'cluster:rabbitmq/queue:*:eu', actions: 'read' }
+  const rights = rightsOf({ authorization_details: [detail] })
+  expect(['orders:eu', 'orders:us'].map((name) => rights.mayAccess('/', 'read', 'queue', name))).toEqual([true, false])
+})
+
 test('a token with too many scopes is refused', () => {
   expect(grantedBy({ scope: Array.from({ length: 3000 }, (_, i) => `rabbitmq.tag:${i}`) }, RULES)).toBeUndefined()
 })
