@@ -26,6 +26,19 @@ test.each([
   expect([await backend(`${url}/old`).outcome('ann', 'secret'), requests]).toEqual(['ann', [expected]])
 })
 
+test('a redirect does not send the password to another host', async () => {
+  const paths: (string | undefined)[] = []
+  const url = await serve((request, response) => {
+    paths.push(request.url)
+    // The same server under another name.
+    if (request.url === '/old') response.writeHead(307, { location: `${url.replace('127.0.0.1', 'localhost')}/new` })
+    response.end('allow')
+  })
+  const harness = backend(`${url}/old`)
+  expect([await harness.outcome('ann', 'secret'), paths]).toEqual([expect.stringContaining('refused'), ['/old']])
+  expect(harness.logged).toEqual([expect.stringContaining('to another host')])
+})
+
 test.each([
   ['redirects in a loop', 307, { location: '/' }, '', 'more than 5 redirects'],
   ['redirects to a file', 307, { location: 'file:///allow' }, '', 'refused a redirect'],

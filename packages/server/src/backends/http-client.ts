@@ -59,8 +59,12 @@ export class HttpClient {
       if (next === null || ![url.protocol, 'https:'].includes(next.protocol)) {
         throw new Error('refused a redirect to an invalid URL, or from HTTPS to HTTP')
       }
-      url = next
       if (REDIRECTS_TO_GET.includes(status)) body = undefined
+      // A form holds a password, a client secret or a refresh token.
+      if (body !== undefined && next.hostname !== url.hostname) {
+        throw new Error('refused a redirect that would send credentials to another host')
+      }
+      url = next
     }
     throw new Error(`more than ${REDIRECTS_MAX} redirects`)
   }
