@@ -136,13 +136,16 @@ export async function finishMigration(place: Place, isForced: boolean): Promise<
     if (status.value.left.length > 0) return fail(`${status.value.left.join('\n')}\n${FORCE_HINT}`)
   }
   const proof = isForced ? undefined : await verifyMigration(place)
-  if (proof?.ok === true && proof.value.missing.length > 0)
-    return fail(`${proof.value.missing.join('\n')}\n${FORCE_HINT}`)
+  if (proof?.ok === false) return fail(`${proof.error}\n${FORCE_HINT}`)
+  // Verifying can take 30 seconds, in which messages or clients may have reached the source broker.
+  const { missing = [], left = [], unknown = [] } = proof?.value ?? {}
+  if (missing.length + left.length > 0) return fail([...missing, ...left, FORCE_HINT].join('\n'))
   const queues = carriedQueues(app.metadata).length
   const warnings = await clearWays(place, record)
   if (!warnings.ok) return warnings
   if (!(await storeMigration(app, undefined)).ok) return fail(`${NO_QUORUM}; run finish again`)
-  return ok({ goal: record.goal, queues, carried: carriedIn(proof), warnings: warnings.value })
+  const unverified = unknown.map((text) => `could not verify ${text}`)
+  return ok({ goal: record.goal, queues, carried: carriedIn(proof), warnings: [...unverified, ...warnings.value] })
 }
 
 function carriedIn(proof: Awaited<ReturnType<typeof verifyMigration>> | undefined): number | null {

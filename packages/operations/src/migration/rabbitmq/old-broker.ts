@@ -203,6 +203,11 @@ export class OldBroker {
     )
   }
 
+  async nodeCount(): Promise<Result<number, string>> {
+    const answer = await this.#get('/nodes?columns=name')
+    return answer.ok ? ok(objects(answer.value).length) : answer
+  }
+
   /** When the last of its nodes did; milliseconds since 1970 by this machine's clock. */
   async startedMs(): Promise<Result<number, string>> {
     const answer = await this.#get('/nodes?columns=name,uptime')

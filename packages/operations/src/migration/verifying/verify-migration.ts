@@ -11,6 +11,7 @@ import type { Place } from '../../peers/gather.ts'
 import type { Side } from '../migration-record.ts'
 import { type MigratedQueue, type MigrationStatus, migrationAt, migrationStatus } from '../migration-status.ts'
 import { keyOf } from '../name-key.ts'
+import type { OldBroker } from '../rabbitmq/old-broker.ts'
 import { type Arrivals, arrivalsOf } from './arrivals.ts'
 import { type CarriedSum, carriedSums } from './carried-sums.ts'
 import { type SoughtSamples, soughtSamples } from './sought-samples.ts'
@@ -116,8 +117,21 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
       ...Object.entries(arrivals.problems).map(
         ([side, problem]) => `messages moved to ${SIDES[side as Side]}: ${problem}`,
       ),
+      ...(goal === 'here' ? await uncountedDelays(old) : []),
     ],
   })
+}
+
+/** The delayed-message plugin stores messages per node, and the HTTP API counts only those of the node that answers. */
+async function uncountedDelays(old: OldBroker): Promise<readonly string[]> {
+  const exchanges = await old.delayedExchanges()
+  if (exchanges.ok && exchanges.value.length === 0) return []
+  const nodes = exchanges.ok ? await old.nodeCount() : exchanges
+  if (!nodes.ok) return [`messages in delayed-message exchanges: ${nodes.error}`]
+  if (nodes.value <= 1) return []
+  return [
+    `messages in delayed-message exchanges on the other nodes of RabbitMQ: check messages_delayed in /api/exchanges on each of its ${nodes.value} nodes`,
+  ]
 }
 
 function lackOf(

@@ -139,6 +139,29 @@ test('finish refuses while the delayed-message plugin holds messages, which veri
   expect((await run(node, 'migrate', ['verify'])).reply).toMatchObject({ value: { not_moved: 100, missing: [] } })
 })
 
+test('finish refuses when a message reaches RabbitMQ while the moved messages are verified', async () => {
+  const node = cluster()
+  let emptyAnswers = Number.POSITIVE_INFINITY
+  const queues = { toJSON: () => [{ ...QUEUE, name: 'q', messages: emptyAnswers-- > 0 ? 0 : 1 }] }
+  await run(node, 'migrate', ['start', await rabbitmq({}, { '/api/queues': queues })])
+  emptyAnswers = 2
+  const text = expect.stringContaining('1 message still on RabbitMQ')
+  expect((await run(node, 'migrate', ['finish'])).reply).toMatchObject({ kind: 'error', text })
+}, 60_000)
+
+test.each([
+  [1, []],
+  [3, [expect.stringContaining('delayed-message exchanges on the other nodes')]],
+])('verify says whether it has seen all delayed messages of a RabbitMQ with %i nodes', async (length, unknown) => {
+  const node = cluster()
+  const answers = {
+    '/api/exchanges': [{ vhost: '/', name: 'later', type: 'x-delayed-message', messages_delayed: 0 }],
+    '/api/nodes': Array.from({ length }, (_, at) => ({ name: `rabbit@${at}` })),
+  }
+  await run(node, 'migrate', ['start', await rabbitmq({}, answers)])
+  expect((await run(node, 'migrate', ['verify'])).reply).toMatchObject({ value: { unknown } })
+})
+
 test('list_parameters shows the shovels of a migration without credentials', async () => {
   const node = cluster()
   await run(node, 'migrate', ['start', await rabbitmq({ queues: [{ ...QUEUE, name: 'q', arguments: {} }] })])
