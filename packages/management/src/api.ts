@@ -15,7 +15,7 @@ import { demand, demandVhost, has, splitCredentials, type Visitor, visitorOf } f
 import { type Counters, Rates } from './answers/rates.ts'
 import { withColumns } from './answers/selection.ts'
 import { SharedAnswers } from './answers/shared-answers.ts'
-import { type Answer, send } from './http/answer.ts'
+import { type Answer, send, withSecurityHeaders } from './http/answer.ts'
 import type { Call, Endpoint, HttpMethod, Resource, Resources } from './http/call.ts'
 import { type CorsOptions, corsHeaders } from './http/cors.ts'
 import { badRequest, HttpRefusal, missing, notFound, unavailable } from './http/refusal.ts'
@@ -63,6 +63,8 @@ export interface ApiOptions extends SessionOptions {
   /** For who has started the first node, if anybody may still use it. */
   readonly invitation?: () => Invitation | undefined
   readonly cors: CorsOptions
+  /** For every response, by lower-case name: `management.csp`, `management.hsts` and `management.headers`. */
+  readonly securityHeaders: Readonly<Record<string, string>>
   /** What requests that say nothing of their own mean: `disable_stats`, `enable_queue_totals`. */
   readonly presets: Readonly<Record<string, string>>
 }
@@ -163,7 +165,7 @@ export class Api {
       response.setHeader(name, value)
     const cookie = this.#sessions.renewedCookie(request)
     if (cookie !== undefined) response.setHeader('set-cookie', cookie)
-    return send(answer, request, response)
+    return send(withSecurityHeaders(answer, this.#options.securityHeaders), request, response)
   }
 
   /** As long as somebody asks now and then. */

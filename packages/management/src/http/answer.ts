@@ -49,6 +49,14 @@ const PIECE_LENGTH = 65_536
 /** Below this, packing takes more than it saves. */
 const GZIP_LENGTH_MIN = 1_024
 
+/** Never weakens a page: its own headers win, and browsers enforce each policy of a comma-separated list. */
+export function withSecurityHeaders(answer: Answer, configured: Headers): Answer {
+  const name = 'content-security-policy'
+  const policies = [answer.headers?.[name], configured[name]].filter((policy) => policy !== undefined)
+  const both = policies.length > 1 ? { [name]: policies.join(', ') } : {}
+  return { ...answer, headers: { ...configured, ...answer.headers, ...both } }
+}
+
 export async function send(answer: Answer, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const hasBody = request.method !== 'HEAD'
   for (const [name, value] of Object.entries(COMMON_HEADERS)) response.setHeader(name, value)

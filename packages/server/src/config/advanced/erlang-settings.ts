@@ -118,7 +118,7 @@ const CONVERTERS: readonly (readonly [RegExp, Converter])[] = [
 
 /** Keys for which the atoms `none` and `undefined` mean "not set". */
 const OPTIONAL =
-  /(?:^|\.)(?:load_definitions|http_log_dir|path_prefix|dn_lookup_(?:attribute|base)|group_lookup_base|user_bind_pattern|total_memory_available_override_value)$/
+  /(?:^|\.)(?:load_definitions|http_log_dir|(?:csp|hsts)\.policy|path_prefix|dn_lookup_(?:attribute|base)|group_lookup_base|user_bind_pattern|total_memory_available_override_value)$/
 
 export function translateErlangSetting({ place, application, name, value }: ErlangSetting): Translation {
   const entries: ConfigEntry[] = []

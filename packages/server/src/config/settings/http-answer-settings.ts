@@ -1,4 +1,4 @@
-/** Options of the HTTP API's responses: path prefix, sessions, CORS, statistics and the access log. */
+/** Options of the HTTP API's responses: path prefix, sessions, CORS, security headers, statistics and the access log. */
 import { fail, ok } from '@warren/kernel'
 import { family, optional, single } from '../setting.ts'
 import type { SettingValues } from '../setting-source.ts'
@@ -13,6 +13,29 @@ const PREFIX: SettingType<string> = {
     const isValid = segments.every((segment) => /^[\w.~@:+=,!$&*()-]+$/.test(segment) && !/^\.\.?$/.test(segment))
     return isValid ? ok(segments.map((segment) => `/${segment}`).join('')) : fail('not a valid path')
   },
+}
+
+/** A value in three quotes may span lines. An empty value means no header. */
+const HEADER_VALUE: SettingType<string> = {
+  right: 'an HTTP header value',
+  example: 'DENY',
+  parse(value) {
+    const line = value.replace(/\s+/g, ' ').trim()
+    return /^[ -~]*$/.test(line) ? ok(line) : fail('only printable ASCII characters are allowed')
+  },
+}
+
+/** By the last name of their keys. */
+const HEADER_NAMES = {
+  content_type_options: 'x-content-type-options',
+  frame_options: 'x-frame-options',
+  referrer_policy: 'referrer-policy',
+  xss_protection: 'x-xss-protection',
+} as const
+const UNKNOWN_HEADER: SettingType<string> = {
+  right: `one of the names ${Object.keys(HEADER_NAMES).join(', ')}`,
+  example: 'management.headers.frame_options = DENY',
+  parse: () => fail('unknown header'),
 }
 
 export function httpAnswerSettings() {
@@ -44,6 +67,26 @@ export function httpAnswerSettings() {
       unit: 'seconds',
       text: 'Time for which a browser may cache the response to a CORS preflight request.',
     }),
+    httpContentPolicy: optional({
+      key: 'management.csp.policy',
+      type: { ...HEADER_VALUE, example: "default-src 'self'" },
+      defaultText: "RabbitMQ's default policy",
+      text: 'The `Content-Security-Policy` header of the HTTP API. The console has a stricter policy of its own, and its pages carry both.',
+    }),
+    httpTransportPolicy: optional({
+      key: 'management.hsts.policy',
+      type: { ...HEADER_VALUE, example: 'max-age=31536000' },
+      defaultText: 'none',
+      text: 'The `Strict-Transport-Security` header of the HTTP API and the console.',
+    }),
+    httpHeaders: family({
+      key: 'management.headers',
+      memberName: 'name',
+      type: HEADER_VALUE,
+      typeOf: (name) => (Object.hasOwn(HEADER_NAMES, name) ? HEADER_VALUE : UNKNOWN_HEADER),
+      defaultText: 'none',
+      text: "Headers of the HTTP API and the console: `content_type_options`, `frame_options`, `referrer_policy` and `xss_protection`. The console's files keep their own `nosniff` and `no-referrer`.",
+    }),
     isHttpWithoutStatistics: single({
       key: 'management.disable_stats',
       type: BOOLEAN,
@@ -68,6 +111,7 @@ export function httpAnswerSettings() {
 export interface HttpAnswers {
   readonly pathPrefix: string
   readonly cors: { readonly origins: readonly string[]; readonly maxAgeSeconds: number }
+  readonly securityHeaders: Readonly<Record<string, string>>
   readonly presets: Readonly<Record<string, string>>
   /** The lifetime of a console session. */
   readonly sessionMs: number
@@ -77,10 +121,16 @@ export function httpAnswersOf(
   values: Pick<SettingValues, Exclude<keyof ReturnType<typeof httpAnswerSettings>, 'httpLogDirectory'>>,
 ): HttpAnswers {
   const { httpPathPrefix = '', httpOrigins, httpOriginSeconds, isHttpWithoutStatistics, hasHttpQueueTotals } = values
+  const headers: (readonly [string, string])[] = [
+    ['content-security-policy', values.httpContentPolicy ?? ''],
+    ['strict-transport-security', values.httpTransportPolicy ?? ''],
+    ...Object.entries(HEADER_NAMES).map(([key, name]) => [name, values.httpHeaders?.get(key) ?? ''] as const),
+  ]
   return {
     pathPrefix: httpPathPrefix,
     sessionMs: values.httpSessionMinutes * 60_000,
     cors: { origins: [...(httpOrigins?.values() ?? [])], maxAgeSeconds: httpOriginSeconds },
+    securityHeaders: Object.fromEntries(headers.filter(([, value]) => value !== '')),
     presets: {
       ...(isHttpWithoutStatistics ? { disable_stats: 'true' } : {}),
       ...(hasHttpQueueTotals ? { enable_queue_totals: 'true' } : {}),

@@ -125,9 +125,28 @@ test.each([
     'credential_validator.validation_backend = rabbit_credential_validator_password_regexp',
     'needs credential_validator.regexp',
   ],
+  ['management.hsts.policy = max-age=1€', 'only printable ASCII'],
+  ['management.headers.frame_option = DENY', 'unknown header'],
   ['credential_validator.validation_backend = my_validator', 'unknown value'],
 ])('%j refuses the start', (lines, reason) => {
   expect(problems(lines)).toEqual([expect.stringContaining(reason)])
+})
+
+test('the configured security headers are on every response, and add to the policy of a page', async () => {
+  const { httpUrl } = await start({
+    'management.csp.policy': 'default-src https:',
+    'management.hsts.policy': 'max-age=60; includeSubDomains',
+    'management.headers.frame_options': 'DENY',
+  })
+  const headersOf = async (path: string) =>
+    Object.fromEntries((await fetch(`${httpUrl}${path}`, { method: 'HEAD' })).headers)
+  const common = { 'strict-transport-security': 'max-age=60; includeSubDomains', 'x-frame-options': 'DENY' }
+  for (const path of ['/api/auth', '/api/overview', '/missing'])
+    expect(await headersOf(path)).toMatchObject({ ...common, 'content-security-policy': 'default-src https:' })
+  expect(await headersOf('/first-administrator')).toMatchObject({
+    ...common,
+    'content-security-policy': expect.stringMatching(/^default-src 'none'; .*, default-src https:$/),
+  })
 })
 
 test('consumer_max_per_channel closes the connection at one consumer more', async () => {
