@@ -76,6 +76,9 @@ test('the limits on exchanges, virtual hosts and parameters, and disabled types'
   )
   expect(await put('queues/%2F/q', { durable: false })).toEqual(refusal('transient_nonexcl_queues'))
   expect((await put('queues/%2F/q', { durable: true })).status).toBe(201)
+  const change = (body: object) => api(broker, 'POST', 'queues/%2F/q/change', body)
+  expect(await change({ type: 'quorum' })).toEqual(refusal('queue type quorum is not enabled'))
+  expect((await change({ name: 'renamed' })).status).toBeLessThan(300)
 })
 
 test('a new virtual host gets the default limits, operator policies and users, from every entry point', async () => {

@@ -105,10 +105,17 @@ function disabledFeature(limits: DeclarationLimits, metadata: Metadata, command:
     return isNew(metadata, command)
       ? `cannot declare exchange '${command.name}': exchange type x-local-random is not enabled`
       : undefined
-  if (command.kind !== 'declareQueue' || !isNew(metadata, command)) return undefined
+  if (command.kind !== 'declareQueue' && command.kind !== 'changeQueue') return undefined
   const type = queueTypeOf(command.arguments)
-  if (!(type === 'quorum' ? limits.allowsQuorumQueues : limits.allowsClassicQueues))
-    return `cannot declare queue '${command.name}': queue type ${type} is not enabled`
+  const isEnabled = type === 'quorum' ? limits.allowsQuorumQueues : limits.allowsClassicQueues
+  if (command.kind === 'changeQueue') {
+    const queue = metadata.queueByUid(command.uid)
+    return isEnabled || queue === undefined || queue.settings.type === type
+      ? undefined
+      : `cannot change queue '${queue.name}': queue type ${type} is not enabled`
+  }
+  if (!isNew(metadata, command)) return undefined
+  if (!isEnabled) return `cannot declare queue '${command.name}': queue type ${type} is not enabled`
   if (!command.durable && !command.exclusive && !limits.allowsTransientQueues)
     return `cannot declare queue '${command.name}': the deprecated feature transient_nonexcl_queues is not permitted`
   return undefined
