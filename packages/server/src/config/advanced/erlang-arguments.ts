@@ -1,12 +1,14 @@
 /** Reads the flags for the Erlang VM in `RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS` and similar variables. */
 import type { Findings } from '../config.ts'
 import { readErlangTerm } from '../rabbitmq/erlang-terms.ts'
-import type { ErlangSetting } from './erlang-settings.ts'
+import { type ErlangSetting, readsApplication } from './erlang-settings.ts'
 
 const VARIABLES = ['RABBITMQ_SERVER_ERL_ARGS', 'RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS', 'RABBITMQ_SERVER_START_ARGS']
 /** Flags that name an application, followed by pairs of key and value. Every other flag is for the VM. */
 const APPLICATION = /^-(rabbit\w*|kernel|ssl|amqp_client|mnesia|ra|aten|sasl|lager|os_mon)$/
 const FLAG = /^(?:-[A-Za-z]|\+)/
+/** Docker Compose's list syntax and `--env-file` keep the quotes of `NAME="-rabbit heartbeat 30"` in the value. */
+const QUOTED_WHOLE = /^(["'])([-+].*)\1$/s
 
 export interface ErlangArguments {
   /** Flags for the VM are settings of the application `erl`, with their arguments as the value. */
@@ -22,7 +24,7 @@ export function readErlangArguments(
   const settings: ErlangSetting[] = []
   let cookie: string | undefined
   for (const place of VARIABLES) {
-    for (const [flag = '', ...words] of splitFlags(environment[place] ?? '')) {
+    for (const [flag = '', ...words] of splitFlags((environment[place] ?? '').replace(QUOTED_WHOLE, '$2'))) {
       const application = APPLICATION.exec(flag)?.[1]
       if (!FLAG.test(flag))
         problems.push(`${place}: the value must start with a flag, for example -rabbit heartbeat 60`)
@@ -34,6 +36,7 @@ export function readErlangArguments(
           const name = words[at] ?? ''
           const value = readErlangTerm(`${words[at + 1] ?? ''}.`)
           if (value.ok) settings.push({ place, application, name, value: value.value })
+          else if (!readsApplication(application)) settings.push({ place, application, name, value: '' })
           else
             problems.push(
               `${place}: the value of ${flag} ${name} is not an Erlang term (${value.error}). Write strings in double quotes`,

@@ -223,6 +223,10 @@ test('Erlang arguments: several pairs after one flag, quotes for a shell, the co
     amqpListeners: [{ port: 1 }, { port: 2 }],
   })
   expect(warnings(given(flags))).toEqual(['RabbitMQ settings without effect on Warren: +S'])
+  expect(config(given('"-rabbit heartbeat 7"')).heartbeatSeconds).toBe(7)
+  expect(warnings(given('-rabbitmq_stream advertised_host rabbit-1.local'))).toEqual([
+    'RabbitMQ settings without effect on Warren: rabbitmq_stream.advertised_host',
+  ])
   expect(problems(given('-rabbit load_definitions /d.json'))[0]).toContain(
     '-rabbit load_definitions is not an Erlang term',
   )

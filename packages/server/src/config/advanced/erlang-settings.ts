@@ -120,6 +120,11 @@ const CONVERTERS: readonly (readonly [RegExp, Converter])[] = [
 const OPTIONAL =
   /(?:^|\.)(?:load_definitions|http_log_dir|(?:csp|hsts)\.policy|path_prefix|dn_lookup_(?:attribute|base)|group_lookup_base|user_bind_pattern|total_memory_available_override_value)$/
 
+/** False if every setting of the application is ignored, whatever its value. */
+export function readsApplication(application: string): boolean {
+  return PREFIXES.has(application) || application === 'kernel'
+}
+
 export function translateErlangSetting({ place, application, name, value }: ErlangSetting): Translation {
   const entries: ConfigEntry[] = []
   const overrides: string[] = []

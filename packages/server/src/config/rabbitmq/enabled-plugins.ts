@@ -4,13 +4,15 @@ import type { Findings } from '../config.ts'
 import type { ConfigFile } from '../file/config-files.ts'
 import { isList, readErlangTerm } from './erlang-terms.ts'
 
-/** Returns the names in the file, and warns about plugins that Warren does not have. */
-export function readEnabledPlugins({ file, text }: ConfigFile, { problems, warnings }: Findings): readonly string[] {
+/** Returns the names in the file, and warns about a malformed file and about plugins that Warren does not have. */
+export function readEnabledPlugins({ file, text }: ConfigFile, { warnings }: Findings): readonly string[] {
   if (text.split('\n').every((line) => /^\s*(?:%|$)/.test(line))) return []
   const names = readErlangTerm(text)
   if (!names.ok || !isList(names.value) || names.value.some((name) => typeof name !== 'string')) {
     const where = names.ok ? file : `${file} ${names.error}`
-    problems.push(`${where}. Expected a list of plugins, for example [rabbitmq_management,rabbitmq_shovel].`)
+    warnings.push(
+      `${where}. The file is ignored. Expected a list of plugins, for example [rabbitmq_management,rabbitmq_shovel].`,
+    )
     return []
   }
   const known = new Set([...BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN].map(({ name }) => name))

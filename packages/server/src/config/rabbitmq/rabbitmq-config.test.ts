@@ -360,7 +360,7 @@ describe('enabled_plugins', () => {
     expect(warnings(withPlugins('[rabbitmq_management,rabbitmq_mqtt,rabbitmq_stomp].'))).toEqual([
       '/etc/rabbitmq/enabled_plugins: Warren does not have these plugins: rabbitmq_mqtt, rabbitmq_stomp',
     ])
-    expect(problems(withPlugins('[rabbitmq_mqtt]'))[0]).toContain('enabled_plugins line 1, column 16: expected "."')
+    expect(warnings(withPlugins('[rabbitmq_mqtt]'))[0]).toContain('enabled_plugins line 1, column 16: expected "."')
     expect(warnings(withPlugins('%% none\n'))).toEqual([])
   })
 

@@ -17,6 +17,10 @@ test.each<[string, Given | string]>([
   ['rabbit.ssl_options.cacerts', advanced(`{rabbit, [${TLS}, {cacerts, [<<48, 130>>]}]}]}`)],
   ['rabbit.tcp_listen_options.ip', flags('-rabbit tcp_listen_options [binary,{ip,{127,0,0,1}}]')],
   ['http_dispatch.auth_backends.1', 'http_dispatch.auth_backends.1 = ldap'],
+  [
+    'http_dispatch.auth_backends.1',
+    'http_dispatch.auth_backends.1 = internal\nauth_backends.1 = ldap\nauth_ldap.servers.1 = localhost',
+  ],
   ['-proto_dist', flags('-pa /ssl -proto_dist inet_tls')],
   ['-config', flags('-config /etc/other')],
   ['prevent_startup_if_node_was_reset', 'prevent_startup_if_node_was_reset = true'],
@@ -28,6 +32,7 @@ test.each<[string, Given | string]>([
 test.each<Given | string>([
   'definitions.import_backend = local_filesystem',
   'trust_store.directory = /trusted',
+  'http_dispatch.auth_backends.1 = internal',
   'prevent_startup_if_node_was_reset = false',
   'deprecated_features.permit.global_qos = true',
   'mqtt.allow_anonymous = false\nweb_mqtt.ssl.crl_check = true',

@@ -13,7 +13,7 @@ interface Hazard {
   /** Values that restrict nothing. Absent: every value is a restriction. */
   readonly harmless?: RegExp
   /** Absent: the restriction applies to every configuration. */
-  readonly applies?: (config: Config, key: string) => boolean
+  readonly applies?: (config: Config, key: string, value: string) => boolean
   /** Completes "ignoring it would ...". */
   readonly consequence: string
 }
@@ -24,6 +24,7 @@ const ON = /^(?:true|on)$/i
 export const HAZARDS: readonly Hazard[] = [
   {
     key: /^http_dispatch\.auth_backends\./,
+    applies: ({ backends }, _, value) => backends !== undefined || !/^(?:rabbit_auth_backend_)?internal$/.test(value),
     settings: '`http_dispatch.auth_backends.*`',
     consequence: 'let the users of auth_backends use the HTTP API',
   },
@@ -88,7 +89,7 @@ export function reportUnsupported(ignored: readonly ConfigEntry[], config: Confi
   const names = new Set<string>()
   for (const { key, value, place, erlangName = key } of ignored) {
     const hazard = HAZARDS.find(
-      (one) => one.key.test(key) && one.harmless?.test(value) !== true && one.applies?.(config, key) !== false,
+      (one) => one.key.test(key) && one.harmless?.test(value) !== true && one.applies?.(config, key, value) !== false,
     )
     const name = erlangName.replace(/^erl\.(?=[-+])/, '')
     if (hazard === undefined) names.add(name)
