@@ -321,6 +321,9 @@ describe('variables', () => {
     expect(config({ files: { [MAIN]: '', [besideIt]: 'NODE_IP_ADDRESS=127.0.0.1' } }).amqpListeners).toEqual([
       { host: '127.0.0.1', port: 5672 },
     ])
+    const withLine = (line: string) => ({ files: { [MAIN]: '', [besideIt]: line } })
+    expect(config(withLine('NODE_IP_ADDRESS=$HOSTNAME')).amqpListeners[0]?.host).toBe('hare.example.org')
+    expect(problems(withLine('DEFAULT_PASS=$UNSET'))).toEqual([expect.stringContaining('DEFAULT_PASS is empty')])
     const shell = { [MAIN]: '', [besideIt]: 'PID_FILE=$HOME/pid\nNODENAME=rabbit@$(hostname -f)' }
     expect(problems({ files: shell })).toEqual([expect.stringContaining('NODENAME needs a shell')])
   })

@@ -9,6 +9,7 @@ import { PORT } from '../setting-type.ts'
 import { readShellVariables } from './shell-variables.ts'
 
 type Environment = FileSources['environment']
+type Sources = FileSources & { readonly hostName: string }
 
 export interface RabbitmqVariables {
   /** The process environment plus the variables from files, in the form that the settings expect. */
@@ -50,11 +51,7 @@ const SHARED_FILES = ['CERTFILE', 'KEYFILE', 'CACERTFILE']
 const PEER_VERIFICATION = { RABBITMQ_SSL_VERIFY: 'verify_peer', RABBITMQ_SSL_FAIL_IF_NO_PEER_CERT: 'true' }
 
 /** `file`: `rabbitmq-env.conf`, which need not exist. */
-export function rabbitmqVariables(
-  sources: FileSources,
-  file: string | undefined,
-  findings: Findings,
-): RabbitmqVariables {
+export function rabbitmqVariables(sources: Sources, file: string | undefined, findings: Findings): RabbitmqVariables {
   const environment = withImageTls(withSecrets(withConfEnvFile(sources, file, findings), sources, findings.problems))
   const isSet = (name: string): boolean => (environment[name] ?? '') !== ''
   const log = environment['RABBITMQ_LOG']?.split(',') ?? []
@@ -88,15 +85,12 @@ function watermarkEntries(environment: Environment): readonly ConfigEntry[] {
 }
 
 /** The process environment overrides the file. */
-function withConfEnvFile(
-  sources: FileSources,
-  path: string | undefined,
-  { problems, warnings }: Findings,
-): Environment {
+function withConfEnvFile(sources: Sources, path: string | undefined, { problems, warnings }: Findings): Environment {
   const { environment } = sources
   const file = readOptionalFile(path, sources, problems)
   if (file === undefined) return environment
-  const { values, unreadableLines } = readShellVariables(file.text, environment)
+  // A shell sets HOSTNAME without exporting it. An empty NODE_IP_ADDRESS would mean all interfaces.
+  const { values, unreadableLines } = readShellVariables(file.text, { HOSTNAME: sources.hostName, ...environment })
   for (const line of unreadableLines)
     problems.push(`${path} line ${line}: the line has an unclosed quote or reads another file, which needs a shell`)
   const all: Record<string, string | undefined> = { ...environment }
@@ -104,7 +98,9 @@ function withConfEnvFile(
     const prefixed = name.startsWith(PREFIX) ? name : `${PREFIX}${name}`
     const isSupported = SUPPORTED.includes(prefixed)
     if ((environment[prefixed] ?? '') !== '' || !(isSupported || WITHOUT_EFFECT.includes(prefixed))) continue
-    if (value !== undefined || !isSupported) all[prefixed] = value ?? name
+    if (value === '' && SECRETS.includes(prefixed))
+      problems.push(`${path}: ${name} is empty or refers to an unset variable, which would mean guest`)
+    else if (value !== undefined || !isSupported) all[prefixed] = value ?? name
     else {
       // A node works without its PID file, and earlier releases ignored the variable.
       const list = prefixed === 'RABBITMQ_PID_FILE' ? warnings : problems
