@@ -23,7 +23,7 @@ import { isObject, jsonObject, LOGIN_BODY_BYTES_MAX, readBody, textOf } from './
 import { type RequestFact, requestFact } from './http/request-fact.ts'
 import { consoleFile } from './pages/console-file.ts'
 import { firstAdministrator } from './pages/first-administrator.ts'
-import { movedTo, pageAt } from './pages/pages.ts'
+import { API_REFERENCE, movedTo, pageAt } from './pages/pages.ts'
 import { CLIENT_ROUTES } from './routes/client-routes.ts'
 import { DEFINITION_ROUTES } from './routes/definition-routes.ts'
 import { EXCHANGE_ROUTES } from './routes/exchange-routes.ts'
@@ -210,7 +210,10 @@ export class Api {
       return firstAdministrator({ ...invited, sessions: this.#sessions }, request, url.searchParams)
     }
     const page = (await consoleFile(whole)) ?? (await pageAt(whole, pathPrefix, RESOURCES))
-    if (page !== undefined) return page
+    if (page !== undefined) {
+      const needsLogin = whole === API_REFERENCE && this.#options.restrictions.apiReferenceRequiresLogin
+      return needsLogin ? this.#run({ needs: 'management', run: () => page }, request, url, {}) : page
+    }
     if (!whole.startsWith(`${PREFIX}/`)) throw notFound()
     const path = whole.slice(PREFIX.length)
     for (const [name, value] of Object.entries(request.method === 'GET' ? presets : {}))

@@ -6,6 +6,7 @@ export interface Restrictions {
   readonly refusesPasswords: boolean
   readonly refusesOperatorPolicyChanges: boolean
   readonly refusesReplicaChanges: boolean
+  readonly apiReferenceRequiresLogin: boolean
 }
 
 export function demandPasswordsEnabled({ refusesPasswords }: Restrictions): void {

@@ -1,19 +1,24 @@
-/** What is not JSON: what there is below `/api`, and the program `rabbitmqadmin`. None needs a login. */
+/** What is not JSON: what there is below `/api`, and the program `rabbitmqadmin`. By default none needs a login. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Answer } from '../http/answer.ts'
 import type { Resources } from '../http/call.ts'
 
 const PROGRAM = join(import.meta.dirname, 'rabbitmqadmin')
-const API = '/api/index.html'
+export const API_REFERENCE = '/api/index.html'
 const CLI = '/cli/index.html'
-const MOVED: Readonly<Record<string, string>> = { '/api': API, '/api/': API, '/cli': CLI, '/cli/': CLI }
+const MOVED: Readonly<Record<string, string>> = {
+  '/api': API_REFERENCE,
+  '/api/': API_REFERENCE,
+  '/cli': CLI,
+  '/cli/': CLI,
+}
 
 /** Undefined where there is none. `prefix` stands before each path outside. */
 export async function pageAt(path: string, prefix: string, resources: Resources): Promise<Answer | undefined> {
   const moved = MOVED[path]
   if (moved !== undefined) return movedTo(prefix + moved)
-  if (path === API) return page('HTTP API', apiText(resources))
+  if (path === API_REFERENCE) return page('HTTP API', apiText(resources))
   if (path === CLI) return page('rabbitmqadmin', CLI_TEXT)
   if (path !== '/cli/rabbitmqadmin') return undefined
   return { kind: 'text', type: 'application/octet-stream', parts: [await readFile(PROGRAM, 'utf8')] }

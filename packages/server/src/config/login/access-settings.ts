@@ -17,6 +17,10 @@ export function accessSettings() {
       'management.restrictions.quorum_queue_replica_operations.disabled',
       'Whether the HTTP API refuses to add and remove replicas of quorum queues. `ctl` still can.',
     ),
+    apiReferenceRequiresLogin: flag(
+      'management.require_auth_for_api_reference',
+      'Whether the list of routes at `/api/index.html` requires a user who may use the HTTP API.',
+    ),
     metricsRequireLogin: flag(
       'prometheus.authentication.enabled',
       'Whether the Prometheus endpoint requires the credentials of a user with the `monitoring` or `administrator` tag.',

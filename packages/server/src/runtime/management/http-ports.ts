@@ -76,6 +76,7 @@ export async function openHttpPorts(
       refusesPasswords: config.refusesHttpPasswords,
       refusesOperatorPolicyChanges: config.refusesOperatorPolicyChanges,
       refusesReplicaChanges: config.refusesReplicaChanges,
+      apiReferenceRequiresLogin: config.apiReferenceRequiresLogin,
     },
   }
   const api = {

@@ -152,6 +152,13 @@ test('the configured security headers are on every response, and add to the poli
   })
 })
 
+test('require_auth_for_api_reference shows the list of routes only after a login', async () => {
+  const url = `${(await start({ 'management.require_auth_for_api_reference': true })).httpUrl}/api/index.html`
+  expect((await fetch(url)).status).toBe(401)
+  const response = await fetch(url, { headers: { authorization: `Basic ${btoa('guest:guest')}` } })
+  expect(await response.text()).toContain('/api/queues')
+})
+
 test('consumer_max_per_channel closes the connection at one consumer more', async () => {
   const connection = await connect((await start({ consumer_max_per_channel: 1 })).url)
   const closed = new Promise((resolve) => connection.on('error', resolve))
