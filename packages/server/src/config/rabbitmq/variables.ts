@@ -94,12 +94,14 @@ function withConfEnvFile(sources: Sources, path: string | undefined, { problems,
   for (const line of unreadableLines)
     problems.push(`${path} line ${line}: the line has an unclosed quote or reads another file, which needs a shell`)
   const all: Record<string, string | undefined> = { ...environment }
+  const hasReference = (name: string): boolean =>
+    file.text.split('\n').some((line) => line.includes(name) && line.includes('$'))
   for (const [name, value] of values) {
     const prefixed = name.startsWith(PREFIX) ? name : `${PREFIX}${name}`
     const isSupported = SUPPORTED.includes(prefixed)
     if ((environment[prefixed] ?? '') !== '' || !(isSupported || WITHOUT_EFFECT.includes(prefixed))) continue
-    if (value === '' && SECRETS.includes(prefixed))
-      problems.push(`${path}: ${name} is empty or refers to an unset variable, which would mean guest`)
+    if (value === '' && SECRETS.includes(prefixed) && hasReference(name))
+      problems.push(`${path}: ${name} refers to an unset or empty variable, which would mean guest`)
     else if (value !== undefined || !isSupported) all[prefixed] = value ?? name
     else {
       // A node works without its PID file, and earlier releases ignored the variable.
