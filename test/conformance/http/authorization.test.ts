@@ -108,3 +108,19 @@ test('messages cannot be moved to an internal exchange', async () => {
     json: { reason: "cannot publish to internal exchange 'checked' in vhost '/'" },
   })
 })
+
+test('a move applies topic permissions to the keys in the header CC', async () => {
+  await admin('PUT', '/exchanges/%2F/shop.topic', { type: 'topic' })
+  await admin('PUT', '/topic-permissions/%2F/shop', { exchange: 'shop.topic', write: '^shop', read: '' })
+  for (const queue of ['shop.source', 'hr.private']) await admin('PUT', `/queues/%2F/${queue}`, {})
+  await admin('POST', '/bindings/%2F/e/shop.topic/q/hr.private', { routing_key: 'private' })
+  const shop = apiClient(broker, 'shop')
+  const messages = [{ routing_key: 'shop.source', payload: '', properties: { headers: { CC: ['private'] } } }]
+  expect((await shop('POST', '/exchanges/%2F/amq.default/messages', { messages })).json).toMatchObject({ confirmed: 1 })
+  const move = { select: 'all', to: { exchange: 'shop.topic' } }
+  const { id } = (await shop('POST', '/queues/%2F/shop.source/messages/move', move)).json as { id: string }
+  const job = async () => (await shop('GET', `/jobs/${encodeURIComponent(id)}`)).json as { ended: number | null }
+  await expect.poll(async () => (await job()).ended, PATIENCE).toEqual(expect.any(Number))
+  expect(await lengthOf('hr.private')).toBe(0)
+  expect(await lengthOf('shop.source')).toBe(1)
+})

@@ -91,11 +91,12 @@ function mayWrite(
   metadata: Metadata,
   vhost: VhostName,
   { to, user, isLimited }: Pick<MoveOrder, 'to' | 'user' | 'isLimited'>,
-  { exchange, routingKey }: Omit<MoveTarget, 'headers'>,
+  { exchange, routingKey, extraKeys }: Omit<MoveTarget, 'headers'>,
 ): boolean {
   if (user === undefined || !isLimited) return true
   const principal = { name: user as UserName, tags: [] } // Looked up.
-  if (publishRefusal(metadata, principal, { vhost, name: exchange }, routingKey) !== undefined) return false
+  const isRefused = (key: string) => publishRefusal(metadata, principal, { vhost, name: exchange }, key) !== undefined
+  if (isRefused(routingKey) || extraKeys.some(isRefused)) return false
   return to.kind === 'exchange' || mayAccess(metadata, principal, { vhost, kind: 'queue', name: routingKey }, 'write')
 }
 
