@@ -1,8 +1,9 @@
+import type { UserName } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
 import type { Command } from './command.ts'
 import { decodeProposal, encodeProposal } from './encoding/proposal-encoding.ts'
-import { disabledFlagOf, FEATURE_FLAG_NAMES, missingFeatureFlags } from './feature-flags.ts'
-import { addMember, hare, mole, nodeUp, Replica } from './metadata.arbitrary.ts'
+import { disabledFlagOf, exchangeDeclarer, FEATURE_FLAG_NAMES, missingFeatureFlags } from './feature-flags.ts'
+import { addMember, declareExchange, hare, mole, nodeUp, queueName, Replica, vhost } from './metadata.arbitrary.ts'
 import { Metadata } from './metadata.ts'
 
 function founded(featureFlags: readonly string[]): Replica {
@@ -33,6 +34,25 @@ describe('feature flags', () => {
     expect(replica.do(enable('new'))).toMatchObject({ changed: true })
     expect(replica.do(enable('new'))).toMatchObject({ changed: false })
     expect(replica.refuse(enable('unheard-of'))).toMatchObject({ kind: 'featureFlagUnsupported' })
+  })
+
+  test("an exchange's internal queue has an owner only when every member records one", () => {
+    const older = FEATURE_FLAG_NAMES.filter((name) => name !== 'exchange_declarers')
+    const replica = founded(older)
+    const ownerAfterDeclaring = (name: string): string | undefined => {
+      const user = exchangeDeclarer(replica.metadata.featureFlags, 'ann' as UserName)
+      replica.do(declareExchange(name, { type: 'x-recent-history', ...user }))
+      const queue = Metadata.restore(replica.metadata.snapshot()).queue(vhost, queueName(`amq.recent-history.${name}`))
+      expect(queue).toBeDefined()
+      return queue?.declaredBy
+    }
+    replica.do({ ...nodeUp(hare, 1), featureFlags: FEATURE_FLAG_NAMES } as Command)
+    replica.do({ ...addMember(mole), featureFlags: older } as Command)
+    expect(replica.refuse(enable('exchange_declarers'))).toMatchObject({ kind: 'featureFlagUnsupported' })
+    expect(ownerAfterDeclaring('mixed')).toBeUndefined()
+    replica.do(up(FEATURE_FLAG_NAMES))
+    replica.do(enable('exchange_declarers'))
+    expect(ownerAfterDeclaring('upgraded')).toBe('ann')
   })
 
   test('a node without an enabled one does not come up', () => {
