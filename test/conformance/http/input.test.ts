@@ -37,7 +37,8 @@ describe('limits', () => {
   test('deep nesting and masses of values are refused with their limits', async () => {
     const put = (value: string) => api('PUT', '/global-parameters/p', `{"value":${value}}`)
     expectRefusal(await put('['.repeat(1_000_000)), 'nesting limit of 128 levels')
-    expectRefusal(await put(`[${'{},'.repeat(300_000)}{}]`), 'limit of 190001 values')
+    expectRefusal(await put(`[${'"",'.repeat(300_000)}""]`), 'limit of 190001 values')
+    expectRefusal(await put(`[${'{},'.repeat(300_000)}{}]`), 'limit of 122500 objects')
   })
 
   test('search texts, name filters and columns have limits', async () => {

@@ -37,6 +37,14 @@ test('the limits hold exactly, and the scan stops where one is exceeded', () => 
   expect(parseJson('['.repeat(5_000_000))).toMatchObject({ error: { kind: 'tooDeep', column: 129 } })
 })
 
+test.each(['[[],{},0,""]', '{"a":{"a":0,"a":1}}', '{"a":0,"b":0}', '[9007199254740993,9007199254740993,1]'])(
+  '%s has three costly parts',
+  (text) => {
+    expect(parseJson(text, { costlyMax: 3 }).ok).toBe(true)
+    expect(parseJson(text, { costlyMax: 2 })).toMatchObject({ error: { kind: 'tooManyValues' } })
+  },
+)
+
 test('long strings do not exhaust the stack', () => {
   const value = ['x'.repeat(20_000_000), '\n\u{1F407}'.repeat(500_000)]
   expect(parseJson(JSON.stringify(value)).ok).toBe(true)

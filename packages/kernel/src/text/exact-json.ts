@@ -19,12 +19,13 @@ export type ExactJson =
  * The depth is above that of any field table inside a document, so the table's own limit is the one reported. The
  * number of values allows definitions with several hundred thousand queues and bindings.
  */
-export const JSON_LIMITS: JsonLimits = { depthMax: 128, valuesMax: 5_000_000 }
+export const JSON_LIMITS: JsonLimits = { depthMax: 128, valuesMax: 5_000_000, costlyMax: 2_000_000 }
 
 /** 2^53 has 16 digits. Text without such a run of digits needs no reviver, which is several times slower. */
 const LONG_DIGIT_RUN = /\d{16}/
-/** A low surrogate, with which no valid string starts. */
+/** A low surrogate, with which no valid string starts. Escaped, it leaves ASCII text at one byte per character. */
 const INTEGER_MARK = '\udc00'
+const ESCAPED_INTEGER_MARK = '\\udc00'
 const INTEGER = /^-?\d{16,19}$/
 
 /**
@@ -43,7 +44,7 @@ export function parseJson(text: string, limits: Partial<JsonLimits> = {}): Resul
  */
 function quoteIntegers(text: string, bounds: readonly number[]): string {
   const parts = [0, ...bounds].map((start, at) => text.slice(start, bounds[at]))
-  return parts.map((part, at) => (at % 2 === 0 ? part : `"${INTEGER_MARK}${part}"`)).join('')
+  return parts.map((part, at) => (at % 2 === 0 ? part : `"${ESCAPED_INTEGER_MARK}${part}"`)).join('')
 }
 
 function restoreIntegers(value: unknown): unknown {

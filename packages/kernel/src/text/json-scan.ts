@@ -7,6 +7,8 @@ export interface JsonLimits {
   readonly depthMax: number
   /** Values of any type, at any depth. */
   readonly valuesMax: number
+  /** Objects, arrays, distinct keys and integers beyond 2^53 together: each takes several times the memory of a value. */
+  readonly costlyMax: number
 }
 
 export interface JsonProblem {
@@ -56,7 +58,9 @@ class Scanner {
   readonly #text: string
   readonly #limits: JsonLimits
   readonly #isExact: boolean
+  readonly #keys = new Set<string>()
   #values = 0
+  #costly = 0
 
   constructor(text: string, limits: JsonLimits, isExact: boolean) {
     this.#isExact = isExact
@@ -76,6 +80,7 @@ class Scanner {
     if (this.#values > valuesMax) throw new ScanError('tooManyValues', `JSON exceeds the limit of ${valuesMax} values`)
     if (first === '{' || first === '[') {
       if (depth === depthMax) throw new ScanError('tooDeep', `JSON exceeds the nesting limit of ${depthMax} levels`)
+      this.#countCostly()
       this.#members(first === '{' ? '}' : ']', depth + 1)
     } else if (first === '"') this.#string()
     else if (!this.#skip(WORD)) this.#number()
@@ -87,12 +92,27 @@ class Scanner {
     do {
       if (close === '}') {
         if (this.#peek() !== '"') throw this.#expected('a key in double quotes')
-        this.#string()
+        this.#key()
         if (!this.#take(':')) throw this.#expected("':'")
       }
       this.#value(depth)
     } while (this.#take(','))
     if (!this.#take(close)) throw this.#expected(`',' or '${close}'`)
+  }
+
+  #key(): void {
+    const start = this.at
+    this.#string()
+    const known = this.#keys.size
+    if (this.#keys.add(this.#text.slice(start, this.at)).size > known) this.#countCostly()
+  }
+
+  #countCostly(): void {
+    const { costlyMax } = this.#limits
+    this.#costly += 1
+    if (this.#costly <= costlyMax) return
+    const counted = 'objects, arrays, distinct keys and integers beyond 2^53'
+    throw new ScanError('tooManyValues', `JSON exceeds the limit of ${costlyMax} ${counted}`)
   }
 
   #string(): void {
@@ -117,6 +137,7 @@ class Scanner {
     if (Math.abs(value) <= Number.MAX_SAFE_INTEGER) return
     const isInteger = !/[.eE]/.test(source)
     if (isInteger && source.length <= LONG_LENGTH_MAX && BigInt.asIntN(64, BigInt(source)) === BigInt(source)) {
+      this.#countCostly()
       this.largeIntegerBounds.push(start, this.at)
       if (this.#isExact) return
       this.at = start

@@ -1,6 +1,6 @@
 /** Reads a request body within its size limit and parses it as JSON. */
 import type { IncomingMessage } from 'node:http'
-import { decodeText, type ExactJson, JSON_LIMITS, type JsonProblem, parseJson, type Result } from '@warren/kernel'
+import { decodeText, type ExactJson, type JsonProblem, parseJson, type Result } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { badRequest, HttpRefusal } from './refusal.ts'
 
@@ -10,10 +10,11 @@ export type JsonObject = { readonly [name: string]: Json }
 export const LOGIN_BODY_BYTES_MAX = 64 * 1024
 
 /**
- * A parsed value takes up to about 70 bytes however short its text is (`{},`). Allowing one value per ten bytes of body
- * keeps memory within ten times the body. Minified definitions have one value per 12 bytes or more.
+ * A parsed value takes memory however short its text is (`{},`). These limits keep it within about ten times the body.
+ * Minified definitions have at most one value per 13 bytes, and one object per 40 bytes.
  */
 const BYTES_PER_VALUE = 10
+const BYTES_PER_COSTLY_PART = 40
 const VALUES_BASE = 100_000
 
 export async function readBody(request: IncomingMessage, bytesMax: number): Promise<Buffer> {
@@ -40,7 +41,10 @@ export async function readBody(request: IncomingMessage, bytesMax: number): Prom
 
 /** Parses the text of a body within the limits on nesting and on the number of values. */
 export function parseBodyText(text: string): Result<ExactJson, JsonProblem> {
-  return parseJson(text, { ...JSON_LIMITS, valuesMax: VALUES_BASE + Math.floor(text.length / BYTES_PER_VALUE) })
+  return parseJson(text, {
+    valuesMax: VALUES_BASE + Math.floor(text.length / BYTES_PER_VALUE),
+    costlyMax: VALUES_BASE + Math.floor(text.length / BYTES_PER_COSTLY_PART),
+  })
 }
 
 /** An empty body is an empty object, as in RabbitMQ. An integer beyond 2^53 is a `bigint`. */
