@@ -68,7 +68,8 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   if (!cookie.ok) throw new StartError(cookie.error, EXIT_CONFIG)
   const tls = readTls(config, log)
   const lock = await takeDirectory(config)
-  if (config.pidFile !== undefined) writePidFile(config.pidFile, { isKept: config.keepsPidFile, log })
+  if (config.pidFile !== undefined)
+    writePidFile(config.pidFile, { dataDirectory: config.dataDirectory, isKept: config.keepsPidFile, log })
   const disk = await NodeDisk.open(config.dataDirectory, log)
   await applyRename(config.dataDirectory, disk, config.nodeName, log)
   if (!config.isNodeNamed) await renameWithMachine(disk, config.nodeName, log)
@@ -76,7 +77,7 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   const node = await openNode({
     ...{ config, disk, cookie: cookie.value, tls, log, logControl, names },
     loopMonitor: new LoopMonitor(log),
-    ...removals(config.dataDirectory, disk),
+    ...removals(config.dataDirectory, disk, config.pidFile),
     onEnd: (exitCode) => void end(exitCode),
   })
   const registration = await register(config, node.clusterPort, log)

@@ -10,14 +10,19 @@ import { DETACHED_LOG_FILE } from '../service/detach.ts'
 const KEPT_FILES: readonly string[] = [IDENTITY_FILE, DETACHED_LOG_FILE]
 
 /** Durable when they are done: the identity says so next. */
-export function removals(directory: string, disk: NodeDisk): Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
+export function removals(
+  directory: string,
+  disk: NodeDisk,
+  pidFile?: string,
+): Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
+  const isKept = (name: string): boolean =>
+    name.startsWith(LOCK_FILE) || KEPT_FILES.includes(name) || join(directory, name) === pidFile
   const remove = async (names: readonly string[]): Promise<void> => {
     for (const name of names) await rm(join(directory, name), { recursive: true, force: true })
     await disk.syncDirectory()
   }
   return {
-    wipe: async () =>
-      remove((await readdir(directory)).filter((name) => !name.startsWith(LOCK_FILE) && !KEPT_FILES.includes(name))),
+    wipe: async () => remove((await readdir(directory)).filter((name) => !isKept(name))),
     forgetRaft: () => remove(['raft']),
   }
 }

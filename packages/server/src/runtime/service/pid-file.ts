@@ -1,14 +1,23 @@
 /** `RABBITMQ_PID_FILE`, which `ctl wait`, `ctl stop` and init scripts read. */
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, dirname } from 'node:path'
 import type { Log } from '@warren/kernel'
+import { LOCK_FILE } from '@warren/rpc'
 import { troubleText } from '../../platform/disk-trouble.ts'
 
+interface PidFileOptions {
+  readonly dataDirectory: string
+  readonly isKept: boolean
+  readonly log: Log
+}
+
 /** As in RabbitMQ, a file that cannot be written is a warning and does not stop the node. */
-export function writePidFile(path: string, { isKept, log }: { readonly isKept: boolean; readonly log: Log }): void {
+export function writePidFile(path: string, { dataDirectory, isKept, log }: PidFileOptions): void {
   const pid = String(process.pid)
   try {
     mkdirSync(dirname(path), { recursive: true })
+    // The lock file already names this process. Without its contents, a node could not take over the lock after a crash.
+    if (basename(path) === LOCK_FILE && realpathSync(dirname(path)) === realpathSync(dataDirectory)) return
     writeFileSync(path, pid)
   } catch (error) {
     log.warn('PID file not written', { path, reason: troubleText(error) })
