@@ -35,6 +35,7 @@ export class MoveJob implements Job {
   readonly #skipped: { [reason in SkipReason]?: number } = {}
   #underWay = 0
   #refusedInRow = 0
+  #endPause: (() => void) | undefined = undefined
 
   constructor(app: AppControl, record: QueueRecord, order: MoveOrder, { id, total }: { id: string; total: number }) {
     this.#app = app
@@ -94,7 +95,7 @@ export class MoveJob implements Job {
     for await (const index of selectedIndexes(this.#app, this.#record, this.#order)) {
       while (!this.#mayGoOn(mover)) {
         if (this.#isOver()) return
-        await sleep(PAUSE_MS)
+        await this.#pause()
       }
       if (this.#isOver()) return
       this.#move(mover, index)
@@ -102,6 +103,17 @@ export class MoveJob implements Job {
       await nextTurn()
       pauseMs = performance.now() + SLICE_MS
     }
+  }
+
+  /** Ends early when no message is in flight any more: a search for the first match waits for every disk read. */
+  #pause(): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, PAUSE_MS)
+      this.#endPause = () => {
+        clearTimeout(timer)
+        resolve()
+      }
+    })
   }
 
   #mayGoOn(mover: MessageMover): boolean {
@@ -142,6 +154,7 @@ export class MoveJob implements Job {
     else if (outcome === 'refused') this.#failed += 1
     else if (reason !== undefined) this.#skipped[reason] = (this.#skipped[reason] ?? 0) + 1
     this.#refusedInRow = outcome === 'refused' ? this.#refusedInRow + 1 : 0
+    if (outcome === 'skipped' && this.#underWay === 0) this.#endPause?.()
   }
 
   /** By the same leadership as at the beginning: nobody answers for those that another one had under way. */
