@@ -44,6 +44,7 @@ test('a running node is running again after a join that failed', async () => {
 
 test('a running node without data joins, and a second join changes nothing', async () => {
   const [seed, node] = [cluster.node(1), cluster.node(2)]
+  await node.mustCtl('rabbitmq-plugins', 'enable', 'rabbitmq_event_exchange')
   await node.mustCtl('join_cluster', addressOf(seed))
   expect((await clusterStatus(node)).running).toEqual([seed.name, node.name])
   expect(await node.mustCtl('join_cluster', addressOf(seed))).toContain('already a member')

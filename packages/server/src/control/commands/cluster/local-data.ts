@@ -1,5 +1,5 @@
 /** Finds the data that a standalone node would lose by joining a cluster. */
-import { isReservedName, type Metadata } from '@warren/model'
+import { EVENT_EXCHANGE_PARAMETER, isReservedName, type Metadata } from '@warren/model'
 import type { Json } from '@warren/rpc'
 
 /**
@@ -12,6 +12,8 @@ export function describeLocalData(metadata: Metadata, settings: { readonly [key:
   const inAllVhosts = <Item>(list: (vhost: (typeof vhosts)[number]) => Iterable<Item>): Item[] =>
     vhosts.flatMap((vhost) => [...list(vhost)])
   const exchanges = inAllVhosts((vhost) => metadata.exchanges(vhost))
+  // An enabled plugin is not data. Bindings to the event exchange are counted below.
+  const parameters = [...metadata.parameters()].filter(({ component }) => component !== EVENT_EXCHANGE_PARAMETER)
   const counts: readonly (readonly [count: number, one: string, many: string])[] = [
     [metadata.queueCount, 'queue', 'queues'],
     [exchanges.filter(({ name }) => name !== '' && !isReservedName(name)).length, 'exchange', 'exchanges'],
@@ -27,7 +29,7 @@ export function describeLocalData(metadata: Metadata, settings: { readonly [key:
       'policy',
       'policies',
     ],
-    [[...metadata.parameters()].length, 'runtime parameter', 'runtime parameters'],
+    [parameters.length, 'runtime parameter', 'runtime parameters'],
   ]
   return counts.filter(([count]) => count > 0).map(([count, one, many]) => `${count} ${count === 1 ? one : many}`)
 }
