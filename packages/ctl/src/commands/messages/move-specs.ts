@@ -1,7 +1,7 @@
 /** Commands that move or delete messages in a background job. RabbitMQ has no equivalent commands. */
 import { isFacts } from '../../output/facts.ts'
 import { EXIT_UNAVAILABLE } from '../../run/exit-code.ts'
-import type { CommandSpec, OptionSpec } from '../command-spec.ts'
+import type { CommandSpec, Invocation, OptionSpec } from '../command-spec.ts'
 import { list } from '../list-specs.ts'
 import { named } from '../user-specs.ts'
 import { FILTER_OPTIONS, indented } from './message-specs.ts'
@@ -32,10 +32,26 @@ const JOB = {
     options['wait'] === true && isFacts(value) && 'state' in value && value['complete'] !== true ? EXIT_UNAVAILABLE : 0,
 } as const satisfies Partial<CommandSpec>
 
+/**
+ * An older node obeys only one kind of selection and ignores empty values, so it would move or delete other messages than
+ * those selected. Such options are sent under a command name that it refuses.
+ */
+function strictName({ spec, options }: Invocation): string {
+  const has = (name: string): boolean => options[name] !== undefined
+  const kinds = [has('all'), has('first'), has('indexes'), ['contains', 'routing-key', 'header'].some(has)]
+  const isMisread =
+    kinds.filter(Boolean).length > 1 ||
+    options['contains'] === '' ||
+    (has('header') && /^(?:=|[^=]*=$|$)/.test(String(options['header']))) ||
+    (has('to-key') && !has('to-exchange'))
+  return isMisread ? `${spec.name}_strict` : spec.name
+}
+
 export const MOVE_SPECS: readonly CommandSpec[] = [
   {
     ...JOB,
     name: 'move_messages',
+    requestName: strictName,
     summary: 'Moves messages to a queue, an exchange or their original queue, or deletes them',
     usage: `[--vhost <vhost>] <queue> --to-queue <queue> | --to-exchange <exchange> [--to-key <key>] | --to-origin | --delete [--copy] ${JOB_USAGE}`,
     arguments: [{ name: 'queue', text: 'Name of the source queue' }],
@@ -70,6 +86,7 @@ export const MOVE_SPECS: readonly CommandSpec[] = [
   {
     ...JOB,
     name: 'restore_dropped',
+    requestName: strictName,
     summary: 'Returns retained dropped messages to their queue',
     usage: `[--vhost <vhost>] <queue> ${JOB_USAGE}`,
     arguments: [{ name: 'queue', text: 'Name of the queue that dropped the messages' }],

@@ -27,3 +27,17 @@ test.each([
 ])('%s and its alias %s send the name that every release knows', async (name, alias, rest) => {
   expect([await commandSentFor(name + rest), await commandSentFor(alias + rest)]).toEqual([alias, alias])
 })
+
+test.each([
+  ['move_messages q --delete --first 1', 'move_messages'],
+  ['move_messages q --delete --contains bob --header a=b=', 'move_messages'],
+  ['move_messages q --delete --first 1 --contains bob', 'move_messages_strict'],
+  ['move_messages q --delete --indexes 1 --routing-key key', 'move_messages_strict'],
+  ['move_messages q --delete --contains=', 'move_messages_strict'],
+  ['move_messages q --delete --header customer=', 'move_messages_strict'],
+  ['move_messages q --delete --to-key key', 'move_messages_strict'],
+  ['restore_dropped q', 'restore_dropped'],
+  ['restore_dropped q --first 1 --header a=b', 'restore_dropped_strict'],
+])('%s is sent as %s, so that an older node cannot misread the selection', async (line, command) => {
+  expect(await commandSentFor(line)).toBe(command)
+})

@@ -11,6 +11,8 @@ test.each([
   ['move_messages', { delete: true, 'to-queue': 'other' }, 'exactly one of'],
   ['move_messages', { delete: true, 'dry-run': 'true' }, '--dry-run : true'],
   ['move_messages', { delete: true, dry_run: true }, '--dry_run'],
+  ['move_messages_strict', { delete: true, contains: '' }, 'contains must not be empty'],
+  ['restore_dropped_strict', { all: true, first: 1 }, 'cannot be combined'],
   ['redrive', { delete: true }, '--delete'],
   ['restore_dropped', { copy: true }, '--copy'],
   ['restore_dropped', { first: 0 }, 'positive integer'],

@@ -34,12 +34,12 @@ import { findScheduleQueue } from './message-commands.ts'
 import { DESTINATION_OPTIONS, destinationOf, JOB_OPTIONS, jobOptions } from './move-options.ts'
 
 export const MOVE_COMMANDS: ControlCommandTable = {
-  move_messages: {
-    needs: 'running',
-    run: (context) => move(context, destinationOf(context.request), [...DESTINATION_OPTIONS, 'copy']),
-  },
+  move_messages: { needs: 'running', run: moveToDestination },
   redrive: { needs: 'running', run: (context) => move(context, { kind: 'origin' }, ['copy']) },
   restore_dropped: { needs: 'running', run: restoreDropped },
+  // ctl uses these names for options that an older node would misread.
+  move_messages_strict: { needs: 'running', run: moveToDestination },
+  restore_dropped_strict: { needs: 'running', run: restoreDropped },
   cancel_scheduled_messages: { needs: 'running', run: cancelScheduled },
   list_jobs: {
     needs: 'running',
@@ -62,6 +62,10 @@ export const MOVE_COMMANDS: ControlCommandTable = {
 
 const POLL_MS = 100
 const PROGRESS_EVERY_MS = 1_000
+
+function moveToDestination(context: AppContext): Promise<ControlReply> {
+  return move(context, destinationOf(context.request), [...DESTINATION_OPTIONS, 'copy'])
+}
 
 async function move(context: AppContext, to: MoveDestination, options: readonly string[]): Promise<ControlReply> {
   const { request } = context
