@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { PLANTED_FAULTS } from './lists/index.ts'
-import { applyFault, sampleFaults } from './planted-fault.ts'
+import { applyFault, detectsFault, sampleFaults } from './planted-fault.ts'
 
 const ROOT = new URL('../../', import.meta.url)
 
@@ -23,4 +23,14 @@ test('a commit always selects the same sample, and a series of commits selects e
   expect(sampleFaults(PLANTED_FAULTS, 8, 'abc')).toHaveLength(8)
   const samples = Array.from({ length: 150 }, (_, commit) => sampleFaults(PLANTED_FAULTS, 8, String(commit)))
   expect(new Set(samples.flat().map(({ name }) => name)).size).toBe(PLANTED_FAULTS.length)
+})
+
+test.each([
+  ['AssertionError', 'expected 1 to be 2', true],
+  ['Error', 'Test timed out in 30000ms.', false],
+  ['Error', 'Hook timed out in 30000ms.', false],
+  ['ReferenceError', 'progress is not defined', false],
+  ['SyntaxError', 'Unexpected token', false],
+])('whether "%s: %s" detects a fault: %s', (name, message, expected) => {
+  expect(detectsFault({ test: 'a test', errors: [{ name, message }] })).toBe(expected)
 })

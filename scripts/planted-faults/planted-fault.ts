@@ -22,6 +22,19 @@ export function applyFault(source: string, { name, file, original, faulty }: Pla
   )
 }
 
+export interface TestFailure {
+  readonly test: string
+  readonly errors: readonly { readonly name?: string; readonly message: string }[]
+}
+
+/** A timeout may come from load, and a `SyntaxError` or `ReferenceError` comes from a broken patch. Neither detects a fault. */
+export function detectsFault({ errors }: TestFailure): boolean {
+  return !errors.some(
+    ({ name, message }) =>
+      name === 'SyntaxError' || name === 'ReferenceError' || /^(Test|Hook) timed out in /.test(message),
+  )
+}
+
 /** Selects `count` faults. The same commit always selects the same ones, and successive commits rotate through the list. */
 export function sampleFaults(faults: readonly PlantedFault[], count: number, commit: string): readonly PlantedFault[] {
   const rank = ({ name }: PlantedFault): string => createHash('sha256').update(`${commit} ${name}`).digest('hex')

@@ -6,7 +6,7 @@ import { parseArgs } from 'node:util'
 import { createVitest, type Vitest } from 'vitest/node'
 import { stop } from '../command-line.ts'
 import { PLANTED_FAULTS } from './lists/index.ts'
-import { applyFault, type PlantedFault, sampleFaults } from './planted-fault.ts'
+import { applyFault, detectsFault, type PlantedFault, sampleFaults, type TestFailure } from './planted-fault.ts'
 import { copyTree } from './tree-copy.ts'
 
 const ROOT = resolve(import.meta.dirname, '../..')
@@ -24,28 +24,37 @@ export async function runPlantedFaults(args: readonly string[]): Promise<boolean
     root: copy,
     config,
     watch: false,
-
     silent: true,
     reporters: [{}],
   })
   try {
     await vitest.standalone()
-    const baselines = new Map<string, readonly string[]>()
+    const baselines = new Map<string, readonly TestFailure[]>()
     let caught = 0
     for (const fault of faults) {
       const failing = baselines.get(fault.test) ?? (await failingTests(vitest, join(copy, fault.test)))
       baselines.set(fault.test, failing)
-      const [catcher] = failing.length > 0 ? [] : await failingTestsWith(fault, vitest, copy)
-      if (failing.length > 0) console.log(`ERROR  ${fault.name}: ${fault.test} fails without the fault: ${failing[0]}`)
-      else if (catcher === undefined) console.log(`MISSED ${fault.name}: ${fault.test} passes`)
-      else console.log(`caught ${fault.name}: ${fault.test} > ${catcher}`)
-      if (catcher !== undefined) caught += 1
+      if (failing[0] !== undefined) {
+        console.log(`ERROR  ${fault.name}: ${fault.test} fails without the fault: ${failing[0].test}`)
+        continue
+      }
+      if (report(fault, await failingTestsWith(fault, vitest, copy))) caught += 1
     }
     console.log(`${caught} of ${faults.length} planted faults were caught`)
     return caught === faults.length
   } finally {
     await vitest.close()
   }
+}
+
+/** Prints the result for one fault. Returns true if it was caught. */
+function report({ name, test }: PlantedFault, failures: readonly TestFailure[]): boolean {
+  const catcher = failures.find(detectsFault)
+  const [first] = failures
+  if (catcher !== undefined) console.log(`caught ${name}: ${test} > ${catcher.test}`)
+  else if (first === undefined) console.log(`MISSED ${name}: ${test} passes`)
+  else console.log(`ERROR  ${name}: ${test} > ${first.test} fails for another reason: ${first.errors[0]?.message}`)
+  return catcher !== undefined
 }
 
 function selectFaults(args: readonly string[]): readonly PlantedFault[] {
@@ -69,7 +78,7 @@ function parseOptions(args: readonly string[]) {
   }
 }
 
-async function failingTestsWith(fault: PlantedFault, vitest: Vitest, copy: string): Promise<readonly string[]> {
+async function failingTestsWith(fault: PlantedFault, vitest: Vitest, copy: string): Promise<readonly TestFailure[]> {
   const file = join(copy, fault.file)
   const source = readFileSync(file, 'utf8')
   const write = (text: string): void => {
@@ -85,10 +94,12 @@ async function failingTestsWith(fault: PlantedFault, vitest: Vitest, copy: strin
 }
 
 /** A file that does not load throws: a patch with a syntax error must not count as caught. */
-async function failingTests(vitest: Vitest, file: string): Promise<readonly string[]> {
+async function failingTests(vitest: Vitest, file: string): Promise<readonly TestFailure[]> {
   const { testModules } = await vitest.runTestSpecifications(vitest.getModuleSpecifications(file))
   const module = testModules.find(({ moduleId }) => moduleId === file)
   const tests = [...(module?.children.allTests() ?? [])]
   if (tests.length === 0) throw new Error(`${file} ran no tests: ${module?.errors()[0]?.message ?? 'not a test file'}`)
-  return tests.filter((test) => test.result().state === 'failed').map(({ fullName }) => fullName)
+  return tests
+    .filter((test) => test.result().state === 'failed')
+    .map((test) => ({ test: test.fullName, errors: test.result().errors ?? [] }))
 }
