@@ -10,8 +10,8 @@ export type JsonObject = { readonly [name: string]: Json }
 export const LOGIN_BODY_BYTES_MAX = 64 * 1024
 
 /**
- * A parsed value takes memory however short its text is (`{},`). These limits keep it within about ten times the body.
- * Minified definitions have at most one value per 13 bytes, and one object per 40 bytes.
+ * A parsed value takes memory however short its text is (`{},`). At these limits, parsing peaks at 10 to 17 times the
+ * body. They cannot be much lower: minified definitions have up to one value per 13 bytes and one object per 40 bytes.
  */
 const BYTES_PER_VALUE = 10
 const BYTES_PER_COSTLY_PART = 40
