@@ -7,9 +7,12 @@ export const NODE_CLOCK: Clock = {
   wallMs: () => Date.now(),
 }
 
+/** About 25 days. Node would run a longer timer at once, so a shovel with a huge reconnect delay would spin. */
+const DELAY_MS_MAX = 2 ** 31 - 1
+
 export const NODE_TIMERS: Timers = {
   after(delayMs: number, callback: () => void): Timer {
-    const handle = setTimeout(callback, delayMs)
+    const handle = setTimeout(callback, Math.min(delayMs, DELAY_MS_MAX))
     return { cancel: () => clearTimeout(handle) }
   },
   soon(callback: () => void): void {
@@ -21,7 +24,7 @@ export const NODE_TIMERS: Timers = {
 export const BACKGROUND_TIMERS: Timers = {
   ...NODE_TIMERS,
   after(delayMs: number, callback: () => void): Timer {
-    const handle = setTimeout(callback, delayMs).unref()
+    const handle = setTimeout(callback, Math.min(delayMs, DELAY_MS_MAX)).unref()
     return { cancel: () => clearTimeout(handle) }
   },
 }
