@@ -91,6 +91,28 @@ test('a protected user cannot be changed or deleted', async () => {
   expect(await api('GET', '/users/vip')).toBe('200')
 })
 
+test('an import changes neither a protected user nor an operator policy, but may repeat them', async () => {
+  const value = { pattern: '.', definition: { 'max-length': 1 } }
+  const policy = { vhost: '/', component: 'operator_policy', name: 'cap', value }
+  const user = { name: 'keeper', password: 'x', tags: ['protected'] }
+  const file = join(folder.folder, 'definitions.json')
+  writeFileSync(file, JSON.stringify({ users: [user], parameters: [policy] }))
+  await cluster.node(1).ctl('import_definitions', file)
+  const vhosts = [{ name: '/' }, { name: 'untouched' }]
+  const raised = { parameters: [{ ...policy, value: { ...value, definition: { 'max-length': 2 } } }] }
+  for (const [change, reason] of [
+    [{ users: [{ ...user, password: 'y' }] }, /^400 .*Protected users cannot be modified/],
+    [{ users: [{ ...user, tags: [] }] }, /^400 .*Protected users cannot be modified/],
+    [raised, /^400 .*disallow editing of operator policies/],
+  ] as const) {
+    const definitions = { vhosts, ...change }
+    expect(await api('POST', '/definitions', JSON.stringify(definitions))).toMatch(reason)
+  }
+  expect(await api('POST', '/definitions/%2F', JSON.stringify(raised))).toContain('disallow editing')
+  expect(await api('GET', '/vhosts/untouched')).toMatch(/^404/)
+  expect(await api('POST', '/definitions', JSON.stringify({ users: [user], parameters: [policy] }))).toMatch(/^20/)
+})
+
 test('the metrics need a user with the monitoring tag', async () => {
   await api('PUT', '/users/prometheus', '{"password":"x","tags":"monitoring"}')
   await api('PUT', '/users/viewer', '{"password":"x","tags":"management"}')

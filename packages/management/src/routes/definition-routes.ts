@@ -8,6 +8,7 @@ import { type Call, endpoint, parameter, type Resource, type Resources } from '.
 import { badRequest, HttpRefusal, missing, unavailable } from '../http/refusal.ts'
 import { type JsonObject, parseBodyText } from '../http/request-body.ts'
 import { withWarnings } from '../http/warnings.ts'
+import { importRefusals } from './protected-definitions.ts'
 
 const OF_CLUSTER: Resource = {
   GET: endpoint('administrator', exportDefinitions),
@@ -52,7 +53,7 @@ async function importBody(call: Call): Promise<Answer> {
 export function importOptions(call: Call): ImportOptions {
   const vhost = vhostOf(call)
   if (vhost !== undefined && call.app.metadata.vhost(vhost) === undefined) throw missing('vhost_not_found')
-  return { user: call.visitor.user.name, ...(vhost === undefined ? {} : { vhost }) }
+  return { user: call.visitor.user.name, refusalOf: importRefusals(call), ...(vhost === undefined ? {} : { vhost }) }
 }
 
 /** The body is the file itself, or a form with a field `file` (`curl -F file=@...`). */

@@ -15,6 +15,7 @@ import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
 import { badRequest, type HttpRefusal, notFound } from '../http/refusal.ts'
 import { type JsonObject, requireKeys, textOf } from '../http/request-body.ts'
 import { change } from './change.ts'
+import { isProtected, PROTECTED_USER } from './protected-definitions.ts'
 
 export const USER_ROUTES: Resources = {
   '/users': {
@@ -143,13 +144,8 @@ function hashOf({ node }: Call, { password, password_hash: hash }: JsonObject): 
   return text
 }
 
-/** A user with the tag `protected` can be changed or deleted only with ctl (RabbitMQ 4.2). */
-function isProtected({ app }: Call, name: UserName): boolean {
-  return app.metadata.user(name)?.tags.includes('protected') === true
-}
-
 function demandUnprotected(call: Call, name: UserName): void {
-  if (isProtected(call, name)) throw badRequest('Protected users cannot be modified via the HTTP API')
+  if (isProtected(call, name)) throw badRequest(PROTECTED_USER)
 }
 
 async function deleteUser(call: Call): Promise<Answer> {

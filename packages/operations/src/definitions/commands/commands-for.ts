@@ -38,6 +38,10 @@ export function commandsFor(
   const warnings: string[] = []
   try {
     const commands = READERS[section]({ ...options, place, warn: (text) => warnings.push(text) }, item)
+    for (const command of commands) {
+      const refusal = options.refusalOf?.(command)
+      if (refusal !== undefined && place.app.metadata.evaluate(command)?.ok !== true) return fail(refusal)
+    }
     return ok({ commands, warnings })
   } catch (error) {
     if (error instanceof InvalidDefinition) return fail(error.message)

@@ -1,5 +1,6 @@
 /** What turning a definition into commands depends on, besides the definition itself. */
 import type { UserName, VhostName } from '@warren/kernel'
+import type { Command } from '@warren/model'
 import type { Place } from '../../peers/gather.ts'
 import type { JsonObject } from '../definition-document.ts'
 import { InvalidDefinition, textField } from './definition-fields.ts'
@@ -16,6 +17,8 @@ export interface ImportOptions {
   readonly isCopy?: boolean
   /** The file names a release of RabbitMQ, which stores any base64 text as a password hash. */
   readonly isFromRabbitmq?: boolean
+  /** Returns the reason if the entry point forbids the command. A command that would change nothing is not refused. */
+  readonly refusalOf?: ((command: Command) => string | undefined) | undefined
 }
 
 export interface ImportContext extends ImportOptions {
