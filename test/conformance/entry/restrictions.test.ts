@@ -107,6 +107,7 @@ test('an import changes neither a protected user nor an operator policy, but may
   ] as const) {
     const definitions = { vhosts, ...change }
     expect(await api('POST', '/definitions', JSON.stringify(definitions))).toMatch(reason)
+    expect(await api('PUT', '/migration', JSON.stringify({ definitions }))).toMatch(reason)
   }
   expect(await api('POST', '/definitions/%2F', JSON.stringify(raised))).toContain('disallow editing')
   expect(await api('GET', '/vhosts/untouched')).toMatch(/^404/)

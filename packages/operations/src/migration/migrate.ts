@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fail, ok, type Result } from '@warren/kernel'
 import { type JsonObject, SECTIONS, sectionOf } from '../definitions/definition-document.ts'
-import { importDefinitions } from '../definitions/import-definitions.ts'
+import { type ImportOptions, importDefinitions } from '../definitions/import-definitions.ts'
 import type { Place } from '../peers/gather.ts'
 import { carriedQueues } from './carrying/carried-queue.ts'
 import { clearWays } from './carrying/clear-ways.ts'
@@ -96,7 +96,8 @@ export async function startMigration(
   if (!(await storeMigration(app, record)).ok) return fail(`${NO_QUORUM}; run the command again`)
   // A repeated step adds new definitions only, so that it does not undo changes made on Warren since.
   const isFirst = !isKnown && goal === 'here'
-  const imported = await define(place, isFirst ? document : newDefinitions(document, ownDefinitions(app.metadata)))
+  const definitions = isFirst ? document : newDefinitions(document, ownDefinitions(app.metadata))
+  const imported = await define(place, definitions, { refusalOf: request.refusalOf })
   if (!imported.ok) return imported
   const here = await define(place, ways)
   if (!here.ok) return here
@@ -113,13 +114,17 @@ export async function startMigration(
 export async function takeDefinitions(
   place: Place,
   file: JsonObject,
-  { vhost, isDryRun }: { readonly vhost: string; readonly isDryRun: boolean },
+  {
+    vhost,
+    isDryRun,
+    refusalOf,
+  }: { readonly vhost: string; readonly isDryRun: boolean } & Pick<ImportOptions, 'refusalOf'>,
 ): Promise<Result<{ readonly plan: MigrationPlan; readonly defined: number | null }, string>> {
   const state = stateOfFile(file, vhost)
   if (state === undefined) return fail('the file has no definitions')
   const { plan, document } = await planDefinitions(place, state)
   if (isDryRun || plan.obstacles.length > 0) return ok({ plan, defined: null })
-  const imported = await define(place, document, false)
+  const imported = await define(place, document, { isCopy: false, refusalOf })
   return imported.ok ? ok({ plan, defined: sectionOf(document, 'queues').length }) : imported
 }
 
@@ -154,8 +159,12 @@ function carriedIn(proof: Awaited<ReturnType<typeof verifyMigration>> | undefine
 }
 
 /** Queues of a running RabbitMQ keep their types. Those of a file get the default type, as in any other import. */
-async function define(place: Place, document: JsonObject, isCopy = true): Promise<Result<unknown, string>> {
-  const imported = await importDefinitions(place, document, { isCopy })
+async function define(
+  place: Place,
+  document: JsonObject,
+  options: ImportOptions = {},
+): Promise<Result<unknown, string>> {
+  const imported = await importDefinitions(place, document, { isCopy: true, ...options })
   return imported.ok ? imported : fail(`${imported.error.text}; fix that and run the command again`)
 }
 

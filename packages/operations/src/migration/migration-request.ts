@@ -3,9 +3,10 @@ import type { Principal } from '@warren/broker'
 import { fail, ok, type Result } from '@warren/kernel'
 import { compilePattern } from '@warren/model'
 import { parseBrokerAddress } from '@warren/shovel'
+import type { ImportOptions } from '../definitions/import-definitions.ts'
 import type { MigrationRecord, QueueRule, Side } from './migration-record.ts'
 
-export interface MigrationRequest {
+export interface MigrationRequest extends Pick<ImportOptions, 'refusalOf'> {
   /** Address of RabbitMQ's HTTP API. Undefined: that of the migration in progress. */
   readonly api: string | undefined
   /** AMQP addresses, for when the port that the API reports cannot be reached. */

@@ -17,6 +17,7 @@ import type { Call, Resources } from '../../http/call.ts'
 import { badRequest, HttpRefusal, missing, unavailable } from '../../http/refusal.ts'
 import type { JsonObject } from '../../http/request-body.ts'
 import { FREE_OBJECT, QUERY_FLAG, strictEndpoint } from '../../http/strict-endpoint.ts'
+import { importRefusals } from '../protected-definitions.ts'
 
 const BODY = z
   .strictObject({
@@ -76,7 +77,7 @@ async function start(call: Call, body: Body): Promise<Answer> {
   const outcome =
     definitions === undefined
       ? await startMigration(call, requestOf(call, body))
-      : await takeDefinitions(call, definitions, { vhost, isDryRun: false })
+      : await takeDefinitions(call, definitions, { vhost, isDryRun: false, refusalOf: importRefusals(call) })
   if (!outcome.ok) throw badRequest(outcome.error)
   return started(outcome.value)
 }
@@ -104,7 +105,7 @@ function demandMigration({ app }: Call): void {
 }
 
 function requestOf(
-  { visitor }: Call,
+  call: Call,
   { address, amqp = [], goal = 'here', exclude, include, restart_ttl }: Body,
 ): MigrationRequest {
   const given = typeof amqp === 'string' ? amqp.split(',') : amqp
@@ -115,6 +116,7 @@ function requestOf(
     exclude,
     include,
     restartsTtl: restart_ttl,
-    user: visitor.user,
+    user: call.visitor.user,
+    refusalOf: importRefusals(call),
   }
 }
