@@ -17,6 +17,13 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     test: 'packages/broker/src/queues/mirror/transcript.test.ts',
   },
   {
+    name: 'mirror/opens-a-stream-before-its-demotion',
+    file: 'packages/broker/src/queues/mirror/mirror-desk.ts',
+    original: 'if (local !== undefined && local.epoch < epoch) return false',
+    faulty: '',
+    test: 'packages/broker/src/queues/mirror/mirror-desk.test.ts',
+  },
+  {
     name: 'mirror/confirms-without-the-sync-set',
     file: 'packages/broker/src/queues/mirror/mirror-leader.ts',
     original: 'for (const node of record.syncSet) safe = Math.min(safe, this.reachedBy(node))',
