@@ -1,6 +1,7 @@
 // Cost of the queues alone, by hand: publish -> log in memory -> deliver -> acknowledge, without sockets and frames.
 // node packages/broker/bench/queues.ts [local|logged|fanout|remote] [bytes] [messages]; --cpu-prof shows where it goes.
 import { crc32 } from 'node:zlib'
+import { ByteWriter, encodeContent } from '@warren/codec'
 import {
   type Disk,
   type DiskDone,
@@ -164,12 +165,13 @@ const sinks = handles.map((handle) => {
 drain()
 
 const tracker = new Tracker()
-const content = Buffer.alloc(65_536, 'x')
+const content = new ByteWriter()
+encodeContent({ exchange: '', routingKey: 'q0', properties: {}, body: Buffer.alloc(bytes, 'x') }, content)
 const message = new MessageInHand()
 
 function oneBatch(from: number): void {
   for (let i = 0; i < BATCH; i += 1) {
-    message.begin(content, 0, bytes, mode !== 'local', bytes, 0, NO_TTL)
+    message.begin(content.buffer, 0, content.length, mode !== 'local', bytes, 0, NO_TTL)
     directory.dispatcher.publish(handles, handles.length, message, tracker, from + i)
   }
   if (mode === 'remote') drain()
