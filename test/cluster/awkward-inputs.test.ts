@@ -7,5 +7,7 @@ test('no awkward input stops a node, causes an internal error or changes the sta
   for (const entryPoint of ['http', 'ctl', 'amqp']) {
     expect(outcomes[`${entryPoint} accepted`]).toBeGreaterThan(20)
     expect(outcomes[`${entryPoint} refused`]).toBeGreaterThan(20)
+    // Some commands wait by design, and some inputs delete the vhost that later ones connect to.
+    expect(outcomes[`${entryPoint} unanswered`] ?? 0).toBeLessThan(outcomes[`${entryPoint} refused`] ?? 0)
   }
 })

@@ -105,7 +105,7 @@ test('a node whose certificate files do not fit says which and why, and ends wit
   missing.start()
   expect(await missing.exited()).toBe(78)
   expect(missing.logTail()).toMatch(
-    /^warren: TLS between nodes: .*no-key\.pem: cannot be read: ENOENT.*Right: a file with/,
+    /^warren: TLS between nodes: .*no-key\.pem: cannot be read: ENOENT.*Expected a file with/,
   )
   const expired = await newNode(6, { tls: { ...TLS, certFile: join(CERTIFICATES, 'expired.pem') } })
   expired.start()
