@@ -22,6 +22,9 @@ export function domainErrorText(error: DomainError): DomainErrorText {
 
 function codeOf(error: DomainError): ReplyCode {
   switch (error.kind) {
+    case 'unknownExchangeType':
+      // RabbitMQ's federation plugin tries this type on its upstream, and falls back to fanout only after a 503.
+      return error.type === 'x-federation-upstream' ? ReplyCode.commandInvalid : ReplyCode.preconditionFailed
     case 'notFound':
     case 'homeNodeDown':
       return ReplyCode.notFound

@@ -49,6 +49,11 @@ test.each<[string, Method, string]>([
     "channel 40/10: 406 PRECONDITION_FAILED - unknown exchange type 'nope'",
   ],
   [
+    "the type that RabbitMQ's federation plugin probes for",
+    exchangeDeclare('x', 'x-federation-upstream'),
+    "connection 40/10: 503 COMMAND_INVALID - unknown exchange type 'x-federation-upstream'",
+  ],
+  [
     'the default exchange',
     exchangeDeclare('', 'direct'),
     'channel 40/10: 403 ACCESS_REFUSED - operation not permitted on the default exchange',
