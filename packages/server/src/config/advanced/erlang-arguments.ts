@@ -34,7 +34,7 @@ export function readErlangArguments(
       else {
         for (let at = 0; at < words.length; at += 2) {
           const name = words[at] ?? ''
-          const value = readErlangTerm(`${words[at + 1] ?? ''}.`)
+          const value = readErlangTerm(`${termText(name, words[at + 1] ?? '')}.`)
           if (value.ok) settings.push({ place, application, name, value: value.value })
           else if (!readsApplication(application)) settings.push({ place, application, name, value: '' })
           else
@@ -46,6 +46,13 @@ export function readErlangArguments(
     }
   }
   return { settings, cookie }
+}
+
+/** Double quotes around a list of listeners were meant for a shell. Any other setting may be a string in brackets. */
+function termText(name: string, word: string): string {
+  return /^(?:tcp|ssl)_listeners$/.test(name) && /^"\[.*\]"$/s.test(word)
+    ? word.slice(1, -1).replaceAll('\\"', '"')
+    : word
 }
 
 /** Each flag with the words after it. White space inside quotes or brackets does not end a word. */

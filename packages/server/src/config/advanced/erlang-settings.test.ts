@@ -231,3 +231,9 @@ test('Erlang arguments: several pairs after one flag, quotes for a shell, the co
     '-rabbit load_definitions is not an Erlang term',
   )
 })
+
+test('a list of listeners in the Erlang arguments may be in double quotes, and a password stays a string', () => {
+  const given = (text: string) => config({ environment: { RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: text } })
+  expect(given('-rabbit tcp_listeners "[5673]"')).toEqual(given('-rabbit tcp_listeners [5673]'))
+  expect(given('-rabbit default_pass "[5673]"').defaultPassword).toBe('[5673]')
+})

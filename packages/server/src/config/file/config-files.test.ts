@@ -64,3 +64,10 @@ test('UTF-16 and a byte order mark are read; Latin-1 only in comments, or where 
 test('a malformed line does not reveal its value', () => {
   expect(problems("default_pass hush\ndefault_pass: hush\ndefault_pass = 'a'hush").join()).not.toContain('hush')
 })
+
+test('a RABBITMQ_CONFIG_FILE that names a directory refuses the start, unless the name with an extension is a file', () => {
+  const files = { '/etc/r': new Error('EISDIR: illegal operation on a directory'), '/etc/r/other.conf': '' }
+  const environment = { RABBITMQ_CONFIG_FILE: '/etc/r' }
+  expect(problems({ files, environment })).toEqual([expect.stringContaining('/etc/r: cannot be read: EISDIR')])
+  expect(config({ files: { ...files, '/etc/r.conf': 'heartbeat = 5' }, environment }).heartbeatSeconds).toBe(5)
+})

@@ -23,15 +23,16 @@ const MAIN_FILES = ['rabbitmq.conf', 'rabbitmq.config']
 export function findConfigFiles(given: string | undefined, sources: FileSources): ConfigLocations {
   const warnings: string[] = []
   const variable = (name: string): string | undefined => sources.environment[name] || undefined
-  const exists = (file: string): boolean => {
+  const errorOf = (file: string): string => {
     const content = sources.readFile(resolve(sources.workingDirectory, file))
-    return content.ok || !(isAbsent(content.error) || content.error.startsWith('EISDIR'))
+    return content.ok ? '' : content.error
   }
-  /** The variable may leave out the extension. */
+  /** The variable may leave out the extension. A directory is the last choice: reading it refuses the start. */
   const named = (name: string, extensions: readonly string[]): string | undefined => {
     const file = variable(name)
     if (file === undefined) return undefined
-    const found = ['', ...extensions].map((extension) => file + extension).find(exists)
+    const existing = ['', ...extensions].map((extension) => file + extension).filter((one) => !isAbsent(errorOf(one)))
+    const found = existing.find((one) => !errorOf(one).startsWith('EISDIR')) ?? existing[0]
     if (found === undefined) warnings.push(`${name}: ${file} does not exist`)
     return found
   }

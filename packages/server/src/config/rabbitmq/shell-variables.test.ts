@@ -24,3 +24,10 @@ test('a value that needs a shell is unknown, and so is every value made from it'
 test('lines that read another file or leave a quote open are reported', () => {
   expect(readShellVariables('A=1\n. /etc/more\nB="open\n', {}).unreadableLines).toEqual([2, 3])
 })
+
+test('`.` and `source` read a file only as the name of a command', () => {
+  const isReported = (line: string): boolean => readShellVariables(line, {}).unreadableLines.length > 0
+  expect(['cd .', 'echo the source of it', 'true && find . -name x'].filter(isReported)).toEqual([])
+  const reading = ['[ -f x ] && . x', 'if true; then source x; fi', 'A=1 . x', 'case a in a) . x;; esac', '{ . x; }']
+  expect(reading.filter(isReported)).toEqual(reading)
+})

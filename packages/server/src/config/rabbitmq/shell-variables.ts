@@ -13,6 +13,8 @@ const TOKEN = /\\[\s\S]|'[^']*'|"(?:\\[\s\S]|[^"\\])*"|\$\([^()\n]*\)|`[^`]*`|[\
 const EXPANSION = /\\([\s\S])|\$\{(\w+)(?::?-([^{}$`]*))?\}|\$(\w+)|\$[({]|`/g
 const OPENS_BLOCK = ['if', 'case', 'for', 'while', 'until']
 const CLOSES_BLOCK = ['fi', 'esac', 'done']
+/** Keywords, wrappers with their options, assignments and redirections: the command name is still to come. */
+const PRECEDES_COMMAND = /^(?:(?:if|then|elif|else|while|until|do|!|time|command|builtin|eval)$|-|\w+=|\d*[<>])/
 
 export function readShellVariables(
   text: string,
@@ -29,7 +31,7 @@ export function readShellVariables(
     if (OPENS_BLOCK.includes(first)) blockDepth += 1
     else if (CLOSES_BLOCK.includes(first)) blockDepth -= 1
     const isQuoteOpen = words.flat().some((token) => token === '"' || token === "'")
-    if (isQuoteOpen || texts.some((word) => word === '.' || word === 'source')) unreadableLines.push(line)
+    if (isQuoteOpen || readsAnotherFile(texts)) unreadableLines.push(line)
     // A shell rejects `NAME = value`, but its meaning is clear.
     const isSpaced = /^\w+$/.test(first) && second.startsWith('=')
     const isConditional = blockDepth > 0 || texts.some((word) => word === '&&' || word === '||')
@@ -40,6 +42,16 @@ export function readShellVariables(
     }
   }
   return { values, unreadableLines }
+}
+
+/** True if `.` or `source` is a command name, and not an argument as in `cd .`. */
+function readsAnotherFile(words: readonly string[]): boolean {
+  let isCommand = true
+  for (const word of words) {
+    if (isCommand && (word === '.' || word === 'source')) return true
+    isCommand = /[&|(){]$/.test(word) || (isCommand && PRECEDES_COMMAND.test(word))
+  }
+  return false
 }
 
 /** Splits the text into commands, their words, and the characters and quoted strings of each word. */

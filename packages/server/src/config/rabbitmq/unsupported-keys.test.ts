@@ -37,6 +37,7 @@ test.each<Given | string>([
   'deprecated_features.permit.global_qos = true',
   'mqtt.allow_anonymous = false\nweb_mqtt.ssl.crl_check = true',
   flags('-proto_dist inet6_tcp'),
+  flags('-rabbit tcp_listen_options [binary,{ip,{0,0,0,0}}]'),
   advanced('{rabbitmq_auth_backend_ldap, [{ssl_options, [{verify_fun, {m, f}}]}]}'),
 ])('a setting that restricts nothing in this configuration does not (%#)', (given) => {
   expect(problems(given)).toEqual([])

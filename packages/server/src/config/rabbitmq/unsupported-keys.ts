@@ -56,6 +56,7 @@ export const HAZARDS: readonly Hazard[] = [
   {
     key: /^(?:tcp_listen_options\.(?:ip|ifaddr|bind_to_device)|kernel\.inet_dist_listen_options\.(?:ip|ifaddr))$/,
     settings: '`ip` in `tcp_listen_options`',
+    harmless: /^(?:0\.0\.0\.0|0(?::0){7})$/,
     consequence: 'listen on other interfaces. Give the address in listeners.tcp or distribution.listener.interface',
   },
   {
