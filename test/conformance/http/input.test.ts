@@ -125,6 +125,29 @@ describe('publishing', () => {
     expect((await api('POST', '/queues/%2F/digits/messages/take')).text).toContain(properties.slice(1))
   })
 
+  test('a bad x-deliver-at refuses the whole batch if a binding leads to a delayed exchange', async () => {
+    await api('PUT', '/exchanges/%2F/front', { type: 'direct' })
+    await api('PUT', '/exchanges/%2F/later', { type: 'x-delayed-message', arguments: { 'x-delayed-type': 'fanout' } })
+    await api('PUT', '/queues/%2F/plain', { durable: true })
+    await api('POST', '/bindings/%2F/e/front/e/later', { routing_key: 'later' })
+    await api('POST', '/bindings/%2F/e/front/q/plain', { routing_key: 'plain' })
+    const properties = { headers: { 'x-deliver-at': 'tomorrow' } }
+    const publish = (...keys: string[]) =>
+      api('POST', '/exchanges/%2F/front/messages', {
+        messages: keys.map((key) => ({ routing_key: key, payload: key, properties })),
+      })
+    expectRefusal(await publish('plain', 'later'), 'message 1: invalid x-deliver-at')
+    expect((await publish('plain')).json).toMatchObject({ confirmed: 1 })
+    expect(await payloadsOf('plain')).toEqual(['plain'])
+  })
+
+  test('a long poll with a line break in the name leaves the auto-delete queue', async () => {
+    await api('PUT', '/queues/%2F/broken', { durable: true, auto_delete: true })
+    const take = async (name: string) => (await api('POST', `/queues/%2F/${name}/messages/take`, { wait_ms: 1 })).json
+    expect(await take('broken%0A')).toMatchObject({ token: null })
+    expect(await take('broken')).toMatchObject({ token: null })
+  })
+
   test('a long poll leaves an auto-delete queue and its other messages', async () => {
     await api('PUT', '/queues/%2F/auto', { durable: true, auto_delete: true })
     expect((await api('POST', '/queues/%2F/auto/messages/take', { wait_ms: 1 })).json).toMatchObject({ token: null })

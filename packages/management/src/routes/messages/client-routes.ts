@@ -1,6 +1,6 @@
 /** For programs that have HTTP alone: publish in batches with confirms, take messages and answer for them. */
-import type { QueueName } from '@warren/kernel'
-import { deliverAtProblem } from '@warren/model'
+import type { ExchangeName, QueueName } from '@warren/kernel'
+import { deliverAtProblem, isDelayQueue, type QueueRecord, stripLineBreaks } from '@warren/model'
 import { type SettledBatch, settleTaken, type TakenAnswer, type TakenTags } from '@warren/operations'
 import { z } from 'zod'
 import { AmqpRefusal } from '../../amqp/amqp-refusal.ts'
@@ -61,17 +61,32 @@ async function publishMessages(call: Call, { messages }: z.infer<typeof PUBLISH_
   const exchange = exchangeName(parameter(call, 'name'))
   const outgoing = messages.map((message, at) => outgoingOf(exchange, message, at))
   await demandPublish(call, exchange, outgoing.flatMap(routingKeysOf))
-  const isDelaying = call.app.metadata.exchange(call.vhost, exchange)?.type === 'x-delayed-message'
   const { fates, failure } = await asUser(call, (session) => {
     for (const [at, message] of outgoing.entries()) {
-      const delayProblem = isDelaying ? deliverAtProblem(message.properties.headers ?? []) : undefined
-      const refusal = session.contentRefusal(call.visitor.user, message) ?? delayProblem
+      const refusal = session.contentRefusal(call.visitor.user, message) ?? delayProblem(call, exchange, message)
       if (refusal !== undefined) throw badRequest(`message ${at}: ${refusal}`)
     }
     return publishBatch(session, outgoing)
   })
   const confirmed = fates.filter((fate) => fate === 'confirmed').length
   return json({ confirmed, results: [...fates], ...(failure === undefined ? {} : { reason: failure.message }) })
+}
+
+/** An unreadable x-deliver-at is an error only if the message reaches a delayed exchange, directly or through bindings. */
+function delayProblem({ app, vhost }: Call, exchange: ExchangeName, message: OutgoingMessage): string | undefined {
+  const { headers = [] } = message.properties
+  const problem = deliverAtProblem(headers)
+  if (problem === undefined || app.metadata.exchange(vhost, exchange)?.type === 'x-delayed-message') return problem
+  const reached: QueueRecord[] = []
+  app.metadata.router.route(
+    vhost,
+    exchange,
+    message.routingKey,
+    () => headers,
+    reached,
+    routingKeysOf(message).slice(1),
+  )
+  return reached.some(({ name }) => isDelayQueue(name)) ? problem : undefined
 }
 
 /** Topic permissions also apply to the keys in the headers CC and BCC. */
@@ -106,7 +121,7 @@ async function take(call: Call, body: z.infer<typeof TAKE_BODY>): Promise<Answer
   request.socket.once('close', leave)
   const session = await sessionOf(call)
   try {
-    const queue = parameter(call, 'name')
+    const queue = stripLineBreaks(parameter(call, 'name')) // As basic.consume does.
     const isAutoDelete = () => app.metadata.queue(call.vhost, queue as QueueName)?.autoDelete === true // Looked up only.
     const messages = await takeMessages(session, { queue, count, waitMs, isAutoDelete, gone: left.signal })
     if (messages.length === 0 || left.signal.aborted) {
