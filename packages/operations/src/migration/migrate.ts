@@ -60,7 +60,15 @@ export async function prepareMigration(place: Place, request: MigrationRequest):
   const old = found.value
   const rules = queueRules(known, request)
   if (!rules.ok) return rules
-  const planned = await planMigration(place, old, request, exclusionBy(rules.value))
+  // The stored password goes only to addresses that have had it before.
+  const isNew = (one: string): boolean => !request.amqp.includes(one) && known?.amqp.includes(one) !== true
+  if (request.api === undefined && amqpAddresses(old.address, request.amqp, undefined).some(isNew))
+    return fail(
+      "a new AMQP address needs credentials: use amqp://USER:PASSWORD@HOST:PORT, or give RabbitMQ's address again",
+    )
+  const { goal } = request
+  const restartsTtl = request.restartsTtl ?? (known?.goal === goal && known.restartsTtl === true)
+  const planned = await planMigration(place, old, { ...request, restartsTtl }, exclusionBy(rules.value))
   if (!planned.ok) return planned
   const { plan, overview, known: first } = planned.value
   const isAsBefore = request.amqp.length === 0 && known?.api === api
@@ -71,7 +79,6 @@ export async function prepareMigration(place: Place, request: MigrationRequest):
     const problem = amqpAddressProblem(amqp) ?? (first && (await tryLogin(place, amqp, first)))
     if (problem !== undefined) obstacles.push(`AMQP: ${problem} (--amqp sets another address)`)
   }
-  const { goal, restartsTtl = false } = request
   const record = { api, amqp, goal, sinceMs: known?.sinceMs ?? Date.now(), rules: rules.value, restartsTtl }
   return ok({ ...planned.value, plan: { ...plan, obstacles }, old, record, isKnown: known !== undefined })
 }

@@ -16,7 +16,7 @@ export interface MigrationRequest extends Pick<ImportOptions, 'refusalOf'> {
   readonly exclude?: string | undefined
   /** Pattern of the names of excluded queues whose messages are to be moved. It wins over `exclude`. */
   readonly include?: string | undefined
-  /** Also moves the messages of wait queues, although that restarts their TTL. */
+  /** Also moves the messages of wait queues, although that restarts their TTL. Undefined: as before in this direction. */
   readonly restartsTtl?: boolean | undefined
   /** The HTTP user whose permissions apply. Undefined for ctl, which holds the cookie. */
   readonly user?: Principal | undefined

@@ -97,7 +97,7 @@ export async function migrationStatus(place: Place): Promise<Result<MigrationSta
   return ok({ ...status, left: remainingWork(status) })
 }
 
-/** Adds to `warnings` for each node of Warren that does not respond. */
+/** Adds to `warnings` for each node of Warren that does not respond, and for source queues without a count. */
 async function queueRows(
   place: Place,
   record: MigrationRecord,
@@ -106,6 +106,9 @@ async function queueRows(
   const { metadata } = place.app
   const records = [...metadata.queues()]
   const numbers = await queueNumbers(place, records, { contents: false, warnings })
+  const uncounted = records.filter(({ uid }) => !numbers.has(uid))
+  if (record.goal === 'there' && uncounted.length > 0)
+    warnings.push(`Warren has no message count for these queues (is their leader changing?): ${namesOf(uncounted)}`)
   const carried = new Map(carriedQueues(metadata).map(({ vhost, name, to }) => [keyOf(vhost, name), to]))
   const problems = new Map((await listShovels(place)).map(({ vhost, name, reason }) => [keyOf(vhost, name), reason]))
   const isExcluded = exclusionBy(record.rules)

@@ -241,10 +241,33 @@ test('what has no like here is left out and named; the rest is made, and carried
   expect(shovels(node)).toEqual(before)
 })
 
-test('a second start with another address gives it to the shovels that are there', async () => {
+test('a repeated start keeps --restart-ttl', async () => {
   const node = cluster()
-  await run(node, 'migrate', ['start', await rabbitmq({ queues: [{ ...QUEUE, name: 'q', arguments: {} }] })])
-  await run(node, 'migrate', ['start'], { options: { amqp: 'amqp://127.0.0.1:5673' } })
+  await run(node, 'migrate', ['start', await rabbitmq({})], { options: { 'restart-ttl': true } })
+  expect((await run(node, 'migrate', ['start'])).reply).toMatchObject({ kind: 'ok' })
+  const record = [...node.running.metadata.parameters()].find(({ component }) => component === 'migration')
+  expect(JSON.parse(record?.value ?? '')).toMatchObject({ restartsTtl: true })
+})
+
+test('on the way back, a queue without statistics does not count as empty', async () => {
+  const node = cluster()
+  await run(node, 'migrate', ['back', await rabbitmq({})])
+  declareQueue(node, 'electing')
+  const text = expect.stringMatching(/no message count .*: electing/)
+  expect((await run(node, 'migrate', ['finish'])).reply).toMatchObject({ kind: 'error', text })
+})
+
+test('a second start with another address needs the credentials, and gives it to the shovels', async () => {
+  const node = cluster()
+  const address = await rabbitmq({ queues: [{ ...QUEUE, name: 'q', arguments: {} }] })
+  await run(node, 'migrate', ['start', address])
+  const options = { amqp: 'amqp://127.0.0.1:5673' }
+  const before = node.running.metadata.hash()
+  for (const step of ['plan', 'start', 'back'])
+    expect(JSON.stringify(await run(node, 'migrate', [step], { options }))).toContain('needs credentials')
+  expect(node.running.metadata.hash()).toBe(before)
+  await run(node, 'migrate', ['start', address], { options })
+  expect((await run(node, 'migrate', ['start'], { options })).reply).toMatchObject({ kind: 'ok' })
   expect(shovels(node)).toMatchObject({ 'migrate-q': { 'src-uri': ['amqp://mover:p%40ss@127.0.0.1:5673/%2F'] } })
 })
 

@@ -95,6 +95,6 @@ function requestOf(request: ControlRequest, goal: Side): MigrationRequest {
     goal,
     exclude: textOption(request, 'exclude'),
     include: textOption(request, 'include'),
-    restartsTtl: flagOption(request, 'restart-ttl'),
+    restartsTtl: flagOption(request, 'restart-ttl') || undefined,
   }
 }
