@@ -312,4 +312,6 @@ export interface NodeControl {
   /** base64(salt + sha256(salt + utf8 password)) with 4 random salt bytes. */
   hashPassword(password: string): string
   verifyPassword(storedHash: string, password: string): boolean
+  /** Whether this is a hash of `default_pass`. */
+  isDefaultPassword(storedHash: string): boolean
 }

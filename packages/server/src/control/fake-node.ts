@@ -99,6 +99,9 @@ export class FakeNode implements NodeControl {
   environment(): { readonly [key: string]: Json } {
     return { heartbeat: 60 }
   }
+  isDefaultPassword(storedHash: string): boolean {
+    return storedHash === this.hashPassword('guest')
+  }
   hashPassword(password: string): string {
     return `hash of ${password}`
   }

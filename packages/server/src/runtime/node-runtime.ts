@@ -224,6 +224,10 @@ export class NodeRuntime implements NodeControl {
     return this.#options.environment
   }
 
+  isDefaultPassword(storedHash: string): boolean {
+    return NODE_PASSWORD_HASH.verify(storedHash, this.#options.config.defaultPassword)
+  }
+
   connects(listener: ListenerSnapshot): Promise<boolean> {
     return accepts(listener.port, listener.interface)
   }

@@ -150,7 +150,7 @@ async function joinWhileRunning(
     )
   }
   const dataLoss = (): Failure | undefined => {
-    const data = describeLocalData(metadata, node.environment())
+    const data = describeLocalData(metadata, node)
     const text = `Joining a cluster would delete the data of node ${node.name}: ${data.join(', ')}. To discard it, ${RESET_ADVICE}`
     return data.length === 0 ? undefined : refused(text)
   }

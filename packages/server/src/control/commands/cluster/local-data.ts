@@ -1,12 +1,11 @@
 /** Finds the data that a standalone node would lose by joining a cluster. */
+import { isDeepStrictEqual } from 'node:util'
 import { EVENT_EXCHANGE_PARAMETER, isReservedName, type Metadata } from '@warren/model'
-import type { Json } from '@warren/rpc'
+import type { NodeControl } from '@warren/operations'
 
-/**
- * Counts such as "2 queues"; empty for a node that has only what its first start created. `settings` is the node's
- * effective configuration.
- */
-export function describeLocalData(metadata: Metadata, settings: { readonly [key: string]: Json }): readonly string[] {
+/** Counts such as "2 queues"; empty for a node that has only what its first start created. */
+export function describeLocalData(metadata: Metadata, node: NodeControl): readonly string[] {
+  const settings = node.environment()
   const { default_user: defaultUser = 'guest', default_vhost: defaultVhost = '/' } = settings
   const vhosts = [...metadata.vhosts()].map(({ name }) => name)
   const inAllVhosts = <Item>(list: (vhost: (typeof vhosts)[number]) => Iterable<Item>): Item[] =>
@@ -31,5 +30,16 @@ export function describeLocalData(metadata: Metadata, settings: { readonly [key:
     ],
     [parameters.length, 'runtime parameter', 'runtime parameters'],
   ]
-  return counts.filter(([count]) => count > 0).map(([count, one, many]) => `${count} ${count === 1 ? one : many}`)
+  const found = counts
+    .filter(([count]) => count > 0)
+    .map(([count, one, many]) => `${count} ${count === 1 ? one : many}`)
+  const user = [...metadata.users()].find(({ name }) => name === defaultUser)
+  if (user === undefined) return found
+  if (!node.isDefaultPassword(user.passwordHash)) found.push(`the changed password of user ${user.name}`)
+  const { default_permissions: defaultPermissions = ['.*', '.*', '.*'] } = settings
+  const granted = [...metadata.permissions()].find((one) => one.user === user.name && one.vhost === defaultVhost)
+  const isAsConfigured = isDeepStrictEqual([granted?.configure, granted?.write, granted?.read], defaultPermissions)
+  if (!isAsConfigured || [...metadata.topicPermissions()].some((one) => one.user === user.name))
+    found.push(`the changed permissions of user ${user.name}`)
+  return found
 }
