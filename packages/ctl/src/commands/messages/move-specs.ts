@@ -42,6 +42,7 @@ function strictName({ spec, options }: Invocation): string {
   const isMisread =
     kinds.filter(Boolean).length > 1 ||
     options['contains'] === '' ||
+    (has('indexes') && !/^\d+(?:,\d+)*$/.test(String(options['indexes']))) ||
     (has('header') && /^(?:=|[^=]*=$|$)/.test(String(options['header']))) ||
     (has('to-key') && !has('to-exchange'))
   return isMisread ? `${spec.name}_strict` : spec.name

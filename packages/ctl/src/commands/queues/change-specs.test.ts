@@ -36,6 +36,7 @@ test.each([
   ['move_messages q --delete --contains=', 'move_messages_strict'],
   ['move_messages q --delete --header customer=', 'move_messages_strict'],
   ['move_messages q --delete --to-key key', 'move_messages_strict'],
+  ['move_messages q --delete --indexes 5,', 'move_messages_strict'],
   ['restore_dropped q', 'restore_dropped'],
   ['restore_dropped q --first 1 --header a=b', 'restore_dropped_strict'],
 ])('%s is sent as %s, so that an older node cannot misread the selection', async (line, command) => {
