@@ -324,6 +324,8 @@ describe('variables', () => {
     const withLine = (line: string) => ({ files: { [MAIN]: '', [besideIt]: line } })
     expect(config(withLine('NODE_IP_ADDRESS=$HOSTNAME')).amqpListeners[0]?.host).toBe('hare.example.org')
     expect(problems(withLine('DEFAULT_PASS=$UNSET'))).toEqual([expect.stringContaining('DEFAULT_PASS refers to')])
+    expect(problems(withLine('NODE_IP_ADDRESS=$UNSET'))).toEqual([expect.stringContaining('NODE_IP_ADDRESS refers')])
+    expect(problems(withLine('# DEFAULT_PASS=$UNSET\nDEFAULT_PASS='))).toEqual([])
     expect(problems(withLine('DEFAULT_PASS='))).toEqual([])
     const shell = { [MAIN]: '', [besideIt]: 'PID_FILE=$HOME/pid\nNODENAME=rabbit@$(hostname -f)' }
     expect(problems({ files: shell })).toEqual([expect.stringContaining('NODENAME needs a shell')])

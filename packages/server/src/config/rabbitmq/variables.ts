@@ -94,14 +94,13 @@ function withConfEnvFile(sources: Sources, path: string | undefined, { problems,
   for (const line of unreadableLines)
     problems.push(`${path} line ${line}: the line has an unclosed quote or reads another file, which needs a shell`)
   const all: Record<string, string | undefined> = { ...environment }
-  const hasReference = (name: string): boolean =>
-    file.text.split('\n').some((line) => line.includes(name) && line.includes('$'))
+  const hasReference = (name: string): boolean => new RegExp(`^[^#\\n]*\\b${name}\\s*=[^#\\n]*\\$`, 'm').test(file.text) // The name is a known variable.
   for (const [name, value] of values) {
     const prefixed = name.startsWith(PREFIX) ? name : `${PREFIX}${name}`
     const isSupported = SUPPORTED.includes(prefixed)
     if ((environment[prefixed] ?? '') !== '' || !(isSupported || WITHOUT_EFFECT.includes(prefixed))) continue
-    if (value === '' && SECRETS.includes(prefixed) && hasReference(name))
-      problems.push(`${path}: ${name} refers to an unset or empty variable, which would mean guest`)
+    if (value === '' && isSupported && prefixed !== 'RABBITMQ_PID_FILE' && hasReference(name))
+      problems.push(`${path}: ${name} refers to an unset or empty variable`)
     else if (value !== undefined || !isSupported) all[prefixed] = value ?? name
     else {
       // A node works without its PID file, and earlier releases ignored the variable.
