@@ -78,10 +78,26 @@ export interface QueueContents {
 
 /** What a queue that is idle on its leader (`QueueDirectory.isIdle`) would say, were it opened for that. */
 export const IDLE_STATISTICS: QueueStatistics & QueueContents & QueueWaits = {
-  ...{ messagesReady: 0, messagesUnacknowledged: 0, messagesDelayed: 0, consumers: 0 },
-  ...{ messageBytesReady: 0, messageBytesUnacknowledged: 0 },
-  ...{ published: 0, delivered: 0, acknowledged: 0, redelivered: 0, got: 0 },
-  ...{ messagesPersistent: 0, messageBytesPersistent: 0, diskWrites: 0, waitedCount: 0, waitedMs: 0 },
+  messagesReady: 0,
+  messagesUnacknowledged: 0,
+  messagesDelayed: 0,
+  consumers: 0,
+  messageBytesReady: 0,
+  messageBytesUnacknowledged: 0,
+  published: 0,
+  delivered: 0,
+  acknowledged: 0,
+  redelivered: 0,
+  got: 0,
+  messagesPersistent: 0,
+  messageBytesPersistent: 0,
+  diskWrites: 0,
+  waitedCount: 0,
+  waitedMs: 0,
+  deliveredNoAck: 0,
+  gotNoAck: 0,
+  getsEmpty: 0,
+  diskReads: 0,
 }
 
 /** Costs what `inLog` does. */
