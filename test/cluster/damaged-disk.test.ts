@@ -48,7 +48,7 @@ test('a damaged message is listed by any node and costs no other', async () => {
   expect(await cluster.node(2).mustCtl('attention')).toContain('damaged')
   const listed = JSON.parse(await cluster.node(2).mustCtl('list_damaged_messages', '--formatter', 'json'))
   expect(listed).toMatchObject([fact])
-  expect(await cluster.node(2).mustCtl('forget_damaged_messages', 'hit')).toContain('1 damaged messages are forgotten')
+  expect(await cluster.node(2).mustCtl('forget_damaged_messages', 'hit')).toContain('records of 1 damaged messages')
   expect((await cluster.ask(1, '/damaged-messages')).value).toEqual([])
   expect((await cluster.ask(2, '/damaged-messages/%2F/hit', 'DELETE')).status).toBe(204)
 })

@@ -92,7 +92,7 @@ export const MESSAGE_SPECS: readonly CommandSpec[] = [
       `Forgetting damaged messages of queue '${queue}' in vhost '${vhost}' ...`,
     ],
     check: named('queue name'),
-    result: { kind: 'done', text: (count) => `Discarded ${count} damaged messages` },
+    result: { kind: 'done', text: (count) => `Cleared the records of ${count} damaged messages` },
   },
 ]
 
