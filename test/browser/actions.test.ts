@@ -95,7 +95,7 @@ describe.runIf(hasBrowser)('in a browser', () => {
     await question.getByText('1 binding will go').waitFor() // It is asked anew.
     await question.getByRole('textbox').fill('unused')
     await question.getByRole('button', { name: 'Delete exchange' }).click()
-    await page.getByRole('heading', { name: 'Exchanges' }).waitFor()
+    await page.waitForURL(/#\/exchanges(?:\?.*)?$/)
     await expect(console.api('GET', 'exchanges/%2F/unused')).rejects.toThrow('404')
   })
 
