@@ -16,6 +16,6 @@ test('the audit log omits the address of ctl migrate, also when the step was for
     const lines = readdirSync(directory).flatMap((name) =>
       readFileSync(join(directory, name), 'utf8').trim().split('\n'),
     )
-    expect(lines.map((line) => Object(JSON.parse(line))['arguments'])).toEqual([['start'], [], []])
+    expect(lines.map((line) => Object(JSON.parse(line))['arguments'])).toEqual([['start'], ['...'], ['...']])
   }, 20_000)
 })
