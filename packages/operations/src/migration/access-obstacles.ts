@@ -1,6 +1,6 @@
 /** Permissions that a migration needs and its users lack, on RabbitMQ and on Warren. */
 import { mayAccess, type Principal } from '@warren/broker'
-import type { QueueName, VhostName } from '@warren/kernel'
+import { grouped, type QueueName, type VhostName } from '@warren/kernel'
 import { type Access, compilePattern, type Metadata } from '@warren/model'
 import type { JsonObject } from '../definitions/definition-document.ts'
 import { type NamedQueue, wayExchange } from './carrying/way-exchanges.ts'
@@ -13,7 +13,7 @@ export function rabbitmqAccessObstacles(
   user: string,
   moved: readonly NamedQueue[],
 ): readonly string[] {
-  return [...Map.groupBy(moved, ({ vhost }) => vhost)].flatMap(([vhost, queues]) => {
+  return [...grouped(moved, ({ vhost }) => vhost)].flatMap(([vhost, queues]) => {
     const granted = permissions.find((one) => one['user'] === user && one['vhost'] === vhost)
     const patternOf = (access: Access): ReturnType<typeof compilePattern> =>
       compilePattern(String(granted?.[access] || '^$'))
@@ -35,7 +35,7 @@ export function warrenAccessObstacles(
   user: Principal,
   moved: readonly NamedQueue[],
 ): readonly string[] {
-  return [...Map.groupBy(moved, ({ vhost }) => vhost as VhostName)].flatMap(([vhost, queues]) => {
+  return [...grouped(moved, ({ vhost }) => vhost as VhostName)].flatMap(([vhost, queues]) => {
     if (metadata.vhost(vhost) === undefined) return []
     const may: MayAccess = (access, kind, name) => mayAccess(metadata, user, { vhost, kind, name }, access)
     const isNew = (name: string): boolean => metadata.queue(vhost, name as QueueName) === undefined

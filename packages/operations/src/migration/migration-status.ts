@@ -1,6 +1,6 @@
 /** The progress of a migration: queue by queue, and what remains on the source broker. */
 
-import { fail, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
+import { fail, grouped, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import { isDelayQueue } from '@warren/model'
 import type { Row } from '../lists/columns.ts'
 import { gatherRows, type Place } from '../peers/gather.ts'
@@ -155,7 +155,7 @@ function remainingWork(status: Omit<MigrationStatus, 'left'>): readonly string[]
     if (count > 0) left.push(`${count} ${count === 1 ? 'message' : 'messages'} ${text}: ${namesOf(found)}`)
   }
   const inRetryDelay = (queue: MigratedQueue): number => (goal === 'here' ? 0 : queue.messages_delayed_here)
-  const byReason = Map.groupBy(
+  const byReason = grouped(
     queues.filter(({ name }) => name !== UNROUTED),
     (queue) => whyNotMoved(queue, goal),
   )

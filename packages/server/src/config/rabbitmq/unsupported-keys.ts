@@ -2,6 +2,7 @@
  * Decides what happens to RabbitMQ settings that Warren does not implement. Most only cause a warning. The node refuses
  * to start if ignoring one would admit a client that RabbitMQ refuses, or would lift a limit.
  */
+import { grouped } from '@warren/kernel'
 import type { Config, Findings } from '../config.ts'
 import type { ConfigEntry } from '../file/config-files.ts'
 import { uses } from '../login/backend-settings.ts'
@@ -96,7 +97,8 @@ export function reportUnsupported(ignored: readonly ConfigEntry[], config: Confi
     if (hazard === undefined) names.add(name)
     else findings.problems.push(`${place}: ${name} is not supported, and ignoring it would ${hazard.consequence}`)
   }
-  if (names.size > 0) findings.warnings.push(`RabbitMQ settings without effect on Warren: ${grouped(names).join(', ')}`)
+  if (names.size > 0)
+    findings.warnings.push(`RabbitMQ settings without effect on Warren: ${summarised(names).join(', ')}`)
 }
 
 /** True if the listener or authentication backend that the key belongs to is enabled. */
@@ -109,9 +111,7 @@ function isInUse(config: Config, key: string): boolean {
 }
 
 /** Shortens more than three keys with the same first name to `mqtt.* (12)`. */
-function grouped(keys: Iterable<string>): readonly string[] {
-  const groups = Map.groupBy(keys, (key) =>
-    key.startsWith('rabbit.') ? key.split('.', 2).join('.') : key.split('.')[0],
-  )
+function summarised(keys: Iterable<string>): readonly string[] {
+  const groups = grouped(keys, (key) => (key.startsWith('rabbit.') ? key.split('.', 2).join('.') : key.split('.')[0]))
   return [...groups].flatMap(([group, members]) => (members.length > 3 ? [`${group}.* (${members.length})`] : members))
 }

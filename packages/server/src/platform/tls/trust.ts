@@ -1,12 +1,14 @@
 /** Trusted CAs and certificate chains, for both incoming and outgoing TLS. */
-import { type DetailedPeerCertificate, getCACertificates } from 'node:tls'
+import tls, { type DetailedPeerCertificate } from 'node:tls'
 
 /**
  * The CAs to trust when no cacertfile is configured. By itself Node trusts only its bundled list and
  * NODE_EXTRA_CA_CERTS, which leaves out a company CA that was installed in the operating system.
  */
 export function systemAuthorities(): readonly string[] {
-  return [...new Set([...getCACertificates('system'), ...getCACertificates('default')])]
+  // An embedded broker may run on Node 20, which cannot list the system's CAs.
+  if (typeof tls.getCACertificates !== 'function') return tls.rootCertificates
+  return [...new Set([...tls.getCACertificates('system'), ...tls.getCACertificates('default')])]
 }
 
 /** The number of CAs between a peer's certificate and the trusted root: what the `depth` option limits. */

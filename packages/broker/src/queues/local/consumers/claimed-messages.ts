@@ -1,5 +1,5 @@
 /** The claimed messages of one queue (`DeliveryClaims`) whose consumers have yet to subscribe again. */
-import type { LogIndex } from '@warren/kernel'
+import { grouped, type LogIndex } from '@warren/kernel'
 import type { QueueMachine } from '@warren/queue'
 import type { ConsumeOptions } from '../../queue-handle.ts'
 import type { LocalRequest } from '../queue-pump.ts'
@@ -30,7 +30,7 @@ export class ClaimedMessages {
 
   /** Consumers that have subscribed again continue where they were. O(claimed + consumers). */
   resume(machine: QueueMachine<LocalRequest>): void {
-    const held = Map.groupBy(this.#consumerKeys.keys(), (index) => this.#consumerKeys.get(index))
+    const held = grouped(this.#consumerKeys.keys(), (index) => this.#consumerKeys.get(index))
     for (const consumer of machine.consumers()) {
       const indexes = held.get(keyOf(consumer.request.options))
       if (indexes === undefined) continue
