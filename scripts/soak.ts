@@ -74,7 +74,10 @@ async function kill(): Promise<void> {
   try {
     const node = single.node(1)
     const totals = await killRounds({
-      ...{ queue: 'soak', kills: count - forwarded, victim: node, publishTo: node },
+      queue: 'soak',
+      kills: count - forwarded,
+      victim: node,
+      publishTo: node,
       random: () => random.next(),
       onRound: (round) => round % 10 === 0 && console.log(`one node: ${round} kills`),
     })
@@ -86,7 +89,10 @@ async function kill(): Promise<void> {
   const three = await startCluster(3, { joined: true })
   try {
     const totals = await killRounds({
-      ...{ queue: 'soak.forwarded', kills: forwarded, victim: three.node(3), publishTo: three.node(2) },
+      queue: 'soak.forwarded',
+      kills: forwarded,
+      victim: three.node(3),
+      publishTo: three.node(2),
       random: () => random.next(),
       onRound: (round) => round % 10 === 0 && console.log(`forwarded: ${round} kills`),
     })

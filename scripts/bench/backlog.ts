@@ -111,7 +111,9 @@ async function startWarren(): Promise<Measured> {
   const cluster = await startCluster(1, { joined: false, flags: ['--config', config] })
   const node = cluster.node(1)
   return {
-    ...{ name: 'Warren', uri: node.uri, folder: node.options.folder },
+    name: 'Warren',
+    uri: node.uri,
+    folder: node.options.folder,
     processId: () => node.processId,
     killAndStart: async () => {
       await node.kill()
@@ -128,7 +130,9 @@ async function startRabbitmq(): Promise<Measured> {
   const cluster = await startRabbitmqCluster('backlog', 1)
   const node = cluster.first
   return {
-    ...{ name: 'RabbitMQ', uri: node.uri, folder: node.folder },
+    name: 'RabbitMQ',
+    uri: node.uri,
+    folder: node.folder,
     processId: () => node.processId,
     killAndStart: async () => {
       await node.kill()

@@ -118,7 +118,8 @@ async function sample(scenario: Scenario, system: System, time: number): Promise
   await channel.deleteQueue(queue)
   await connection.close()
   return {
-    ...{ deliverRate, toolCoreShare: coreShare },
+    deliverRate,
+    toolCoreShare: coreShare,
     confirmP50Ms: confirmLatencyMs?.p50 ?? 0,
     confirmP99Ms: confirmLatencyMs?.p99 ?? 0,
     processorMicros: totals.delivered === 0 ? 0 : (took / totals.delivered) * 1e6,

@@ -69,7 +69,10 @@ async function rabbitmqPair(): Promise<Pair> {
   const make = async (name: string): Promise<RabbitmqNode> => {
     const [amqpPort, distributionPort] = [await freePort(), await freePort()]
     const node = new RabbitmqNode({
-      ...{ name: `${name}@localhost`, amqpPort, distributionPort, folder: join(folder, name) },
+      name: `${name}@localhost`,
+      amqpPort,
+      distributionPort,
+      folder: join(folder, name),
       plugins: ['rabbitmq_shovel'],
     })
     await node.start()

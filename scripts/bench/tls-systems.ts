@@ -21,7 +21,9 @@ export async function startTlsSystems(isAgainstRabbitmq: boolean): Promise<Syste
   writeFileSync(file, settings(port).join('\n'))
   const cluster = await startCluster(1, { joined: false, flags: ['--config', file] })
   const ours = {
-    ...{ plainUri: cluster.node(1).uri, port, authority: authority.file('ca') },
+    plainUri: cluster.node(1).uri,
+    port,
+    authority: authority.file('ca'),
     processIds: () => [cluster.node(1).processId],
   }
   const stop = async (): Promise<void> => {
@@ -32,7 +34,9 @@ export async function startTlsSystems(isAgainstRabbitmq: boolean): Promise<Syste
   const theirPort = await freePort()
   const other = await startRabbitmqCluster('bench', 1, settings(theirPort))
   const theirs = {
-    ...{ plainUri: other.first.uri, port: theirPort, authority: authority.file('ca') },
+    plainUri: other.first.uri,
+    port: theirPort,
+    authority: authority.file('ca'),
     processIds: () => [other.first.processId],
   }
   return [

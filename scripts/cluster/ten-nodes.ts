@@ -134,7 +134,9 @@ function readOptions() {
   if (missing !== undefined) stop(missing)
   if (values.rabbitmq && !rabbitmqInstalled()) stop('--rabbitmq needs it: apt-get install rabbitmq-server')
   return {
-    ...{ keep: values.keep, haproxy: values.haproxy, rabbitmq: values.rabbitmq },
+    keep: values.keep,
+    haproxy: values.haproxy,
+    rabbitmq: values.rabbitmq,
     disc: numberOf(values.disc, 2, 9),
     ram: numberOf(values.ram, 2, values.haproxy ? 7 : 20),
     quietSeconds: numberOf(values['quiet-seconds'], 0, QUIET_SECONDS_MAX),

@@ -59,7 +59,11 @@ async function askRabbitmq(): Promise<{ readonly release: Release; readonly answ
   const [amqpPort, distributionPort, httpPort] = [await freePort(), await freePort(), await freePort()]
   const name = `compare${process.pid}@localhost`
   const node = new RabbitmqNode({
-    ...{ name, amqpPort, distributionPort, folder: join(folder, 'rabbitmq'), plugins: ['rabbitmq_management'] },
+    name,
+    amqpPort,
+    distributionPort,
+    folder: join(folder, 'rabbitmq'),
+    plugins: ['rabbitmq_management'],
     settings: [`management.tcp.port = ${httpPort}`, 'management.tcp.ip = 127.0.0.1'],
   })
   stop = async () => {

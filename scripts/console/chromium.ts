@@ -37,9 +37,14 @@ export interface Visit {
 export async function visit(base: string, { width = 1440, height = 900, isDark = false }: Look = {}): Promise<Visit> {
   const folder = mkdtempSync(join(tmpdir(), 'warren-chromium-'))
   const context: BrowserContext = await chromium.launchPersistentContext(folder, {
-    ...{ executablePath: chromiumPath() ?? '', headless: true, args: ARGUMENTS, acceptDownloads: true },
-    ...{ chromiumSandbox: process.getuid?.() !== 0, viewport: { width, height } },
-    ...{ colorScheme: isDark ? 'dark' : 'light', reducedMotion: 'reduce' },
+    executablePath: chromiumPath() ?? '',
+    headless: true,
+    args: ARGUMENTS,
+    acceptDownloads: true,
+    chromiumSandbox: process.getuid?.() !== 0,
+    viewport: { width, height },
+    colorScheme: isDark ? 'dark' : 'light',
+    reducedMotion: 'reduce',
   })
   const page = context.pages()[0] ?? (await context.newPage())
   page.setDefaultTimeout(WAIT_MS)

@@ -67,7 +67,8 @@ try {
 function clientOrders(uri: string): readonly CrowdOrder[] {
   const client = { kind: 'clients', uri, authority: authority.file('ca') } as const
   return Array.from({ length: TLS_PROCESSES }, (_, place) => ({
-    ...{ ...client, count: Math.floor((tls + place) / TLS_PROCESSES) },
+    ...client,
+    count: Math.floor((tls + place) / TLS_PROCESSES),
   }))
 }
 

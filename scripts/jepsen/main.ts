@@ -46,7 +46,13 @@ async function roundsOf(system: System, mode: Mode): Promise<JepsenResult | unde
   )
   try {
     const result = await jepsenRounds({
-      ...{ system, mode, nodes, seed, ticktimeSeconds, keepsLogs, rounds: count },
+      system,
+      mode,
+      nodes,
+      seed,
+      ticktimeSeconds,
+      keepsLogs,
+      rounds: count,
       faults: fault === 'mixed' ? faultKinds(nodes) : [fault],
       onRound: (round) => console.log(roundLine(round)),
       onLogs: (folder) => console.error(`the nodes' logs are in ${folder}`),

@@ -55,8 +55,14 @@ export function readOptions(): Options {
   if (!flags.failover && systems.some((system) => modesOf(system).length === 0)) stop(USAGE)
   return {
     isFailover: flags.failover,
-    ...{ systems, modesOf, nodes, fault, json: flags.json, keepsLogs: flags.logs },
-    ...{ rounds: numberOf(flags.rounds, 1, 1_000), seed: numberOf(flags.seed, 0, 2 ** 31) },
+    systems,
+    modesOf,
+    nodes,
+    fault,
+    json: flags.json,
+    keepsLogs: flags.logs,
+    rounds: numberOf(flags.rounds, 1, 1_000),
+    seed: numberOf(flags.seed, 0, 2 ** 31),
     ticktimeSeconds: numberOf(flags.ticktime, 1, 120),
   }
 }

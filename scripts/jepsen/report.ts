@@ -41,8 +41,11 @@ export function failoverTable(failovers: readonly Failover[]): string {
             each.system === system && each.failure === failure && each.wasLeader === (wasLeader ?? each.wasLeader),
         )
         return {
-          ...{ system, failure, of: wasLeader === undefined ? 'either' : wasLeader ? 'leader' : 'mirror' },
-          ...{ times: some.length, enqueues: medianAndMax(some.map(({ enqueueMs }) => enqueueMs)) },
+          system,
+          failure,
+          of: wasLeader === undefined ? 'either' : wasLeader ? 'leader' : 'mirror',
+          times: some.length,
+          enqueues: medianAndMax(some.map(({ enqueueMs }) => enqueueMs)),
           dequeues: medianAndMax(some.map(({ dequeueMs }) => dequeueMs)),
           'both go on': medianAndMax(some.map(({ enqueueMs, dequeueMs }) => Math.max(enqueueMs, dequeueMs))),
         }
@@ -61,8 +64,19 @@ function summary({ system, mode, nodes, rounds, counts, violations }: JepsenResu
   const held = rounds.flatMap(({ faults }) => faults).filter(({ isBlip }) => !isBlip)
   const { confirmed, refused, unanswered, lost, keptAside, late, unexpected, duplicates, returned } = counts
   return {
-    ...{ system, mode, nodes, rounds: rounds.length, confirmed, refused, unanswered },
-    ...{ lost: lost - keptAside, 'kept aside': keptAside, late, unexpected, duplicates, returned },
+    system,
+    mode,
+    nodes,
+    rounds: rounds.length,
+    confirmed,
+    refused,
+    unanswered,
+    lost: lost - keptAside,
+    'kept aside': keptAside,
+    late,
+    unexpected,
+    duplicates,
+    returned,
     misordered: `${counts.misordered} (${counts.misorderedUnconfirmed})`,
     'no enqueue (ms)': medianAndMax(held.map(({ enqueueGapMs }) => enqueueGapMs)),
     'no dequeue (ms)': medianAndMax(held.map(({ dequeueGapMs }) => dequeueGapMs)),

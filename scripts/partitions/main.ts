@@ -41,7 +41,12 @@ async function roundsOf(mode: Mode, nodes: number): Promise<RoundsResult | undef
   console.log(`${mode}, ${nodes} nodes, ${cut} cuts, ${count} rounds, seed ${seed}`)
   try {
     const result = await partitionRounds({
-      ...{ mode, nodes, rounds: count, seed, keepsLogs, cuts: cut === 'mixed' ? cutKinds(nodes) : [cut] },
+      mode,
+      nodes,
+      rounds: count,
+      seed,
+      keepsLogs,
+      cuts: cut === 'mixed' ? cutKinds(nodes) : [cut],
       ...(holdMs === undefined ? {} : { holdMs }),
       ...(ticktimeSeconds === undefined ? {} : { ticktimeSeconds }),
       onRound: (report) => console.log(roundLine(report)),
@@ -58,7 +63,9 @@ async function roundsOf(mode: Mode, nodes: number): Promise<RoundsResult | undef
 async function detection(): Promise<void> {
   const { rounds: times, seed, ticktimeSeconds } = options
   const detections = await measureDetection({
-    ...{ failures: FAILURES, times, seed },
+    failures: FAILURES,
+    times,
+    seed,
     settings: ticktimeSeconds === undefined ? [] : [`net_ticktime = ${ticktimeSeconds}`],
     onDetection: (each) => console.log(JSON.stringify(each)),
   })

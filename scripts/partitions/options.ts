@@ -51,9 +51,13 @@ export function readOptions(): Options {
   return {
     isDetection: flags.detection,
     modes: flags.all ? MODES : [mode],
-    ...{ sizes, cut, json: flags.json, keepsLogs: flags.logs },
+    sizes,
+    cut,
+    json: flags.json,
+    keepsLogs: flags.logs,
     holdMs: flags.hold === undefined ? undefined : numberOf(flags.hold, 1, 600) * 1000,
     ticktimeSeconds: flags.ticktime === undefined ? undefined : numberOf(flags.ticktime, 1, 120),
-    ...{ rounds: numberOf(flags.rounds, 1, 1_000), seed: numberOf(flags.seed, 0, 2 ** 31) },
+    rounds: numberOf(flags.rounds, 1, 1_000),
+    seed: numberOf(flags.seed, 0, 2 ** 31),
   }
 }

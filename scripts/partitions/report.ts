@@ -40,11 +40,15 @@ function spans(detections: readonly Detection[]): Record<string, string> {
 function summary({ mode, nodes, rounds: reports, totals, violations }: RoundsResult): Record<string, string | number> {
   const held = reports.filter(({ isBlip }) => !isBlip)
   return {
-    ...{ mode, nodes, rounds: reports.length },
+    mode,
+    nodes,
+    rounds: reports.length,
     'whole after (ms)': medianAndMax(reports.map(({ convergedMs }) => convergedMs)),
     'without messages': medianAndMax(held.map(({ messageGapMs }) => messageGapMs)),
     'without definitions': medianAndMax(held.map(({ definitionGapMs }) => definitionGapMs)),
-    ...{ confirmed: totals.confirmed, refused: totals.refused, settled: totals.settledForGood },
+    confirmed: totals.confirmed,
+    refused: totals.refused,
+    settled: totals.settledForGood,
     violations: violations.length,
   }
 }

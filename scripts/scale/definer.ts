@@ -34,7 +34,9 @@ export class Definer {
   private constructor(port: number) {
     const buffer = Buffer.allocUnsafeSlow(READ_BYTES)
     this.#socket = connect({
-      ...{ port, host: '127.0.0.1', noDelay: true },
+      port,
+      host: '127.0.0.1',
+      noDelay: true,
       onread: {
         buffer,
         callback: (bytes) => {

@@ -141,9 +141,16 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await form.getByRole('button', { name: 'Add policy' }).click()
     await form.waitFor({ state: 'detached' })
     expect((await tour.queue(name))['effective_policy_definition']).toEqual({
-      ...{ 'delayed-retry-type': 'all', 'delayed-retry-min': 1_000, 'delayed-retry-max': 60_000 },
-      ...{ 'delayed-retry-multiplier': 2, 'retain-dropped': 86_400_000, 'retain-dropped-bytes': 1_048_576 },
-      ...{ 'x-message-deduplication': true, 'x-cache-ttl': 600_000, 'x-cache-size': 1_000, 'trace-sampling-rate': 0.1 },
+      'delayed-retry-type': 'all',
+      'delayed-retry-min': 1_000,
+      'delayed-retry-max': 60_000,
+      'delayed-retry-multiplier': 2,
+      'retain-dropped': 86_400_000,
+      'retain-dropped-bytes': 1_048_576,
+      'x-message-deduplication': true,
+      'x-cache-ttl': 600_000,
+      'x-cache-size': 1_000,
+      'trace-sampling-rate': 0.1,
     })
     await tour.publish(name, ['once', 'twice'], { 'x-deduplication-header': 'id' })
     await tour.open(['queues', '/', name])

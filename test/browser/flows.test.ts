@@ -32,7 +32,10 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   })
   const publish = (payload: string, more: Record<string, unknown> = {}): Promise<unknown> =>
     console.api('POST', 'exchanges/%2F/amq.default/publish', {
-      ...{ routing_key: NAME, properties: {}, payload, payload_encoding: 'string' },
+      routing_key: NAME,
+      properties: {},
+      payload,
+      payload_encoding: 'string',
       ...more,
     })
 

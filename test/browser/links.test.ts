@@ -10,7 +10,10 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   let base = ''
   const publish = (exchange: string, key: string): Promise<unknown> =>
     console.api('POST', `exchanges/%2F/${exchange}/publish`, {
-      ...{ routing_key: key, properties: {}, payload: 'x', payload_encoding: 'string' },
+      routing_key: key,
+      properties: {},
+      payload: 'x',
+      payload_encoding: 'string',
     })
   const messagesIn = async (queue: string): Promise<unknown> =>
     ((await console.api('GET', `queues/${queue}?columns=messages`)) as { readonly messages: number }).messages

@@ -14,8 +14,12 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   beforeAll(async () => {
     const queues = NAMES.map((name) => ({ name, vhost: '/', durable: true, auto_delete: false, arguments: {} }))
     const policies = [...NAMES, '=1+1'].map((name) => ({
-      ...{ name, vhost: '/', pattern: `^${name.replace('=1+1', 'none')}$`, priority: 0 },
-      ...{ 'apply-to': 'queues', definition: { 'max-length': 1_000_000 } },
+      name,
+      vhost: '/',
+      pattern: `^${name.replace('=1+1', 'none')}$`,
+      priority: 0,
+      'apply-to': 'queues',
+      definition: { 'max-length': 1_000_000 },
     }))
     await tour.console.api('POST', 'definitions', { queues, policies })
     await choose('Look again', '2')
@@ -129,7 +133,12 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   test('a table without pages has 200 rows at most, and says so', async () => {
     const { page } = tour
     const bindings = NAMES.map((destination) => ({
-      ...{ source: 'amq.fanout', vhost: '/', destination, destination_type: 'queue', routing_key: '', arguments: {} },
+      source: 'amq.fanout',
+      vhost: '/',
+      destination,
+      destination_type: 'queue',
+      routing_key: '',
+      arguments: {},
     }))
     await tour.console.api('POST', 'definitions', { bindings })
     await tour.open(['exchanges', '/', 'amq.fanout'])

@@ -220,8 +220,11 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const port = await freePort()
     const files = resolve(import.meta.dirname, '../../packages/rpc/test-support/certificates')
     const settings = {
-      ...{ 'ssl.port': port, 'ssl.ip': '127.0.0.1', login_session_timeout: 5 },
-      ...{ 'ssl.certfile': join(files, 'node.pem'), 'ssl.keyfile': join(files, 'node-key.pem') },
+      'ssl.port': port,
+      'ssl.ip': '127.0.0.1',
+      login_session_timeout: 5,
+      'ssl.certfile': join(files, 'node.pem'),
+      'ssl.keyfile': join(files, 'node-key.pem'),
     }
     writeFileSync(
       join(folder, 'node.conf'),
@@ -233,8 +236,14 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     onTestFinished(() => cluster.close())
     const cookie = await new Promise<string | undefined>((done, failed) => {
       const options = {
-        ...{ host: '127.0.0.1', port, servername: 'localhost', ca: readFileSync(join(files, 'ca.pem')), agent: false },
-        ...{ method: 'POST', path: '/api/session', headers: { 'x-warren-console': '1' } },
+        host: '127.0.0.1',
+        port,
+        servername: 'localhost',
+        ca: readFileSync(join(files, 'ca.pem')),
+        agent: false,
+        method: 'POST',
+        path: '/api/session',
+        headers: { 'x-warren-console': '1' },
       }
       request(options, (response) => done(response.resume().headers['set-cookie']?.[0]))
         .on('error', failed)

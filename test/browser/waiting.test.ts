@@ -125,7 +125,8 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   test('an empty queue that keeps dropped messages is not deleted without a word of them', async () => {
     const { page, console } = tour
     await console.api('PUT', 'policies/%2F/none-fits', {
-      ...{ pattern: '^none-fits$', definition: { 'max-length': 0, 'retain-dropped': 86_400_000 } },
+      pattern: '^none-fits$',
+      definition: { 'max-length': 0, 'retain-dropped': 86_400_000 },
     })
     await tour.declare('none-fits')
     await tour.publish('none-fits', ['dropped'])

@@ -221,7 +221,12 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   test('what a lost side of a partition has kept is shown, with its way back', async () => {
     const { page } = visited
     const kept = {
-      ...{ vhost: '/', queue: 'lost', messages: 12, file: 'kept-aside/1', state: 'waiting', published: 0 },
+      vhost: '/',
+      queue: 'lost',
+      messages: 12,
+      file: 'kept-aside/1',
+      state: 'waiting',
+      published: 0,
       reason: 'there is no such queue',
     }
     await page.route('**/api/cluster', async (route) => {

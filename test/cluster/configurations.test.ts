@@ -25,8 +25,12 @@ test.each(readdirSync(SAMPLES))('a node starts with %s', async (name) => {
   )
   const local = ['--amqp-host', '127.0.0.1', '--cluster-host', '127.0.0.1']
   const node = new LocalNode({
-    ...{ name: 'rabbit@localhost', folder: join(folder, 'node'), cookieFile: join(folder, 'cookie') },
-    ...{ amqpPort: await freePort(), clusterPort: await freePort(), flags: ['--config', file, ...local] },
+    name: 'rabbit@localhost',
+    folder: join(folder, 'node'),
+    cookieFile: join(folder, 'cookie'),
+    amqpPort: await freePort(),
+    clusterPort: await freePort(),
+    flags: ['--config', file, ...local],
   })
   node.start()
   try {
@@ -35,7 +39,10 @@ test.each(readdirSync(SAMPLES))('a node starts with %s', async (name) => {
       new RegExp(`^${key} = (.*)$`, 'm').exec(readFileSync(file, 'utf8'))?.[1] ?? preset
     const [username, password] = [given('default_user', 'guest'), given('default_pass', 'guest')]
     const client = await connect({
-      ...{ hostname: '127.0.0.1', port: node.options.amqpPort, username, password },
+      hostname: '127.0.0.1',
+      port: node.options.amqpPort,
+      username,
+      password,
       vhost: given('default_vhost', '/'),
     })
     const channel = await client.createChannel()

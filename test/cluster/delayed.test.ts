@@ -28,32 +28,45 @@ interface Framework {
 const FRAMEWORKS: readonly Framework[] = [
   {
     // MassTransit: the exchange of the receiver gets it from one beside it, `_delay`.
-    ...{ name: 'submit-order', exchange: 'submit-order_delay', type: 'fanout', target: 'submit-order', key: '' },
+    name: 'submit-order',
+    exchange: 'submit-order_delay',
+    type: 'fanout',
+    target: 'submit-order',
+    key: '',
     headers: { 'x-delay': { '!': 'long', value: DELAY_MS }, 'Content-Type': 'application/vnd.masstransit+json' },
   },
   {
     // Rebus: all headers are text.
-    ...{ name: 'receiver', exchange: 'RebusDelayed', type: 'direct', key: 'receiver' },
+    name: 'receiver',
+    exchange: 'RebusDelayed',
+    type: 'direct',
+    key: 'receiver',
     headers: { 'x-delay': String(DELAY_MS), 'rbs2-msg-id': '5', 'rbs2-content-type': 'application/json;charset=utf-8' },
   },
   {
     // Spring AMQP, since its delays may be longer than a month.
-    ...{ name: 'spring', exchange: 'scheduled', type: 'topic', key: 'orders.new', bindingKey: 'orders.*' },
+    name: 'spring',
+    exchange: 'scheduled',
+    type: 'topic',
+    key: 'orders.new',
+    bindingKey: 'orders.*',
     headers: { 'x-delay': { '!': 'long', value: DELAY_MS }, __TypeId__: 'com.example.Order' },
   },
   {
-    ...{ name: 'spring-older', exchange: 'scheduled', type: 'topic', key: 'bills.new', bindingKey: 'bills.*' },
+    name: 'spring-older',
+    exchange: 'scheduled',
+    type: 'topic',
+    key: 'bills.new',
+    bindingKey: 'bills.*',
     headers: { 'x-delay': { '!': 'int', value: DELAY_MS } },
   },
   {
     // Brighter: its exchange is not durable.
-    ...{
-      name: 'greetings',
-      exchange: 'paramore.brighter.exchange',
-      type: 'direct',
-      isTransient: true,
-      key: 'greeting',
-    },
+    name: 'greetings',
+    exchange: 'paramore.brighter.exchange',
+    type: 'direct',
+    isTransient: true,
+    key: 'greeting',
     headers: {
       'x-delay': { '!': 'int', value: DELAY_MS },
       MessageType: 'MT_COMMAND',

@@ -63,7 +63,9 @@ test('queues, clients and nodes are the same from each node', async () => {
     const queue = { name: 'here', node: nodes[0]?.name, messages: 3, consumers: 1, message_bytes: 15 }
     expect((await ask(index, '/queues/%2F/here')).value).toMatchObject(queue)
     expect((await ask(index, '/overview')).value).toMatchObject({
-      ...{ node: nodes[index]?.name, queue_totals: { messages: 3 }, message_stats: { publish: 3 } },
+      node: nodes[index]?.name,
+      queue_totals: { messages: 3 },
+      message_stats: { publish: 3 },
       object_totals: { connections: 1, channels: 1, consumers: 1, queues: 1 },
     })
     expect((await ask(index, '/connections')).value).toMatchObject([{ node: nodes[0]?.name, user: 'guest' }])

@@ -40,8 +40,14 @@ test('members say whom they hear, and which of them may be stopped', async () =>
     expect(value).toMatchObject({
       disc_nodes: { total: 2, running: 2, majority: 2 },
       members: names.map((name, at) => ({
-        ...{ name, type: 'disc', running: true, maintenance: false, queues_led: at === 0 ? 2 : 0 },
-        ...{ may_be_stopped: false, queues_stopping: at === 0 ? 2 : 0, view: { reaches: names, partition: null } },
+        name,
+        type: 'disc',
+        running: true,
+        maintenance: false,
+        queues_led: at === 0 ? 2 : 0,
+        may_be_stopped: false,
+        queues_stopping: at === 0 ? 2 : 0,
+        view: { reaches: names, partition: null },
       })),
     })
     expect(names).toContain((value as { readonly metadata_leader: string }).metadata_leader)
@@ -166,7 +172,8 @@ test('how full limits are is told of clients and queues on all nodes', async () 
     expect((await cluster.ask(via, '/limits/vhosts?columns=vhost')).value).toEqual([{ vhost: '/' }, { vhost: 'small' }])
     expect((await cluster.ask(via, '/limits/users/guest')).value).toEqual([
       {
-        ...{ user: 'guest', limits: { 'max-channels': 50 } },
+        user: 'guest',
+        limits: { 'max-channels': 50 },
         used: { 'max-connections': 3, 'max-channels': 3, 'max-length-bytes': expect.any(Number) },
       },
     ])

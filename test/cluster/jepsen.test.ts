@@ -6,7 +6,12 @@ import { skipWithoutNamespaces } from '../support/network/namespaces.ts'
 async function queueWorkload(context: TestContext, faults: readonly FaultKind[]): Promise<void> {
   skipWithoutNamespaces(context)
   const { rounds, counts, violations, examples } = await jepsenRounds({
-    ...{ system: 'warren', mode: 'pause_minority', nodes: 3, faults, rounds: faults.length, seed: 20_261_122 },
+    system: 'warren',
+    mode: 'pause_minority',
+    nodes: 3,
+    faults,
+    rounds: faults.length,
+    seed: 20_261_122,
     ticktimeSeconds: 2, // The default takes longer to notice, and shows no more.
   })
   expect([...violations, ...examples]).toEqual([])

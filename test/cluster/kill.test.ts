@@ -28,7 +28,10 @@ test('kill -9 of the owner of a queue loses nothing that was confirmed through a
   try {
     const random = new SeededRandom(20_261_123)
     const totals = await killRounds({
-      ...{ queue: 'kill.forwarded', kills: 3, victim: cluster.node(3), publishTo: cluster.node(2) },
+      queue: 'kill.forwarded',
+      kills: 3,
+      victim: cluster.node(3),
+      publishTo: cluster.node(2),
       random: () => random.next(),
     })
     expect(totals.confirmed).toBeGreaterThan(30)

@@ -57,8 +57,15 @@ test('a look leaves the queue as it was', async () => {
   const before = await counts()
   const { items } = await page('count=1')
   expect(items[0]).toMatchObject({
-    ...{ state: 'ready', redelivered: false, held_by: null, expires: null, exchange: '', routing_key: 'looked' },
-    ...{ payload: '{"order":0}', payload_encoding: 'string', payload_bytes: 11 },
+    state: 'ready',
+    redelivered: false,
+    held_by: null,
+    expires: null,
+    exchange: '',
+    routing_key: 'looked',
+    payload: '{"order":0}',
+    payload_encoding: 'string',
+    payload_bytes: 11,
     properties: { message_id: 'm0', headers: { part: 0 } },
   })
   expect(await counts()).toEqual(before)

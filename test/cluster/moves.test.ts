@@ -100,7 +100,9 @@ test('dead letters go back to the queue that they died in, and tell of it', asyn
   const { value } = await cluster.ask(2, '/queues/%2F/mortal/messages')
   const [first] = (value as { readonly items: readonly Record<string, unknown>[] }).items
   expect(first).toMatchObject({
-    ...{ exchange: '', routing_key: 'mortal', payload: 'm0' },
+    exchange: '',
+    routing_key: 'mortal',
+    payload: 'm0',
     properties: { headers: { 'x-death': [{ queue: 'mortal' }], 'x-moved': [{ queue: 'dead', by: 'guest' }] } },
   })
   expect(await ended(await move('dead-by-hand', { select: 'all', to: 'origin' }))).toMatchObject({

@@ -8,7 +8,11 @@ const ROUNDS = 2
 async function partitions(context: TestContext, nodes: number, cuts: readonly CutKind[]): Promise<void> {
   skipWithoutNamespaces(context)
   const result = await partitionRounds({
-    ...{ mode: 'auto', nodes, cuts, rounds: ROUNDS, seed: 20_261_122 },
+    mode: 'auto',
+    nodes,
+    cuts,
+    rounds: ROUNDS,
+    seed: 20_261_122,
     ticktimeSeconds: 2, // The default takes longer to notice, and shows no more.
   })
   expect(result.violations).toEqual([])

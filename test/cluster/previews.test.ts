@@ -35,7 +35,8 @@ test('a policy shows what it would do to each queue, and sets nothing', async ()
     const after = { policy: 'p', definition: policy.definition }
     const mirror = `adds a mirror on ${cluster.node(2).name}`
     expect(value).toMatchObject({
-      ...{ total: 1, rivals: ['old'] },
+      total: 1,
+      rivals: ['old'],
       items: [
         { object: { name: 'orders.eu' }, before: { policy: null }, after, effects: [mirror, 'drops 2 messages'] },
       ],
@@ -64,7 +65,8 @@ test('a policy that stays as it is changes none of its queues and exchanges', as
   expect(await preview(policy)).toMatchObject({ total: 2, changed: 0 })
   expect(await preview({ ...policy, definition: { 'max-length': 8 } })).toMatchObject({ total: 2, changed: 2 })
   expect(await preview({ ...policy, pattern: '^mails$' })).toMatchObject({
-    ...{ total: 2, changed: 1 },
+    total: 2,
+    changed: 1,
     items: [{ object: { name: 'amq.fanout' }, after: { policy: null } }, { object: { name: 'mails' } }],
   })
   await cluster.ask(1, '/policies/%2F/same', 'DELETE')

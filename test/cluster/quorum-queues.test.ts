@@ -48,7 +48,10 @@ test('a quorum queue goes on while two of its three nodes run, whichever dies', 
   await connection.close()
   const names = [two.name, one.name, three.name]
   expect(await queueFacts(one, QUEUE, 'type', 'leader', 'members', 'online')).toMatchObject({
-    ...{ type: 'quorum', leader: two.name, members: names, online: names },
+    type: 'quorum',
+    leader: two.name,
+    members: names,
+    online: names,
   })
   await three.mustCtl('delete_member', QUEUE, three.name)
   expect(await states(three)).toEqual([

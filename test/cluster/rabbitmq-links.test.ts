@@ -18,7 +18,10 @@ let theirs: Pick<Broker, 'url'>
 beforeAll(async () => {
   if (!rabbitmqInstalled()) return
   rabbitmq = new RabbitmqNode({
-    ...{ name: 'rabbitmq-links@localhost', amqpPort: await freePort(), distributionPort: await freePort(), folder },
+    name: 'rabbitmq-links@localhost',
+    amqpPort: await freePort(),
+    distributionPort: await freePort(),
+    folder,
     plugins: ['rabbitmq_shovel', 'rabbitmq_federation'],
   })
   await rabbitmq.start()
@@ -55,7 +58,11 @@ async function passes(from: Pick<Broker, 'url'>, to: Pick<Broker, 'url'>, source
 
 compared('shovels of either broker carry messages both ways', async () => {
   const value = (from: string, source: string, to: string, target: string) => ({
-    ...{ 'src-uri': from, 'src-queue': source, 'dest-uri': to, 'dest-queue': target, 'reconnect-delay': 1 },
+    'src-uri': from,
+    'src-queue': source,
+    'dest-uri': to,
+    'dest-queue': target,
+    'reconnect-delay': 1,
   })
   await ask('/parameters/shovel/%2F/out', { value: value('amqp://', 'w1', theirs.url, 'r1') })
   await ask('/parameters/shovel/%2F/in', { value: value(theirs.url, 'r2', 'amqp://', 'w2') })
@@ -111,7 +118,9 @@ compared('an exchange that is federated on both sides gives each message once to
 
 compared('a federated queue is fed from the other side while its consumers wait', async () => {
   await ask('/policies/%2F/fed-queues', {
-    ...{ pattern: '^work$', definition: { 'federation-upstream': 'other' }, 'apply-to': 'queues' },
+    pattern: '^work$',
+    definition: { 'federation-upstream': 'other' },
+    'apply-to': 'queues',
   })
   rabbitmq.ctl('set_policy', '--apply-to', 'queues', 'fed-queues', '^work$', '{"federation-upstream":"other"}')
   const sides = [warren, theirs]

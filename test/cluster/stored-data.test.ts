@@ -35,8 +35,11 @@ async function openStored(commit: string): Promise<LocalNode> {
   const dataFolder = join(folder, 'data')
   unpackFolder(readFileSync(resolve(import.meta.dirname, `../support/stored-data/${commit}.data`)), dataFolder)
   node = new LocalNode({
-    ...{ name: 'rabbit1@localhost', folder: dataFolder, cookieFile },
-    ...{ amqpPort: await freePort(), clusterPort: await freePort() },
+    name: 'rabbit1@localhost',
+    folder: dataFolder,
+    cookieFile,
+    amqpPort: await freePort(),
+    clusterPort: await freePort(),
   })
   node.start()
   await node.ready()

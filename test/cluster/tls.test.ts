@@ -22,8 +22,12 @@ let nodes: readonly LocalNode[] = []
 async function newNode(number: number, options: Partial<LocalNodeOptions>): Promise<LocalNode> {
   const name = `tls${number}-${process.pid}@localhost`
   return new LocalNode({
-    ...{ name, folder: join(folder, name), cookieFile: join(folder, 'cookie') },
-    ...{ amqpPort: await freePort(), clusterPort: await freePort(), ...options },
+    name,
+    folder: join(folder, name),
+    cookieFile: join(folder, 'cookie'),
+    amqpPort: await freePort(),
+    clusterPort: await freePort(),
+    ...options,
   })
 }
 

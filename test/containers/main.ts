@@ -46,12 +46,13 @@ async function runImage({ environment, command, health }: Image): Promise<void> 
   const moved = Object.entries(environment).map(([name, value]) => [name, value.replace(HOME, home)])
   const env = {
     ...Object.fromEntries(moved),
-    ...{
-      PATH: path,
-      RABBITMQ_NODENAME: `image-${process.pid}@localhost`,
-      RABBITMQ_CONFIG_FILE: join(root, 'deploy/container/rabbitmq/rabbitmq.conf'),
-    },
-    ...{ WARREN_AMQP_PORT: '0', WARREN_CLUSTER_PORT: '0', WARREN_HTTP_PORT: 'none', WARREN_METRICS_PORT: 'none' },
+    PATH: path,
+    RABBITMQ_NODENAME: `image-${process.pid}@localhost`,
+    RABBITMQ_CONFIG_FILE: join(root, 'deploy/container/rabbitmq/rabbitmq.conf'),
+    WARREN_AMQP_PORT: '0',
+    WARREN_CLUSTER_PORT: '0',
+    WARREN_HTTP_PORT: 'none',
+    WARREN_METRICS_PORT: 'none',
   }
   const run = ([program, ...args]: readonly [string, ...string[]]): string =>
     execFileSync(program, args, { env, encoding: 'utf8' }).trim()

@@ -20,7 +20,11 @@ export async function drain({ nodes, queues, ledger, random }: DrainOptions): Pr
     const connection = await open((nodes[random.below(nodes.length)] as LocalNode).uri) // Below its length.
     const channel = await connection.createConfirmChannel()
     const life: ConsumerLife = {
-      ...{ name: `drain of ${queue}`, queue, sinceMs: performance.now(), isOrdered: false, highest: new Map() },
+      name: `drain of ${queue}`,
+      queue,
+      sinceMs: performance.now(),
+      isOrdered: false,
+      highest: new Map(),
     }
     const settled: LedgerMessage[] = []
     await channel.consume(queue, (raw) => {

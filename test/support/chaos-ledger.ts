@@ -83,8 +83,15 @@ export class ChaosLedger {
     const copies: LedgerMessage[] = []
     for (const queue of queues) {
       const message: LedgerMessage = {
-        ...{ queue, life, number, persistent, confirmed: false, settled: false },
-        ...{ settledForGoodMs: undefined, deliveries: 0, deliveredMs: 0 },
+        queue,
+        life,
+        number,
+        persistent,
+        confirmed: false,
+        settled: false,
+        settledForGoodMs: undefined,
+        deliveries: 0,
+        deliveredMs: 0,
       }
       copies.push(message)
       this.#messages.set(`${queue}/${life}/${number}`, message)

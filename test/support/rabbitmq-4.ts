@@ -50,7 +50,9 @@ export async function startRabbitmq4(behind: Broker): Promise<Rabbitmq4> {
   })
   const httpPort = await listen(http)
   return {
-    ...{ url: `amqp://guest:guest@127.0.0.1:${amqpPort}`, api: `http://guest:guest@127.0.0.1:${httpPort}`, refusals },
+    url: `amqp://guest:guest@127.0.0.1:${amqpPort}`,
+    api: `http://guest:guest@127.0.0.1:${httpPort}`,
+    refusals,
     async close() {
       for (const socket of sockets) socket.destroy()
       http.closeAllConnections()
@@ -166,7 +168,10 @@ function asRelease4(path: string, value: unknown, amqpPort: number): unknown {
   if (path !== '/api/definitions') return undefined
   const { queues, exchanges, ...rest } = value as Facts
   return {
-    ...{ ...rest, rabbit_version: VERSION, rabbitmq_version: VERSION, rabbitmq_definition_format: 'cluster' },
+    ...rest,
+    rabbit_version: VERSION,
+    rabbitmq_version: VERSION,
+    rabbitmq_definition_format: 'cluster',
     queues: (queues as readonly Facts[]).map((queue) => {
       return { type: (queue['arguments'] as Facts)['x-queue-type'] ?? 'classic', ...queue }
     }),

@@ -103,7 +103,8 @@ export class Broker {
     const limits = new LimitTable(metadata)
     const tracer = options.spans && new Tracer({ clock, random, sink: options.spans })
     this.directory = new QueueDirectory({
-      ...{ limits, tracer },
+      limits,
+      tracer,
       nodeId,
       incarnation: options.incarnation,
       metadata,
@@ -124,7 +125,10 @@ export class Broker {
       config,
       nodeId,
       incarnation: options.incarnation,
-      ...{ clock, timers, random, secrets },
+      clock,
+      timers,
+      random,
+      secrets,
       log: options.log.scope('connection'),
       channelLog: options.log.scope('channel'),
       metadata,

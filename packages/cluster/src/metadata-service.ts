@@ -118,7 +118,10 @@ export class MetadataService implements MetadataAccess {
       },
     })
     this.#host = makeClusterHost({
-      ...{ options, log, replica: this.#replica, watch: this.#watch },
+      options,
+      log,
+      replica: this.#replica,
+      watch: this.#watch,
       ownVitals: () => this.#ownVitals(),
       goAlone: (lineage, apart) => this.#goAlone(lineage, { forgotten: [], apart }),
       isStopping: (node, incarnation) => this.#desk.isStopping(node, incarnation),
@@ -136,7 +139,9 @@ export class MetadataService implements MetadataAccess {
     this.#duties = new LeaderDuties(this.#host)
     this.#doubt = new MembershipDoubt(this.#host, () => this.#standing.declareDown('removed'))
     this.#partitionNews = new PartitionNews({
-      ...{ self, standing: this.#standing, startUp: () => this.#startUp },
+      self,
+      standing: this.#standing,
+      startUp: () => this.#startUp,
       refusing: () => this.#replica.failPending(CUT_OFF_TEXT),
     })
     this.#partition = new PartitionDesk(this.#host, options.partitionHandling ?? { kind: 'auto' }, this.#partitionNews)

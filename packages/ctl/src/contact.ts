@@ -22,7 +22,9 @@ export async function findContact(invocation: Invocation, run: CtlRun): Promise<
   if (!tls.ok) return refused(EXIT_CONFIG, `Error: ${tls.error}`)
   return ok({
     address: location.value,
-    ...{ cookie: cookie.value, tls: tls.value, tlsHost: location.value.tlsHost },
+    cookie: cookie.value,
+    tls: tls.value,
+    tlsHost: location.value.tlsHost,
     nodeName: nameToCheck(invocation, location.value),
     clientName: clientName(run),
   })

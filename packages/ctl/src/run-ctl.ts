@@ -171,7 +171,10 @@ async function runs(
   if (!location.ok) return false
   const answer = await run.executeControl({
     address: location.value,
-    ...{ cookie, tls, tlsHost: location.value.tlsHost, timeoutMs: PROBE_MS },
+    cookie,
+    tls,
+    tlsHost: location.value.tlsHost,
+    timeoutMs: PROBE_MS,
     clientName: clientName(run),
     request: { command: 'formation_state', arguments: [], options: {} },
     onRow: () => undefined,

@@ -225,7 +225,10 @@ const step = fc.oneof(
     weight: 6,
     arbitrary: fc.record({
       kind: fc.constant('publish' as const),
-      ...{ count: fc.integer({ min: 1, max: 8 }), bytes: fc.nat(4), priority: level, ttlMs },
+      count: fc.integer({ min: 1, max: 8 }),
+      bytes: fc.nat(4),
+      priority: level,
+      ttlMs,
     }),
   },
   { weight: 4, arbitrary: fc.record({ kind: fc.constant('pump' as const), budget: fc.integer({ min: 1, max: 12 }) }) },
@@ -240,13 +243,18 @@ const step = fc.oneof(
   {
     weight: 3,
     arbitrary: fc.record({
-      ...{ kind: fc.constant('consume' as const), priority: fc.nat(2), noAck: fc.boolean(), credit: fc.nat(4) },
+      kind: fc.constant('consume' as const),
+      priority: fc.nat(2),
+      noAck: fc.boolean(),
+      credit: fc.nat(4),
     }),
   },
   {
     weight: 3,
     arbitrary: fc.record({
-      ...{ kind: fc.constant('credit' as const), id: fc.nat(6), credit: fc.integer({ min: 1, max: 5 }) },
+      kind: fc.constant('credit' as const),
+      id: fc.nat(6),
+      credit: fc.integer({ min: 1, max: 5 }),
     }),
   },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('cancel' as const), id: fc.nat(6) }) },

@@ -30,7 +30,8 @@ function open(rules: Partial<QueueRules>, priorityMax?: number) {
   }
   const machine = new QueueMachine<Request>({
     host: { ...host, returned: () => {} },
-    ...{ singleActiveConsumer: false, priorityMax },
+    singleActiveConsumer: false,
+    priorityMax,
   })
   machine.obey({ ...NO_RULES, ...rules })
   return {

@@ -64,7 +64,9 @@ async function measure(node: LocalNode): Promise<void> {
 
 async function publish(socket: Socket, client: RawClient, queue: string, total: number): Promise<void> {
   const one = publishFrames(1, {
-    ...{ exchange: '', routingKey: queue, body: Buffer.alloc(BODY_BYTES) },
+    exchange: '',
+    routingKey: queue,
+    body: Buffer.alloc(BODY_BYTES),
     properties: {
       headers: [{ name: 'x-deduplication-header', value: { type: 'longstr', value: MARK } as const }],
       deliveryMode: 2,

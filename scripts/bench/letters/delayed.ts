@@ -71,7 +71,9 @@ async function publishAll(port: number, fromMs: number): Promise<void> {
   for (const _ of ['channel.open-ok', 'confirm.select-ok']) await client.next(1, 10_000)
   const headers = [{ name: 'x-deliver-at', value: { type: 'long', value: MARK } as const }]
   const one = publishFrames(1, {
-    ...{ exchange: 'later', routingKey: '', body: Buffer.alloc(BODY_BYTES) },
+    exchange: 'later',
+    routingKey: '',
+    body: Buffer.alloc(BODY_BYTES),
     properties: { headers, deliveryMode: 2 },
   })
   const timeAt = one.indexOf(Buffer.of(0, 0, 0, 0, 0x7a, 0x7b, 0x7c, 0x7d))

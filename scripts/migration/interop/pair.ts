@@ -27,8 +27,11 @@ export async function startPair(): Promise<Pair> {
   const cluster = await startCluster(1, { joined: false, flags: ['--http-port', String(ownPort)] })
   const warrenNode = cluster.node(1)
   const rabbitmqNode = new RabbitmqNode({
-    ...{ name: `interop-${process.pid}@localhost`, folder: mkdtempSync(join(tmpdir(), 'interop-')) },
-    ...{ amqpPort: await freePort(), distributionPort: await freePort(), plugins: PLUGINS },
+    name: `interop-${process.pid}@localhost`,
+    folder: mkdtempSync(join(tmpdir(), 'interop-')),
+    amqpPort: await freePort(),
+    distributionPort: await freePort(),
+    plugins: PLUGINS,
     settings: [`management.tcp.port = ${theirPort}`, 'management.tcp.ip = 127.0.0.1'],
   })
   process.once('exit', () => rabbitmqNode.signal('SIGKILL'))
@@ -41,7 +44,9 @@ export async function startPair(): Promise<Pair> {
     throw error
   })
   const warren = new Side({
-    ...{ name: 'Warren', uri: warrenNode.uri, apiPort: ownPort },
+    name: 'Warren',
+    uri: warrenNode.uri,
+    apiPort: ownPort,
     async crash() {
       await warrenNode.kill()
       warrenNode.start()
@@ -49,7 +54,9 @@ export async function startPair(): Promise<Pair> {
     },
   })
   const rabbitmq = new Side({
-    ...{ name: 'RabbitMQ', uri: rabbitmqNode.uri, apiPort: theirPort },
+    name: 'RabbitMQ',
+    uri: rabbitmqNode.uri,
+    apiPort: theirPort,
     async crash() {
       await rabbitmqNode.kill()
       rabbitmqNode.launch()

@@ -24,7 +24,10 @@ export async function rabbitmqTarget(): Promise<StartedTarget> {
     for (let number = 1; number <= NODES; number += 1) {
       const [amqpPort, distributionPort, httpPort] = [await freePort(), await freePort(), await freePort()]
       const node = new RabbitmqNode({
-        ...{ name: `walk${process.pid}n${number}@localhost`, amqpPort, distributionPort, plugins: PLUGINS },
+        name: `walk${process.pid}n${number}@localhost`,
+        amqpPort,
+        distributionPort,
+        plugins: PLUGINS,
         folder: join(folder, `rabbitmq${number}`),
         settings: [`management.tcp.port = ${httpPort}`, 'management.tcp.ip = 127.0.0.1'],
       })

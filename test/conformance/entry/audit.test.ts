@@ -40,7 +40,8 @@ test('logins and changes leave a line each, reading leaves none, and no secret i
   await cluster.node(1).ctl('delete_user', 'nobody')
   const ask = (path: string, method: string, login: string): Promise<Response> =>
     fetch(`http://127.0.0.1:${httpPort}/api${path}`, {
-      ...{ method, headers: { authorization: `Basic ${Buffer.from(login).toString('base64')}` } },
+      method,
+      headers: { authorization: `Basic ${Buffer.from(login).toString('base64')}` },
       ...(method === 'PUT' ? { body: '{"password":"hushhush","tags":""}' } : {}),
     })
   await ask('/users/bob', 'PUT', 'guest:guest')

@@ -35,8 +35,11 @@ const definitions = (from: string) => ({
     limits: {},
   })),
   permissions: ALGORITHMS.map((algorithm) => ({
-    ...{ user: `${from}-${algorithm}`, vhost: '/' },
-    ...{ configure: '.*', write: '.*', read: '.*' },
+    user: `${from}-${algorithm}`,
+    vhost: '/',
+    configure: '.*',
+    write: '.*',
+    read: '.*',
   })),
 })
 

@@ -126,7 +126,8 @@ export function alertTests(rulesFile: string): string {
     input_series: Object.entries(series).map(([name, values]) => ({ series: name, values })),
     alert_rule_test: [
       {
-        ...{ eval_time: `${afterMinutes}m`, alertname: alert },
+        eval_time: `${afterMinutes}m`,
+        alertname: alert,
         exp_alerts: [{ exp_labels: labels, exp_annotations: { summary } }],
       },
     ],

@@ -16,8 +16,11 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'warren-browsers-'))
   port = await freePort()
   const settings = {
-    ...{ path_prefix: '/rabbit', http_log_dir: join(folder, 'http') },
-    ...{ 'cors.allow_origins.1': CONSOLE, 'cors.max_age': 600, disable_stats: true },
+    path_prefix: '/rabbit',
+    http_log_dir: join(folder, 'http'),
+    'cors.allow_origins.1': CONSOLE,
+    'cors.max_age': 600,
+    disable_stats: true,
   }
   const lines = Object.entries(settings).map(([key, value]) => `management.${key} = ${value}\n`)
   writeFileSync(join(folder, 'node.conf'), lines.join(''))

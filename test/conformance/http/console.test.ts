@@ -25,7 +25,9 @@ type Asked = {
 }
 const ask = (path: string, { method = 'GET', headers = {}, body, node = 0 }: Asked = {}) =>
   fetch(`http://127.0.0.1:${ports[node]}${path}`, {
-    ...{ method, headers, redirect: 'manual' },
+    method,
+    headers,
+    redirect: 'manual',
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
   })
 

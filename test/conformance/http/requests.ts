@@ -141,7 +141,9 @@ const MESSAGES = [
   post('/exchanges/%2F/hx/publish', { ...MESSAGE, routing_key: 'none' }),
   post('/exchanges/%2F/amq.default/publish', MESSAGE),
   post('/exchanges/%2F/hx/publish', {
-    ...{ routing_key: 'a.b', payload: 'h\u00e9llo', payload_encoding: 'string' },
+    routing_key: 'a.b',
+    payload: 'h\u00e9llo',
+    payload_encoding: 'string',
     properties: { delivery_mode: 2, content_type: 'text/plain', priority: 3, headers: { h: 1, s: 't', l: [1, 'x'] } },
   }),
   post('/queues/%2F/hq/get', {}),

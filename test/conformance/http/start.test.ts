@@ -70,7 +70,11 @@ test('neither a body without end nor a reader that reads nothing holds anybody u
   const node = await startNode(port, `management.http.max_body_size = ${LIMIT}`, 'management.tcp.idle_timeout = 2000')
   await node.ready()
   const bindings = Array.from({ length: 8_000 }, (_, i) => ({
-    ...{ source: 'amq.topic', vhost: '/', destination: 'q', destination_type: 'queue', arguments: {} },
+    source: 'amq.topic',
+    vhost: '/',
+    destination: 'q',
+    destination_type: 'queue',
+    arguments: {},
     routing_key: `key.${i}.${'x'.repeat(100)}`,
   }))
   const queues = [{ name: 'q', vhost: '/', durable: true, auto_delete: false, arguments: {} }]

@@ -37,8 +37,12 @@ async function stuckShovel(name: string, { more = {}, deliveryLimit = 1 } = {}):
   doors.push(door)
   await new Promise<void>((done) => door.listen(0, '127.0.0.1', done))
   const value = {
-    ...{ 'src-uri': 'amqp://', 'src-queue': name, 'reconnect-delay': 0.05, ...more },
-    ...{ 'dest-uri': `amqp://${name}:p@127.0.0.1:${(door.address() as AddressInfo).port}`, 'dest-queue': `${name}-to` },
+    'src-uri': 'amqp://',
+    'src-queue': name,
+    'reconnect-delay': 0.05,
+    ...more,
+    'dest-uri': `amqp://${name}:p@127.0.0.1:${(door.address() as AddressInfo).port}`,
+    'dest-queue': `${name}-to`,
   }
   await brokers.ask('PUT', `/parameters/shovel/%2F/${name}`, { value })
   await until('it has tried several times', () => attempts >= ATTEMPTS)

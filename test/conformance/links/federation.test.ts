@@ -71,7 +71,8 @@ test('a federated queue is fed while its consumers wait, and only then', async (
     })
     await until('the message comes', () => got.length === 1)
     expect(got[0]).toMatchObject({
-      ...{ 'x-original-exchange': '', 'x-original-routing-key': 'fed.q' },
+      'x-original-exchange': '',
+      'x-original-routing-key': 'fed.q',
       'x-received-from': [{ queue: 'fed.q', 'visit-count': 1 }],
     })
   })

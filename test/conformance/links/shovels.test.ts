@@ -85,8 +85,12 @@ test.each(['publish-properties', 'dest-publish-properties'])(
 test('what is published to an exchange is carried, with its key, and tells its way if it is asked to', async () => {
   const { here, there } = brokers
   await define('marked', {
-    ...{ 'src-uri': ['amqp://127.0.0.1:1', there.url], 'src-exchange': 'amq.topic', 'src-exchange-key': 'way.#' },
-    ...{ 'dest-uri': 'amqp://', 'dest-exchange': 'amq.fanout', 'dest-add-forward-headers': true },
+    'src-uri': ['amqp://127.0.0.1:1', there.url],
+    'src-exchange': 'amq.topic',
+    'src-exchange-key': 'way.#',
+    'dest-uri': 'amqp://',
+    'dest-exchange': 'amq.fanout',
+    'dest-add-forward-headers': true,
     'dest-publish-properties': { delivery_mode: 2 },
   })
   await runs('marked')

@@ -23,7 +23,8 @@ export async function startTwoBrokers(settings: NonNullable<BrokerOptions['setti
   const here = await startBroker({ http: true })
   const there = await startBroker({ settings })
   return {
-    ...{ here, there },
+    here,
+    there,
     async ask(method, path, body, login = 'guest:guest') {
       const response = await fetch(`${here.httpUrl}/api${path}`, {
         method,

@@ -63,8 +63,14 @@ test('amqplib confirms, consumes, and is listed with its encryption and certific
   const columns = 'ssl ssl_protocol ssl_key_exchange ssl_cipher ssl_hash peer_cert_subject peer_cert_issuer port'
   expect((await cluster.node(1).list('list_connections', columns.split(' ')))?.rows).toEqual([
     {
-      ...{ ssl: true, ssl_protocol: 'tlsv1.3', ssl_key_exchange: 'any', ssl_cipher: 'aes_256_gcm', ssl_hash: 'aead' },
-      ...{ peer_cert_subject: 'CN=client,O=example', peer_cert_issuer: 'CN=test authority', port },
+      ssl: true,
+      ssl_protocol: 'tlsv1.3',
+      ssl_key_exchange: 'any',
+      ssl_cipher: 'aes_256_gcm',
+      ssl_hash: 'aead',
+      peer_cert_subject: 'CN=client,O=example',
+      peer_cert_issuer: 'CN=test authority',
+      port,
     },
   ])
   await connection.close()

@@ -48,7 +48,10 @@ export class HttpNode {
     this.#name = `rabbit@${id}` as NodeName
     this.#metadata = metadata
     this.broker = new Broker({
-      ...{ ...parts, incarnation, nodeName: this.#name, config: { ...DEFAULT_BROKER_CONFIG, unsyncedBytesMax } },
+      ...parts,
+      incarnation,
+      nodeName: this.#name,
+      config: { ...DEFAULT_BROKER_CONFIG, unsyncedBytesMax },
       secrets: { fill: (octets) => octets.set(octets.map(() => random.below(256))) },
       hash: { verify: () => false },
     })
@@ -58,7 +61,8 @@ export class HttpNode {
     }
     const taken = new TakenMessages(timers)
     this.#app = {
-      ...{ timers, taken },
+      timers,
+      taken,
       connect: (client) => connectInside(this.broker, client, timers),
       askPeer: (peer, query, timeoutMs) => this.#askPeer(peer, query, timeoutMs),
       get metadata() {
@@ -85,7 +89,11 @@ export class HttpNode {
   serve({ method, path, parameters, body, user }: Request): Served {
     const socket = new EventEmitter()
     const call = {
-      ...{ node: { name: this.#name }, app: this.#app, parameters, vhost: '/', request: { socket, method } },
+      node: { name: this.#name },
+      app: this.#app,
+      parameters,
+      vhost: '/',
+      request: { socket, method },
       query: new URLSearchParams(),
       visitor: { user: { name: user, tags: [] }, password: undefined, peerHost: '127.0.0.1' },
       body: () => body,

@@ -39,7 +39,10 @@ export class HttpRun {
     this.#define()
     await cluster.until('the queues run', RECOVERY_MS_MAX, () => this.#areQueuesKnown())
     const programs = new HttpPrograms({
-      ...{ world, cluster, ledger, isFaultless },
+      world,
+      cluster,
+      ledger,
+      isFaultless,
       httpOf: (node) => (node.isServing ? this.#https.get(node.id) : undefined),
     })
     programs.begin()
@@ -65,7 +68,8 @@ export class HttpRun {
     const { network, nodes } = this.#cluster
     const requests = new RequestFabric(this.#world, network, nodes)
     this.#cluster.found({
-      ...{ featureFlags: FEATURE_FLAG_NAMES, onServing: () => {} },
+      featureFlags: FEATURE_FLAG_NAMES,
+      onServing: () => {},
       requests: (node) => requests.port(node),
       open: (node, parts) => {
         const http = new HttpNode(node, parts)
@@ -89,8 +93,16 @@ export class HttpRun {
       const table = plainToTable(this.#world.chance(0.5) ? { 'x-queue-type': 'quorum' } : {})
       const leader = this.#world.pick([...nodes.keys()]) as NodeId // There are two at least.
       consensus.decide({
-        ...{ kind: 'declareQueue', vhost: VHOST, name, durable: true, autoDelete: false, exclusive: false },
-        ...{ serverNamed: false, arguments: table, leader, mirrors: [] },
+        kind: 'declareQueue',
+        vhost: VHOST,
+        name,
+        durable: true,
+        autoDelete: false,
+        exclusive: false,
+        serverNamed: false,
+        arguments: table,
+        leader,
+        mirrors: [],
       })
     }
   }

@@ -64,11 +64,11 @@ export async function repair(cluster: ClusterUnderTest, fault: Fault): Promise<v
 function downFault(kind: FaultKind, text: string, all: readonly number[], victims: readonly number[]) {
   const isFreeze = kind === 'freeze'
   const [killed, frozen] = isFreeze ? [[], victims] : [victims, []]
-  return { ...{ kind, text, cut: undefined, killed, frozen }, serving: all.filter((node) => !victims.includes(node)) }
+  return { kind, text, cut: undefined, killed, frozen, serving: all.filter((node) => !victims.includes(node)) }
 }
 
 function cutFault(kind: FaultKind, cut: Cut, options: { mode: Mode; nodes: number }): Fault {
-  return { ...{ kind, cut, text: cut.text, killed: [], frozen: [] }, serving: serving(options, cut) }
+  return { kind, cut, text: cut.text, killed: [], frozen: [], serving: serving(options, cut) }
 }
 
 /** For what the others do it is the same whether a node is cut off or does not run. */

@@ -181,8 +181,13 @@ class JepsenRun {
     if (obstacle !== undefined) violations.push(`not drained: ${obstacle}`)
     const endMs = performance.now()
     return {
-      ...{ round, isPiling, faults, ...recovery, violations },
-      ...{ drainMs: endMs - drainMs, lost: this.ledger.judge() },
+      round,
+      isPiling,
+      faults,
+      ...recovery,
+      violations,
+      drainMs: endMs - drainMs,
+      lost: this.ledger.judge(),
       waitShare: (processorWaitMs() - start.waitMs) / (endMs - start.ms),
     }
   }
@@ -206,7 +211,8 @@ class JepsenRun {
     if (wholeMs !== undefined && sinceMs === undefined) violations.push(`not served: ${this.#idle(healMs)}`)
     const acts = attended.filter((text) => text !== '')
     return {
-      ...{ wholeMs, servesMs: sinceMs === undefined ? undefined : sinceMs - healMs },
+      wholeMs,
+      servesMs: sinceMs === undefined ? undefined : sinceMs - healMs,
       attended: acts.length === 0 ? undefined : acts.join(', then '),
     }
   }
@@ -268,7 +274,11 @@ class JepsenRun {
     return this.#cluster.nodes.flatMap((node, i) => {
       const service = this.#services[i] as Service // One for each node.
       const options = () => ({
-        ...{ node, service, isPiling, queues: this.#queues, ledger: this.ledger },
+        node,
+        service,
+        isPiling,
+        queues: this.#queues,
+        ledger: this.ledger,
         random: new SeededRandom(this.#random.below(2 ** 32)),
       })
       return [new Enqueuer(options()), new Dequeuer(options(), true), new Dequeuer(options(), false)]

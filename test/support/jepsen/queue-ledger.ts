@@ -72,7 +72,15 @@ export class QueueLedger {
     this.#numbers.set(life, number)
     const key = `${life}/${number}`
     const message: Enqueued = {
-      ...{ key, queue, life, number, round: this.round, answer: undefined, deliveries: 0, dequeues: 0, dequeuedIn: 0 },
+      key,
+      queue,
+      life,
+      number,
+      round: this.round,
+      answer: undefined,
+      deliveries: 0,
+      dequeues: 0,
+      dequeuedIn: 0,
     }
     this.#messages.set(key, message)
     this.#judged.push(message)
@@ -137,9 +145,16 @@ export class QueueLedger {
     const published = this.#messages.size
     const misordered = this.#misordered.filter(({ answer }) => answer === 'confirmed').length
     return {
-      ...{ published, confirmed, refused, unanswered: published - confirmed - refused, dequeued },
-      ...{ misordered, misorderedUnconfirmed: this.#misordered.length - misordered },
-      ...{ ...this.#counts, lost: this.#missed.size, keptAside: kept },
+      published,
+      confirmed,
+      refused,
+      unanswered: published - confirmed - refused,
+      dequeued,
+      misordered,
+      misorderedUnconfirmed: this.#misordered.length - misordered,
+      ...this.#counts,
+      lost: this.#missed.size,
+      keptAside: kept,
     }
   }
 

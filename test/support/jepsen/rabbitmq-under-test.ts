@@ -30,8 +30,13 @@ export class RabbitmqUnderTest implements ClusterUnderTest {
     const networked = await NetworkedNodes.make(options.nodes, (number, { namespaces, folder }) => {
       const name = `rabbit@${namespaces.hostName(number)}`
       return new RabbitmqNode({
-        ...{ name, folder: join(folder, name), amqpPort: AMQP_PORT, distributionPort: DISTRIBUTION_PORT, settings },
-        ...{ launcher: namespaces.launcher(number), address: namespaces.clientAddress(number) },
+        name,
+        folder: join(folder, name),
+        amqpPort: AMQP_PORT,
+        distributionPort: DISTRIBUTION_PORT,
+        settings,
+        launcher: namespaces.launcher(number),
+        address: namespaces.clientAddress(number),
       })
     })
     await networked.started(async () => {

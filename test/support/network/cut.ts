@@ -37,7 +37,10 @@ export function chooseCut(kind: CutKind, nodes: number, random: SeededRandom): C
       const isLost = (from: number, to: number) => Math.min(from, to) === low && Math.max(from, to) === high
       const [low, high] = [Math.min(first, second), Math.max(first, second)]
       return {
-        ...{ kind, isLost, sides: undefined, victim: undefined },
+        kind,
+        isLost,
+        sides: undefined,
+        victim: undefined,
         text: `${low} and ${high} do not see each other`,
       }
     }

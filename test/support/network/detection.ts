@@ -47,7 +47,9 @@ export interface DetectionOptions {
 export async function measureDetection(options: DetectionOptions): Promise<Detection[]> {
   const random = new SeededRandom(options.seed)
   const cluster = await NetworkCluster.start({
-    ...{ count: NODES, settings: options.settings ?? [], flags: ['--log-format', 'json'] },
+    count: NODES,
+    settings: options.settings ?? [],
+    flags: ['--log-format', 'json'],
   })
   const detections: Detection[] = []
   try {
@@ -83,7 +85,10 @@ async function detect(cluster: NetworkCluster, failure: Failure, victim: number)
   const suspicions = others.flatMap((other) => timesOf(other, says('peer is not heard', node), sinceMs).slice(0, 1))
   const decisions = others.flatMap((other) => timesOf(other, says('node is down', node), sinceMs))
   return {
-    ...{ failure, victim, wasLeader, visibleMs },
+    failure,
+    victim,
+    wasLeader,
+    visibleMs,
     firstSuspectedMs: earliest(suspicions),
     suspectedMs: suspicions.length < others.length ? undefined : Math.max(...suspicions),
     electedMs: earliest(others.flatMap((other) => timesOf(other, isElection, sinceMs))),

@@ -109,8 +109,11 @@ export class NetworkCluster {
 function localNode(number: number, { namespaces, folder }: NodePlace, flags: readonly string[]): LocalNode {
   const name = `rabbit@${namespaces.hostName(number)}`
   return new LocalNode({
-    ...{ name, folder: join(folder, name), cookieFile: join(folder, 'cookie') },
-    ...{ amqpPort: AMQP_PORT, clusterPort: CLUSTER_PORT },
+    name,
+    folder: join(folder, name),
+    cookieFile: join(folder, 'cookie'),
+    amqpPort: AMQP_PORT,
+    clusterPort: CLUSTER_PORT,
     flags: ['--config', join(folder, 'warren.conf'), ...flags],
     address: namespaces.clientAddress(number),
     launcher: namespaces.launcher(number),

@@ -142,7 +142,13 @@ class Rounds {
       violations.push(`not whole after ${CONVERGED_MS} ms: ${await whyNotConverged(this.#probes, healMs)}`)
     else violations.push(...(await this.#checkMetadata(cutMs)))
     return {
-      ...{ round, kind: cut.kind, text: cut.text, isBlip, reactions, violations, ...gaps },
+      round,
+      kind: cut.kind,
+      text: cut.text,
+      isBlip,
+      reactions,
+      violations,
+      ...gaps,
       holdMs: healMs - cutMs,
       convergedMs: wholeMs === undefined ? undefined : Math.max(0, wholeMs - healMs),
     }

@@ -71,28 +71,36 @@ function sent(queue: string, from: number, to: number, exchange = ''): readonly 
 
 export const STORED_QUEUES: readonly StoredQueue[] = [
   {
-    ...{ vhost: '/', name: 'plain', arguments: {} },
+    vhost: '/',
+    name: 'plain',
+    arguments: {},
     messages: sent('plain', 0, PUBLISHED).filter((_, i) => i % 3 !== 0),
   },
   ...SHARING.map(({ name, from, to }) => {
     return { vhost: '/', name, arguments: {}, messages: sent(name, from, to, FANOUT) }
   }),
   {
-    ...{ vhost: '/', name: 'large', arguments: { 'x-max-length': 1000, 'x-message-ttl': 31_536_000_000 } },
+    vhost: '/',
+    name: 'large',
+    arguments: { 'x-max-length': 1000, 'x-message-ttl': 31_536_000_000 },
     messages: LARGE_BODIES.map((bytes) => {
       return { exchange: '', routingKey: 'large', body: largeBody(bytes), properties: PERSISTENT }
     }),
   },
   { vhost: '/', name: 'emptied', arguments: {}, messages: [] },
   {
-    ...{ vhost: UNICODE_VHOST, name: UNICODE_QUEUE, arguments: {} },
+    vhost: UNICODE_VHOST,
+    name: UNICODE_QUEUE,
+    arguments: {},
     messages: [
       { exchange: 'события', routingKey: 'a.größe.b', body: Buffer.from('тело'), properties: ALL_PROPERTIES },
       { exchange: 'события', routingKey: 'a.größe.c', body: Buffer.alloc(0), properties: PERSISTENT },
     ],
   },
   {
-    ...{ vhost: '/', name: MIRRORED, arguments: {} },
+    vhost: '/',
+    name: MIRRORED,
+    arguments: {},
     messages: sent(MIRRORED, MIRRORED_ACKNOWLEDGED, 2 * MIRRORED_PUBLISHED),
   },
 ]

@@ -7,9 +7,21 @@ export function channelSums(counters: BrokerCounters, connections: Iterable<Conn
   const { published, publishedConfirm, confirmed, dropped, returned } = counters
   const { delivered, deliveredNoAck, got, gotNoAck, acknowledged, redelivered, getsEmpty } = counters
   const sums = {
-    ...{ channels: 0, consumers: 0, publishers: 0 },
-    ...{ published, publishedConfirm, confirmed, dropped, returned },
-    ...{ delivered, deliveredNoAck, got, gotNoAck, acknowledged, redelivered, getsEmpty },
+    channels: 0,
+    consumers: 0,
+    publishers: 0,
+    published,
+    publishedConfirm,
+    confirmed,
+    dropped,
+    returned,
+    delivered,
+    deliveredNoAck,
+    got,
+    gotNoAck,
+    acknowledged,
+    redelivered,
+    getsEmpty,
   }
   for (const { session } of connections) {
     for (const { consumers, publisher, deliveries } of session?.channels.all() ?? []) {

@@ -85,7 +85,8 @@ export class Channel implements ChannelScope {
     this.deliveries = new Deliveries({
       channelNumber: number,
       frameBytesMax: host.frameBytesMax,
-      ...{ outbox: host.outbox, ofQuorum: broker.counters.ofQuorum },
+      outbox: host.outbox,
+      ofQuorum: broker.counters.ofQuorum,
       tap: new ChannelTap(broker.firehose, host, number),
     })
     if (isDefaultPrefetchGlobal) this.deliveries.limit(defaultConsumerPrefetch)

@@ -133,8 +133,16 @@ describe('a client of another node than the leader of a mirrored queue, while th
   async function openFull(hasConsumer: boolean): Promise<TestClient> {
     const cluster = await BrokerCluster.open(['a', 'b'])
     await cluster.commit({
-      ...{ kind: 'declareQueue', vhost: '/' as VhostName, name: 'q' as QueueName, durable: false, autoDelete: false },
-      ...{ exclusive: false, serverNamed: false, arguments: [], leader: 'a' as NodeId, mirrors: ['b' as NodeId] },
+      kind: 'declareQueue',
+      vhost: '/' as VhostName,
+      name: 'q' as QueueName,
+      durable: false,
+      autoDelete: false,
+      exclusive: false,
+      serverNamed: false,
+      arguments: [],
+      leader: 'a' as NodeId,
+      mirrors: ['b' as NodeId],
     })
     const client = await cluster.open('b')
     await client.channel(1)

@@ -28,7 +28,8 @@ export function connectionFacts(parts: ConnectionParts): ConnectionFacts {
   const { handshake, session, intake, outbox } = parts
   const { tuning, user, vhost, mechanism, clientProperties } = handshake
   return {
-    ...{ serial: parts.serial, name: parts.name },
+    serial: parts.serial,
+    name: parts.name,
     transport: parts.transport,
     state: connectionState(parts),
     user,

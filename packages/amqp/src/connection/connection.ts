@@ -151,9 +151,17 @@ export class Connection implements HandshakeHost {
 
   facts(): ConnectionFacts {
     return connectionFacts({
-      ...{ serial: this.serial, name: this.name, stage: this.#state, connectedAtMs: this.#connectedAtMs },
-      ...{ handshake: this.#handshake, session: this.#session, intake: this.#intake, outbox: this.#outbox },
-      ...{ transport: this.#transport.facts, isInFlow: this.#reading.isInFlow, alarms: this.#broker.alarms },
+      serial: this.serial,
+      name: this.name,
+      stage: this.#state,
+      connectedAtMs: this.#connectedAtMs,
+      handshake: this.#handshake,
+      session: this.#session,
+      intake: this.#intake,
+      outbox: this.#outbox,
+      transport: this.#transport.facts,
+      isInFlow: this.#reading.isInFlow,
+      alarms: this.#broker.alarms,
     })
   }
 

@@ -90,7 +90,8 @@ export class Session implements ChannelHost {
     this.#raise = options.raise
     const isTold = handshake.isCapable('connection.blocked')
     this.#block = new AlarmBlock({
-      ...{ alarms: broker.alarms, clock: broker.clock },
+      alarms: broker.alarms,
+      clock: broker.clock,
       reading: options.reading,
       intake: options.intake,
       tell: (method) => {

@@ -15,7 +15,10 @@ async function traced() {
   await watcher.declareQueue(1, 'traces')
   await watcher.call(1, {
     ...NO_BITS,
-    ...{ kind: 'queue.bind', queue: 'traces', exchange: 'amq.rabbitmq.trace', routingKey: '#' },
+    kind: 'queue.bind',
+    queue: 'traces',
+    exchange: 'amq.rabbitmq.trace',
+    routingKey: '#',
   })
   await watcher.call(1, consumeOf('traces', '', { noAck: true }))
   const client = await cluster.open('b')

@@ -33,8 +33,16 @@ export class Scene {
     scene.note(`lanes take ${cluster.network.windowBytes} bytes at once`)
     const mirrors = NODES.slice(1, 2 + scene.below(2))
     await cluster.commit({
-      ...{ kind: 'declareQueue', vhost: VHOST, name: QUEUE, durable: true, autoDelete: false, exclusive: false },
-      ...{ serverNamed: false, arguments: [], leader: NODES[0] as NodeId, mirrors }, // There are three.
+      kind: 'declareQueue',
+      vhost: VHOST,
+      name: QUEUE,
+      durable: true,
+      autoDelete: false,
+      exclusive: false,
+      serverNamed: false,
+      arguments: [],
+      leader: NODES[0] as NodeId,
+      mirrors, // There are three.
     })
     const syncMode = scene.pick(['manual', 'automatic'])
     scene.setPolicy(`{"ha-mode":"exactly","ha-params":${1 + mirrors.length},"ha-sync-mode":"${syncMode}"}`)
@@ -64,7 +72,12 @@ export class Scene {
   setPolicy(definition: string): void {
     this.note(`policy ${definition}`)
     this.cluster.shared.commit({
-      ...{ kind: 'setPolicy', vhost: VHOST, name: 'ha' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 },
+      kind: 'setPolicy',
+      vhost: VHOST,
+      name: 'ha' as PolicyName,
+      pattern: '',
+      applyTo: 'queues',
+      priority: 0,
       definition,
     })
   }

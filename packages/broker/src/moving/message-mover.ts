@@ -121,7 +121,11 @@ export class MessageMover {
     rewriteContent(source, contentStart, contentEnd, { ...address, headers }, content)
     let reached = 0
     const message = {
-      ...{ ...way, headers, vhost: this.#queue.record.vhost, hiddenKeys: [], isLetter: false },
+      ...way,
+      headers,
+      vhost: this.#queue.record.vhost,
+      hiddenKeys: [],
+      isLetter: false,
       goesTo: () => true,
       reached: () => {
         reached += 1

@@ -123,7 +123,9 @@ async function keepQueue(
     queue: (lost ?? found)?.name ?? '',
     messages: queue.positions.length - first,
     file: store.messagesFile(title),
-    ...{ lineage: history.lineage, uid, leader: lost?.leader ?? self },
+    lineage: history.lineage,
+    uid,
+    leader: lost?.leader ?? self,
     compared: runsOf(queue.indexes.subarray(first).filter((index) => index < plan.comparedBelow)),
     comparedIn: metadata.lineage,
     held: undefined,
@@ -131,7 +133,10 @@ async function keepQueue(
   }
   await store.write({ title, facts })
   log.warn('messages of a history that was lost are kept aside', {
-    ...{ vhost: facts.vhost, queue: facts.queue, messages: facts.messages, file: facts.file },
+    vhost: facts.vhost,
+    queue: facts.queue,
+    messages: facts.messages,
+    file: facts.file,
   })
 }
 

@@ -6,8 +6,16 @@ import { KeptStore } from './kept-store.ts'
 
 const FACTS: KeptFacts = {
   formatVersion: 2,
-  ...{ vhost: '/' as VhostName, queue: 'q' as QueueName, messages: 3, file: 'kept-aside/a.messages' },
-  ...{ lineage: 4, uid: 9 as QueueUid, leader: 'one' as NodeId, comparedIn: 5, offset: 0, held: undefined },
+  vhost: '/' as VhostName,
+  queue: 'q' as QueueName,
+  messages: 3,
+  file: 'kept-aside/a.messages',
+  lineage: 4,
+  uid: 9 as QueueUid,
+  leader: 'one' as NodeId,
+  comparedIn: 5,
+  offset: 0,
+  held: undefined,
   compared: [[1, 2]],
 }
 

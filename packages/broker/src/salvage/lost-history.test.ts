@@ -5,7 +5,12 @@ import { MemoryDisk } from '../../../storage/src/testing/memory-disk.ts'
 import { forgetHistory, type LostHistory, readLostHistory, rememberHistory, writeHistory } from './lost-history.ts'
 
 const HISTORY: LostHistory = {
-  ...{ lineage: 4 as Lineage, incarnation: 7, isComplete: true, running: [], queues: [], part: 0 },
+  lineage: 4 as Lineage,
+  incarnation: 7,
+  isComplete: true,
+  running: [],
+  queues: [],
+  part: 0,
 }
 
 test('a lost history is remembered until it is forgotten', async () => {

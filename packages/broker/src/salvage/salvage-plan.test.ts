@@ -17,7 +17,12 @@ function epoch(number: number, begunAt: number, leader: NodeId): EpochRecord {
 
 function lost(leader: NodeId, syncSet: readonly NodeId[], epochs: readonly EpochRecord[], parted = 0): LostQueue {
   return {
-    ...{ uid: 7 as QueueUid, vhost: '/' as VhostName, name: 'q' as QueueName, leader, syncSet, epochs },
+    uid: 7 as QueueUid,
+    vhost: '/' as VhostName,
+    name: 'q' as QueueName,
+    leader,
+    syncSet,
+    epochs,
     epoch: epochs.at(-1)?.epoch ?? (1 as Epoch),
     parted: parted === 0 ? [] : [{ node: OTHER, index: parted, incarnation: 1 }],
   }

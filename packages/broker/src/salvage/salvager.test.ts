@@ -59,7 +59,11 @@ class Surroundings {
 
   declare(name: string, fields: Partial<QueueRecord> = {}): void {
     const queue = {
-      ...{ vhost: VHOST, name: name as QueueName, uid: 9 as QueueUid, leader: TWO, durable: true },
+      vhost: VHOST,
+      name: name as QueueName,
+      uid: 9 as QueueUid,
+      leader: TWO,
+      durable: true,
       ...fields,
     }
     const record = { state: 'running', exclusiveOwner: undefined, ...queue } as QueueRecord // As far as salvage looks at it.
@@ -95,7 +99,12 @@ class Surroundings {
 
   async start(mode: SalvagerOptions['mode'] = 'republish'): Promise<Salvager> {
     const salvager = await Salvager.start({
-      ...{ store: await KeptStore.open(this.disk), crc32, self: ONE, mode, clock: this.time, timers: this.time },
+      store: await KeptStore.open(this.disk),
+      crc32,
+      self: ONE,
+      mode,
+      clock: this.time,
+      timers: this.time,
       log: SILENT_LOG,
       metadata: {
         metadata: {
@@ -120,7 +129,8 @@ class Surroundings {
       },
       port: {
         isBlocked: false,
-        ...{ whenSafe: (_uid, done) => done(true), holds: () => true },
+        whenSafe: (_uid, done) => done(true),
+        holds: () => true,
         publish: (queue, message, tracker, seqNo) => {
           this.takers.add(queue.name)
           return this.#publish(message, tracker, seqNo)

@@ -114,8 +114,13 @@ export class Salvager implements SalvagePeers {
 
   facts(): readonly SalvageFacts[] {
     return Array.from(this.#kept, ({ entry: { facts }, state, reason, published }) => ({
-      ...{ vhost: facts.vhost, queue: facts.queue, messages: facts.messages, file: facts.file },
-      ...{ state, reason, published },
+      vhost: facts.vhost,
+      queue: facts.queue,
+      messages: facts.messages,
+      file: facts.file,
+      state,
+      reason,
+      published,
     }))
   }
 
@@ -165,7 +170,11 @@ export class Salvager implements SalvagePeers {
   #add(entry: KeptEntry): void {
     const isKept = this.#options.mode === 'keep'
     const kept: Kept = {
-      ...{ entry, window: new SalvageWindow(entry.facts.offset), published: 0, waitMs: WAIT_MS_MIN, isDamaged: false },
+      entry,
+      window: new SalvageWindow(entry.facts.offset),
+      published: 0,
+      waitMs: WAIT_MS_MIN,
+      isDamaged: false,
       state: isKept ? 'kept' : 'waiting',
       reason: isKept ? 'as configured' : '',
       dueAtMs: isKept ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY,
@@ -251,7 +260,8 @@ export class Salvager implements SalvagePeers {
     kept.isDamaged = false
     const publishing = publishKept({
       ...this.#options,
-      ...{ entry: kept.entry, window: kept.window },
+      entry: kept.entry,
+      window: kept.window,
       target: () => this.#target(kept.entry.facts),
       isStopped: () => this.#isStopped,
       advanced: (entry, published) => {

@@ -132,7 +132,9 @@ export class QueueTrends {
     // In the first hour, of what has been seen: else an even rate would pass for a burst after the silence that nobody saw.
     const usualOverMs = Math.min(HOUR_MS, entry.atMs - entry.sinceMs)
     entry.trend = {
-      ...{ published: of('published'), acknowledged: of('acknowledged'), redelivered: of('redelivered') },
+      published: of('published'),
+      acknowledged: of('acknowledged'),
+      redelivered: of('redelivered'),
       delivered: mean(trend.delivered, delivered, MINUTE_MS),
       growth: mean(trend.growth, lengthOf(numbers) - lengthOf(before), MINUTE_MS),
       publishedHourly: mean(trend.publishedHourly, numbers.published - before.published, usualOverMs),

@@ -129,7 +129,11 @@ export class QueueTraces {
   #tell(operation: 'wait' | 'deliver', message: Remembered, endMs: number, more: Attributes): void {
     const { traceId, spanId: parentId, state: traceState } = message.context
     this.#tracer.tell({
-      ...{ traceId, spanId: this.#tracer.spanId(), parentId, traceState, kind: 'internal' },
+      traceId,
+      spanId: this.#tracer.spanId(),
+      parentId,
+      traceState,
+      kind: 'internal',
       name: queueSpanName(operation, this.#queue.record),
       startMs: Math.min(message.sinceMs, endMs),
       endMs,

@@ -100,7 +100,9 @@ export class TracedPublish implements ConfirmParts {
       // Below a client's span it must not be taken for the consumer that the message was sent to.
       kind: isFirst ? 'producer' : 'internal',
       name: this.#name,
-      ...{ startMs: this.#startMs, endMs: this.#tracer.nowMs(), attributes: this.#attributes },
+      startMs: this.#startMs,
+      endMs: this.#tracer.nowMs(),
+      attributes: this.#attributes,
       problem: this.#hasFailed ? 'not every queue has taken the message' : undefined,
     })
   }

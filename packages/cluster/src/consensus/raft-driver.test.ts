@@ -30,15 +30,23 @@ function driverOf(changesEach: number) {
     store.compact(snapshot, done)
   }
   const node = new RaftNode({
-    ...{ id: 'a', configuration: { voters: ['a'], learners: [] }, entries: [] },
+    id: 'a',
+    configuration: { voters: ['a'], learners: [] },
+    entries: [],
     hardState: { term: 0, votedFor: undefined, commitIndex: 0 },
-    ...{ snapshotIndex: 0, snapshotTerm: 0, appliedIndex: 0 },
+    snapshotIndex: 0,
+    snapshotTerm: 0,
+    appliedIndex: 0,
     random: { next: () => 0.5, below: () => 0 },
   })
   const turns: number[][] = []
   let turn: number[] = []
   const driver = new RaftDriver({
-    ...{ node, clock: time, timers: time, snapshotBytes: 0, snapshotLogBytes: 1_000_000 },
+    node,
+    clock: time,
+    timers: time,
+    snapshotBytes: 0,
+    snapshotLogBytes: 1_000_000,
     store: { persist: (parts, done) => store.persist(parts, done), compact },
     turnChangesMax: TURN_CHANGES_MAX,
     host: {
@@ -103,9 +111,13 @@ test('a short log that takes long to apply is replaced by a snapshot', () => {
 test('the others hear of a commit before it is applied here: whoever asked for it waits for them too', () => {
   const time = new VirtualTime()
   const node = new RaftNode({
-    ...{ id: 'a', configuration: { voters: ['a', 'b', 'c'], learners: [] }, entries: [] },
+    id: 'a',
+    configuration: { voters: ['a', 'b', 'c'], learners: [] },
+    entries: [],
     hardState: { term: 0, votedFor: undefined, commitIndex: 0 },
-    ...{ snapshotIndex: 0, snapshotTerm: 0, appliedIndex: 0 },
+    snapshotIndex: 0,
+    snapshotTerm: 0,
+    appliedIndex: 0,
     random: { next: () => 0.5, below: () => 0 },
   })
   const seen: string[] = []
@@ -115,7 +127,12 @@ test('the others hear of a commit before it is applied here: whoever asked for i
     compact: (snapshot, done) => store.compact(snapshot, done),
   }
   const driver = new RaftDriver({
-    ...{ node, clock: time, timers: time, store: slowStore, snapshotBytes: 0, snapshotLogBytes: 1_000_000 },
+    node,
+    clock: time,
+    timers: time,
+    store: slowStore,
+    snapshotBytes: 0,
+    snapshotLogBytes: 1_000_000,
     turnChangesMax: TURN_CHANGES_MAX,
     host: {
       ...QUIET_HOST,
@@ -155,22 +172,24 @@ test('the others hear of a commit before it is applied here: whoever asked for i
 test('the disk writes while what was committed before is applied', () => {
   const time = new VirtualTime()
   const node = new RaftNode({
-    ...{ id: 'a', configuration: { voters: ['a'], learners: [] }, entries: [] },
+    id: 'a',
+    configuration: { voters: ['a'], learners: [] },
+    entries: [],
     hardState: { term: 0, votedFor: undefined, commitIndex: 0 },
-    ...{ snapshotIndex: 0, snapshotTerm: 0, appliedIndex: 0 },
+    snapshotIndex: 0,
+    snapshotTerm: 0,
+    appliedIndex: 0,
     random: { next: () => 0.5, below: () => 0 },
   })
   const seen: string[] = []
   const store = new MemoryRaftStore(time)
   const driver = new RaftDriver({
-    ...{
-      node,
-      clock: time,
-      timers: time,
-      snapshotBytes: 0,
-      snapshotLogBytes: 1_000_000,
-      turnChangesMax: TURN_CHANGES_MAX,
-    },
+    node,
+    clock: time,
+    timers: time,
+    snapshotBytes: 0,
+    snapshotLogBytes: 1_000_000,
+    turnChangesMax: TURN_CHANGES_MAX,
     store: {
       persist: (parts, done) => {
         if (parts.entries?.length) seen.push(`writes ${parts.entries.at(-1)?.index}`)

@@ -11,13 +11,19 @@ test('one that is begun in the turn in which another was abandoned has all its p
   let begun = 0
   const maker = new SnapshotMaker({
     node: {
-      ...{ appliedIndex: 9, commitIndex: 9, logBytes: 1_000, firstIndex: 1 },
+      appliedIndex: 9,
+      commitIndex: 9,
+      logBytes: 1_000,
+      firstIndex: 1,
       snapshotAt: (index: number, state: Uint8Array) => ({ index, term: 1, state }),
       compact: () => undefined,
     } as never as RaftNode,
     store: { compact: (snapshot: Snapshot) => stored.push(snapshot) } as never as RaftStore,
     timers: { soon: (callback: () => void) => void turns.push(callback) } as never,
-    ...{ logBytesMax: 10, stateBytes: 0, made: () => undefined, failed: () => undefined },
+    logBytesMax: 10,
+    stateBytes: 0,
+    made: () => undefined,
+    failed: () => undefined,
     begin: () => {
       begun += 1
       let at = 0

@@ -3,7 +3,10 @@ import { type CookieSources, findCookie } from './cookie.ts'
 
 test('the cookie itself may be in the environment, and counts less than a file that is named', () => {
   const sources: CookieSources = {
-    ...{ cookie: undefined, cookieFile: undefined, nodeCookieFile: '/no/cookie', homeDirectory: '/no/home' },
+    cookie: undefined,
+    cookieFile: undefined,
+    nodeCookieFile: '/no/cookie',
+    homeDirectory: '/no/home',
     environment: { RABBITMQ_ERLANG_COOKIE: 'SHARED' },
   }
   expect(findCookie(sources)).toEqual({ ok: true, value: Buffer.from('SHARED') })
@@ -14,8 +17,11 @@ test('the cookie itself may be in the environment, and counts less than a file t
 
 test('without a home directory the cookie has to be given, and nothing else', () => {
   const homeless: CookieSources = {
-    ...{ cookie: undefined, cookieFile: undefined, nodeCookieFile: undefined },
-    ...{ environment: {}, homeDirectory: undefined },
+    cookie: undefined,
+    cookieFile: undefined,
+    nodeCookieFile: undefined,
+    environment: {},
+    homeDirectory: undefined,
   }
   expect(findCookie({ ...homeless, cookie: 'GIVEN' })).toEqual({ ok: true, value: Buffer.from('GIVEN') })
   expect(findCookie(homeless)).toMatchObject({ ok: false, error: expect.stringMatching(/HOME.*--cookie-file/) })

@@ -106,8 +106,13 @@ test('headings are bold for people, alarms and partitions are told in words', ()
 
 test('what a lost side of a partition held is named where there is any', () => {
   const kept = {
-    ...{ vhost: '/', queue: 'orders', messages: 3, file: 'kept-aside/1-7-1.messages' },
-    ...{ state: 'waiting', reason: 'there is no such queue', published: 0 },
+    vhost: '/',
+    queue: 'orders',
+    messages: 3,
+    file: 'kept-aside/1-7-1.messages',
+    state: 'waiting',
+    reason: 'there is no such queue',
+    published: 0,
   }
   expect(clusterStatusText(FACTS, { isBold: false })).not.toContain('saved for republishing')
   expect(clusterStatusText({ ...FACTS, kept_aside: { 'rabbit@a': [kept] } }, { isBold: false })).toContain(

@@ -90,14 +90,18 @@ function channelCounters(row: Row): Counters {
   const [delivered, get, getNoAck] = [Number(row['delivered']), Number(row['got']), Number(row['got_no_ack'])]
   const noAck = Number(row['delivered_no_ack']) - getNoAck
   return {
-    ...{
-      ack: Number(row['acknowledged']),
-      confirm: Number(row['confirmed']),
-      deliver: delivered - noAck - get - getNoAck,
-    },
-    ...{ deliver_get: delivered, deliver_no_ack: noAck, get, get_no_ack: getNoAck, publish: Number(row['published']) },
-    ...{ redeliver: numberOf(row, 'redelivered'), get_empty: numberOf(row, 'gets_empty') },
-    ...{ return_unroutable: numberOf(row, 'returned'), drop_unroutable: numberOf(row, 'dropped') },
+    ack: Number(row['acknowledged']),
+    confirm: Number(row['confirmed']),
+    deliver: delivered - noAck - get - getNoAck,
+    deliver_get: delivered,
+    deliver_no_ack: noAck,
+    get,
+    get_no_ack: getNoAck,
+    publish: Number(row['published']),
+    redeliver: numberOf(row, 'redelivered'),
+    get_empty: numberOf(row, 'gets_empty'),
+    return_unroutable: numberOf(row, 'returned'),
+    drop_unroutable: numberOf(row, 'dropped'),
   }
 }
 

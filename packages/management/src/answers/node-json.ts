@@ -47,9 +47,12 @@ export function contextsJson(listeners: readonly ListenerSnapshot[], node: strin
 
 export function churn(totals: NodeTotals): Counters {
   return {
-    ...{ channel_closed: totals.channelsClosed, channel_created: totals.channelsOpened },
-    ...{ connection_closed: totals.connectionsClosed, connection_created: totals.connectionsOpened },
-    ...{ queue_created: totals.queuesCreated, queue_declared: totals.queuesDeclared },
+    channel_closed: totals.channelsClosed,
+    channel_created: totals.channelsOpened,
+    connection_closed: totals.connectionsClosed,
+    connection_created: totals.connectionsOpened,
+    queue_created: totals.queuesCreated,
+    queue_declared: totals.queuesDeclared,
     queue_deleted: totals.queuesDeleted,
   }
 }
@@ -146,6 +149,7 @@ export function memoryJson({ memory }: NodeSnapshot): JsonObject {
   const { totalBytes } = memory
   return {
     ...Object.fromEntries(memory.parts),
-    ...{ strategy: 'rss', total: { allocated: totalBytes, erlang: totalBytes, rss: totalBytes } },
+    strategy: 'rss',
+    total: { allocated: totalBytes, erlang: totalBytes, rss: totalBytes },
   }
 }

@@ -48,7 +48,9 @@ test('history has the newest sample first, as far back as somebody has looked', 
   expect(rates.of('q', { publish: 30 }, query).details({ publish: 30 }, 'msg_rates')).toEqual({
     publish: 30,
     publish_details: {
-      ...{ rate: 0, avg: 17.5, avg_rate: 2 },
+      rate: 0,
+      avg: 17.5,
+      avg_rate: 2,
       samples: [
         { sample: 30, timestamp: 115_000 },
         { sample: 30, timestamp: 110_000 },

@@ -32,8 +32,13 @@ test('columns keep what they name, also within objects', () => {
 
 test('a page has its counts, and its filter knows no case', () => {
   expect(shown('page=2&page_size=2&columns=name')).toEqual({
-    ...{ filtered_count: 3, item_count: 1, items: [{ name: 'C' }] },
-    ...{ page: 2, page_count: 2, page_size: 2, total_count: 3 },
+    filtered_count: 3,
+    item_count: 1,
+    items: [{ name: 'C' }],
+    page: 2,
+    page_count: 2,
+    page_size: 2,
+    total_count: 3,
   })
   expect(shown('page=1&name=c&columns=name')).toMatchObject({
     items: [{ name: 'C' }],

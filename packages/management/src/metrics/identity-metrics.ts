@@ -15,11 +15,15 @@ export function* identityLines(
 ): Iterable<string> {
   const { rabbitmqVersion, version, runtimeVersion } = node.snapshot()
   yield* one(prefix, BUILD, {
-    ...{ rabbitmq_version: rabbitmqVersion, prometheus_plugin_version: rabbitmqVersion },
-    ...{ prometheus_client_version: version, erlang_version: runtimeVersion },
+    rabbitmq_version: rabbitmqVersion,
+    prometheus_plugin_version: rabbitmqVersion,
+    prometheus_client_version: version,
+    erlang_version: runtimeVersion,
   })
   yield* one(prefix, IDENTITY, {
-    ...{ rabbitmq_node: node.name, rabbitmq_cluster: app.metadata.clusterName, rabbitmq_endpoint: endpoint },
+    rabbitmq_node: node.name,
+    rabbitmq_cluster: app.metadata.clusterName,
+    rabbitmq_endpoint: endpoint,
     // The oldest member stays as long as any.
     rabbitmq_cluster_permanent_id: `rabbitmq-cluster-id-${[...app.metadata.members()][0]?.id ?? ''}`,
   })

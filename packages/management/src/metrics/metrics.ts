@@ -232,7 +232,8 @@ function* definitionLines({ metadata }: AppControl, families: readonly string[])
     }
   }
   const samples = exchanges.map((exchange) => ({
-    ...{ labels: labelsOf(exchange), value: counts.get(`${exchange.vhost}\0${exchange.name}`) ?? 0 },
+    labels: labelsOf(exchange),
+    value: counts.get(`${exchange.vhost}\0${exchange.name}`) ?? 0,
   }))
   yield* familyLines(
     CLUSTER,

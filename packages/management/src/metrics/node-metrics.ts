@@ -235,12 +235,15 @@ export const GLOBAL_CLIENTS = metrics<NodeSubject>('gauge', [
 ])
 
 export const MESSAGE_SIZES = {
-  ...{ name: 'message_size_bytes', help: 'Size of messages received from publishers' },
-  ...{ labels: RECEIVING, unit: 1 },
+  name: 'message_size_bytes',
+  help: 'Size of messages received from publishers',
+  labels: RECEIVING,
+  unit: 1,
 }
 /** Not RabbitMQ's; single queues have its sum and count. */
 export const WAITS = {
   name: 'queue_wait_seconds',
   help: 'Time that messages spent in queues until they were handed out first',
-  ...{ labels: {}, unit: 1000 },
+  labels: {},
+  unit: 1000,
 }

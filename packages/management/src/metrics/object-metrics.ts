@@ -5,11 +5,15 @@ import { queueCounters } from '../answers/queue-json.ts'
 import type { Metric } from './exposition.ts'
 
 const gauge = <Subject>(name: string, help: string, value: (subject: Subject) => number): Metric<Subject> => ({
-  ...{ name, help, value },
+  name,
+  help,
+  value,
   type: 'gauge',
 })
 const counter = <Subject>(name: string, help: string, value: (subject: Subject) => number): Metric<Subject> => ({
-  ...{ name, help, value },
+  name,
+  help,
+  value,
   type: 'counter',
 })
 /** Its sum in seconds, and of how many. */

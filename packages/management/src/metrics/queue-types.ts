@@ -22,5 +22,11 @@ export function deliveriesByType(totals: NodeTotals): Readonly<Record<keyof type
 }
 
 const NOTHING: DeliveryTotals = {
-  ...{ delivered: 0, deliveredNoAck: 0, got: 0, gotNoAck: 0, getsEmpty: 0, acknowledged: 0, redelivered: 0 },
+  delivered: 0,
+  deliveredNoAck: 0,
+  got: 0,
+  gotNoAck: 0,
+  getsEmpty: 0,
+  acknowledged: 0,
+  redelivered: 0,
 }

@@ -96,8 +96,14 @@ async function declareExchange(call: Call): Promise<Answer> {
   const exists = call.app.metadata.exchange(call.vhost, name) !== undefined
   await asUser(call, (session) =>
     session.call({
-      ...{ kind: 'exchange.declare', exchange: name, passive: false, noWait: false, arguments: tableOf(body) },
-      ...{ durable: flag(body, 'durable'), autoDelete: flag(body, 'auto_delete'), internal: flag(body, 'internal') },
+      kind: 'exchange.declare',
+      exchange: name,
+      passive: false,
+      noWait: false,
+      arguments: tableOf(body),
+      durable: flag(body, 'durable'),
+      autoDelete: flag(body, 'auto_delete'),
+      internal: flag(body, 'internal'),
       type: textOf(body['type'] ?? 'direct', 'type'),
     }),
   )

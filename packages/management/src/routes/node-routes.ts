@@ -231,7 +231,9 @@ async function nodeFacts(call: Call): Promise<readonly NodeFacts[]> {
   const [snapshots, totals] = await Promise.all([snapshotsByName(call), clusterTotals(call)])
   const partitions = new Map(app.partitions().map(({ node, cannotReach }) => [node, cannotReach]))
   return [...app.metadata.members()].map((member) => ({
-    ...{ member, snapshot: snapshots.get(member.name), totals: totals.get(member.name) },
+    member,
+    snapshot: snapshots.get(member.name),
+    totals: totals.get(member.name),
     partitions: partitions.get(member.name) ?? [],
   }))
 }
@@ -307,7 +309,12 @@ function forgetStatistics(call: Call): Answer {
 
 function listFeatureFlags({ app, query }: Call): Answer {
   const flags = featureFlagFacts(app.metadata).map(({ name, description, state, stability }) => ({
-    ...{ name, desc: description, doc_url: '', state, stability, provided_by: 'warren' },
+    name,
+    desc: description,
+    doc_url: '',
+    state,
+    stability,
+    provided_by: 'warren',
   }))
   return selected(flags, query)
 }

@@ -71,7 +71,10 @@ export async function queueViews(
   const up = statistics ? records.filter((record) => !isQueueDown(record, members)) : []
   const numbers = await queueNumbers({ app, node }, up, { contents, warnings: [] })
   return (record) => ({
-    ...{ record, members, isDown: isQueueDown(record, members), statistics: numbers.get(record.uid) },
+    record,
+    members,
+    isDown: isQueueDown(record, members),
+    statistics: numbers.get(record.uid),
     definition: app.metadata.policyDefinitionOf(record),
   })
 }

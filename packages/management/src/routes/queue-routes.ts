@@ -167,7 +167,9 @@ async function showQueue(call: Call): Promise<Answer> {
   return json(
     withColumns(call.query)({
       ...shown,
-      ...{ consumer_details: details, deliveries: [], incoming: [] },
+      consumer_details: details,
+      deliveries: [],
+      incoming: [],
       exclusive_consumer_tag: tagOf(known.find(({ exclusive }) => exclusive)),
       single_active_consumer_tag: record.settings.singleActiveConsumer
         ? tagOf(known.find(({ active }) => active))
@@ -204,8 +206,16 @@ async function declareOn(
   const type = app.metadata.defaultQueueType(vhost) ?? call.node.settings.defaultQueueType
   const typed = withDefaultType(queue.arguments, type, { ...queue, exclusive: false })
   const outcome = await app.propose({
-    ...{ kind: 'declareQueue', vhost, name, ...queue, arguments: typed, exclusive: false, serverNamed: false },
-    ...{ leader: member.id, mirrors: [], ...declarer(app.metadata.featureFlags, visitor.user.name) },
+    kind: 'declareQueue',
+    vhost,
+    name,
+    ...queue,
+    arguments: typed,
+    exclusive: false,
+    serverNamed: false,
+    leader: member.id,
+    mirrors: [],
+    ...declarer(app.metadata.featureFlags, visitor.user.name),
   })
   if (outcome.ok) return
   if (outcome.error.kind === 'unavailable') throw unavailable(outcome.error.text)

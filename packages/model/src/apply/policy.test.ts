@@ -265,7 +265,10 @@ describe('an operator policy', () => {
     replica.declareQueue('q2')
     expect(replica.queue('q2')).toMatchObject({ operatorPolicy: 'o', settings: { ...settings, messagesMax: 8 } })
     expect(replica.metadata.policyDefinitionOf(replica.queue('q2') as QueueRecord)).toEqual({
-      ...{ expires: 10, 'max-length': 8, 'message-ttl': 5, overflow: 'reject-publish' },
+      expires: 10,
+      'max-length': 8,
+      'message-ttl': 5,
+      overflow: 'reject-publish',
     })
     replica.do(clear('p'))
     expect(replica.queue('q2')).toMatchObject({

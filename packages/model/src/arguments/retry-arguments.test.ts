@@ -21,7 +21,10 @@ test('pauses are told by argument, by policy, or by both', () => {
   const growing = { ...all, 'x-delayed-retry-min': 10, 'x-delayed-retry-multiplier': 2 }
   expect(of(growing)).toEqual({ type: 'all', firstMs: 10, longestMs: YEARS_10_MS, multiplier: 2 })
   expect(of(growing, { 'delayed-retry-min': 20, 'delayed-retry-max': 50, 'delayed-retry-type': 'failed' })).toEqual({
-    ...{ type: 'failed', firstMs: 10, longestMs: 50, multiplier: 2 },
+    type: 'failed',
+    firstMs: 10,
+    longestMs: 50,
+    multiplier: 2,
   })
   expect(of(growing, { 'delayed-retry-type': 'disabled' })).toBeUndefined()
 })
@@ -48,7 +51,8 @@ test('wrong arguments are refused, and taken where older members take them', () 
   expect(older.declareQueue('q', { arguments: wrong }).settings.retry).toBeUndefined()
   const newer = mirroredCluster(hare)
   expect(newer.refuse(declareQueue('q', { arguments: wrong }))).toMatchObject({
-    ...{ kind: 'invalidArgument', argument: 'x-delayed-retry-type' },
+    kind: 'invalidArgument',
+    argument: 'x-delayed-retry-type',
     detail: { kind: 'unsupportedRetryType', value: 'some' },
   })
   const policy = setPolicy('p', '', { 'delayed-retry-min': 5 })

@@ -111,8 +111,11 @@ const topologyCommands: fc.Arbitrary<Command>[] = [
       fc.option(uids, { nil: undefined }).map((uid) => (uid === undefined ? command : { ...command, uid })),
     ),
   fc.record({
-    ...{ kind: fc.constant('changeQueue' as const), uid: uids, name: queues },
-    ...{ arguments: queueArguments, forgets: fc.boolean() },
+    kind: fc.constant('changeQueue' as const),
+    uid: uids,
+    name: queues,
+    arguments: queueArguments,
+    forgets: fc.boolean(),
   }),
   bindingFacts.map((facts): Command => ({ kind: 'bind', ...facts })),
   bindingFacts.map((facts): Command => ({ kind: 'unbind', ...facts })),
@@ -155,13 +158,17 @@ const operatorCommands: fc.Arbitrary<Command>[] = [
     ),
   fc.record({ kind: fc.constant('setClusterName' as const), name: fc.constantFrom('c', 'd') }),
   fc.record({
-    ...{ kind: fc.constant('setParameter' as const), component: fc.constantFrom('', 'vhost-limits', 'user-limits') },
-    ...{ vhost: vhosts, name: fc.constantFrom('limits', 'guest') },
+    kind: fc.constant('setParameter' as const),
+    component: fc.constantFrom('', 'vhost-limits', 'user-limits'),
+    vhost: vhosts,
+    name: fc.constantFrom('limits', 'guest'),
     value: fc.constantFrom('{"max-queues":1}', '{}', 'zz'),
   }),
   fc.record({
-    ...{ kind: fc.constant('clearParameter' as const), component: fc.constantFrom('', 'vhost-limits') },
-    ...{ vhost: vhosts, name: fc.constantFrom('limits', 'guest') },
+    kind: fc.constant('clearParameter' as const),
+    component: fc.constantFrom('', 'vhost-limits'),
+    vhost: vhosts,
+    name: fc.constantFrom('limits', 'guest'),
   }),
 ]
 

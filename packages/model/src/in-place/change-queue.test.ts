@@ -94,7 +94,12 @@ test('a classic queue becomes a quorum queue, whose other replicas are yet to be
 test('it follows the policies of its new name', () => {
   const { replica, queue } = open()
   replica.do({
-    ...{ kind: 'setPolicy', vhost, name: 'p' as PolicyName, pattern: '^r$', applyTo: 'queues', priority: 0 },
+    kind: 'setPolicy',
+    vhost,
+    name: 'p' as PolicyName,
+    pattern: '^r$',
+    applyTo: 'queues',
+    priority: 0,
     definition: '{"max-length":7}',
   })
   replica.do(changing(queue, { name: 'r' }))

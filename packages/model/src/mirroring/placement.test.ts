@@ -247,7 +247,14 @@ describe('a queue that is down', () => {
 function declaredElsewhere(replica: Replica) {
   const { vhost, name, durable, autoDelete, arguments: declared } = queue(replica)
   return {
-    ...{ vhost, name, durable, autoDelete, arguments: declared },
-    ...{ exclusive: false, serverNamed: false, leader: hare, mirrors: [] },
+    vhost,
+    name,
+    durable,
+    autoDelete,
+    arguments: declared,
+    exclusive: false,
+    serverNamed: false,
+    leader: hare,
+    mirrors: [],
   }
 }

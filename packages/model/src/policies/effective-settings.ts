@@ -126,7 +126,9 @@ function mirroringSettings(policy: PolicyDefinition): MirroringSettings | undefi
 /** Of a quorum queue; `min-in-sync` does not say how many must be in step, but the group. */
 function groupSettings({ groupSize: size, groupTarget: target }: QueueArgumentSettings): MirroringSettings {
   return {
-    ...{ mode: 'group', size, target },
+    mode: 'group',
+    size,
+    target,
     syncMode: 'automatic',
     syncBatchSize: SYNC_BATCH_SIZE,
     promoteOnShutdown: 'when-synced',

@@ -76,7 +76,8 @@ export function previewPolicy(
   })
   const exchanges = isOperators ? [] : Array.from(topology?.exchanges.values() ?? [], (node) => node.record)
   return ok({
-    ...{ policy, queues },
+    policy,
+    queues,
     exchanges: exchanges
       .filter(({ name, policy: known }) => isConcerned('exchange', name, known))
       .map((before) => ({ before, policyAfter: table.match('exchange', before.name)?.record })),

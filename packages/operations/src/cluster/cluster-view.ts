@@ -80,8 +80,14 @@ export async function clusterFacts(place: Place): Promise<ClusterFacts> {
       const goingOn = disc.filter(({ id }) => id !== member.id && views.has(id)).length
       const isNeeded = member.role === 'disc' && member.running && goingOn < majority
       return {
-        ...{ name: member.name, type: member.role, running: member.running, maintenance: member.isDraining },
-        ...{ queues_led: led, mirrors, mirrors_in_step: inStep, queues_stopping: stopping },
+        name: member.name,
+        type: member.role,
+        running: member.running,
+        maintenance: member.isDraining,
+        queues_led: led,
+        mirrors,
+        mirrors_in_step: inStep,
+        queues_stopping: stopping,
         may_be_stopped: !isNeeded && stopping === 0,
         view: views.get(member.id) ?? null,
         state: stateOf(byName.get(member.name)),
@@ -136,9 +142,15 @@ function stateOf(snapshot: NodeSnapshot | undefined): Json {
   if (snapshot === undefined) return null
   const { alarms, keptAside, memory } = snapshot
   return {
-    ...{ version: snapshot.version, runtime: snapshot.runtimeVersion, uptime_seconds: snapshot.uptimeSeconds },
-    ...{ memory_bytes: memory.totalBytes, memory_limit_bytes: snapshot.memoryLimitBytes },
-    ...{ disk_free_bytes: snapshot.diskFreeBytes, disk_free_limit_bytes: snapshot.diskFreeLimitBytes },
-    ...{ connections: snapshot.connectionCount, alarms, kept_aside: keptAside },
+    version: snapshot.version,
+    runtime: snapshot.runtimeVersion,
+    uptime_seconds: snapshot.uptimeSeconds,
+    memory_bytes: memory.totalBytes,
+    memory_limit_bytes: snapshot.memoryLimitBytes,
+    disk_free_bytes: snapshot.diskFreeBytes,
+    disk_free_limit_bytes: snapshot.diskFreeLimitBytes,
+    connections: snapshot.connectionCount,
+    alarms,
+    kept_aside: keptAside,
   }
 }

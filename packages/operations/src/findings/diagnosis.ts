@@ -134,7 +134,11 @@ async function ofCluster(place: Place): Promise<readonly Finding[]> {
     facts: Finding['facts'],
     since: number | null = null,
   ): Finding => ({
-    ...{ code, severity, object: { kind: 'node', name }, since, facts },
+    code,
+    severity,
+    object: { kind: 'node', name },
+    since,
+    facts,
   })
   const alarms = alarmsOf(snapshots)
   const blocked = alarms.length === 0 ? 0 : await blockedConnections(place)

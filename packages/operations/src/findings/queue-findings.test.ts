@@ -5,8 +5,16 @@ import { expect, test } from 'vitest'
 import { flowFindings } from './queue-findings.ts'
 
 const TREND: QueueTrend = {
-  ...{ published: 0, acknowledged: 0, delivered: 0, redelivered: 0, growth: 0, publishedHourly: 0 },
-  ...{ burstMs: undefined, watchedMs: 3_600_000, stuckMs: 0, deserted: undefined },
+  published: 0,
+  acknowledged: 0,
+  delivered: 0,
+  redelivered: 0,
+  growth: 0,
+  publishedHourly: 0,
+  burstMs: undefined,
+  watchedMs: 3_600_000,
+  stuckMs: 0,
+  deserted: undefined,
 }
 
 function findings(
@@ -42,7 +50,8 @@ test('nobody consumes: since when, and who was the last', () => {
   const deserted = { forMs: 60_000, channelName: 'c (1)', user: 'anna' }
   expect(findings({ messagesReady: 5 }, { deserted })).toEqual([
     {
-      ...{ code: 'no_consumers', since: 940_000 },
+      code: 'no_consumers',
+      since: 940_000,
       facts: { messages_ready: 5, last_consumer: { channel: 'c (1)', user: 'anna' } },
     },
   ])

@@ -111,7 +111,8 @@ const CHECKS: readonly Check[] = [
     if (!isGrowing(trend) || !isHeldUp || numbers.consumers === 0) return undefined
     const { published, acknowledged } = trend
     return finding(record, 'too_slow', 'warning', {
-      ...{ published_per_second: rate(published), acknowledged_per_second: rate(acknowledged) },
+      published_per_second: rate(published),
+      acknowledged_per_second: rate(acknowledged),
       consumers: numbers.consumers,
       consumers_needed: acknowledged > 0 ? Math.ceil((numbers.consumers * published) / acknowledged) : null,
       ms_per_message: acknowledged > 0 ? Math.round((1000 * numbers.consumers) / acknowledged) : null,

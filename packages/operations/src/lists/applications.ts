@@ -39,7 +39,11 @@ export type ApplicationFacts = {
 export function applicationFacts({ name, user, connections }: Application): ApplicationFacts {
   const distinct = (column: string): readonly string[] => [...new Set(connections.map((row) => String(row[column])))]
   return {
-    ...{ name, user, vhosts: distinct('vhost'), clients: distinct('client'), hosts: distinct('peer_host').length },
+    name,
+    user,
+    vhosts: distinct('vhost'),
+    clients: distinct('client'),
+    hosts: distinct('peer_host').length,
     connections: connections.length,
     channels: connections.reduce((sum, { channels }) => sum + Number(channels), 0),
     blocked: connections.filter(({ state }) => state === 'blocked').length,

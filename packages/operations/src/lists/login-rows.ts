@@ -11,8 +11,10 @@ export type LoginRow = {
 /** Protocols by which nobody has tried are left out. */
 export function loginRows({ logins }: Pick<NodeTotals, 'logins'>): readonly LoginRow[] {
   const rows = Object.entries(logins ?? {}).map(([protocol, { succeeded, failed }]) => ({
-    ...{ protocol, auth_attempts: succeeded + failed },
-    ...{ auth_attempts_failed: failed, auth_attempts_succeeded: succeeded },
+    protocol,
+    auth_attempts: succeeded + failed,
+    auth_attempts_failed: failed,
+    auth_attempts_succeeded: succeeded,
   }))
   return rows.filter((row) => row.auth_attempts > 0)
 }

@@ -72,10 +72,16 @@ export function messageView(message: SeenMessage, { bytesMax, isBase64 }: Payloa
   const { source, contentStart: start, contentEnd: end } = message
   const properties = readContentProperties(source, start)
   return {
-    ...{ index: message.index, state: message.state, arrived: message.arrivedMs, redelivered: message.isRedelivered },
-    ...{ delivery_count: message.returns ?? null, expires: message.expiresMs ?? null },
-    ...{ due: message.dueMs ?? null, held_by: null },
-    ...{ exchange: contentExchange(source, start), routing_key: contentRoutingKey(source, start) },
+    index: message.index,
+    state: message.state,
+    arrived: message.arrivedMs,
+    redelivered: message.isRedelivered,
+    delivery_count: message.returns ?? null,
+    expires: message.expiresMs ?? null,
+    due: message.dueMs ?? null,
+    held_by: null,
+    exchange: contentExchange(source, start),
+    routing_key: contentRoutingKey(source, start),
     properties: properties.ok ? propertiesJson(properties.value) : [],
     payload_bytes: contentBodyBytes(source, start),
     ...payloadJson(copyBodyPart(source, start, end, { from: 0, bytesMax }), isBase64),

@@ -231,6 +231,8 @@ export async function forecastMove(app: AppControl, record: QueueRecord, order: 
   return {
     targets: Array.from(targets, ([queue, messages]) => ({ queue, messages })),
     ...(order.to.kind === 'nowhere' ? { deleted } : {}),
-    ...{ skipped, scanned, end: isEnd },
+    skipped,
+    scanned,
+    end: isEnd,
   }
 }

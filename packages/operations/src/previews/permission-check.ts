@@ -71,7 +71,8 @@ export function matchedObjects(metadata: Metadata, vhost: VhostName, pattern: st
   }
   const [queues, exchanges] = [matching(metadata.queues(vhost)), matching(metadata.exchanges(vhost))]
   return ok({
-    ...{ queues: queues.slice(0, NAMES_MAX), exchanges: exchanges.slice(0, NAMES_MAX) },
+    queues: queues.slice(0, NAMES_MAX),
+    exchanges: exchanges.slice(0, NAMES_MAX),
     total: queues.length + exchanges.length,
   })
 }

@@ -58,7 +58,10 @@ export async function followRoute(
   const numbers = await queueNumbers(place, up, { contents: false, warnings: [] })
   return {
     steps: route.steps.map(({ exchange: from, binding, isTaken, why }) => ({
-      ...{ exchange: from, binding: binding === undefined ? null : bindingFacts(binding), matched: isTaken, why },
+      exchange: from,
+      binding: binding === undefined ? null : bindingFacts(binding),
+      matched: isTaken,
+      why,
     })),
     queues: queues.map((queue) => ({
       name: queue.name,
@@ -87,7 +90,9 @@ function outcomeAt(
 
 function bindingFacts({ destination, routingKey, arguments: table }: BindingRecord): Json {
   return {
-    ...{ destination: destination.name, destination_type: destination.kind, routing_key: routingKey },
+    destination: destination.name,
+    destination_type: destination.kind,
+    routing_key: routingKey,
     arguments: tableToPlain(table) as Json, // Without bigints.
   }
 }

@@ -64,7 +64,10 @@ export function tracingCommand(vhost: VhostName, isOn: boolean): Command {
 /** Of queues that are declared without one from now on. */
 export function defaultQueueTypeCommand(vhost: VhostName, type: QueueType): Command {
   return {
-    ...{ kind: 'setParameter', component: DEFAULT_QUEUE_TYPE, vhost, name: DEFAULT_QUEUE_TYPE },
+    kind: 'setParameter',
+    component: DEFAULT_QUEUE_TYPE,
+    vhost,
+    name: DEFAULT_QUEUE_TYPE,
     value: JSON.stringify(type),
   }
 }

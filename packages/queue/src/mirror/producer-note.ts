@@ -33,7 +33,8 @@ export function readProducerNote(key: string, text: string): ProducerNote | unde
   return {
     incarnation: Number(key.slice(KEY_PREFIX.length, behind)),
     node: key.slice(behind + 1),
-    ...{ number, highest },
+    number,
+    highest,
     firsts: runs.filter((_, i) => i % 2 === 0),
     lasts: runs.filter((_, i) => i % 2 === 1),
   }

@@ -25,7 +25,9 @@ export class PatternCheck {
     if (this.#told.size >= TOLD_MAX) this.#told.clear()
     this.#told.set(name, patterns)
     this.#log.warn('a node matches patterns by another version of the library; install the same release on both', {
-      ...{ node: name, there: patterns, here: this.#own },
+      node: name,
+      there: patterns,
+      here: this.#own,
     })
   }
 }

@@ -100,7 +100,9 @@ export class Redial {
     const options = dialOptions()
     search.dialing = dial({
       ...options,
-      ...{ address, tlsHost: options.tlsHost ?? options.address.host, timeoutMs: SEARCH_TIMEOUT_MS },
+      address,
+      tlsHost: options.tlsHost ?? options.address.host,
+      timeoutMs: SEARCH_TIMEOUT_MS,
       listener: {
         onOpen: (stream, peer, id) => {
           clearTimeout(this.#timer)

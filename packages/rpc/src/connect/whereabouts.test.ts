@@ -4,7 +4,10 @@ import { expect, test } from 'vitest'
 import { Whereabouts } from './whereabouts.ts'
 
 const hop = (host: string): Peer => ({
-  ...{ id: 'id-hop' as NodeId, name: `rabbit@${host}` as NodeName, host, clusterPort: 25_672 },
+  id: 'id-hop' as NodeId,
+  name: `rabbit@${host}` as NodeName,
+  host,
+  clusterPort: 25_672,
 })
 
 async function places(host: string, own: { host: string; clusterPort: number }, local?: number) {

@@ -36,7 +36,10 @@ afterEach(async () => {
 })
 
 const hare = {
-  ...{ name: 'rabbit@hare', pid: process.pid, host: '127.0.0.1', clusterPort: 41_234 },
+  name: 'rabbit@hare',
+  pid: process.pid,
+  host: '127.0.0.1',
+  clusterPort: 41_234,
   cookieFile: '/etc/warren/cookie',
 }
 
@@ -55,7 +58,11 @@ test('a registered node is found by name until it is taken out', async () => {
   expect(await findNode('rabbit@hare', directory)).toEqual({
     ok: true,
     value: {
-      ...{ name: 'rabbit@hare', host: '127.0.0.1', port: 41_234, tlsHost: 'hare', source: 'registry' },
+      name: 'rabbit@hare',
+      host: '127.0.0.1',
+      port: 41_234,
+      tlsHost: 'hare',
+      source: 'registry',
       cookieFile: '/etc/warren/cookie',
     },
   })

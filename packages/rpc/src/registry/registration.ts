@@ -94,7 +94,9 @@ async function claimName(node: RegisteredNode, directory: string): Promise<Regis
   await makeDirectory(directory)
   const path = entryFile(node.name, directory)
   const claim = await claimFile({
-    ...{ path, token: randomUUID(), text: JSON.stringify(node) },
+    path,
+    token: randomUUID(),
+    text: JSON.stringify(node),
     isHeld: async (text) => {
       const other = parseEntry(text)
       return other !== undefined && other.pid !== node.pid && (await isRunning(other))

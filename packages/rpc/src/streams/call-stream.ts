@@ -32,8 +32,10 @@ export class CallStream implements ByteStream {
     const tls = identity?.dialing(tlsHost ?? address.host)
     const client = new Client(target(address), tls?.credentials ?? credentials.createInsecure(), {
       ...CHANNEL_OPTIONS,
-      ...{ 'grpc.keepalive_time_ms': keepaliveMs, 'grpc.keepalive_timeout_ms': keepaliveMs },
-      ...{ 'grpc.max_send_message_length': -1, 'grpc.max_receive_message_length': messageBytesMax },
+      'grpc.keepalive_time_ms': keepaliveMs,
+      'grpc.keepalive_timeout_ms': keepaliveMs,
+      'grpc.max_send_message_length': -1,
+      'grpc.max_receive_message_length': messageBytesMax,
       ...tls?.channelOptions,
     })
     const call = client.makeBidiStreamRequest(path, passThrough, passThrough)

@@ -52,7 +52,8 @@ export class LaneStream implements ByteStream {
     stream.on('response', (headers) => this.#heard(headers))
     stream.on('trailers', (headers) => this.#heard(headers))
     readMessages(stream, {
-      ...{ messageBytesMax: options.messageBytesMax, isPassing: options.isPassing },
+      messageBytesMax: options.messageBytesMax,
+      isPassing: options.isPassing,
       onMessage: (message) => {
         if (!this.#isOver) this.listener?.onMessage(message)
       },

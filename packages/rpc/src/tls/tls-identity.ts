@@ -72,8 +72,13 @@ export class TlsIdentity {
     const shaking = new Map<string, string>()
     // Without `rejectUnauthorized` Node hands us the socket with the reason; nobody else ever gets one that is not authorized.
     const server = createServer({
-      ...{ ca: [...authorities], cert: chain, key, ALPNProtocols: ['h2'] },
-      ...{ requestCert: true, rejectUnauthorized: false, secureOptions: constants.SSL_OP_NO_TICKET },
+      ca: [...authorities],
+      cert: chain,
+      key,
+      ALPNProtocols: ['h2'],
+      requestCert: true,
+      rejectUnauthorized: false,
+      secureOptions: constants.SSL_OP_NO_TICKET,
     })
     server.on('secureConnection', (socket) => {
       const address = addressOf(socket)

@@ -75,8 +75,11 @@ function describePorts({ clientTls, https, metricsTls }: Config): readonly Recor
     if (tls === undefined) return {}
     const files = { certfile: tls.certFile, keyfile: tls.keyFile, cacertfile: tls.caCertFile ?? 'none' }
     const rules = {
-      ...{ verify: tls.asksCertificate ? 'verify_peer' : 'verify_none', fail_if_no_peer_cert: tls.needsCertificate },
-      ...{ depth: tls.depth, versions: [tls.minVersion, tls.maxVersion], ciphers: tls.ciphers ?? 'default' },
+      verify: tls.asksCertificate ? 'verify_peer' : 'verify_none',
+      fail_if_no_peer_cert: tls.needsCertificate,
+      depth: tls.depth,
+      versions: [tls.minVersion, tls.maxVersion],
+      ciphers: tls.ciphers ?? 'default',
     }
     return Object.fromEntries(Object.entries({ ...files, ...rules }).map(([key, value]) => [`${group}.${key}`, value]))
   })

@@ -34,7 +34,13 @@ export function startMember(
   const address = { host: which, clusterPort: 25672 }
   running.do({ kind: 'addMember', id: IDS[which], name: NAMES[which], role, ...address })
   running.do({
-    ...{ kind: 'nodeUp', node: IDS[which], ...address, amqpPort: 5672, version: '0.1.0', hears: [], featureFlags },
+    kind: 'nodeUp',
+    node: IDS[which],
+    ...address,
+    amqpPort: 5672,
+    version: '0.1.0',
+    hears: [],
+    featureFlags,
     incarnation: incarnation as Incarnation,
   })
 }
@@ -56,18 +62,29 @@ export function declareQueue(
   } = {},
 ): void {
   running.do({
-    ...{ kind: 'declareQueue', vhost: vhost as VhostName, name: name as QueueName, durable: true, autoDelete: false },
-    ...{ exclusive: false, serverNamed: false },
+    kind: 'declareQueue',
+    vhost: vhost as VhostName,
+    name: name as QueueName,
+    durable: true,
+    autoDelete: false,
+    exclusive: false,
+    serverNamed: false,
     arguments: type === 'classic' ? [] : [{ name: 'x-queue-type', value: { type: 'longstr', value: type } }],
-    ...{ leader: IDS[leader], mirrors: mirrors.map((which) => IDS[which]) },
+    leader: IDS[leader],
+    mirrors: mirrors.map((which) => IDS[which]),
   })
 }
 
 /** `ha-mode: all` for the queues whose names match, with what else `definition` says. */
 export function mirrorAll({ running }: FakeNode, pattern = '', definition: object = {}): void {
   running.do({
-    ...{ kind: 'setPolicy', vhost: '/' as VhostName, name: 'ha' as PolicyName, pattern, applyTo: 'queues' },
-    ...{ definition: JSON.stringify({ 'ha-mode': 'all', ...definition }), priority: 0 },
+    kind: 'setPolicy',
+    vhost: '/' as VhostName,
+    name: 'ha' as PolicyName,
+    pattern,
+    applyTo: 'queues',
+    definition: JSON.stringify({ 'ha-mode': 'all', ...definition }),
+    priority: 0,
   })
 }
 

@@ -21,15 +21,18 @@ export function embeddedConfig(
   { name, port, httpPort, directory, clusterPort }: NodePlace,
 ): Config {
   const flags = {
-    ...{
-      name,
-      config: FILE,
-      'data-dir': directory,
-      'cookie-file': `${directory}/cookie`,
-      'log-level': log === 'silent' ? 'none' : log,
-    },
-    ...{ 'amqp-port': port, 'amqp-host': host, 'cluster-port': clusterPort, 'cluster-host': host },
-    ...{ 'http-port': httpPort, 'http-host': host, 'metrics-port': 'none' },
+    name,
+    config: FILE,
+    'data-dir': directory,
+    'cookie-file': `${directory}/cookie`,
+    'log-level': log === 'silent' ? 'none' : log,
+    'amqp-port': port,
+    'amqp-host': host,
+    'cluster-port': clusterPort,
+    'cluster-host': host,
+    'http-port': httpPort,
+    'http-host': host,
+    'metrics-port': 'none',
   }
   const lines = Object.entries(settings).map(([key, value]) => `${key} = ${value}\n`)
   const loaded = loadConfig({

@@ -42,12 +42,18 @@ export async function lockDirectory(
   const token = randomUUID()
   const socket = await openLifeSocket(directory, lifeSocketOf({ token }))
   const holder: LockHolder = {
-    ...{ pid: process.pid, host: hostname(), name, started: await startOf(process.pid), token },
+    pid: process.pid,
+    host: hostname(),
+    name,
+    started: await startOf(process.pid),
+    token,
     processes: socket === undefined ? undefined : await processesHere(),
   }
   let life: HolderLife = 'unknown'
   const claim = await claimFile({
-    ...{ path, token, text: `${JSON.stringify(holder)}\n` },
+    path,
+    token,
+    text: `${JSON.stringify(holder)}\n`,
     isHeld: async (text) => {
       const other = parseHolder(text)
       if (other === undefined) return true

@@ -180,14 +180,24 @@ async function startSteps(
   const opened = await MessageLog.open({
     disk: await disk.subdirectory('messages'),
     crc32,
-    ...{ nodeId: self.id, salt: randomInt(SALTS), log: log.scope('storage'), pause: nextTurn },
-    ...{ takeContent, nowMs: NODE_CLOCK.wallMs(), memoryBytes: config.messageMemoryBytes },
+    nodeId: self.id,
+    salt: randomInt(SALTS),
+    log: log.scope('storage'),
+    pause: nextTurn,
+    takeContent,
+    nowMs: NODE_CLOCK.wallMs(),
+    memoryBytes: config.messageMemoryBytes,
     onFailure: options.onFailure,
   })
   undo.push({ name: 'message log', run: () => opened.log.close() })
   const recovered = await keepAside({
-    ...{ disk, crc32, self: self.id, metadata: metadata.value.metadata, messageLog: opened.log },
-    ...{ recovered: opened.recovered, log: log.scope('storage') },
+    disk,
+    crc32,
+    self: self.id,
+    metadata: metadata.value.metadata,
+    messageLog: opened.log,
+    recovered: opened.recovered,
+    log: log.scope('storage'),
     isThere: (node) => isThere(metadata.value, node),
   })
   const routes = { forget: (): void => undefined }
@@ -204,13 +214,11 @@ async function startSteps(
   routes.forget = () => broker.directory.changed()
   undo.push({ name: 'broker', run: () => new Promise<void>((resolve) => broker.stop(resolve)) })
   const resources = new ResourceMonitor({
-    ...{
-      limits: options.limits,
-      broker,
-      stores: storesOf(opened.log, source),
-      others: otherNodes(metadata.value, self.id),
-      log,
-    },
+    limits: options.limits,
+    broker,
+    stores: storesOf(opened.log, source),
+    others: otherNodes(metadata.value, self.id),
+    log,
   })
   undo.push({ name: 'resource monitor', run: async () => resources.stop() })
   vitals.watch(broker, resources)
@@ -243,7 +251,8 @@ async function openRaft({ config, self, contacts, disk }: ApplicationOptions, un
     disk: await disk.subdirectory('raft'),
     self,
     hasContacts: contacts.length > 0,
-    ...{ timers: NODE_TIMERS, salt: randomInt(SALTS) },
+    timers: NODE_TIMERS,
+    salt: randomInt(SALTS),
     clusterName: config.clusterName ?? self.name,
     guestPasswordHash: hashPassword(config.defaultUser === 'guest' ? config.defaultPassword : 'guest'),
     firstCommands: () => firstBootCommands(config, hashPassword),
@@ -263,8 +272,14 @@ async function startMetadata(
   const service = new MetadataService({
     self,
     contacts,
-    ...{ store: source.store, recovery: source.recovery, lanes: control, log, onFailure: options.onFailure },
-    ...{ clock: NODE_CLOCK, timers: NODE_TIMERS, random: NODE_RANDOM },
+    store: source.store,
+    recovery: source.recovery,
+    lanes: control,
+    log,
+    onFailure: options.onFailure,
+    clock: NODE_CLOCK,
+    timers: NODE_TIMERS,
+    random: NODE_RANDOM,
     settings: { heartbeatMs: (config.netTicktimeSeconds * 1000) / 4 },
     partitionHandling: config.partitionHandling,
     ...(lineage === undefined ? {} : { lineage }),
@@ -338,9 +353,19 @@ function openBroker(
 ): Broker {
   const { self, data, log, config } = options
   return new Broker({
-    ...{ ...parts, lanes: data, log, hash: NODE_PASSWORD_HASH, config: brokerConfig(config) },
-    ...{ clock: NODE_CLOCK, timers: NODE_TIMERS, random: NODE_RANDOM, secrets: NODE_SECRETS },
-    ...{ nodeId: self.id, nodeName: self.name, incarnation: self.incarnation, noteLogin: options.noteLogin },
+    ...parts,
+    lanes: data,
+    log,
+    hash: NODE_PASSWORD_HASH,
+    config: brokerConfig(config),
+    clock: NODE_CLOCK,
+    timers: NODE_TIMERS,
+    random: NODE_RANDOM,
+    secrets: NODE_SECRETS,
+    nodeId: self.id,
+    nodeName: self.name,
+    incarnation: self.incarnation,
+    noteLogin: options.noteLogin,
   })
 }
 
@@ -351,9 +376,15 @@ async function startSalvage(
   broker: Broker,
 ): Promise<Salvager> {
   return Salvager.start({
-    ...{ store: await KeptStore.open(disk), crc32, self: self.id, mode: config.salvage, metadata },
-    ...{ port: new DirectorySalvagePort(broker.directory, () => broker.isBlocked), log: log.scope('queue') },
-    ...{ clock: NODE_CLOCK, timers: NODE_TIMERS },
+    store: await KeptStore.open(disk),
+    crc32,
+    self: self.id,
+    mode: config.salvage,
+    metadata,
+    port: new DirectorySalvagePort(broker.directory, () => broker.isBlocked),
+    log: log.scope('queue'),
+    clock: NODE_CLOCK,
+    timers: NODE_TIMERS,
   })
 }
 

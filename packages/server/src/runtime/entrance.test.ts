@@ -9,7 +9,10 @@ import { Entrance } from './entrance.ts'
 
 const BROKER = { accept: () => ({ transportClosed: () => undefined }) } as unknown as Broker
 const RECEPTION = {
-  ...{ broker: BROKER, fence: {} as Fence, log: SILENT_LOG, proxyTimeoutMs: undefined },
+  broker: BROKER,
+  fence: {} as Fence,
+  log: SILENT_LOG,
+  proxyTimeoutMs: undefined,
   strangers: new Strangers({ inAll: 100, perAddress: 100 }),
 }
 let entrance: Entrance | undefined

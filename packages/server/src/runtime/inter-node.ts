@@ -21,8 +21,13 @@ export function localMember(
   { config, interNode }: { readonly config: Config; readonly interNode: InterNode },
 ): LocalMember {
   return {
-    ...{ id, role, incarnation, name: config.nodeName },
-    ...{ host: interNode.advertisedHost, clusterPort: interNode.port },
-    ...{ amqpPort: config.amqpListeners[0]?.port ?? 0, version: VERSION },
+    id,
+    role,
+    incarnation,
+    name: config.nodeName,
+    host: interNode.advertisedHost,
+    clusterPort: interNode.port,
+    amqpPort: config.amqpListeners[0]?.port ?? 0,
+    version: VERSION,
   }
 }

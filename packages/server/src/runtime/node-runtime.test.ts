@@ -67,8 +67,14 @@ async function open(settings = '', contacts: readonly Peer[] = []): Promise<void
   const controlHandler = { execute: () => Promise.reject(new Error('not asked')) }
   endpoint = await PeerEndpoint.open({ host: '127.0.0.1', port: 0, cookie, identity, controlHandler, log: SILENT_LOG })
   runtime = new NodeRuntime({
-    ...{ clientTls: undefined, noteLogin: undefined },
-    ...{ config, identity, disk, log: SILENT_LOG, environment: {}, loopMonitor: new LoopMonitor(SILENT_LOG) },
+    clientTls: undefined,
+    noteLogin: undefined,
+    config,
+    identity,
+    disk,
+    log: SILENT_LOG,
+    environment: {},
+    loopMonitor: new LoopMonitor(SILENT_LOG),
     otherListeners: [],
     settings: new RunningSettings(config, new LogControl('silent')),
     cookie: { hash: '', invent: () => '', take: () => undefined },
@@ -86,7 +92,10 @@ async function open(settings = '', contacts: readonly Peer[] = []): Promise<void
     onMembers: () => undefined,
     probePeer: async () => ({ kind: 'silent', reason: '', isThere: false }),
     interNode: {
-      ...{ control: endpoint.control, data: endpoint.data, port: endpoint.port, advertisedHost: '127.0.0.1' },
+      control: endpoint.control,
+      data: endpoint.data,
+      port: endpoint.port,
+      advertisedHost: '127.0.0.1',
       identify: (self) => endpoint.setIdentity(self),
     },
     answerPeer: () => Promise.reject(new Error('not asked')),

@@ -239,7 +239,10 @@ export class NodeRuntime implements NodeControl {
   async #start(): Promise<Result<void, StartRefusal>> {
     const { config, disk, interNode, log, clientTls, noteLogin } = this.#options
     const state: AppLife = {
-      ...{ kind: 'booting', service: undefined, stopAsked: new AbortController(), waitsFor: undefined },
+      kind: 'booting',
+      service: undefined,
+      stopAsked: new AbortController(),
+      waitsFor: undefined,
     }
     const { signal } = state.stopAsked
     this.#state = state
@@ -256,9 +259,19 @@ export class NodeRuntime implements NodeControl {
     interNode.identify({ id: this.id, name: this.name, incarnation })
     const started = await Application.start(
       {
-        ...{ limits: this.settings, noteLogin },
-        ...{ config, clientTls, disk, log, contacts, lineage, forced, self: localMember(identity, this.#options) },
-        ...{ control: interNode.control, data: interNode.data, onFailure: (error: Error) => this.#failed(error) },
+        limits: this.settings,
+        noteLogin,
+        config,
+        clientTls,
+        disk,
+        log,
+        contacts,
+        lineage,
+        forced,
+        self: localMember(identity, this.#options),
+        control: interNode.control,
+        data: interNode.data,
+        onFailure: (error: Error) => this.#failed(error),
       },
       (service) => {
         state.service = service

@@ -9,7 +9,10 @@ import { type Door, Entrance } from './entrance.ts'
 export function makeEntrance(options: ApplicationOptions, broker: Broker, fence: Fence): Entrance {
   const { config, log } = options
   return new Entrance(doorsOf(options), {
-    ...{ broker, fence, log: log.scope('connection'), strangers: new Strangers(config.strangerLimits) },
+    broker,
+    fence,
+    log: log.scope('connection'),
+    strangers: new Strangers(config.strangerLimits),
     proxyTimeoutMs: config.isProxied ? config.handshakeTimeoutMs : undefined,
   })
 }

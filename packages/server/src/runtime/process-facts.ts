@@ -40,7 +40,8 @@ export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
     dataDirectory: config.dataDirectory,
     configFiles: config.configFiles,
     logFiles: ['<stdout>'],
-    ...{ alarms: application?.resources.alarms ?? [], alarmsSinceMs: application?.resources.alarmsSinceMs ?? {} },
+    alarms: application?.resources.alarms ?? [],
+    alarmsSinceMs: application?.resources.alarmsSinceMs ?? {},
     listeners: [...listeners(config, application, interNode.port), ...otherListeners],
     memory: memory(application),
     memoryLimitBytes: memoryLimitBytes(settings),
@@ -58,7 +59,8 @@ export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
     processors: availableParallelism(),
     connectionCount: connections,
     targetClusterSize: config.targetClusterSize,
-    ...{ loopDelayMsBySecond: loopDelays.maxMsBySecond, loopDelayCpuMsBySecond: loopDelays.maxCpuMsBySecond },
+    loopDelayMsBySecond: loopDelays.maxMsBySecond,
+    loopDelayCpuMsBySecond: loopDelays.maxCpuMsBySecond,
     keptAside: shownKeptAside(config.dataDirectory, application?.salvager.facts()),
   }
 }

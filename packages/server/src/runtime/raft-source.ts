@@ -46,7 +46,9 @@ export async function openRaftSource(options: RaftSourceOptions): Promise<RaftSo
     }
   }
   const recovered = await RaftLog.open(options.disk, crc32, {
-    ...{ nodeId: self.id, salt: options.salt, pause: nextTurn },
+    nodeId: self.id,
+    salt: options.salt,
+    pause: nextTurn,
   })
   const owned = { lacksRoom: () => recovered.log.lacksRoom, close: () => recovered.log.close() }
   const isBlank = recovered.entries.length === 0 && recovered.snapshot === undefined

@@ -111,7 +111,9 @@ test('the other nodes are told at once of an alarm here, and of its end', async 
   }
   const limits = { ...PLENTY, memoryAbsolute: 1 }
   const monitor = new ResourceMonitor({
-    ...{ limits, broker: DEAF, stores: NO_MESSAGES },
+    limits,
+    broker: DEAF,
+    stores: NO_MESSAGES,
     others: { alarms: () => new Set(), tell },
   })
   await monitor.sample()

@@ -43,7 +43,9 @@ export async function runNode(config: Config): Promise<void> {
   const logControl = new LogControl(config.logLevel)
   const log = openLog({
     names,
-    ...{ control: logControl, format: config.logFormat, scopeLevels: config.scopeLevels },
+    control: logControl,
+    format: config.logFormat,
+    scopeLevels: config.scopeLevels,
     base: { node: config.nodeName },
   })
   // Node itself would write it to standard error, and wait for whoever reads that.
@@ -75,7 +77,13 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   if (!config.isNodeNamed) await renameWithMachine(disk, config.nodeName, log)
   logStart(config, log)
   const node = await openNode({
-    ...{ config, disk, cookie: cookie.value, tls, log, logControl, names },
+    config,
+    disk,
+    cookie: cookie.value,
+    tls,
+    log,
+    logControl,
+    names,
     loopMonitor: new LoopMonitor(log),
     ...removals(config.dataDirectory, disk, config.pidFile),
     onEnd: (exitCode) => void end(exitCode),

@@ -15,7 +15,11 @@ export function encodeJson(spans: readonly Span[], sender: Sender): Uint8Array {
 function plainSpan(span: Span): object {
   const { traceId, spanId, traceState, parentId, name, kind, startMs, endMs, attributes, problem } = span
   return {
-    ...{ traceId, spanId, parentSpanId: parentId, name, kind: KINDS[kind] },
+    traceId,
+    spanId,
+    parentSpanId: parentId,
+    name,
+    kind: KINDS[kind],
     traceState: traceState === '' ? undefined : traceState,
     startTimeUnixNano: nanos(startMs),
     endTimeUnixNano: nanos(endMs),

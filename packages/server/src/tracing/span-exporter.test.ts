@@ -19,14 +19,14 @@ const TLS = {
 const SENDER = { name: 'warren', version: '1', attributes: { 'service.name': 'broker' } }
 
 const span: Span = {
-  ...{ traceId: '4bf92f3577b34da6a3ce929d0e0e4736', spanId: '00f067aa0ba902b7', parentId: '00f067aa0ba902b8' },
-  ...{
-    traceState: 'a=1',
-    kind: 'producer',
-    name: 'publish häns',
-    startMs: 1_700_000_000_000.5,
-    endMs: 1_700_000_000_002,
-  },
+  traceId: '4bf92f3577b34da6a3ce929d0e0e4736',
+  spanId: '00f067aa0ba902b7',
+  parentId: '00f067aa0ba902b8',
+  traceState: 'a=1',
+  kind: 'producer',
+  name: 'publish häns',
+  startMs: 1_700_000_000_000.5,
+  endMs: 1_700_000_000_002,
   attributes: { text: 'ö', count: 5, yes: true, names: ['a', 'b'], none: undefined },
   problem: 'refused',
 }
@@ -38,9 +38,17 @@ async function opened(config: Partial<TracingConfig> = {}) {
   const log: Log = { debug: write, info: write, warn: write, error: write, scope: () => log }
   const { address } = receiver
   const exporter = new SpanExporter({
-    ...{ log, sender: SENDER, pauseMs: 5 },
+    log,
+    sender: SENDER,
+    pauseMs: 5,
     config: {
-      ...{ address, shownAddress: address, isJson: false, headers: {}, timeoutMs: 5_000, attributes: {}, tls: TLS },
+      address,
+      shownAddress: address,
+      isJson: false,
+      headers: {},
+      timeoutMs: 5_000,
+      attributes: {},
+      tls: TLS,
       ...config,
     },
   })
@@ -60,9 +68,16 @@ test.each([
   await until('it has come', () => receiver.spans.length === 1)
   expect(receiver.requests[0]?.headers).toMatchObject({ 'content-type': type, authorization: 'Bearer x' })
   expect(receiver.spans[0]).toEqual({
-    ...{ traceId: span.traceId, spanId: span.spanId, parentSpanId: span.parentId, name: span.name, kind: 4 },
-    ...{ startMs: span.startMs, endMs: span.endMs, attributes: { text: 'ö', count: 5, yes: true, names: ['a', 'b'] } },
-    ...{ status: { code: 2, message: 'refused' }, service: { 'service.name': 'broker' } },
+    traceId: span.traceId,
+    spanId: span.spanId,
+    parentSpanId: span.parentId,
+    name: span.name,
+    kind: 4,
+    startMs: span.startMs,
+    endMs: span.endMs,
+    attributes: { text: 'ö', count: 5, yes: true, names: ['a', 'b'] },
+    status: { code: 2, message: 'refused' },
+    service: { 'service.name': 'broker' },
   })
   await until('it is counted', () => exporter.counts.sent === 1)
 })

@@ -81,8 +81,11 @@ function tlsWishes(
   if (demand !== 'true' && demand !== 'false') throw refuse('fail_if_no_peer_cert', `{require_boolean,"${demand}"}`)
   const serverName = text('server_name_indication')
   return {
-    ...{ caCertFile: text('cacertfile'), certFile: text('certfile'), keyFile: text('keyfile') },
-    ...{ password: text('password'), verifies: verify === 'verify_peer' },
+    caCertFile: text('cacertfile'),
+    certFile: text('certfile'),
+    keyFile: text('keyfile'),
+    password: text('password'),
+    verifies: verify === 'verify_peer',
     serverName: serverName === 'disable' ? null : serverName,
   }
 }

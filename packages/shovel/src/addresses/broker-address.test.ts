@@ -16,8 +16,15 @@ test('without a host it is this cluster, and nobody in particular asks', () => {
 test('credentials, vhost and options are read, and left out of what is shown', () => {
   const text = 'amqp://me%40home:p%C3%A4ss:%2F@[::1]:5673/%2Fa?heartbeat=5&connection_timeout=900'
   expect(parsed(text)).toMatchObject({
-    ...{ user: 'me@home', password: 'päss:/', host: '::1', port: 5673, vhost: '/a' },
-    ...{ heartbeatSeconds: 5, timeoutMs: 900, tls: undefined, shown: 'amqp://[::1]:5673/%2Fa' },
+    user: 'me@home',
+    password: 'päss:/',
+    host: '::1',
+    port: 5673,
+    vhost: '/a',
+    heartbeatSeconds: 5,
+    timeoutMs: 900,
+    tls: undefined,
+    shown: 'amqp://[::1]:5673/%2Fa',
   })
   expect(shownAddress('amqp://a:b@host:99999/x?password=c')).toBe('amqp://host:99999/x')
 })
@@ -26,7 +33,10 @@ test('with TLS a certificate is looked at unless the address says otherwise', ()
   expect(parsed('amqps://h')).toMatchObject({ port: 5671, tls: { verifies: true, serverName: undefined } })
   const wishes = 'verify=verify_none&cacertfile=/ca%20x.pem&server_name_indication=disable&password=s'
   expect(parsed(`amqps://h?${wishes}`).tls).toMatchObject({
-    ...{ verifies: false, caCertFile: '/ca x.pem', serverName: null, password: 's' },
+    verifies: false,
+    caCertFile: '/ca x.pem',
+    serverName: null,
+    password: 's',
   })
 })
 

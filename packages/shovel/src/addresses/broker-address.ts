@@ -59,7 +59,8 @@ function parse(text: string, vhostWithout: string): BrokerAddress {
     host: host === '' ? undefined : decoded(host).replace(/^\[|\]$/g, ''), // The brackets of an IPv6 address.
     port: number,
     vhost: vhostOf(path) ?? vhostWithout,
-    ...{ user, password },
+    user,
+    password,
   }
 }
 

@@ -18,9 +18,17 @@ function draining() {
   const [time, tally] = [new ManualTime(), new Tally()]
   tally.samples.isDue = () => false
   const carrier = new Carrier({
-    ...{ source: connection(), destination: connection(), publisher: { publish: nothing } as unknown as Publisher },
-    ...{ ackMode: 'on-confirm', limit: undefined, prefetch: 1, wary: undefined },
-    ...{ timers: time, clock: time, tally, ended: nothing },
+    source: connection(),
+    destination: connection(),
+    publisher: { publish: nothing } as unknown as Publisher,
+    ackMode: 'on-confirm',
+    limit: undefined,
+    prefetch: 1,
+    wary: undefined,
+    timers: time,
+    clock: time,
+    tally,
+    ended: nothing,
   })
   const [destination, source] = owners
   source?.delivered(1, Buffer.alloc(0), 0, 0, 0, 0)

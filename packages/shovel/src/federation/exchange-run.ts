@@ -182,7 +182,9 @@ export class ExchangeRun implements Run {
     const { source } = ends
     const station = { ...this.#clusters(source), uri: source.address.shown, exchange, maxHops: upstream.maxHops }
     this.#link.carry(ends, {
-      ...{ exchange: name, routingKey: undefined, isMandatory: false },
+      exchange: name,
+      routingKey: undefined,
+      isMandatory: false,
       rewrite: (properties) => receivedFromExchange(properties, station, source.isRedelivered),
     })
   }

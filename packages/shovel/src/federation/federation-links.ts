@@ -65,8 +65,14 @@ export class FederationLinks {
       const { kind, vhost, name, upstream } = subject
       const { life } = link
       return {
-        ...{ id, kind, vhost, name, upstream: upstream.name, upstreamName: upstreamNameOf(subject) },
-        ...{ consumerTag: upstream.consumerTag, sinceMs: link.sinceMs },
+        id,
+        kind,
+        vhost,
+        name,
+        upstream: upstream.name,
+        upstreamName: upstreamNameOf(subject),
+        consumerTag: upstream.consumerTag,
+        sinceMs: link.sinceMs,
         state: life.kind === 'terminated' ? 'error' : life.kind,
         reason: life.kind === 'terminated' ? life.reason : null,
         uri: life.kind === 'running' ? life.facts : shownAddress(upstream.addresses[0] ?? ''),
@@ -91,7 +97,9 @@ export class FederationLinks {
     const { kind, vhost, name, upstream } = subject
     const place = { kind, vhost, name, upstream: upstream.name }
     return new RecurringRun<string, ExchangeRun | QueueRun>({
-      ...{ timers, clock, pauseMs: upstream.reconnectMs },
+      timers,
+      clock,
+      pauseMs: upstream.reconnectMs,
       begin: ({ running, interrupted }) => {
         const news = {
           running: (uri: string): void => {

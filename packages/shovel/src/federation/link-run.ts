@@ -56,8 +56,14 @@ export class LinkRun {
     const trusted = (properties: BasicProperties): BasicProperties =>
       trustsUserId ? properties : { ...properties, userId: undefined }
     this.#carrier = new Carrier({
-      ...{ ...ends, ackMode, prefetch, limit: undefined, tally: undefined, wary: undefined },
-      ...{ timers: this.#parts.timers, clock: this.#parts.clock },
+      ...ends,
+      ackMode,
+      prefetch,
+      limit: undefined,
+      tally: undefined,
+      wary: undefined,
+      timers: this.#parts.timers,
+      clock: this.#parts.clock,
       publisher: new Publisher({
         ...rules,
         rewrite: (properties, exchange, routingKey) => rules.rewrite(trusted(properties), exchange, routingKey),

@@ -47,7 +47,9 @@ export class QueueRun implements Run {
     if (this.#link.isOver) return
     const station = { uri: source.address.shown, queue }
     this.#link.carry(ends, {
-      ...{ exchange: '', routingKey: name, isMandatory: true },
+      exchange: '',
+      routingKey: name,
+      isMandatory: true,
       rewrite: (properties, exchange, routingKey) =>
         receivedFromQueue(properties, station, { exchange, routingKey }, source.isRedelivered),
     })

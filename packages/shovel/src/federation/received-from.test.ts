@@ -46,7 +46,9 @@ test('a message that goes to and fro between queues is counted, and makes no cop
   const once = receivedFromQueue({ headers: [{ name: 'CC', value: longstr('c') }] }, station, address, false)
   const twice = receivedFromQueue(once, station, { exchange: '', routingKey: 'q' }, true)
   expect(tableToPlain(twice.headers ?? [])).toEqual({
-    ...{ 'x-original-cc': 'c', 'x-original-exchange': 'e', 'x-original-routing-key': 'k' },
+    'x-original-cc': 'c',
+    'x-original-exchange': 'e',
+    'x-original-routing-key': 'k',
     'x-received-from': [{ ...station, redelivered: true, 'visit-count': 2 }],
   })
 })

@@ -86,11 +86,17 @@ export function readUpstream(name: string, own: JsonObject, asked: JsonObject = 
     return typeof field === 'number' && field >= 0 ? Math.floor(field) : undefined
   }
   return {
-    ...{ name, addresses: addressesOf(own['uri']), exchange: text('exchange'), queue: text('queue') },
-    ...{ consumerTag: text('consumer-tag') ?? `federation-link-${name}`, queueType: text('queue-type') },
-    ...{ prefetch: Math.min(65_535, number('prefetch-count') ?? PREFETCH), maxHops: number('max-hops') ?? 1 },
+    name,
+    addresses: addressesOf(own['uri']),
+    exchange: text('exchange'),
+    queue: text('queue'),
+    consumerTag: text('consumer-tag') ?? `federation-link-${name}`,
+    queueType: text('queue-type'),
+    prefetch: Math.min(65_535, number('prefetch-count') ?? PREFETCH),
+    maxHops: number('max-hops') ?? 1,
     reconnectMs: Math.max(1, Number(value('reconnect-delay') ?? RECONNECT_SECONDS) * 1000),
-    ...{ expiresMs: number('expires'), messageTtlMs: number('message-ttl') },
+    expiresMs: number('expires'),
+    messageTtlMs: number('message-ttl'),
     trustsUserId: value('trust-user-id') === true,
     ackMode: ACK_MODES.find((mode) => mode === value('ack-mode')) ?? 'on-confirm',
   }

@@ -205,15 +205,26 @@ export class ShovelRun {
     const { source: from, destination: to, ackMode } = this.#settings
     const { timers, clock } = this.#parts
     const station = {
-      ...{ ...this.#identity, clusterName: this.#parts.clusterName() },
-      ...{ sourceAddress: source.address.shown, destinationAddress: destination.address.shown },
+      ...this.#identity,
+      clusterName: this.#parts.clusterName(),
+      sourceAddress: source.address.shown,
+      destinationAddress: destination.address.shown,
     }
     this.#destination = destination
     this.#carrier = new Carrier({
-      ...{ source, destination, ackMode, limit: this.#limit, prefetch: from.prefetch, timers, clock },
-      ...{ tally: this.#tally, wary },
+      source,
+      destination,
+      ackMode,
+      limit: this.#limit,
+      prefetch: from.prefetch,
+      timers,
+      clock,
+      tally: this.#tally,
+      wary,
       publisher: new Publisher({
-        ...{ exchange: to.exchange, routingKey: to.routingKey, isMandatory: to.queue !== undefined },
+        exchange: to.exchange,
+        routingKey: to.routingKey,
+        isMandatory: to.queue !== undefined,
         rewrite: propertiesRewriter(this.#settings, station, () => clock.wallMs()),
       }),
       ended: (reason) => this.#end(reason),

@@ -32,7 +32,9 @@ export class Shovel {
     const { timers, clock, log } = parts
     const { reconnectMs: pauseMs } = settings
     this.#life = new RecurringRun<Ends, ShovelRun>({
-      ...{ timers, clock, pauseMs },
+      timers,
+      clock,
+      pauseMs,
       begin: ({ running, waiting, interrupted }) =>
         new ShovelRun(identity, settings, this.#past, parts, {
           running: (source, destination) => {
@@ -66,7 +68,9 @@ export class Shovel {
     const { origin } = from
     const ends = life.kind === 'running' ? life.facts : undefined
     return {
-      ...{ ...this.#identity, state: life.kind, sinceMs },
+      ...this.#identity,
+      state: life.kind,
+      sinceMs,
       reason: life.kind === 'terminated' ? life.reason : null,
       isBlocked: ends !== undefined && run?.isBlocked === true,
       source: ends?.source ?? null,

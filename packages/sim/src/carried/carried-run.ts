@@ -45,7 +45,8 @@ export class CarriedRun {
   async run(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, { ledger }] = [this.#world, this.#cluster, this.#around]
     cluster.found({
-      ...{ featureFlags: FEATURE_FLAG_NAMES, onEnded: () => {} },
+      featureFlags: FEATURE_FLAG_NAMES,
+      onEnded: () => {},
       onServing: (node) => node.application && new CarriedClients(node, node.application, this.#around).begin(),
     })
     await cluster.until('the nodes serve', RECOVERY_MS_MAX, () => cluster.areServing())
@@ -74,11 +75,21 @@ export class CarriedRun {
     for (const name of [DUE, PARKED]) this.#declare(name, this.#world.chance(0.5) ? { 'x-queue-type': 'quorum' } : {})
     this.#declare(FULL, { 'x-max-length': 0, 'x-overflow': 'reject-publish' })
     consensus.decide({
-      ...{ kind: 'declareExchange', vhost: VHOST, name: LATER, type: 'x-delayed-message', durable: true },
-      ...{ autoDelete: false, internal: false, arguments: plainToTable({ 'x-delayed-type': 'direct' }) },
+      kind: 'declareExchange',
+      vhost: VHOST,
+      name: LATER,
+      type: 'x-delayed-message',
+      durable: true,
+      autoDelete: false,
+      internal: false,
+      arguments: plainToTable({ 'x-delayed-type': 'direct' }),
     })
     consensus.decide({
-      ...{ kind: 'bind', vhost: VHOST, source: LATER, routingKey: `${DUE}` as RoutingKey, arguments: EMPTY_TABLE },
+      kind: 'bind',
+      vhost: VHOST,
+      source: LATER,
+      routingKey: `${DUE}` as RoutingKey,
+      arguments: EMPTY_TABLE,
       destination: { kind: 'queue', name: DUE },
     })
     consensus.onCommitted = () => {
@@ -89,8 +100,16 @@ export class CarriedRun {
   #declare(name: QueueName, table: Readonly<Record<string, string | number>>): void {
     const leader = this.#world.pick([...this.#cluster.nodes.keys()]) as NodeId // There are two at least.
     this.#cluster.consensus.decide({
-      ...{ kind: 'declareQueue', vhost: VHOST, name, durable: true, autoDelete: false, exclusive: false },
-      ...{ serverNamed: false, arguments: plainToTable(table), leader, mirrors: [] },
+      kind: 'declareQueue',
+      vhost: VHOST,
+      name,
+      durable: true,
+      autoDelete: false,
+      exclusive: false,
+      serverNamed: false,
+      arguments: plainToTable(table),
+      leader,
+      mirrors: [],
     })
   }
 

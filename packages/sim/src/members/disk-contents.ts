@@ -35,7 +35,10 @@ export class DiskImage {
 async function read(nodeId: NodeId, disk: SimDisk): Promise<ReadonlyMap<string, Place>> {
   const found = new Map<string, Place>()
   const { log, recovered } = await MessageLog.open({
-    ...{ disk: await disk.subdirectory('messages'), crc32: checksum, log: SILENT_LOG, nodeId },
+    disk: await disk.subdirectory('messages'),
+    crc32: checksum,
+    log: SILENT_LOG,
+    nodeId,
     onFailure: (error) => {
       throw error
     },

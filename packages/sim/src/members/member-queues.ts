@@ -98,8 +98,14 @@ export class MemberQueues implements BesideMetadata, ClientHome {
     this.#options.onServing(this)
     const name = `${node.name}s${this.#starts}`
     new SalvageClients(name, {
-      ...{ world, ledger, node: this, application, isOver },
-      ...{ side: () => `${node.lineage}`, takeChance: 0.05, publishMsMax: PUBLISH_MS_MAX },
+      world,
+      ledger,
+      node: this,
+      application,
+      isOver,
+      side: () => `${node.lineage}`,
+      takeChance: 0.05,
+      publishMsMax: PUBLISH_MS_MAX,
     })
     this.#do(this.#startSalvage(application))
   }
@@ -157,22 +163,42 @@ export class MemberQueues implements BesideMetadata, ClientHome {
     const start = this.#starts
     const log = this.#log()
     const { log: messageLog, recovered } = await MessageLog.open({
-      ...{ disk: await disk.subdirectory('messages'), crc32: checksum, log: SILENT_LOG, nodeId: id },
-      ...{ salt: world.random.below(2 ** 32), segmentBytes: SEGMENT_BYTES, chunkBytes: CHUNK_BYTES },
+      disk: await disk.subdirectory('messages'),
+      crc32: checksum,
+      log: SILENT_LOG,
+      nodeId: id,
+      salt: world.random.below(2 ** 32),
+      segmentBytes: SEGMENT_BYTES,
+      chunkBytes: CHUNK_BYTES,
       memoryBytes: CHUNK_BYTES,
       onFailure: (error) => world.abort(error),
     })
     if (start !== this.#starts) return
     const kept = await keepAside({
-      ...{ disk, crc32: checksum, self: id, metadata: service.metadata, messageLog, recovered, log },
+      disk,
+      crc32: checksum,
+      self: id,
+      metadata: service.metadata,
+      messageLog,
+      recovered,
+      log,
       isThere: (node) => isThere(service, node),
     })
     if (start !== this.#starts) return
     if (this.#lanes?.node !== id) this.#lanes = lanes.port(id, process)
     const directory = new QueueDirectory({
-      ...{ nodeId: id, incarnation: this.node.identity.now.incarnation as Incarnation, metadata: service },
-      ...{ lanes: this.#lanes, messageLog, recovered: kept, turn: new Turn(process), clock: process, timers: process },
-      ...{ random: world.random, log: SILENT_LOG, unsyncedBytesMax: UNSYNCED_BYTES_MAX },
+      nodeId: id,
+      incarnation: this.node.identity.now.incarnation as Incarnation,
+      metadata: service,
+      lanes: this.#lanes,
+      messageLog,
+      recovered: kept,
+      turn: new Turn(process),
+      clock: process,
+      timers: process,
+      random: world.random,
+      log: SILENT_LOG,
+      unsyncedBytesMax: UNSYNCED_BYTES_MAX,
     })
     directory.open()
     service.onPartition((event) => {
@@ -187,9 +213,15 @@ export class MemberQueues implements BesideMetadata, ClientHome {
     const { service, directory } = application
     const { process } = this
     const salvager = await Salvager.start({
-      ...{ store: await KeptStore.open(this.disk), crc32: checksum, self: this.id, mode: 'republish' },
-      ...{ metadata: service, port: new WatchedPort(this.#options.ledger, directory, () => false) },
-      ...{ clock: process, timers: process, log: this.#log() },
+      store: await KeptStore.open(this.disk),
+      crc32: checksum,
+      self: this.id,
+      mode: 'republish',
+      metadata: service,
+      port: new WatchedPort(this.#options.ledger, directory, () => false),
+      clock: process,
+      timers: process,
+      log: this.#log(),
     })
     if (this.application === application) this.salvager = salvager
     else await salvager.stop()

@@ -61,7 +61,8 @@ export class MembersRun {
     this.#handling = world.pick(['auto', 'auto', 'ignore', 'pauseMinority', 'autoheal'] as const) ?? 'auto'
     this.#givenUp = new GivenUpDisks(world, () => this.#members().map((node) => this.#queuesOf(node)))
     this.#operators = new MemberOperators(world, {
-      ...{ nodes: this.#nodes, givenUp: this.#givenUp },
+      nodes: this.#nodes,
+      givenUp: this.#givenUp,
       queuesOf: (node) => this.#queuesOf(node),
       addJoining: () => this.#addJoining(),
     })
@@ -99,12 +100,22 @@ export class MembersRun {
 
   #add(role: MemberRole): MetadataNode {
     const node = new MetadataNode({
-      ...{ world: this.#world, fabric: this.#fabric, safety: this.#safety, name: `n${this.#nodes.length + 1}`, role },
-      ...{ handling: { kind: this.#handling }, snapshotLogBytes: 20_000, software: FEATURE_FLAG_NAMES },
-      ...{ usesRealStorage: false, seesOthersRun: () => this.#members().some(({ isServing }) => isServing) },
+      world: this.#world,
+      fabric: this.#fabric,
+      safety: this.#safety,
+      name: `n${this.#nodes.length + 1}`,
+      role,
+      handling: { kind: this.#handling },
+      snapshotLogBytes: 20_000,
+      software: FEATURE_FLAG_NAMES,
+      usesRealStorage: false,
+      seesOthersRun: () => this.#members().some(({ isServing }) => isServing),
       beside: (made) => {
         const queues = new MemberQueues(made, {
-          ...{ world: this.#world, lanes: this.#lanes, ledger: this.#ledger, isOver: () => this.#isOver },
+          world: this.#world,
+          lanes: this.#lanes,
+          ledger: this.#ledger,
+          isOver: () => this.#isOver,
           deletions: this.#operators.deletions,
           onDeleted: (queue) => this.#deleted(queue, made.lineage),
           onEnded: (ended) => this.#givenUp.died(ended),
@@ -145,10 +156,16 @@ export class MembersRun {
     this.#keepRunning()
     await world.runSettled(world.nowMs + 2_500)
     const cleaners = new Operators(world, {
-      ...{ nodes: this.#nodes, addJoining: () => undefined, isOver: () => true, isSteady: false },
+      nodes: this.#nodes,
+      addJoining: () => undefined,
+      isOver: () => true,
+      isSteady: false,
     })
     return new FinalCheck({
-      ...{ world, operators: cleaners, isSteady: false, members: () => this.#members() },
+      world,
+      operators: cleaners,
+      isSteady: false,
+      members: () => this.#members(),
       workload: {
         end: () => {
           this.#isOver = true

@@ -73,7 +73,14 @@ export class Application {
     this.#options = options
     this.isForced = forced !== undefined
     this.service = new MetadataService({
-      ...{ self, lanes, store, recovery, contacts, clock: process, timers: process, random: world.random },
+      self,
+      lanes,
+      store,
+      recovery,
+      contacts,
+      clock: process,
+      timers: process,
+      random: world.random,
       log: SILENT_LOG,
       settings: { ...DEFAULT_CLUSTER_SETTINGS, snapshotLogBytes, turnChangesMax: TURN_CHANGES_MAX },
       partitionHandling: options.handling,

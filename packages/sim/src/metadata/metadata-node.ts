@@ -280,7 +280,9 @@ export class MetadataNode implements FaultTarget, WatchedNode {
   #makeCommands(): MembershipCommands {
     const { process, identity } = this
     return new MembershipCommands({
-      ...{ world: this.#world, process, identity },
+      world: this.#world,
+      process,
+      identity,
       standBy: () => {
         if (!this.#isAppStopped && this.#application !== undefined) this.crash()
         if (!process.isAlive) process.start()
@@ -320,7 +322,15 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     const { world, safety, handling, snapshotLogBytes } = this.#options
     const { process, identity } = this
     this.#application = new Application({
-      ...{ world, safety, process, identity, handling, snapshotLogBytes, store, recovery, forced },
+      world,
+      safety,
+      process,
+      identity,
+      handling,
+      snapshotLogBytes,
+      store,
+      recovery,
+      forced,
       self: this.identity.member(this.software),
       beside: this.#beside,
       lanes: this.#openLanes(),

@@ -162,8 +162,14 @@ export class MetadataRun {
   #add(role: 'disc' | 'ram'): MetadataNode {
     const { handling, snapshotLogBytes, oldFlags: software } = this.plan
     const node = new MetadataNode({
-      ...{ world: this.#world, fabric: this.#fabric, safety: this.#safety },
-      ...{ name: `n${this.#nodes.length + 1}`, role, handling, snapshotLogBytes, software },
+      world: this.#world,
+      fabric: this.#fabric,
+      safety: this.#safety,
+      name: `n${this.#nodes.length + 1}`,
+      role,
+      handling,
+      snapshotLogBytes,
+      software,
       usesRealStorage: this.#usesRealStorage,
       seesOthersRun: (asker) => this.#seesOthersRun(asker),
     })

@@ -251,8 +251,16 @@ class Subscription implements ConsumerSink {
     const askedMs = this.#consumer.around.world.nowMs
     this.queue.consume(
       {
-        ...{ sink: this, noAck, exclusive: isAlone, priority: 0, consumerTag: name, arguments: [], prefetch },
-        ...{ connectionId: name, channelName: name, user: 'guest' },
+        sink: this,
+        noAck,
+        exclusive: isAlone,
+        priority: 0,
+        consumerTag: name,
+        arguments: [],
+        prefetch,
+        connectionId: name,
+        channelName: name,
+        user: 'guest',
       },
       (result) => {
         this.#consumer.around.world.note('subscribed', name, this.queue.record.leader, result.ok || result.error.kind)

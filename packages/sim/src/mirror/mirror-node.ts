@@ -238,7 +238,11 @@ export class MirrorNode {
     if (process.life !== life) return
     this.incarnation = (this.incarnation + 1) as Incarnation // Durable before anything is sent, by assumption.
     const replica = new ConsensusReplica({
-      ...{ world: this.#world, consensus: this.#consensus, process, node: this.id, incarnation: this.incarnation },
+      world: this.#world,
+      consensus: this.#consensus,
+      process,
+      node: this.id,
+      incarnation: this.incarnation,
       isAttached: () => this.#hooks.isAttached(this),
       ...(this.#hooks.requests === undefined ? {} : { requests: this.#hooks.requests(this) }),
     })
@@ -252,20 +256,16 @@ export class MirrorNode {
     const recovered = (await this.#hooks.recovered?.(this, found)) ?? opened.recovered
     if (process.life !== life) return
     const parts: QueueParts = {
-      ...{
-        nodeId: this.id,
-        incarnation: this.incarnation,
-        metadata: replica,
-        lanes: this.#lanes,
-        messageLog: opened.log,
-      },
-      ...{
-        recovered,
-        clock: process,
-        timers: process,
-        random: this.#world.random,
-        log: SILENT_LOG,
-      },
+      nodeId: this.id,
+      incarnation: this.incarnation,
+      metadata: replica,
+      lanes: this.#lanes,
+      messageLog: opened.log,
+      recovered,
+      clock: process,
+      timers: process,
+      random: this.#world.random,
+      log: SILENT_LOG,
       unsyncedBytesMax: UNSYNCED_BYTES_MAX,
       watchEndings: (...gone) => this.#hooks.onGone?.(this, opened.log, ...gone),
     }
@@ -297,10 +297,16 @@ export class MirrorNode {
   #openLog(): ReturnType<typeof MessageLog.open> {
     const salt = this.#world.random.below(2 ** 32)
     return MessageLog.open({
-      ...{ disk: this.#disk, crc32: checksum, log: SILENT_LOG, nodeId: this.id },
-      ...{ salt, segmentBytes: SEGMENT_BYTES, chunkBytes: CHUNK_BYTES },
+      disk: this.#disk,
+      crc32: checksum,
+      log: SILENT_LOG,
+      nodeId: this.id,
+      salt,
+      segmentBytes: SEGMENT_BYTES,
+      chunkBytes: CHUNK_BYTES,
       memoryBytes: MEMORY_BYTES[salt % MEMORY_BYTES.length] as number,
-      ...{ diskSlackBytes: 2 * SEGMENT_BYTES, memorySlackBytes: 4 * CHUNK_BYTES },
+      diskSlackBytes: 2 * SEGMENT_BYTES,
+      memorySlackBytes: 4 * CHUNK_BYTES,
       onFailure: (error) => this.#failed(error),
     })
   }

@@ -90,7 +90,14 @@ export class MirrorRun {
     const groups = new Groups(world)
     const sent = isRepeating ? [] : undefined
     const around: ClientSurroundings = {
-      ...{ world, ledger: this.#ledger, checker: this.#checker, handOuts, rests, groups, sent, isChanging },
+      world,
+      ledger: this.#ledger,
+      checker: this.#checker,
+      handOuts,
+      rests,
+      groups,
+      sent,
+      isChanging,
     }
     const nodes = () => [...this.#nodes.values()]
     this.#queues = Array.from({ length: 1 + world.random.below(4) }, (_, number) => `q${number}`)

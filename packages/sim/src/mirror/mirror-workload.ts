@@ -72,8 +72,16 @@ export class MirrorWorkload {
     if (isAlone) this.#alone.add(name)
     const leader = this.#world.pick(this.#nodes())?.id ?? ('a' as NodeId)
     this.#consensus.decide({
-      ...{ kind: 'declareQueue', vhost: VHOST, name: name as QueueName, durable, autoDelete: false, exclusive: false },
-      ...{ serverNamed: false, arguments: this.#typed(this.#rules.arguments(name), durable), leader, mirrors: [] },
+      kind: 'declareQueue',
+      vhost: VHOST,
+      name: name as QueueName,
+      durable,
+      autoDelete: false,
+      exclusive: false,
+      serverNamed: false,
+      arguments: this.#typed(this.#rules.arguments(name), durable),
+      leader,
+      mirrors: [],
     })
   }
 
@@ -89,7 +97,11 @@ export class MirrorWorkload {
     this.#consensus.decide({ kind: 'declareExchange', ...exchange, ...options })
     for (const name of queues) {
       this.#consensus.decide({
-        ...{ kind: 'bind', vhost: VHOST, source: exchange.name, routingKey: '' as RoutingKey, arguments: EMPTY_TABLE },
+        kind: 'bind',
+        vhost: VHOST,
+        source: exchange.name,
+        routingKey: '' as RoutingKey,
+        arguments: EMPTY_TABLE,
         destination: { kind: 'queue', name: name as QueueName },
       })
     }
@@ -303,8 +315,13 @@ export class MirrorWorkload {
   #define(queue: string, mirroring: object): void {
     const definition = { ...this.#rules.policy(queue), ...mirroring }
     const command: Command = {
-      ...{ kind: 'setPolicy', vhost: VHOST, name: queue as PolicyName, pattern: `^${queue}$`, applyTo: 'queues' },
-      ...{ definition: JSON.stringify(definition), priority: 0 },
+      kind: 'setPolicy',
+      vhost: VHOST,
+      name: queue as PolicyName,
+      pattern: `^${queue}$`,
+      applyTo: 'queues',
+      definition: JSON.stringify(definition),
+      priority: 0,
     }
     this.#consensus.decide(command)
   }

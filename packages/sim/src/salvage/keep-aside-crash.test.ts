@@ -29,7 +29,13 @@ function metadataWith(found: readonly Found[]): Metadata {
 const LOST = {
   queues: () =>
     [GONE, STAYS, PART].map((uid) => ({
-      ...{ uid, vhost: '/', name: `q${uid}`, leader: SELF, syncSet: [SELF], mirrors: [], parted: [] },
+      uid,
+      vhost: '/',
+      name: `q${uid}`,
+      leader: SELF,
+      syncSet: [SELF],
+      mirrors: [],
+      parted: [],
       ...(uid === PART ? { epoch: 2, epochs: [{ epoch: 2, begunAt: 50, leader: SELF }] } : { epoch: 1, epochs: [] }),
     })),
   members: () => [{ id: SELF, running: true, incarnation: 1 }],

@@ -102,7 +102,10 @@ export class SalvageRun {
   #found(): void {
     const { whole } = this.#sides
     whole.consensus.decide({
-      ...{ kind: 'bootstrap', clusterName: 'sim', guestPasswordHash: '', featureFlags: this.#flags },
+      kind: 'bootstrap',
+      clusterName: 'sim',
+      guestPasswordHash: '',
+      featureFlags: this.#flags,
     })
     const count = this.#world.pick([2, 2, 3, 3, 4, 5]) ?? 2
     for (let i = 0; i < count; i += 1) this.#join(String.fromCharCode(97 + i) as NodeId, whole)
@@ -121,7 +124,11 @@ export class SalvageRun {
         requests: (which) => this.#requests.port(which),
         recovered: (which, found) =>
           keepAside({
-            ...{ ...found, disk: which.disk, crc32: checksum, self: which.id, log: this.#logOf(which) },
+            ...found,
+            disk: which.disk,
+            crc32: checksum,
+            self: which.id,
+            log: this.#logOf(which),
             isThere: (other) => this.#isThere(other, which, found.metadata),
           }),
         onEnded: (which) => this.#ended(which),
@@ -150,7 +157,11 @@ export class SalvageRun {
     if (application === undefined) return
     this.#clients += 1
     new SalvageClients(`${node.id}${this.#clients}`, {
-      ...{ world: this.#world, ledger: this.#ledger, node, application, takeChance: this.#takeChance },
+      world: this.#world,
+      ledger: this.#ledger,
+      node,
+      application,
+      takeChance: this.#takeChance,
       side: () => this.#sides.of(node.id).name,
       isOver: () => this.#isOver,
     })
@@ -161,10 +172,15 @@ export class SalvageRun {
     const { application, process, id } = node
     if (application === undefined) return
     const salvager = await Salvager.start({
-      ...{ store: await KeptStore.open(node.disk), crc32: checksum, self: id, mode: 'republish' },
+      store: await KeptStore.open(node.disk),
+      crc32: checksum,
+      self: id,
+      mode: 'republish',
       metadata: application.metadata,
       port: new WatchedPort(this.#ledger, application.directory, () => this.#isBlocked),
-      ...{ clock: process, timers: process, log: this.#logOf(node) },
+      clock: process,
+      timers: process,
+      log: this.#logOf(node),
     })
     if (node.application !== application) return void salvager.stop()
     for (const { messages } of salvager.facts()) this.#kept += messages
@@ -184,14 +200,13 @@ export class SalvageRun {
     const mirroring = world.pick([{ 'ha-mode': 'all' }, { 'ha-mode': 'all' }, { 'ha-mode': 'exactly', 'ha-params': 2 }])
     if (world.chance(0.8)) {
       consensus.decide({
-        ...{
-          kind: 'setPolicy',
-          vhost: VHOST,
-          name: name as string as PolicyName,
-          pattern: `^${name}$`,
-          applyTo: 'queues',
-        },
-        ...{ definition: JSON.stringify({ ...mirroring, ...sync }), priority: 0 },
+        kind: 'setPolicy',
+        vhost: VHOST,
+        name: name as string as PolicyName,
+        pattern: `^${name}$`,
+        applyTo: 'queues',
+        definition: JSON.stringify({ ...mirroring, ...sync }),
+        priority: 0,
       })
     }
     const { truth } = consensus
@@ -199,8 +214,16 @@ export class SalvageRun {
     const leader = world.pick(up)
     if (leader === undefined) return
     consensus.decide({
-      ...{ kind: 'declareQueue', vhost: VHOST, name, durable: true, autoDelete: false },
-      ...{ exclusive: false, serverNamed: false, arguments: [], leader, mirrors: [] },
+      kind: 'declareQueue',
+      vhost: VHOST,
+      name,
+      durable: true,
+      autoDelete: false,
+      exclusive: false,
+      serverNamed: false,
+      arguments: [],
+      leader,
+      mirrors: [],
     })
   }
 

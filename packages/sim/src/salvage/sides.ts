@@ -59,7 +59,9 @@ export class Sides {
     this.#named += 1
     const length = consensus.length
     this.#sides = [others, part].map((of, i) => ({
-      ...{ name: `${i === 0 ? 'left' : 'right'} ${this.#named}`, consensus, nodes: new Set(of) },
+      name: `${i === 0 ? 'left' : 'right'} ${this.#named}`,
+      consensus,
+      nodes: new Set(of),
       isGoing: false,
     }))
     const [left, right] = this.#sides as [Side, Side] // Of two.

@@ -138,8 +138,16 @@ export class MessageLog {
       onFailure: (error) => this.#commit.fail(error),
     })
     this.#upkeep = new Upkeep({
-      ...{ sizes: options, opened, memory: this.#memory, blocks: this.#blocks, entries: this.#entries, appended },
-      ...{ commit: this.#commit, retirement: this.#retirement, paging: this.paging, damage: this.damage },
+      sizes: options,
+      opened,
+      memory: this.#memory,
+      blocks: this.#blocks,
+      entries: this.#entries,
+      appended,
+      commit: this.#commit,
+      retirement: this.#retirement,
+      paging: this.paging,
+      damage: this.damage,
       isSettled: () => this.isSettled,
       durableSequence: () => this.#durableSequence,
       movable: () => this.#compactMore(),

@@ -45,13 +45,20 @@ export class Upkeep {
     const segments = () => retirement.segmentsInUse
     this.#options = options
     this.#compaction = new Compaction({
-      ...{ memory, blocks, segments, isSettled: options.isSettled, appended: options.appended },
+      memory,
+      blocks,
+      segments,
+      isSettled: options.isSettled,
+      appended: options.appended,
       bringBack: (away) => paging.bringBack(away, options.movable),
       diskSlackBytes: sizes.diskSlackBytes ?? 8 * files.segmentBytes,
       memorySlackBytes: sizes.memorySlackBytes ?? 64 * chunks.chunkBytes,
     })
     this.#summaries = new Summaries({
-      ...{ files, queues, segments, durableSequence: options.durableSequence },
+      files,
+      queues,
+      segments,
+      durableSequence: options.durableSequence,
       appendedSequence: () => blocks.appendedSequence,
       onFailure: (error) => commit.fail(error),
     })

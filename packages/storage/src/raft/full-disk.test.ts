@@ -7,7 +7,9 @@ import type { RaftSnapshot } from './raft-record.ts'
 const ROOM = 10_000
 const entry = (index: number) => ({ index, term: 1, kind: 'command' as const, data: new Uint8Array(100).fill(index) })
 const snapshot = (index: number): RaftSnapshot => ({
-  ...{ index, term: 1, configuration: { voters: ['hare'], learners: [] } },
+  index,
+  term: 1,
+  configuration: { voters: ['hare'], learners: [] },
   state: new Uint8Array(1000).fill(index),
 })
 

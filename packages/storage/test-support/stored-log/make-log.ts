@@ -33,16 +33,15 @@ interface Held {
 const random = new SeededRandom(1)
 const disk = new MemoryDisk()
 const options = {
-  ...{
-    disk,
-    crc32,
-    log: SILENT_LOG,
-    nodeId: NODE_ID,
-    salt: 0x5eed,
-    segmentBytes: SEGMENT_BYTES,
-    chunkBytes: 16 * 1024,
-  },
-  ...{ diskSlackBytes: 2 * SEGMENT_BYTES, memorySlackBytes: 64 * 1024 },
+  disk,
+  crc32,
+  log: SILENT_LOG,
+  nodeId: NODE_ID,
+  salt: 0x5eed,
+  segmentBytes: SEGMENT_BYTES,
+  chunkBytes: 16 * 1024,
+  diskSlackBytes: 2 * SEGMENT_BYTES,
+  memorySlackBytes: 64 * 1024,
   onFailure: (error: Error): never => {
     throw error
   },

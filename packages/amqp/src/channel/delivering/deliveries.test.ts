@@ -400,7 +400,12 @@ test('lists tell what channels and consumers do', async () => {
   ])
   expect(broker.listConsumers()).toMatchObject([
     {
-      ...{ vhost: '/', queue: 'q', consumerTag: 't', ackRequired: true, exclusive: false, prefetchCount: 10 },
+      vhost: '/',
+      queue: 'q',
+      consumerTag: 't',
+      ackRequired: true,
+      exclusive: false,
+      prefetchCount: 10,
       messagesUnacknowledged: 1,
     },
   ])

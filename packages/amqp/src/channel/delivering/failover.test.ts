@@ -17,8 +17,15 @@ async function open(mirrors: readonly NodeId[], autoDelete = false): Promise<Sce
   const cluster = await BrokerCluster.open([a, b, c])
   await cluster.commit({
     kind: 'declareQueue',
-    ...{ vhost, name: 'q' as QueueName, durable: true, autoDelete, exclusive: false, serverNamed: false },
-    ...{ arguments: [], leader: a, mirrors },
+    vhost,
+    name: 'q' as QueueName,
+    durable: true,
+    autoDelete,
+    exclusive: false,
+    serverNamed: false,
+    arguments: [],
+    leader: a,
+    mirrors,
   })
   const [queue] = cluster.node(a).metadata.metadata.queues(vhost)
   return { cluster, uid: queue?.uid as QueueUid } // Just declared.
@@ -53,7 +60,12 @@ test.each([a, b, c])('a consumer at %s follows to a leader without mirrors', asy
   consumer.send(1, consumeOf('q', 't'))
   await consumer.all()
   await cluster.commit({
-    ...{ kind: 'setPolicy', vhost, name: 'ha' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 },
+    kind: 'setPolicy',
+    vhost,
+    name: 'ha' as PolicyName,
+    pattern: '',
+    applyTo: 'queues',
+    priority: 0,
     definition: '{"ha-mode":"nodes","ha-params":["rabbit@b"],"ha-sync-mode":"automatic"}',
   })
   await cluster.pass(10_000)

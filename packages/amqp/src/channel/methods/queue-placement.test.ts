@@ -52,7 +52,12 @@ interface More {
 
 function place(argument?: string, more: More = {}): NodeId {
   const queueDeclare: QueueDeclare = {
-    ...{ kind: 'queue.declare', queue: 'q', passive: false, durable: true, autoDelete: false, noWait: false },
+    kind: 'queue.declare',
+    queue: 'q',
+    passive: false,
+    durable: true,
+    autoDelete: false,
+    noWait: false,
     exclusive: more.exclusive ?? false,
     arguments:
       argument === undefined ? [] : [{ name: `x-queue-${more.by ?? 'master'}-locator`, value: longstr(argument) }],

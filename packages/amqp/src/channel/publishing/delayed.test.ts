@@ -109,7 +109,7 @@ test.each<FieldValue>([longstr('tomorrow'), longstr('2030-01-01T12:00:00'), { ty
 test('behind another exchange it waits as well; who gets it at once gets it with its own time to live', async () => {
   const { cluster, client, consumer } = await open('fanout')
   await client.call(1, exchangeDeclare('all', 'fanout'))
-  await client.call(1, { kind: 'exchange.bind', ...{ destination: 'later', source: 'all', routingKey: '' }, ...REST })
+  await client.call(1, { kind: 'exchange.bind', destination: 'later', source: 'all', routingKey: '', ...REST })
   await client.call(1, queueDeclare('now'))
   await client.call(1, bindOf('now', 'all', ''))
   publish(client, 'm', delay(MS), 'all', '400')
@@ -179,8 +179,11 @@ test('what waits is replicated, and nobody deletes its queue but with the exchan
   const other = await cluster.open()
   await other.channel(1)
   const remove: Method = {
-    ...{ kind: 'queue.delete', queue: 'amq.delayed.later' },
-    ...{ ifUnused: false, ifEmpty: false, noWait: false },
+    kind: 'queue.delete',
+    queue: 'amq.delayed.later',
+    ifUnused: false,
+    ifEmpty: false,
+    noWait: false,
   }
   expect(await other.refusal(1, remove)).toContain('403 ACCESS_REFUSED')
   await cluster.pass(1_000)

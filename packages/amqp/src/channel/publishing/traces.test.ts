@@ -72,9 +72,14 @@ test('what a client has sampled is told below its own span, on whichever nodes i
   expect(Math.round((wait?.endMs ?? 0) - (wait?.startMs ?? 0))).toBe(999) // It arrived within a millisecond.
   expect(Math.round((delivery?.endMs ?? 0) - (delivery?.startMs ?? 0))).toBe(500)
   expect(delivery?.attributes).toMatchObject({
-    ...{ 'messaging.system': 'rabbitmq', 'messaging.operation.name': 'deliver', 'messaging.message.id': 'm1' },
-    ...{ 'messaging.destination.name': 'q', 'messaging.rabbitmq.destination.routing_key': 'q' },
-    ...{ 'messaging.message.body.size': 5, 'warren.consumer_tag': 'tag', 'warren.redelivered': false },
+    'messaging.system': 'rabbitmq',
+    'messaging.operation.name': 'deliver',
+    'messaging.message.id': 'm1',
+    'messaging.destination.name': 'q',
+    'messaging.rabbitmq.destination.routing_key': 'q',
+    'messaging.message.body.size': 5,
+    'warren.consumer_tag': 'tag',
+    'warren.redelivered': false,
   })
 })
 
@@ -168,7 +173,11 @@ test('a policy begins and ends it for queues in use, and others have none', asyn
   expect(told()).toEqual([])
   const policy = { vhost, name: 'traced' as PolicyName }
   await cluster.commit({
-    ...{ kind: 'setPolicy', ...policy, pattern: '^plain$', applyTo: 'queues', priority: 0 },
+    kind: 'setPolicy',
+    ...policy,
+    pattern: '^plain$',
+    applyTo: 'queues',
+    priority: 0,
     definition: '{"trace-sampling-rate":1}',
   })
   await publish()

@@ -116,8 +116,15 @@ test.each(['a', 'b'])(
     for (const name of ['moved', 'gone'] as QueueName[]) {
       await cluster.commit({
         kind: 'declareQueue',
-        ...{ vhost, name, durable: true, autoDelete: false, exclusive: false, serverNamed: false },
-        ...{ arguments: [], leader: 'a' as NodeId, mirrors: ['b' as NodeId] },
+        vhost,
+        name,
+        durable: true,
+        autoDelete: false,
+        exclusive: false,
+        serverNamed: false,
+        arguments: [],
+        leader: 'a' as NodeId,
+        mirrors: ['b' as NodeId],
       })
     }
     const client = await cluster.open(at)

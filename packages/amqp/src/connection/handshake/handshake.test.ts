@@ -58,7 +58,10 @@ test('all capabilities that clients look for are announced', async () => {
     copyright: 'The Warren authors',
     information: 'Licensed under the Apache License 2.0',
     platform: 'Node.js',
-    ...{ product: 'RabbitMQ', version: '3.13.7', product_name: 'Warren', product_version: '0.1.0' },
+    product: 'RabbitMQ',
+    version: '3.13.7',
+    product_name: 'Warren',
+    product_version: '0.1.0',
   })
   const capabilities = method.serverProperties[0]?.value
   if (capabilities?.type !== 'table') throw new Error('no capabilities')

@@ -157,14 +157,23 @@ test('each message waits for a mirror as long as any other, however long ago one
   const lost: number[] = []
   let [nowMs, holder] = [0, [] as 'untold' | []]
   const queue = {
-    ...{ uid: 7, epoch: 1, record: { vhost: VHOST, name: 'q' }, positionOf: (index: number) => index, note: () => {} },
+    uid: 7,
+    epoch: 1,
+    record: { vhost: VHOST, name: 'q' },
+    positionOf: (index: number) => index,
+    note: () => {},
     mirrors: { holdersOf: () => holder },
     pump: { machine: { held: { look: () => undefined } }, lose: (index: number) => lost.push(index) > 0 },
   }
   const messageLog = { damage: { onFound: (_: readonly unknown[], _occasion: string) => {} } }
   new DamageDesk({
-    ...{ nodeId: 'a', messageLog, log: SILENT_LOG, metadata: { metadata: { member: () => undefined } } },
-    ...{ clock: { nowMs: () => nowMs, wallMs: () => 0 }, localQueue: () => queue, replica: () => undefined },
+    nodeId: 'a',
+    messageLog,
+    log: SILENT_LOG,
+    metadata: { metadata: { member: () => undefined } },
+    clock: { nowMs: () => nowMs, wallMs: () => 0 },
+    localQueue: () => queue,
+    replica: () => undefined,
   } as unknown as DamageDeskOptions)
   const tell = (index: number): void => {
     const damaged = { position: index, file: 'f', offset: 0, targets: [{ uid: 7, index, epoch: 1 }] }

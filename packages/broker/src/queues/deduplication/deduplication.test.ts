@@ -231,7 +231,11 @@ test('what comes through a deduplicating exchange comes once, by whatever way', 
     })
   const bind = (source: string, kind: 'queue' | 'exchange', name: string) =>
     cluster.shared.commit({
-      ...{ kind: 'bind', vhost: VHOST, source: source as ExchangeName, routingKey: '' as RoutingKey, arguments: [] },
+      kind: 'bind',
+      vhost: VHOST,
+      source: source as ExchangeName,
+      routingKey: '' as RoutingKey,
+      arguments: [],
       destination: kind === 'queue' ? { kind, name: name as QueueName } : { kind, name: name as ExchangeName },
     })
   declare('once', 'x-message-deduplication', { 'x-cache-size': 100 })

@@ -69,7 +69,12 @@ export class PeerLink implements PeerLaneListener, TurnMember {
     this.lane = new PeerLane({ peer, lanes, slabs, lineage, random, timers, log, listener: this })
     const behindPublishes = options.streams.behindPublishes.bind(options.streams)
     this.link = new Link({
-      ...{ lane: this.lane, clock, timers, replicas: options.mirrors, behindPublishes, mark: this.#mark },
+      lane: this.lane,
+      clock,
+      timers,
+      replicas: options.mirrors,
+      behindPublishes,
+      mark: this.#mark,
     })
   }
 

@@ -25,8 +25,16 @@ function consumer(located: LocatedMessage | undefined, seen: string[]): RemoteCo
     cancelled: () => {},
   }
   const options: ConsumeOptions = {
-    ...{ sink, noAck: false, exclusive: false, priority: 0, prefetch: 0 },
-    ...{ consumerTag: 't', connectionId: '', channelName: '', user: '', arguments: [] },
+    sink,
+    noAck: false,
+    exclusive: false,
+    priority: 0,
+    prefetch: 0,
+    consumerTag: 't',
+    connectionId: '',
+    channelName: '',
+    user: '',
+    arguments: [],
   }
   return new RemoteConsumer(1, options, new OutgoingSettles(1 as QueueUid), link)
 }

@@ -9,7 +9,12 @@ const GROWING = { 'x-delayed-retry-type': 'all', 'x-delayed-retry-min': 1000, 'x
 async function open(declared: PlainTable, ...nodes: readonly string[]) {
   const cluster = await QueueCluster.open(...nodes)
   cluster.shared.commit({
-    ...{ kind: 'setPolicy', vhost: VHOST, name: 'p' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 },
+    kind: 'setPolicy',
+    vhost: VHOST,
+    name: 'p' as PolicyName,
+    pattern: '',
+    applyTo: 'queues',
+    priority: 0,
     definition: JSON.stringify({ 'ha-mode': 'all' }),
   })
   const uid = await cluster.declare('q', 'a', { arguments: declared })
@@ -114,7 +119,12 @@ test('a policy that ends the pauses ends those that have begun', async () => {
   await cluster.quiet()
   await back(cluster.handle('a', uid))
   cluster.shared.commit({
-    ...{ kind: 'setPolicy', vhost: VHOST, name: 'now' as PolicyName, pattern: '', applyTo: 'queues', priority: 1 },
+    kind: 'setPolicy',
+    vhost: VHOST,
+    name: 'now' as PolicyName,
+    pattern: '',
+    applyTo: 'queues',
+    priority: 1,
     definition: JSON.stringify({ 'delayed-retry-type': 'disabled' }),
   })
   await cluster.quiet()

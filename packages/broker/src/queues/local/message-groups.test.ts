@@ -4,7 +4,12 @@ import { consume, QueueCluster, TestSink, VHOST } from '../../../test-support/qu
 
 async function open(cluster: QueueCluster) {
   cluster.shared.commit({
-    ...{ kind: 'setPolicy', vhost: VHOST, name: 'p' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 },
+    kind: 'setPolicy',
+    vhost: VHOST,
+    name: 'p' as PolicyName,
+    pattern: '',
+    applyTo: 'queues',
+    priority: 0,
     definition: JSON.stringify({ 'ha-mode': 'all' }),
   })
   const uid = await cluster.declare('q', 'a', { arguments: { 'x-message-group-key': 'customer' } })

@@ -103,7 +103,12 @@ test('a dead letter that its queue refuses is written again until that has room'
   const { cluster, uid, publish, after, letters } = await open(TO_D)
   const refusing = { 'max-length': 1, overflow: 'reject-publish' }
   cluster.shared.commit({
-    ...{ kind: 'setPolicy', vhost: VHOST, name: 'p' as PolicyName, pattern: '^d$', applyTo: 'queues', priority: 0 },
+    kind: 'setPolicy',
+    vhost: VHOST,
+    name: 'p' as PolicyName,
+    pattern: '^d$',
+    applyTo: 'queues',
+    priority: 0,
     definition: JSON.stringify(refusing),
   })
   await cluster.quiet()
@@ -213,7 +218,12 @@ test('a policy counts at once, and of two numbers the smaller one', async () => 
   for (const text of ['one', 'two', 'three']) publish(text)
   await cluster.quiet()
   cluster.shared.commit({
-    ...{ kind: 'setPolicy', vhost: VHOST, name: 'p' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 },
+    kind: 'setPolicy',
+    vhost: VHOST,
+    name: 'p' as PolicyName,
+    pattern: '',
+    applyTo: 'queues',
+    priority: 0,
     definition: JSON.stringify({ 'max-length': 1 }),
   })
   await cluster.quiet()
@@ -254,7 +264,12 @@ test('a time to live goes on after a restart, whatever the policy says by then',
   await cluster.quiet()
   await after(200)
   cluster.shared.commit({
-    ...{ kind: 'setPolicy', vhost: VHOST, name: 'p' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 },
+    kind: 'setPolicy',
+    vhost: VHOST,
+    name: 'p' as PolicyName,
+    pattern: '',
+    applyTo: 'queues',
+    priority: 0,
     definition: JSON.stringify({ 'message-ttl': 10 }),
   })
   await after(0)

@@ -64,7 +64,12 @@ test('a policy gives and takes a lease, of queues that nobody has opened too', a
   const { cluster, after, isThere } = await expiring(['a'], {})
   const policy = async (definition: object): Promise<void> => {
     cluster.shared.commit({
-      ...{ kind: 'setPolicy', vhost: VHOST, name: 'p' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 },
+      kind: 'setPolicy',
+      vhost: VHOST,
+      name: 'p' as PolicyName,
+      pattern: '',
+      applyTo: 'queues',
+      priority: 0,
       definition: JSON.stringify(definition),
     })
     await cluster.quiet()
@@ -122,7 +127,12 @@ test('without a majority nobody uses a queue that has expired, for it may go at 
 test('a leader that has been replaced lets no queue expire, however late it hears of that', async () => {
   const { cluster, uid, after, isThere } = await expiring(['a', 'b'])
   cluster.shared.commit({
-    ...{ kind: 'setPolicy', vhost: VHOST, name: 'ha' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 },
+    kind: 'setPolicy',
+    vhost: VHOST,
+    name: 'ha' as PolicyName,
+    pattern: '',
+    applyTo: 'queues',
+    priority: 0,
     definition: JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' }),
   })
   await cluster.quiet()

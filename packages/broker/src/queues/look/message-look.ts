@@ -54,7 +54,12 @@ export class MessageLook {
     const timeOf = (ms: number): number | undefined =>
       ms === Number.POSITIVE_INFINITY ? undefined : Math.round(aheadMs + ms)
     take({
-      ...{ index, state, isRedelivered, source, contentStart, contentEnd },
+      index,
+      state,
+      isRedelivered,
+      source,
+      contentStart,
+      contentEnd,
       arrivedMs: headArrival(source, recordStart),
       expiresMs: timeOf(deadlineMs),
       dueMs: timeOf(restsUntilMs),

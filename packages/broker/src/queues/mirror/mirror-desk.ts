@@ -78,7 +78,9 @@ export class MirrorDesk implements ReplicaHost, MirrorRecords {
     this.turn = options.turn
     this.nodeId = options.nodeId
     this.parted = new PartedReplicas({
-      ...{ nodeId: options.nodeId, metadata: () => options.metadata.metadata, leads: options.leads },
+      nodeId: options.nodeId,
+      metadata: () => options.metadata.metadata,
+      leads: options.leads,
       lane: (node) => this.#lane(node),
       propose: (command, done) => this.#propose(command, done),
     })

@@ -178,13 +178,21 @@ describe('a mirrored queue', () => {
       await cluster.commit({ kind: 'declareQueue', vhost, name, ...flags, leader: 'a' as NodeId, mirrors: [] })
     }
     await cluster.commit({
-      ...{ kind: 'setPolicy', vhost, name: 'ha' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 },
+      kind: 'setPolicy',
+      vhost,
+      name: 'ha' as PolicyName,
+      pattern: '',
+      applyTo: 'queues',
+      priority: 0,
       definition: '{"ha-mode":"all","ha-sync-mode":"automatic"}',
     })
     await cluster.pass(1000)
     cluster.node('a').metadata.isLagging = true
     await cluster.commit({
-      ...{ kind: 'setDraining', node: 'a' as NodeId, incarnation: 1 as Incarnation, isDraining: true },
+      kind: 'setDraining',
+      node: 'a' as NodeId,
+      incarnation: 1 as Incarnation,
+      isDraining: true,
     })
     // It does not know that b leads both, and that b has asked already what it holds.
     const client = await clientOf(cluster, 'a')
@@ -207,7 +215,12 @@ describe('a mirrored queue', () => {
     await consumer.all()
     cluster.node('a').metadata.isLagging = true
     await cluster.commit({
-      ...{ kind: 'setPolicy', vhost, name: 'ha' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 },
+      kind: 'setPolicy',
+      vhost,
+      name: 'ha' as PolicyName,
+      pattern: '',
+      applyTo: 'queues',
+      priority: 0,
       definition: '{"ha-mode":"exactly","ha-params":1}',
     })
     const client = await clientOf(cluster, 'a')

@@ -22,8 +22,15 @@ async function open(isConfirming = true, mirrors: readonly NodeId[] = [b, c], cl
   const cluster = await BrokerCluster.open(['a', 'b', 'c'])
   await cluster.commit({
     kind: 'declareQueue',
-    ...{ vhost, name, durable: true, autoDelete: false, exclusive: false, serverNamed: false },
-    ...{ arguments: [], leader: a, mirrors: [...mirrors] },
+    vhost,
+    name,
+    durable: true,
+    autoDelete: false,
+    exclusive: false,
+    serverNamed: false,
+    arguments: [],
+    leader: a,
+    mirrors: [...mirrors],
   })
   const client = await cluster.open(clientOf)
   await client.channel(1)

@@ -207,8 +207,14 @@ export class KeptPublishes {
 
   #slots() {
     return {
-      ...{ slabs: this.#slabs, trackers: this.#trackers, seqNos: this.#seqNos, starts: this.#starts },
-      ...{ lengths: this.#lengths, flags: this.#flags, firstEpochs: this.#firstEpochs, origins: this.#origins },
+      slabs: this.#slabs,
+      trackers: this.#trackers,
+      seqNos: this.#seqNos,
+      starts: this.#starts,
+      lengths: this.#lengths,
+      flags: this.#flags,
+      firstEpochs: this.#firstEpochs,
+      origins: this.#origins,
       keptAtMs: this.#keptAtMs,
     }
   }

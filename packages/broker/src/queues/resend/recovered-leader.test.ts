@@ -28,7 +28,12 @@ test.each(RESTARTS)(
     cluster.network.port(b).hold(a) // Only the leader is in step: what it has on disk is all there is.
     const definition = JSON.stringify({ 'ha-mode': 'nodes', 'ha-params': ['n@a', 'n@b'] })
     cluster.shared.commit({
-      ...{ kind: 'setPolicy', vhost: VHOST, name: 'ha' as PolicyName, pattern: '^q$', applyTo: 'queues', definition },
+      kind: 'setPolicy',
+      vhost: VHOST,
+      name: 'ha' as PolicyName,
+      pattern: '^q$',
+      applyTo: 'queues',
+      definition,
       priority: 0,
     })
     await cluster.quiet()

@@ -17,8 +17,15 @@ async function open(mirrors: readonly NodeId[] = [b]): Promise<{ cluster: Broker
   const cluster = await BrokerCluster.open(['a', 'b', 'c'])
   await cluster.commit({
     kind: 'declareQueue',
-    ...{ vhost, name, durable: true, autoDelete: false, exclusive: false, serverNamed: false },
-    ...{ arguments: [], leader: a, mirrors },
+    vhost,
+    name,
+    durable: true,
+    autoDelete: false,
+    exclusive: false,
+    serverNamed: false,
+    arguments: [],
+    leader: a,
+    mirrors,
   })
   const client = await cluster.open('c')
   await client.channel(1)
@@ -247,8 +254,15 @@ describe('publishes of another node to a mirrored queue', () => {
     await busy.channel(1)
     await cluster.commit({
       kind: 'declareQueue',
-      ...{ vhost, name: 'other' as QueueName, durable: true, autoDelete: false, exclusive: false, serverNamed: false },
-      ...{ arguments: [], leader: a, mirrors: [b] },
+      vhost,
+      name: 'other' as QueueName,
+      durable: true,
+      autoDelete: false,
+      exclusive: false,
+      serverNamed: false,
+      arguments: [],
+      leader: a,
+      mirrors: [b],
     })
     cluster.network.port(c).hold(a)
     for (let i = 0; i < 9; i += 1) busy.publish(1, 'other', Buffer.alloc(4_000_000))

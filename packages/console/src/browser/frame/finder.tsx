@@ -143,7 +143,8 @@ function actions(text: string): readonly Entry[] {
   const others: readonly Entry[] = [
     ...(mayAccess('configure') ? additions : []),
     ...(['light', 'dark'] as const).map((name) => ({
-      ...{ kind: 'action', title: `Colours: ${name}` },
+      kind: 'action',
+      title: `Colours: ${name}`,
       run: () => {
         theme.value = name
       },

@@ -19,7 +19,10 @@ export const MENU: readonly (readonly MenuEntry[])[] = [
     { to: 'connections', title: 'Connections', icon: 'connections', also: ['applications'] },
     { to: 'channels', title: 'Channels', icon: 'channels', also: ['consumers'] },
     {
-      ...{ to: 'cluster', title: 'Cluster', icon: 'cluster', also: ['nodes', 'cluster-name'] },
+      to: 'cluster',
+      title: 'Cluster',
+      icon: 'cluster',
+      also: ['nodes', 'cluster-name'],
       isAllowed: () => isMonitor.value,
     },
   ],
@@ -27,7 +30,9 @@ export const MENU: readonly (readonly MenuEntry[])[] = [
     { to: 'policies', title: 'Policies', icon: 'policies' },
     { to: 'jobs', title: 'Jobs', icon: 'jobs' },
     {
-      ...{ to: 'shovels', title: 'Shovels', icon: 'shovels' },
+      to: 'shovels',
+      title: 'Shovels',
+      icon: 'shovels',
       also: ['dynamic-shovels', 'federation', 'federation-upstreams', 'migration'],
       isAllowed: () => isMonitor.value,
     },

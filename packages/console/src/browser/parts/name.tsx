@@ -53,9 +53,22 @@ export function Tag({ text, tone, title }: { readonly text: string; readonly ton
 export type Tone = 'good' | 'fair' | 'bad' | 'quiet'
 
 const TONES: Readonly<Record<string, Tone>> = {
-  ...{ running: 'good', live: 'good', idle: 'quiet', flow: 'fair', blocked: 'bad', blocking: 'fair', syncing: 'fair' },
-  ...{ starting: 'fair', done: 'good', failed: 'bad', enabled: 'good', disabled: 'quiet' },
-  ...{ down: 'bad', crashed: 'bad', stopped: 'bad', minority: 'bad' },
+  running: 'good',
+  live: 'good',
+  idle: 'quiet',
+  flow: 'fair',
+  blocked: 'bad',
+  blocking: 'fair',
+  syncing: 'fair',
+  starting: 'fair',
+  done: 'good',
+  failed: 'bad',
+  enabled: 'good',
+  disabled: 'quiet',
+  down: 'bad',
+  crashed: 'bad',
+  stopped: 'bad',
+  minority: 'bad',
 }
 
 export function State({ state }: { readonly state: string | undefined }): JSX.Element {

@@ -36,7 +36,14 @@ export function stampMs(timestamp: number): number {
 }
 
 const UNITS: Readonly<Record<string, number>> = {
-  ...{ ms: 1, s: SECOND_MS, sec: SECOND_MS, m: MINUTE_MS, min: MINUTE_MS, h: HOUR_MS, d: DAY_MS, w: 7 * DAY_MS },
+  ms: 1,
+  s: SECOND_MS,
+  sec: SECOND_MS,
+  m: MINUTE_MS,
+  min: MINUTE_MS,
+  h: HOUR_MS,
+  d: DAY_MS,
+  w: 7 * DAY_MS,
 }
 
 /** `5 min`, `1h30m` or plain milliseconds; undefined for what is none of these. */

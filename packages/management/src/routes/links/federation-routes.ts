@@ -39,8 +39,13 @@ function linkJson(link: ListedLink): JsonObject {
     ...(kind === 'exchange'
       ? { exchange: name, upstream_exchange: upstreamName }
       : { queue: name, upstream_queue: upstreamName, consumer_tag: link.consumerTag }),
-    ...{ type: kind, vhost, upstream, id, status: state },
+    type: kind,
+    vhost,
+    upstream,
+    id,
+    status: state,
     ...(link.reason === null ? {} : { error: link.reason }),
-    ...{ uri, timestamp: linkTime(link.sinceMs) },
+    uri,
+    timestamp: linkTime(link.sinceMs),
   }
 }

@@ -59,10 +59,16 @@ function shovelJson(shovel: ListedShovel): JsonObject {
   if (state === 'starting') return facts
   if (state === 'terminated') return { ...facts, reason: shovel.reason }
   const ends = {
-    ...{ src_uri: shovel.source, src_protocol: 'amqp091', dest_protocol: 'amqp091', dest_uri: shovel.destination },
-    ...{ src_queue: shovel.sourceQueue, src_exchange: shovel.sourceExchange },
-    ...{ src_exchange_key: shovel.sourceExchangeKey, dest_queue: shovel.destinationQueue },
-    ...{ dest_exchange: shovel.destinationExchange, dest_exchange_key: shovel.destinationExchangeKey },
+    src_uri: shovel.source,
+    src_protocol: 'amqp091',
+    dest_protocol: 'amqp091',
+    dest_uri: shovel.destination,
+    src_queue: shovel.sourceQueue,
+    src_exchange: shovel.sourceExchange,
+    src_exchange_key: shovel.sourceExchangeKey,
+    dest_queue: shovel.destinationQueue,
+    dest_exchange: shovel.destinationExchange,
+    dest_exchange_key: shovel.destinationExchangeKey,
   }
   const given = Object.entries(ends).filter(([, value]) => value !== null)
   return { ...facts, ...Object.fromEntries(given), blocked_status: shovel.isBlocked ? 'blocked' : 'running' }

@@ -56,7 +56,9 @@ export async function messagesPage(call: Call, record: QueueRecord): Promise<Ans
   )
   const page = await lookAtMessages(call, record, {
     ...startOf(query),
-    ...{ isBackwards: order === 'desc', count, ...payloadForm(query, LIST_BYTES) },
+    isBackwards: order === 'desc',
+    count,
+    ...payloadForm(query, LIST_BYTES),
     ...(contains === '' ? {} : { contains }),
     ...(routingKey === null ? {} : { routingKey }),
     ...(headers.length === 0 ? {} : { headers: Object.fromEntries(headers) }),

@@ -125,8 +125,14 @@ async function testAliveness(call: Call): Promise<Answer> {
   const message = { exchange: '', routingKey: ALIVENESS_QUEUE, properties: {}, body: Buffer.from('test_message') }
   const isAlive = await asUser({ ...call, vhost: vhost as VhostName }, async (session) => {
     await session.call({
-      ...{ kind: 'queue.declare', queue: ALIVENESS_QUEUE, passive: false, durable: false, exclusive: false },
-      ...{ autoDelete: false, noWait: false, arguments: [] },
+      kind: 'queue.declare',
+      queue: ALIVENESS_QUEUE,
+      passive: false,
+      durable: false,
+      exclusive: false,
+      autoDelete: false,
+      noWait: false,
+      arguments: [],
     })
     session.publish(message)
     const got = await session.call({ kind: 'basic.get', queue: ALIVENESS_QUEUE, noAck: true })

@@ -81,7 +81,8 @@ export async function putPolicy(call: Call, table: Table): Promise<Answer> {
 /** The body has a pattern and a definition. */
 export function policyRule(body: JsonObject, isOperators: boolean) {
   return {
-    ...{ pattern: textOf(body['pattern'], 'pattern'), definition: stringifyJson(body['definition']) },
+    pattern: textOf(body['pattern'], 'pattern'),
+    definition: stringifyJson(body['definition']),
     applyTo: textOf(body['apply-to'] ?? (isOperators ? 'queues' : 'all'), 'apply-to'),
     priority: priorityOf(body),
   }

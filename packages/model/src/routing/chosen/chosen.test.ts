@@ -26,7 +26,9 @@ let replica: Replica
 beforeEach(() => {
   replica = new Replica()
   replica.do({
-    ...{ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash' },
+    kind: 'bootstrap',
+    clusterName: 'c',
+    guestPasswordHash: 'hash',
     featureFlags: [EXCHANGE_TYPES.name],
   })
   for (const name of ['a', 'b', 'c']) replica.declareQueue(name)

@@ -79,7 +79,9 @@ export function explainRoute(vhost: VhostTopology, start: ExchangeNode, publishe
 function stepsOf(exchange: ExchangeNode, reached: Reached, message: ExplainedMessage): RouteStep[] {
   const { record, matcher } = exchange
   const step = ({ record: binding }: BindingNode, misfit: Misfit | undefined): RouteStep => ({
-    ...{ exchange: record.name, binding, isTaken: misfit === undefined },
+    exchange: record.name,
+    binding,
+    isTaken: misfit === undefined,
     why: misfit?.why ?? TAKEN[routingType(record)] ?? 'it matches',
   })
   const taken = new Set<BindingNode>()

@@ -41,8 +41,13 @@ test('it keeps what has a delay, whatever the key, and chooses as its own type d
 test('no policy reaches what waits', () => {
   const definition = '{"message-ttl":1,"max-length":1,"dead-letter-exchange":"other"}'
   replica.do({
-    ...{ kind: 'setPolicy', vhost, name: 'all' as PolicyName, pattern: '.*', applyTo: 'all' },
-    ...{ definition, priority: 0 },
+    kind: 'setPolicy',
+    vhost,
+    name: 'all' as PolicyName,
+    pattern: '.*',
+    applyTo: 'all',
+    definition,
+    priority: 0,
   })
   expect(replica.metadata.queue(vhost, queueName('a'))?.settings).toMatchObject({ messageTtlMs: 1 })
   expect(replica.metadata.queue(vhost, queueName(OWN))).toMatchObject({

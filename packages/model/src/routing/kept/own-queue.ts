@@ -60,8 +60,15 @@ export function declareOwnQueue(state: MetadataState, exchange: ExchangeRecord):
   const leader = name === undefined ? undefined : leastLoaded(state)
   if (name === undefined || leader === undefined) return undefined
   return {
-    ...{ kind: 'declareQueue', vhost: exchange.vhost, name, durable: true },
-    ...{ autoDelete: false, exclusive: false, serverNamed: true, leader, mirrors: [] },
+    kind: 'declareQueue',
+    vhost: exchange.vhost,
+    name,
+    durable: true,
+    autoDelete: false,
+    exclusive: false,
+    serverNamed: true,
+    leader,
+    mirrors: [],
     arguments: [{ name: 'x-queue-type', value: longstr('quorum') }, ...argumentsOf(exchange)],
   }
 }

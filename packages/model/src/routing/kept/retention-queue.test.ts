@@ -54,7 +54,10 @@ test('it is replicated as its queue is, and obeys no other rule', () => {
   replica.do(setPolicy('p', '^q$', definition))
   expect(queue('amq.dropped.q')).toMatchObject({ durable: true, leader: hare, mirrors: [mole, vole] })
   expect(queue('amq.dropped.q')?.settings).toMatchObject({
-    ...{ messageTtlMs: undefined, messagesMax: undefined, messageBytesMax: 60, retention: undefined },
+    messageTtlMs: undefined,
+    messagesMax: undefined,
+    messageBytesMax: 60,
+    retention: undefined,
   })
   replica.do(setPolicy('p', '^amq', { 'message-ttl': 1 }))
   expect(queue('amq.dropped.q')).toMatchObject({ mirrors: [], policy: undefined, settings: { messageBytesMax: 70 } })

@@ -27,8 +27,15 @@ export function isRetaining({ name, durable, settings }: Pick<QueueRecord, 'name
 export function declareRetentionQueue(queue: QueueRecord): DeclareQueue {
   const { vhost, name, leader, arguments: declared, declaredBy } = queue
   return {
-    ...{ kind: 'declareQueue', vhost, name: retentionQueueName(name), durable: true, autoDelete: false },
-    ...{ exclusive: false, serverNamed: true, leader, mirrors: [] },
+    kind: 'declareQueue',
+    vhost,
+    name: retentionQueueName(name),
+    durable: true,
+    autoDelete: false,
+    exclusive: false,
+    serverNamed: true,
+    leader,
+    mirrors: [],
     arguments: retentionQueueArguments(name, declared),
     ...(declaredBy === undefined ? {} : { user: declaredBy }),
   }

@@ -13,7 +13,8 @@ export function stateOfFile(file: JsonObject, vhost: string): OldState | undefin
   const version = file['rabbitmq_version'] ?? file['rabbit_version']
   const clusterName = sectionOf(file, 'global_parameters').find(({ name }) => name === 'cluster_name')?.['value']
   return {
-    ...{ from: 'a file', version: text(version, 'of some release') },
+    from: 'a file',
+    version: text(version, 'of some release'),
     clusterName: text(file['original_cluster_name'] ?? clusterName, ''),
     definitions,
     queues: queuesOf(definitions),

@@ -51,7 +51,9 @@ export async function carriedSums({ node, app }: Place, startedMs: number): Prom
     // Of a node that was lost nobody knows what was on its way: whatever was handed out twice may have arrived twice.
     const doubtful = isWhole ? Math.min(link.again, link.uncertain) : link.again
     sums.set(key, {
-      ...{ vhost: link.vhost, queue, to },
+      vhost: link.vhost,
+      queue,
+      to,
       confirmed: (sum?.confirmed ?? 0) + link.confirmed,
       open: (sum?.open ?? 0) + link.open,
       doubtful: (sum?.doubtful ?? 0) + doubtful,

@@ -29,15 +29,21 @@ test('without nodes there is nothing to form', () => {
 
 test("a list, with RabbitMQ's defaults", () => {
   expect(formation(...NODES)).toEqual({
-    ...{ backend: 'classic_config', nodes: ['rabbit@b', 'rabbit@a:25673'], hostname: '', nodeType: 'disc' },
-    ...{ retryLimit: 10, retryIntervalMs: 500 },
+    backend: 'classic_config',
+    nodes: ['rabbit@b', 'rabbit@a:25673'],
+    hostname: '',
+    nodeType: 'disc',
+    retryLimit: 10,
+    retryIntervalMs: 500,
   })
 })
 
 test.each(['rabbit_peer_discovery_dns', 'dns'])('the backend %s', (backend) => {
   const lines = [`cluster_formation.peer_discovery_backend = ${backend}`, 'cluster_formation.dns.hostname = warren.svc']
   expect(formation(...lines, 'cluster_formation.node_type = ram')).toMatchObject({
-    ...{ backend: 'dns', hostname: 'warren.svc', nodeType: 'ram' },
+    backend: 'dns',
+    hostname: 'warren.svc',
+    nodeType: 'ram',
   })
 })
 

@@ -138,7 +138,11 @@ export function formationOf(
   if (backend === 'classic_config' && nodes.length === 0) return undefined
   const { formationNodeType: nodeType, discoveryRetryLimit: retryLimit, discoveryRetryIntervalMs } = values
   return Object.freeze({
-    ...{ backend, hostname, nodeType, retryLimit, retryIntervalMs: discoveryRetryIntervalMs },
+    backend,
+    hostname,
+    nodeType,
+    retryLimit,
+    retryIntervalMs: discoveryRetryIntervalMs,
     nodes: Object.freeze(nodes),
   })
 }

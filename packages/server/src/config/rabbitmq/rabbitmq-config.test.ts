@@ -168,7 +168,9 @@ describe('TLS for clients', () => {
         ssl_options.ciphers.1 = ECDHE-RSA-AES256-GCM-SHA384\nssl_options.ciphers.2 = ECDH-RSA-AES256-SHA384`),
     )
     expect(old.clientTls).toMatchObject({
-      ...{ minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2', ciphers: ['ECDHE-RSA-AES256-GCM-SHA384'] },
+      minVersion: 'TLSv1.2',
+      maxVersion: 'TLSv1.2',
+      ciphers: ['ECDHE-RSA-AES256-GCM-SHA384'],
     })
     expect(old.warnings).toHaveLength(2)
     expect(problems(given('ssl_options.versions.1 = tlsv1'))[0]).toContain('Use tlsv1.3, tlsv1.2 or both')
@@ -296,8 +298,13 @@ describe('variables', () => {
     }
     const files = { '/run/secrets/pass': 'hush\n', '/etc/r.conf': 'default_user = other\ncluster_name = c' }
     expect(config({ environment, files })).toMatchObject({
-      ...{ defaultUser: 'app', defaultPassword: 'hush', defaultVhost: 'shop', cookie: 'SHARED', clusterName: 'c' },
-      ...{ nodeName: 'rabbit@hare.example.org', logLevel: 'debug' },
+      defaultUser: 'app',
+      defaultPassword: 'hush',
+      defaultVhost: 'shop',
+      cookie: 'SHARED',
+      clusterName: 'c',
+      nodeName: 'rabbit@hare.example.org',
+      logLevel: 'debug',
     })
     const both = { ...environment, RABBITMQ_DEFAULT_PASS: 'x' }
     expect(problems({ environment: both, files })[0]).toContain('are both set')

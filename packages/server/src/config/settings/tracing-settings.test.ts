@@ -4,7 +4,10 @@ import { loadConfig } from '../load-config.ts'
 
 function load(environment: Readonly<Record<string, string>>, ...lines: readonly string[]) {
   const loaded = loadConfig({
-    ...{ environment, hostName: 'hare', homeDirectory: '/home/hare', workingDirectory: '/srv' },
+    environment,
+    hostName: 'hare',
+    homeDirectory: '/home/hare',
+    workingDirectory: '/srv',
     argv: ['--config', 'warren.conf'],
     readFile: (file) => (file === '/srv/warren.conf' ? ok(lines.join('\n')) : fail('not there')),
   })
@@ -18,12 +21,16 @@ test('without a collector nothing is sent', () => {
 
 test("OpenTelemetry's variables say where spans go, and as what", () => {
   const { tracing, warnings } = load({
-    ...{ OTEL_EXPORTER_OTLP_ENDPOINT: 'http://collector:4318/', OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json' },
-    ...{ OTEL_EXPORTER_OTLP_HEADERS: 'authorization=Basic%20c2U=, tenant = a', OTEL_EXPORTER_OTLP_TIMEOUT: '500' },
+    OTEL_EXPORTER_OTLP_ENDPOINT: 'http://collector:4318/',
+    OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json',
+    OTEL_EXPORTER_OTLP_HEADERS: 'authorization=Basic%20c2U=, tenant = a',
+    OTEL_EXPORTER_OTLP_TIMEOUT: '500',
     OTEL_RESOURCE_ATTRIBUTES: 'service.name=from-attributes,deployment.environment.name=test',
   })
   expect(tracing).toMatchObject({
-    ...{ address: 'http://collector:4318/v1/traces', isJson: true, timeoutMs: 500 },
+    address: 'http://collector:4318/v1/traces',
+    isJson: true,
+    timeoutMs: 500,
     headers: { authorization: 'Basic c2U=', tenant: 'a' },
     attributes: { 'service.name': 'from-attributes', 'deployment.environment.name': 'test' },
   })
@@ -33,11 +40,10 @@ test("OpenTelemetry's variables say where spans go, and as what", () => {
 test('those for traces alone count more, and their address is taken as it is', () => {
   const { tracing } = load(
     {
-      ...{
-        OTEL_EXPORTER_OTLP_ENDPOINT: 'http://one:4318',
-        OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'https://key@two/t?a=1',
-      },
-      ...{ OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json', OTEL_EXPORTER_OTLP_TRACES_PROTOCOL: 'http/protobuf' },
+      OTEL_EXPORTER_OTLP_ENDPOINT: 'http://one:4318',
+      OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'https://key@two/t?a=1',
+      OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json',
+      OTEL_EXPORTER_OTLP_TRACES_PROTOCOL: 'http/protobuf',
     },
     'otlp.service_name = orders',
   )

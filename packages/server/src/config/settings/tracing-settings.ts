@@ -110,12 +110,10 @@ export function tracingOf(
   }
   const attributes = pairsOf('resource attributes', values.otlpResourceAttributes, warnings)
   return Object.freeze({
-    ...{
-      address,
-      shownAddress: `${url.origin}${url.pathname}`,
-      isJson: protocol === 'http/json',
-      headers: pairsOf('headers', values.otlpHeaders, warnings),
-    },
+    address,
+    shownAddress: `${url.origin}${url.pathname}`,
+    isJson: protocol === 'http/json',
+    headers: pairsOf('headers', values.otlpHeaders, warnings),
     timeoutMs: (DIGITS.test(timeout) && Number(timeout)) || TIMEOUT_MS,
     attributes: { 'service.name': 'warren', ...attributes, ...named(values.otlpServiceName) },
     tls: outgoingTlsOf('otlpTls', values, absolute),

@@ -127,7 +127,9 @@ export async function listQueues(context: AppContext): Promise<Listed> {
   const needsConsumers = columns.some((column) => column.startsWith('exclusive_consumer'))
   const consumers = needsConsumers ? await exclusiveConsumers(context, vhost, warnings) : undefined
   const itemOf = (record: QueueRecord): QueueItem => ({
-    ...{ record, members, isDown: isDown(record) },
+    record,
+    members,
+    isDown: isDown(record),
     definition: app.metadata.policyDefinitionOf(record),
     statistics: numbers.get(record.uid),
     exclusiveConsumer: consumers?.get(record.name),

@@ -116,8 +116,12 @@ function policyRows(records: Iterable<PolicyRecord>): Listed {
   policies.sort((left, right) => left.priority - right.priority || (left.name < right.name ? -1 : 1))
   return listed(
     policies.map(({ vhost, name, pattern, applyTo, definition, priority }) => ({
-      ...{ vhost, name, pattern, 'apply-to': applyTo },
-      ...{ definition: policyDefinitionText(definition), priority },
+      vhost,
+      name,
+      pattern,
+      'apply-to': applyTo,
+      definition: policyDefinitionText(definition),
+      priority,
     })),
   )
 }

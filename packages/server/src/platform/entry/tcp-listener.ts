@@ -224,8 +224,10 @@ export class TcpListener {
 function endpointsOf({ remoteAddress, remotePort, localAddress, localPort }: Socket): Endpoints | undefined {
   if (remoteAddress === undefined) return undefined
   return {
-    ...{ peerHost: plainAddress(remoteAddress), peerPort: remotePort ?? 0 },
-    ...{ host: plainAddress(localAddress ?? 'unknown'), port: localPort ?? 0 },
+    peerHost: plainAddress(remoteAddress),
+    peerPort: remotePort ?? 0,
+    host: plainAddress(localAddress ?? 'unknown'),
+    port: localPort ?? 0,
   }
 }
 

@@ -28,9 +28,17 @@ function problemsOf(cert: string, key: string, more: { password?: string; ca?: s
 
 function config(password: string | undefined): TlsConfig {
   return {
-    ...{ certFile: authority.file('c'), keyFile: authority.file('k'), caCertFile: authority.file('a'), password },
-    ...{ asksCertificate: false, needsCertificate: false, depth: 10, honorsCipherOrder: true, ciphers: undefined },
-    ...{ minVersion: 'TLSv1.2', maxVersion: 'TLSv1.3' },
+    certFile: authority.file('c'),
+    keyFile: authority.file('k'),
+    caCertFile: authority.file('a'),
+    password,
+    asksCertificate: false,
+    needsCertificate: false,
+    depth: 10,
+    honorsCipherOrder: true,
+    ciphers: undefined,
+    minVersion: 'TLSv1.2',
+    maxVersion: 'TLSv1.3',
   }
 }
 

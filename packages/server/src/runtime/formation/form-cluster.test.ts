@@ -30,7 +30,9 @@ function form(self = A, nodeType: 'disc' | 'ram' = 'disc') {
   const log: Log = { debug: line, info: line, warn: line, error: line, scope: () => log }
   const config = { backend: 'classic_config', nodes: [], hostname: '', nodeType, retryLimit: 3 } as const
   const host: FormationHost = {
-    ...{ self, log, config: { ...config, retryIntervalMs: 1 } },
+    self,
+    log,
+    config: { ...config, retryIntervalMs: 1 },
     onWait: (waitsFor) => waits.push(waitsFor),
     discover: async () => list,
     probe: async () => probes.shift() ?? { kind: 'silent', reason: 'refused', isThere: false },

@@ -53,7 +53,10 @@ async function attemptOnce(
   const states = await Promise.all(others.map((name) => host.probe(name)))
   const peers = new Map(others.map((name, at) => [withoutPort(name), states[at] as PeerState])) // One for each.
   const step = nextStep({
-    ...{ self, peers, attempt, retryLimit: config.retryLimit },
+    self,
+    peers,
+    attempt,
+    retryLimit: config.retryLimit,
     isListed: others.length < list.value.length,
     mayGrow: config.backend === 'dns',
   })

@@ -30,7 +30,10 @@ export async function formNode(node: FormingNode, stopAsked: AbortSignal): Promi
   const identity: Identity = { ...now, role: formation.nodeType }
   const formed = await formCluster(
     {
-      ...{ self, config: formation, log: log.scope('formation'), onWait },
+      self,
+      config: formation,
+      log: log.scope('formation'),
+      onWait,
       discover: () => discoverPeers(formation, self),
       probe: probePeer,
       join: (member) => askToJoin(interNode.control, node.member(identity), now.id, member),

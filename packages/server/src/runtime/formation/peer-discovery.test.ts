@@ -4,7 +4,11 @@ import type { FormationConfig } from '../../config/cluster/formation-settings.ts
 import { discoverPeers, type NameService } from './peer-discovery.ts'
 
 const DNS: FormationConfig = {
-  ...{ backend: 'dns', nodes: [], hostname: 'warren.example.com', nodeType: 'disc', retryLimit: 10 },
+  backend: 'dns',
+  nodes: [],
+  hostname: 'warren.example.com',
+  nodeType: 'disc',
+  retryLimit: 10,
   retryIntervalMs: 500,
 }
 const NAMES: NameService = {

@@ -19,7 +19,9 @@ export async function probePeer({ cookie, tls, self }: ProbeOptions, peer: NodeN
   const { name, host, port, tlsHost } = location.value
   const answer = await executeControl({
     address: { host, port },
-    ...{ cookie, tls, tlsHost },
+    cookie,
+    tls,
+    tlsHost,
     clientName: self,
     request: { command: FORMATION_STATE, arguments: [], options: {} },
     timeoutMs: PROBE_MS,

@@ -48,7 +48,12 @@ export function startShovels({ metadata, broker, self, staticShovels, log }: Nod
         : dialed(owner, () => new SocketStream(address, owner)),
   }
   const parts = {
-    ...{ dialer, clock: NODE_CLOCK, timers: NODE_TIMERS, random: NODE_RANDOM, self, mayRun },
+    dialer,
+    clock: NODE_CLOCK,
+    timers: NODE_TIMERS,
+    random: NODE_RANDOM,
+    self,
+    mayRun,
     clusterName: () => metadata.metadata.clusterName,
     metadata: () => metadata.metadata,
   }
@@ -63,7 +68,8 @@ export function startShovels({ metadata, broker, self, staticShovels, log }: Nod
       }),
   })
   const federationLinks = new FederationLinks({
-    ...{ ...parts, log: log.scope('federation') },
+    ...parts,
+    log: log.scope('federation'),
     isHungry: (vhost, queue) => isHungry(broker, metadata.metadata, vhost, queue),
   })
   const dueTurn = new DueTurn(() => {

@@ -99,13 +99,20 @@ export async function openHttpPorts(
   const plain = (port: Wish['asked'], secured: TlsPort | undefined) => (secured === undefined ? port : (port ?? 'none'))
   const wishes: Wish[] = [
     {
-      ...{ ...api, flag: '--http-port', preset: MANAGEMENT_PORT, host: config.httpHost },
+      ...api,
+      flag: '--http-port',
+      preset: MANAGEMENT_PORT,
+      host: config.httpHost,
       asked: config.isHttpsOnly ? 'none' : plain(config.httpPort, https),
     },
     ...secured(api, https, 'management.ssl.port', log),
     {
-      ...{ ...metrics, purpose: `${metrics.purpose} over HTTP`, flag: '--metrics-port', preset: METRICS_PORT },
-      ...{ host: config.metricsHost, asked: plain(config.metricsPort, metricsTls) },
+      ...metrics,
+      purpose: `${metrics.purpose} over HTTP`,
+      flag: '--metrics-port',
+      preset: METRICS_PORT,
+      host: config.metricsHost,
+      asked: plain(config.metricsPort, metricsTls),
     },
     ...secured(metrics, metricsTls, 'prometheus.ssl.port', log),
   ]

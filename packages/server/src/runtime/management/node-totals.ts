@@ -26,7 +26,10 @@ export function nodeTotals(broker: Broker): NodeTotals {
 function queueSums(broker: Broker) {
   const { pastPublished: enqueued, pastDiskWrites: diskWrites } = broker.directory.counts
   const sums = {
-    ...{ messagesReady: 0, messagesUnacknowledged: 0, messageBytesReady: 0, messageBytesUnacknowledged: 0 },
+    messagesReady: 0,
+    messagesUnacknowledged: 0,
+    messageBytesReady: 0,
+    messageBytesUnacknowledged: 0,
     messagesDelayed: 0,
     messagesDeadLettered: 0,
     queueConsumers: 0,

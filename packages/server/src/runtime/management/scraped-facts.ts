@@ -20,7 +20,14 @@ export async function scrapedFacts(
   const channels = channelSums(broker)
   await nextTurn()
   return {
-    ...{ messageBytes, waitsMs: waits, deadLettered, dropped, damaged, connections, channels, spans },
+    messageBytes,
+    waitsMs: waits,
+    deadLettered,
+    dropped,
+    damaged,
+    connections,
+    channels,
+    spans,
     oldestWaitMs: await oldestWaitMs(broker),
     raft: { term, commitIndex, appliedIndex, lastIndex, snapshotIndex, commitLatencyMs },
     peers: others.map(({ record, reachable }) => ({ name: record.name, reachable })),
@@ -51,8 +58,12 @@ function connectionSums(broker: Broker): ConnectionSums {
 
 function channelSums(broker: Broker): ChannelSums {
   const sums = {
-    ...{ messagesUnacknowledged: 0, messagesUnconfirmed: 0, messagesUncommitted: 0, acksUncommitted: 0 },
-    ...{ prefetchCount: 0, globalPrefetchCount: 0 },
+    messagesUnacknowledged: 0,
+    messagesUnconfirmed: 0,
+    messagesUncommitted: 0,
+    acksUncommitted: 0,
+    prefetchCount: 0,
+    globalPrefetchCount: 0,
   }
   for (const channel of broker.listChannels()) {
     sums.messagesUnacknowledged += channel.messagesUnacknowledged

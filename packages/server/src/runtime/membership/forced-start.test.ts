@@ -10,7 +10,10 @@ import { newIdentity } from './identity.ts'
 
 const B = 'rabbit@b' as NodeName
 const contacts = ['b', 'c'].map((host) => ({
-  ...{ id: host as NodeId, name: `rabbit@${host}` as NodeName, host, clusterPort: 25672 },
+  id: host as NodeId,
+  name: `rabbit@${host}` as NodeName,
+  host,
+  clusterPort: 25672,
 }))
 const disc = newIdentity('rabbit@a' as NodeName, 'disc', contacts)
 const ram = newIdentity('rabbit@a' as NodeName, 'ram', contacts)

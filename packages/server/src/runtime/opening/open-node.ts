@@ -58,7 +58,8 @@ export async function openNode(around: NodeSurroundings): Promise<OpenNode> {
   names.learn([identity, ...identity.contacts])
   // The endpoint needs the commands, they need the runtime, and it needs the endpoint.
   const parts: { commands: ControlCommands | undefined; invitation: Invitation | undefined } = {
-    ...{ commands: undefined, invitation: undefined },
+    commands: undefined,
+    invitation: undefined,
   }
   const controlHandler: ControlHandler = {
     execute: async (request, emitRow, client) =>
@@ -74,18 +75,19 @@ export async function openNode(around: NodeSurroundings): Promise<OpenNode> {
   const audit = auditDirectory === undefined ? undefined : new AuditLog(auditDirectory, config.nodeName, log)
   const clientTls = keeperOf(config, log.scope('connection'))
   const runtime = new NodeRuntime({
-    ...{
-      config,
-      clientTls,
-      noteLogin: audit?.login,
-      identity,
-      disk,
-      log,
-      environment: describeConfig(config),
-      loopMonitor,
-      otherListeners,
-    },
-    ...{ cookie: new CookieKeeper(cookie, keeper), wipe, forgetRaft, onEnd },
+    config,
+    clientTls,
+    noteLogin: audit?.login,
+    identity,
+    disk,
+    log,
+    environment: describeConfig(config),
+    loopMonitor,
+    otherListeners,
+    cookie: new CookieKeeper(cookie, keeper),
+    wipe,
+    forgetRaft,
+    onEnd,
     settings: new RunningSettings(config, around.logControl),
     probePeer: (peer) => probePeer({ cookie: cookie.secret, tls, self: config.nodeName }, peer),
     interNode: interNodeOf(endpoint, config.nodeName, names),
@@ -95,14 +97,12 @@ export async function openNode(around: NodeSurroundings): Promise<OpenNode> {
   parts.commands = new ControlCommands({ node: runtime, log, audited: audit?.command })
   const migration = new MigrationAttendant(runtime, log)
   const http = await openHttpPorts(config, {
-    ...{
-      node: runtime,
-      log: log.scope('http'),
-      listeners: otherListeners,
-      secret: () => cookie.secret,
-      audited: audit?.request,
-      invitation: () => parts.invitation,
-    },
+    node: runtime,
+    log: log.scope('http'),
+    listeners: otherListeners,
+    secret: () => cookie.secret,
+    audited: audit?.request,
+    invitation: () => parts.invitation,
   })
   return {
     runtime,

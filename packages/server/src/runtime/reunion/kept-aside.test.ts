@@ -6,8 +6,16 @@ import { shownKeptAside } from './kept-aside.ts'
 
 const FACTS = {
   formatVersion: 1,
-  ...{ vhost: '/', queue: 'q', messages: 3, file: 'kept-aside/1-4-0-9.messages', lineage: 4, uid: 9, leader: 'one' },
-  ...{ compared: [], comparedIn: 5, offset: 0 },
+  vhost: '/',
+  queue: 'q',
+  messages: 3,
+  file: 'kept-aside/1-4-0-9.messages',
+  lineage: 4,
+  uid: 9,
+  leader: 'one',
+  compared: [],
+  comparedIn: 5,
+  offset: 0,
 }
 let folder: string
 beforeEach(() => {
@@ -25,8 +33,13 @@ test('while the application does not run the files tell, but for those that cann
   writeFileSync(join(folder, 'kept-aside', '1-4-0-9.json'), JSON.stringify(FACTS))
   expect(shownKeptAside(folder, undefined)).toEqual([
     {
-      ...{ vhost: '/', queue: 'q', messages: 3, file: 'kept-aside/1-4-0-9.messages' },
-      ...{ state: 'waiting', reason: 'the application does not run', published: 0 },
+      vhost: '/',
+      queue: 'q',
+      messages: 3,
+      file: 'kept-aside/1-4-0-9.messages',
+      state: 'waiting',
+      reason: 'the application does not run',
+      published: 0,
     },
   ])
 })

@@ -11,7 +11,13 @@ const FACTS = '.json'
 export function shownKeptAside(dataDirectory: string, facts: readonly SalvageFacts[] | undefined): KeptAside[] {
   return (facts ?? listKeptAside(dataDirectory)).map(
     ({ vhost, queue, messages, file, state, reason, published }): KeptAside => ({
-      ...{ vhost, queue, messages, file, state, reason, published },
+      vhost,
+      queue,
+      messages,
+      file,
+      state,
+      reason,
+      published,
     }),
   )
 }

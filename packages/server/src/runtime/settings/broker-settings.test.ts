@@ -6,7 +6,11 @@ import { brokerConfig } from './broker-settings.ts'
 
 function reported(version: string) {
   const loaded = loadConfig({
-    ...{ argv: ['--config', 'c'], environment: {}, hostName: 'hare', homeDirectory: '/', workingDirectory: '/' },
+    argv: ['--config', 'c'],
+    environment: {},
+    hostName: 'hare',
+    homeDirectory: '/',
+    workingDirectory: '/',
     readFile: () => ok(`reported_version = ${version}`),
   })
   if (!loaded.ok || loaded.value.kind !== 'config') throw new Error('no configuration')

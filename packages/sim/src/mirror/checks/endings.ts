@@ -39,7 +39,14 @@ export class Endings {
   /** By how much clocks have jumped, all together. */
   readonly #jumpedMs: () => number
   readonly counts: Record<Ending, number> = {
-    ...{ acknowledged: 0, rejected: 0, expired: 0, overflow: 0, deliveryLimit: 0, purged: 0, deleted: 0, damaged: 0 },
+    acknowledged: 0,
+    rejected: 0,
+    expired: 0,
+    overflow: 0,
+    deliveryLimit: 0,
+    purged: 0,
+    deleted: 0,
+    damaged: 0,
   }
 
   queuesExpired = 0

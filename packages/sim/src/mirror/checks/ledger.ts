@@ -209,14 +209,30 @@ export class Ledger {
 
   #add(queue: QueueLedger, copy: string, facts: MessageFacts, bornMs: number): Entry {
     const entry: Entry = {
-      ...{ copy, bornMs, bytes: facts.bytes, priority: facts.priority, ttlMs: facts.ttlMs },
+      copy,
+      bornMs,
+      bytes: facts.bytes,
+      priority: facts.priority,
+      ttlMs: facts.ttlMs,
       isSentPersistent: facts.isPersistent,
       isPersistent: queue.keepsAll || (facts.isPersistent && queue.isDurable),
-      ...{ indexes: [], letters: new Set<string>(), holders: 0, takenAt: Number.POSITIVE_INFINITY, takenMs: bornMs },
-      ...{ expiresFromMs: Number.POSITIVE_INFINITY, expiresByMs: 0 },
-      ...{ givenFrom: Number.POSITIVE_INFINITY, givenAsNew: 0 },
-      ...{ isConfirmed: false, isAcknowledged: false, isRejected: false, mayBeGone: false, isExcused: false },
-      ...{ losses: queue.losses, takings: 0, disturbances: queue.disturbances },
+      indexes: [],
+      letters: new Set<string>(),
+      holders: 0,
+      takenAt: Number.POSITIVE_INFINITY,
+      takenMs: bornMs,
+      expiresFromMs: Number.POSITIVE_INFINITY,
+      expiresByMs: 0,
+      givenFrom: Number.POSITIVE_INFINITY,
+      givenAsNew: 0,
+      isConfirmed: false,
+      isAcknowledged: false,
+      isRejected: false,
+      mayBeGone: false,
+      isExcused: false,
+      losses: queue.losses,
+      takings: 0,
+      disturbances: queue.disturbances,
     }
     queue.entries.set(copy, entry)
     return entry

@@ -77,7 +77,9 @@ export class DamagedMessages {
     away.forEachLive((offset) => {
       found.push({
         position: this.#memory.firstPositionOf(away, offset),
-        ...{ file: file?.name ?? '', offset: away.place.offsetOf(offset), targets: targets?.get(offset) ?? [] },
+        file: file?.name ?? '',
+        offset: away.place.offsetOf(offset),
+        targets: targets?.get(offset) ?? [],
       })
     })
     if (found.length > 0) this.onFound(found, occasion)

@@ -40,8 +40,12 @@ export interface EntryLayout {
 }
 
 export const ENTRY_LAYOUT: EntryLayout = {
-  ...{ prefixBytes: ENTRY_PREFIX_BYTES, kind: 8, flags: 9, count: 10 },
-  ...{ targets: ENTRY_PREFIX_BYTES, queue: ENTRY_PREFIX_BYTES },
+  prefixBytes: ENTRY_PREFIX_BYTES,
+  kind: 8,
+  flags: 9,
+  count: 10,
+  targets: ENTRY_PREFIX_BYTES,
+  queue: ENTRY_PREFIX_BYTES,
 }
 export const ENTRY_KIND = 8
 export const ENTRY_FLAGS = 9

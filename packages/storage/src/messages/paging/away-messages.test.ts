@@ -40,13 +40,19 @@ const KINDS: Readonly<Record<string, (i: number) => Partial<Facts>>> = {
   'of weeks': (i) => ({ arrivalMs: NOW_MS + i * 1_000_000 }),
   'of years': (i) => ({ arrivalMs: NOW_MS - i * 1_000_000_000 }),
   'of many priorities, some of them shared or numbered': (i) => ({
-    ...{ priority: i % 3, flags: i % 2, isShared: i % 5 === 0 },
+    priority: i % 3,
+    flags: i % 2,
+    isShared: i % 5 === 0,
   }),
 }
 
 test.each(Object.keys(KINDS))('messages %s are what they were', (kind) => {
   const all = Array.from({ length: COUNT }, (_, i) => ({
-    ...{ offset: i * 100, isShared: false, flags: 1, priority: 0, arrivalMs: NOW_MS + i },
+    offset: i * 100,
+    isShared: false,
+    flags: 1,
+    priority: 0,
+    arrivalMs: NOW_MS + i,
     ...KINDS[kind]?.(i),
   }))
   const messages = gather(all)

@@ -88,8 +88,12 @@ export class LiveRuns {
     live.delete(uid)
     const size = table?.size ?? 0
     const queue: RecoveredQueue = {
-      ...{ positions: new Float64Array(size), indexes: new Float64Array(size), bodies: new Int32Array(size) },
-      ...{ lastIndex: queues.lastIndex(uid), lastEpoch: queues.lastEpoch(uid), notes: notes.of(uid) },
+      positions: new Float64Array(size),
+      indexes: new Float64Array(size),
+      bodies: new Int32Array(size),
+      lastIndex: queues.lastIndex(uid),
+      lastEpoch: queues.lastEpoch(uid),
+      notes: notes.of(uid),
     }
     this.recovered.set(uid, queue)
     let filled = 0

@@ -16,12 +16,19 @@ function columns(rights: Rights): readonly Column<UserRecord>[] {
   const vhostsOf = ({ name }: UserRecord): readonly string[] => rights.get(name)?.map(({ vhost }) => vhost) ?? []
   return [
     {
-      ...{ id: 'name', title: 'Name', fields: ['name'], sort: 'name', isHead: true },
+      id: 'name',
+      title: 'Name',
+      fields: ['name'],
+      sort: 'name',
+      isHead: true,
       cell: ({ name }) => <ObjectLink to={hashOf(['users', name])} name={name} />,
       text: ({ name }) => name,
     },
     {
-      ...{ id: 'tags', title: 'Tags', fields: ['tags'], isMain: true },
+      id: 'tags',
+      title: 'Tags',
+      fields: ['tags'],
+      isMain: true,
       cell: ({ tags }) => (
         <span class="tags">
           {tags.map((tag) => (
@@ -32,7 +39,10 @@ function columns(rights: Rights): readonly Column<UserRecord>[] {
       text: ({ tags }) => tags.join(' '),
     },
     {
-      ...{ id: 'vhosts', title: 'Vhosts', fields: [], isMain: true },
+      id: 'vhosts',
+      title: 'Vhosts',
+      fields: [],
+      isMain: true,
       cell: (user) =>
         vhostsOf(user).length === 0 ? (
           <Tag text="none" tone="bad" title="Without a vhost nobody can connect" />
@@ -42,12 +52,18 @@ function columns(rights: Rights): readonly Column<UserRecord>[] {
       text: (user) => vhostsOf(user).join(' '),
     },
     {
-      ...{ id: 'login', title: 'Last came', fields: ['last_login'], sort: 'last_login', isNumber: true },
+      id: 'login',
+      title: 'Last came',
+      fields: ['last_login'],
+      sort: 'last_login',
+      isNumber: true,
       cell: (user) => <LastLogin user={user} />,
       text: ({ last_login: atMs }) => (atMs == null ? undefined : new Date(atMs).toISOString()),
     },
     {
-      ...{ id: 'password', title: 'Password', fields: ['password_hash'] },
+      id: 'password',
+      title: 'Password',
+      fields: ['password_hash'],
       cell: ({ password_hash: hash }) => (hash === '' ? <Tag text="none" tone="quiet" /> : 'yes'),
       text: ({ password_hash: hash }) => hash !== '',
     },

@@ -14,7 +14,9 @@ export function VhostForm({ vhost }: { readonly vhost: Vhost | undefined }): JSX
   const [type, setType] = useState<'classic' | 'quorum'>('classic')
   const [isTraced, setTraced] = useState(vhost?.tracing === true)
   const body = {
-    ...{ description, tags, tracing: isTraced },
+    description,
+    tags,
+    tracing: isTraced,
     ...(vhost === undefined && type === 'quorum' ? { default_queue_type: type } : {}),
   }
   const flags = [

@@ -29,31 +29,42 @@ export function vhostState({ cluster_state: states = {} }: Vhost): string {
 
 function columns(usages: Usages): readonly Column<Vhost>[] {
   const number = (id: 'messages_ready' | 'messages_unacknowledged', title: string): Column<Vhost> => ({
-    ...{ id, title, fields: [id], sort: id, isNumber: true, isMain: id === 'messages_ready' },
+    id,
+    title,
+    fields: [id],
+    sort: id,
+    isNumber: true,
+    isMain: id === 'messages_ready',
     cell: ({ [id]: value }) => <Count of={value ?? 0} />,
     text: ({ [id]: value }) => value,
   })
   const rate = (id: string, title: string): Column<Vhost> => ({
-    ...{
-      id,
-      title,
-      fields: [`message_stats.${id}_details.rate`],
-      sort: `message_stats.${id}_details.rate`,
-      isNumber: true,
-    },
+    id,
+    title,
+    fields: [`message_stats.${id}_details.rate`],
+    sort: `message_stats.${id}_details.rate`,
+    isNumber: true,
     cell: ({ message_stats: stats }) => <PerSecond of={rateOrZero(stats, id)} />,
     text: ({ message_stats: stats }) => rateOrZero(stats, id),
   })
   const limits = LIMITS.filter(({ of }) => of.includes('vhost')).map(
     (known): Column<Vhost> => ({
-      ...{ id: known.name, title: known.title, fields: [], isNumber: true, isExtra: !USUAL.includes(known.name) },
+      id: known.name,
+      title: known.title,
+      fields: [],
+      isNumber: true,
+      isExtra: !USUAL.includes(known.name),
       cell: ({ name }) => <LimitMeter known={known} usage={usages.get(name)} />,
       text: ({ name }) => usages.get(name)?.used[known.name],
     }),
   )
   return [
     {
-      ...{ id: 'name', title: 'Name', fields: ['name'], sort: 'name', isHead: true },
+      id: 'name',
+      title: 'Name',
+      fields: ['name'],
+      sort: 'name',
+      isHead: true,
       cell: ({ name }) =>
         isAdministrator.value ? <ObjectLink to={hashOf(['vhosts', name])} name={name} /> : <Name text={name} />,
       text: ({ name }) => name,

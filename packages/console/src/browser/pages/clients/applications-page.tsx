@@ -42,14 +42,22 @@ function connectionsOf({ name, user: of }: Named): string {
 }
 
 const traffic = (id: 'recv_oct' | 'send_oct', title: string): Column<Application> => ({
-  ...{ id, title, fields: [`${id}_details.rate`], sort: `${id}_details.rate`, isNumber: true },
+  id,
+  title,
+  fields: [`${id}_details.rate`],
+  sort: `${id}_details.rate`,
+  isNumber: true,
   cell: ({ [`${id}_details` as const]: { rate } }) => <PerSecond of={rate} text={trafficText} />,
   text: ({ [`${id}_details` as const]: { rate } }) => rate,
 })
 
 const ALL: readonly Column<Application>[] = [
   {
-    ...{ id: 'name', title: 'Application', fields: ['name', 'user'], sort: 'name', isHead: true },
+    id: 'name',
+    title: 'Application',
+    fields: ['name', 'user'],
+    sort: 'name',
+    isHead: true,
     cell: (application) => (
       <ObjectLink
         to={connectionsOf(application)}
@@ -59,28 +67,43 @@ const ALL: readonly Column<Application>[] = [
     text: ({ name }) => name,
   },
   {
-    ...{ id: 'user', title: 'User', fields: ['user'], sort: 'user' },
+    id: 'user',
+    title: 'User',
+    fields: ['user'],
+    sort: 'user',
     cell: ({ user: name }) => <Name text={name} />,
     text: ({ user: name }) => name,
   },
   {
-    ...{ id: 'vhosts', title: 'Vhosts', fields: ['vhosts'] },
+    id: 'vhosts',
+    title: 'Vhosts',
+    fields: ['vhosts'],
     cell: ({ vhosts }) => <Name text={vhosts.join(', ')} />,
     text: ({ vhosts }) => vhosts.join(' '),
   },
   {
-    ...{ id: 'clients', title: 'Client', fields: ['clients'] },
+    id: 'clients',
+    title: 'Client',
+    fields: ['clients'],
     cell: ({ clients }) => <Name text={clients.join(', ')} />,
     text: ({ clients }) => clients.join(' '),
   },
   {
-    ...{ id: 'hosts', title: 'Machines', fields: ['hosts'], sort: 'hosts', isNumber: true },
+    id: 'hosts',
+    title: 'Machines',
+    fields: ['hosts'],
+    sort: 'hosts',
+    isNumber: true,
     cell: ({ hosts }) => countText(hosts),
     text: ({ hosts }) => hosts,
   },
   {
-    ...{ id: 'connections', title: 'Connections', fields: ['connections', 'blocked'], sort: 'connections' },
-    ...{ isNumber: true, isMain: true },
+    id: 'connections',
+    title: 'Connections',
+    fields: ['connections', 'blocked'],
+    sort: 'connections',
+    isNumber: true,
+    isMain: true,
     cell: ({ connections, blocked }) => (
       <>
         {blocked > 0 ? <Tag text={`${countText(blocked)} blocked`} tone="bad" /> : null} {countText(connections)}
@@ -89,14 +112,21 @@ const ALL: readonly Column<Application>[] = [
     text: ({ connections }) => connections,
   },
   {
-    ...{ id: 'channels', title: 'Channels', fields: ['channels'], sort: 'channels', isNumber: true },
+    id: 'channels',
+    title: 'Channels',
+    fields: ['channels'],
+    sort: 'channels',
+    isNumber: true,
     cell: ({ channels }) => <Count of={channels} />,
     text: ({ channels }) => channels,
   },
   traffic('recv_oct', 'From clients'),
   traffic('send_oct', 'To clients'),
   {
-    ...{ id: 'close', title: '', fields: [], isMain: true },
+    id: 'close',
+    title: '',
+    fields: [],
+    isMain: true,
     cell: (application) =>
       mayClose(application) ? (
         <button type="button" class="plain small" onClick={() => void closeAll(application)}>

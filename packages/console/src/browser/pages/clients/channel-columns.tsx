@@ -14,14 +14,21 @@ export function channelKey({ name }: { readonly name: string }): string {
 type NumberField = 'prefetch_count' | 'messages_unacknowledged' | 'messages_unconfirmed' | 'consumer_count'
 
 const number = (id: NumberField, title: string, more: Partial<Column<Channel>> = {}): Column<Channel> => ({
-  ...{ id, title, fields: [id], sort: id, isNumber: true },
+  id,
+  title,
+  fields: [id],
+  sort: id,
+  isNumber: true,
   cell: ({ [id]: value }) => <Count of={value} />,
   text: ({ [id]: value }) => value,
   ...more,
 })
 
 const rate = (field: string, title: string): Column<Channel> => ({
-  ...{ id: field, title, fields: [`message_stats.${field}_details.rate`], isNumber: true },
+  id: field,
+  title,
+  fields: [`message_stats.${field}_details.rate`],
+  isNumber: true,
   sort: `message_stats.${field}_details.rate`,
   cell: ({ message_stats }) => <PerSecond of={rateOrZero(message_stats, field)} />,
   text: ({ message_stats }) => rateOrZero(message_stats, field),
@@ -32,14 +39,21 @@ const unroutableOf = ({ message_stats: stats }: Channel): number =>
   Number(stats?.['drop_unroutable'] ?? 0) + Number(stats?.['return_unroutable'] ?? 0)
 
 const text = (id: 'vhost' | 'node' | 'user', title: string): Column<Channel> => ({
-  ...{ id, title, fields: [id], sort: id },
+  id,
+  title,
+  fields: [id],
+  sort: id,
   cell: ({ [id]: value = '' }) => <Name text={value} />,
   text: ({ [id]: value }) => value,
 })
 
 const ALL: readonly Column<Channel>[] = [
   {
-    ...{ id: 'name', title: 'Channel', fields: ['name'], sort: 'name', isHead: true },
+    id: 'name',
+    title: 'Channel',
+    fields: ['name'],
+    sort: 'name',
+    isHead: true,
     cell: (channel) => <ObjectLink to={channelKey(channel)} name={channel.name} />,
     text: ({ name }) => name,
   },
@@ -47,7 +61,9 @@ const ALL: readonly Column<Channel>[] = [
   text('vhost', 'Vhost'),
   text('node', 'Node'),
   {
-    ...{ id: 'mode', title: 'Mode', fields: ['confirm', 'transactional'] },
+    id: 'mode',
+    title: 'Mode',
+    fields: ['confirm', 'transactional'],
     cell: ({ confirm, transactional }) =>
       confirm === true ? (
         <Tag text="confirms" tone="good" />
@@ -57,7 +73,11 @@ const ALL: readonly Column<Channel>[] = [
     text: ({ confirm }) => confirm,
   },
   {
-    ...{ id: 'state', title: 'State', fields: ['state'], sort: 'state', isMain: true },
+    id: 'state',
+    title: 'State',
+    fields: ['state'],
+    sort: 'state',
+    isMain: true,
     cell: ({ state }) => <State state={state} />,
     text: ({ state }) => state,
   },
@@ -69,7 +89,9 @@ const ALL: readonly Column<Channel>[] = [
   number('consumer_count', 'Consumers', { isExtra: true }),
   rate('publish', 'Published'),
   {
-    ...{ id: 'unroutable', title: 'Without a queue', isNumber: true },
+    id: 'unroutable',
+    title: 'Without a queue',
+    isNumber: true,
     fields: ['message_stats.drop_unroutable', 'message_stats.return_unroutable'],
     cell: (channel) => <Count of={unroutableOf(channel)} />,
     text: unroutableOf,

@@ -25,7 +25,11 @@ export function consumerRates(
       return stats === undefined ? undefined : rateOrZero(stats, counter)
     }
     return {
-      ...{ id: `${counter}-rate`, title, fields: [field], sort: field, isNumber: true },
+      id: `${counter}-rate`,
+      title,
+      fields: [field],
+      sort: field,
+      isNumber: true,
       cell: (row) => (
         <PerSecond of={rateOf(row)} whyUnknown={countedOf(row)?.message_stats === undefined ? NOT_TOLD : undefined} />
       ),
@@ -36,45 +40,73 @@ export function consumerRates(
 
 export const CONSUMER_COLUMNS: readonly Column<Consumer>[] = [
   {
-    ...{ id: 'queue', title: 'Queue', fields: ['queue'], sort: 'queue.name', isMain: true },
+    id: 'queue',
+    title: 'Queue',
+    fields: ['queue'],
+    sort: 'queue.name',
+    isMain: true,
     cell: ({ queue }) =>
       queue === undefined ? null : <ObjectLink to={hashOf(['queues', queue.vhost, queue.name])} name={queue.name} />,
     text: ({ queue }) => queue?.name,
   },
   {
-    ...{ id: 'tag', title: 'Consumer tag', fields: ['consumer_tag'], sort: 'consumer_tag', isHead: true },
+    id: 'tag',
+    title: 'Consumer tag',
+    fields: ['consumer_tag'],
+    sort: 'consumer_tag',
+    isHead: true,
     cell: ({ consumer_tag: tag }) => <Name text={tag} />,
     text: ({ consumer_tag: tag }) => tag,
   },
   {
-    ...{ id: 'channel', title: 'Channel', fields: ['channel_details'], sort: 'channel_details.name' },
+    id: 'channel',
+    title: 'Channel',
+    fields: ['channel_details'],
+    sort: 'channel_details.name',
     cell: ({ channel_details: channel }) =>
       channel?.name === undefined ? null : <ObjectLink to={hashOf(['channels', channel.name])} name={channel.name} />,
     text: ({ channel_details: channel }) => channel?.name,
   },
   {
-    ...{ id: 'user', title: 'User', fields: ['channel_details'], sort: 'channel_details.user' },
+    id: 'user',
+    title: 'User',
+    fields: ['channel_details'],
+    sort: 'channel_details.user',
     cell: ({ channel_details: channel }) => channel?.user,
     text: ({ channel_details: channel }) => channel?.user,
   },
   {
-    ...{ id: 'prefetch', title: 'Prefetch', fields: ['prefetch_count'], sort: 'prefetch_count', isNumber: true },
+    id: 'prefetch',
+    title: 'Prefetch',
+    fields: ['prefetch_count'],
+    sort: 'prefetch_count',
+    isNumber: true,
     cell: ({ prefetch_count: count }) => (count === 0 ? 'no limit' : countText(count)),
     text: ({ prefetch_count: count }) => count,
   },
   {
-    ...{ id: 'held', title: 'Holds', fields: [HELD], sort: HELD, isNumber: true, isMain: true },
+    id: 'held',
+    title: 'Holds',
+    fields: [HELD],
+    sort: HELD,
+    isNumber: true,
+    isMain: true,
     cell: ({ messages_unacknowledged: count }) => <Count of={count} />,
     text: ({ messages_unacknowledged: count }) => count,
   },
   ...consumerRates(),
   {
-    ...{ id: 'ack', title: 'Acknowledges', fields: ['ack_required'] },
+    id: 'ack',
+    title: 'Acknowledges',
+    fields: ['ack_required'],
     cell: ({ ack_required: isManual }) => (isManual === false ? 'no' : 'yes'),
     text: ({ ack_required: isManual }) => isManual !== false,
   },
   {
-    ...{ id: 'active', title: 'State', fields: ['active', 'exclusive'], isMain: true },
+    id: 'active',
+    title: 'State',
+    fields: ['active', 'exclusive'],
+    isMain: true,
     cell: ({ active, exclusive }) => (
       <>
         <State state={active === false ? 'idle' : 'running'} /> {exclusive === true ? 'exclusive' : ''}

@@ -3,12 +3,24 @@ import { type ClusterFacts, type ClusterMember, clusterWord, separations, stayRe
 
 const VIEW = { leader: null, reaches: ['a', 'b', 'c'], partition: null }
 const member = (name: string, changes: Partial<ClusterMember> = {}): ClusterMember => ({
-  ...{ name, type: 'disc', running: true, maintenance: false, queues_led: 0, mirrors: 0, mirrors_in_step: 0 },
-  ...{ queues_stopping: 0, may_be_stopped: true, view: VIEW, state: null },
+  name,
+  type: 'disc',
+  running: true,
+  maintenance: false,
+  queues_led: 0,
+  mirrors: 0,
+  mirrors_in_step: 0,
+  queues_stopping: 0,
+  may_be_stopped: true,
+  view: VIEW,
+  state: null,
   ...changes,
 })
 const cluster = (running: number, members: readonly ClusterMember[]): ClusterFacts => ({
-  ...{ name: 'c', metadata_leader: null, disc_nodes: { total: 3, running, majority: 2 }, members },
+  name: 'c',
+  metadata_leader: null,
+  disc_nodes: { total: 3, running, majority: 2 },
+  members,
 })
 
 test('it is said which node may be stopped', () => {

@@ -19,7 +19,12 @@ const SORTS: readonly Sort[] = [
 export function DiskWork({ node }: { readonly node: Counted }): JSX.Element | null {
   if (node['io_sync_count'] === undefined) return null
   const number = (title: string, cell: Column<Sort>['cell'], isMain = false): Column<Sort> => ({
-    ...{ id: title, title, fields: [], isNumber: true, isMain, cell },
+    id: title,
+    title,
+    fields: [],
+    isNumber: true,
+    isMain,
+    cell,
   })
   const lately = (field: string): JSX.Element => {
     const isIdle = rateOrZero(node, `${field}_count`) === 0

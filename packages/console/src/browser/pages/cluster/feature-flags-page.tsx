@@ -34,12 +34,19 @@ const COLUMNS: readonly Column<Flag>[] = [
   },
   { id: 'desc', title: 'Brings', fields: ['desc'], cell: ({ desc }) => desc, text: ({ desc }) => desc },
   {
-    ...{ id: 'state', title: 'State', fields: ['state'], sort: 'state', isMain: true },
+    id: 'state',
+    title: 'State',
+    fields: ['state'],
+    sort: 'state',
+    isMain: true,
     cell: ({ state }) => <State state={state} />,
     text: ({ state }) => state,
   },
   {
-    ...{ id: 'enable', title: '', fields: [], isMain: true },
+    id: 'enable',
+    title: '',
+    fields: [],
+    isMain: true,
     cell: ({ name, state }) =>
       state === 'disabled' ? (
         <button type="button" class="small" onClick={() => askToEnable(name)}>

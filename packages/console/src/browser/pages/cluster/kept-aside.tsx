@@ -15,13 +15,20 @@ const NO_QUEUE = 'there is no such queue'
 
 const COLUMNS: readonly Column<Kept>[] = [
   {
-    ...{ id: 'queue', title: 'Queue', fields: [], isHead: true },
+    id: 'queue',
+    title: 'Queue',
+    fields: [],
+    isHead: true,
     cell: ({ vhost, queue }) =>
       queue === '' ? 'without a name' : <ObjectLink to={hashOf(['queues', vhost, queue])} name={queue} />,
   },
   { id: 'node', title: 'Node', fields: [], cell: ({ node }) => <Name text={node} /> },
   {
-    ...{ id: 'messages', title: 'Messages', fields: [], isNumber: true, isMain: true },
+    id: 'messages',
+    title: 'Messages',
+    fields: [],
+    isNumber: true,
+    isMain: true,
     cell: ({ messages }) => countText(messages),
   },
   { id: 'way', title: 'How they come back', fields: [], isMain: true, cell: (kept) => <WayBack kept={kept} /> },

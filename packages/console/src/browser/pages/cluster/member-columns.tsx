@@ -17,7 +17,10 @@ function stateWord({ running, maintenance, view }: ClusterMember): string {
 export function memberColumns({ metadata_leader: leader }: ClusterFacts): readonly Column<ClusterMember>[] {
   return [
     {
-      ...{ id: 'name', title: 'Name', fields: [], isHead: true },
+      id: 'name',
+      title: 'Name',
+      fields: [],
+      isHead: true,
       cell: ({ name, type }) => (
         <span class="tags">
           <ObjectLink to={hashOf(['nodes', name])} name={name} />
@@ -35,7 +38,10 @@ export function memberColumns({ metadata_leader: leader }: ClusterFacts): readon
       cell: ({ queues_led: count }) => <Count of={count} />,
     },
     {
-      ...{ id: 'mirrors', title: 'Mirrors in step', fields: [], isNumber: true },
+      id: 'mirrors',
+      title: 'Mirrors in step',
+      fields: [],
+      isNumber: true,
       cell: ({ mirrors, mirrors_in_step: inStep }) =>
         inStep === mirrors ? (
           <Count of={mirrors} />
@@ -51,7 +57,10 @@ export function memberColumns({ metadata_leader: leader }: ClusterFacts): readon
       cell: ({ state }) => <Count of={state?.connections} />,
     },
     {
-      ...{ id: 'stop', title: 'May it be stopped?', fields: [], isMain: true },
+      id: 'stop',
+      title: 'May it be stopped?',
+      fields: [],
+      isMain: true,
       cell: (member) =>
         !member.running ? null : member.may_be_stopped ? (
           <Tag text="yes" tone="good" />

@@ -31,7 +31,10 @@ export function DiskMeter({ node }: { readonly node: Node }): JSX.Element {
 
 const COLUMNS: readonly Column<Node>[] = [
   {
-    ...{ id: 'name', title: 'Name', fields: ['name', 'type'], isHead: true },
+    id: 'name',
+    title: 'Name',
+    fields: ['name', 'type'],
+    isHead: true,
     cell: ({ name, type }) => (
       <>
         <ObjectLink to={hashOf(['nodes', name])} name={name} />{' '}
@@ -47,7 +50,10 @@ const COLUMNS: readonly Column<Node>[] = [
     cell: (node) => <State state={stateOf(node)} />,
   },
   {
-    ...{ id: 'memory', title: 'Memory', fields: ['mem_used', 'mem_limit', 'mem_alarm'], isMain: true },
+    id: 'memory',
+    title: 'Memory',
+    fields: ['mem_used', 'mem_limit', 'mem_alarm'],
+    isMain: true,
     cell: ({ mem_used: used, mem_limit: limit, mem_alarm: isLow }) => (
       <Meter
         used={used}
@@ -58,11 +64,15 @@ const COLUMNS: readonly Column<Node>[] = [
     ),
   },
   {
-    ...{ id: 'disk', title: 'Disk', fields: ['disk_free', 'disk_free_limit', 'disk_free_alarm'] },
+    id: 'disk',
+    title: 'Disk',
+    fields: ['disk_free', 'disk_free_limit', 'disk_free_alarm'],
     cell: (node) => <DiskMeter node={node} />,
   },
   {
-    ...{ id: 'files', title: 'File descriptors', fields: ['fd_used', 'fd_total'] },
+    id: 'files',
+    title: 'File descriptors',
+    fields: ['fd_used', 'fd_total'],
     cell: ({ fd_used: used, fd_total: limit }) => <Meter used={used} limit={limit} text={countText(used)} />,
   },
   {
@@ -74,7 +84,10 @@ const COLUMNS: readonly Column<Node>[] = [
   },
   { id: 'uptime', title: 'Up for', fields: ['uptime'], isNumber: true, cell: ({ uptime }) => durationText(uptime) },
   {
-    ...{ id: 'version', title: 'Version', fields: ['applications'], isNumber: true },
+    id: 'version',
+    title: 'Version',
+    fields: ['applications'],
+    isNumber: true,
     cell: ({ applications }) => applications?.[0]?.version ?? '–',
   },
 ]

@@ -62,7 +62,10 @@ const KINDS = [
 
 const HEADERS = [
   {
-    ...{ name: 'x-match', title: 'Headers that have to match', kind: 'text' as const, choices: ['all', 'any'] },
+    name: 'x-match',
+    title: 'Headers that have to match',
+    kind: 'text' as const,
+    choices: ['all', 'any'],
     help: 'for a headers exchange; the others are the headers',
   },
 ]

@@ -38,7 +38,10 @@ export function BindingTable({ live, end, mayUnbind }: BindingTableProps): JSX.E
       cell: ({ arguments: table }) => (Object.keys(table).length === 0 ? null : <Arguments table={table} />),
     },
     {
-      ...{ id: 'unbind', title: '', fields: [], isMain: true },
+      id: 'unbind',
+      title: '',
+      fields: [],
+      isMain: true,
       cell: (binding) =>
         binding.source === '' || !mayUnbind ? null : (
           <button type="button" class="plain small" onClick={() => askToUnbind(binding)}>

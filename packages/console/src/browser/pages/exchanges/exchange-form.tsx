@@ -48,7 +48,10 @@ export function ExchangeForm(): JSX.Element {
   const [rows, setRows] = useState<readonly ArgumentRow[]>([])
   const table = argumentTable(rows)
   const body = {
-    ...{ type, durable: isDurable, auto_delete: isAutoDelete, internal: isInternal },
+    type,
+    durable: isDurable,
+    auto_delete: isAutoDelete,
+    internal: isInternal,
     arguments: table.ok ? table.table : {},
   }
   return (

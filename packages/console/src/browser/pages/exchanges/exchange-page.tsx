@@ -43,7 +43,9 @@ export function ExchangePage({ vhost, name }: { readonly vhost: string; readonly
       <PageHead
         above={['Exchanges', hashOf(['exchanges'])]}
         name={isDefault ? '(default)' : name}
-        actions={exchange === undefined ? null : <ExchangeActions {...{ exchange, rights, waiting }} />}
+        actions={
+          exchange === undefined ? null : <ExchangeActions exchange={exchange} rights={rights} waiting={waiting} />
+        }
         tags={
           exchange === undefined ? null : (
             <>

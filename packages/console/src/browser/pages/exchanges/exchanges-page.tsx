@@ -18,7 +18,11 @@ export function exchangeKey({ vhost, name }: { readonly vhost: string; readonly 
 }
 
 const rate = (field: string, title: string): Column<Exchange> => ({
-  ...{ id: field, title, fields: [`message_stats.${field}_details.rate`], isNumber: true, isMain: true },
+  id: field,
+  title,
+  fields: [`message_stats.${field}_details.rate`],
+  isNumber: true,
+  isMain: true,
   sort: `message_stats.${field}_details.rate`,
   cell: ({ message_stats }) => <PerSecond of={rateOrZero(message_stats, field)} />,
   text: ({ message_stats }) => rateOrZero(message_stats, field),
@@ -26,7 +30,11 @@ const rate = (field: string, title: string): Column<Exchange> => ({
 
 const COLUMNS: readonly Column<Exchange>[] = [
   {
-    ...{ id: 'name', title: 'Name', fields: ['name', 'vhost'], sort: 'name', isHead: true },
+    id: 'name',
+    title: 'Name',
+    fields: ['name', 'vhost'],
+    sort: 'name',
+    isHead: true,
     cell: (exchange) => (
       <>
         <ObjectLink to={exchangeKey(exchange)} name={exchange.name} />
@@ -36,22 +44,34 @@ const COLUMNS: readonly Column<Exchange>[] = [
     text: ({ name }) => name,
   },
   {
-    ...{ id: 'vhost', title: 'Vhost', fields: ['vhost'], sort: 'vhost' },
+    id: 'vhost',
+    title: 'Vhost',
+    fields: ['vhost'],
+    sort: 'vhost',
     cell: ({ vhost }) => vhost,
     text: ({ vhost }) => vhost,
   },
   {
-    ...{ id: 'type', title: 'Type', fields: ['type'], sort: 'type' },
+    id: 'type',
+    title: 'Type',
+    fields: ['type'],
+    sort: 'type',
     cell: ({ type }) => type,
     text: ({ type }) => type,
   },
   {
-    ...{ id: 'features', title: 'Features', fields: ['durable', 'auto_delete', 'internal', 'arguments'] },
+    id: 'features',
+    title: 'Features',
+    fields: ['durable', 'auto_delete', 'internal', 'arguments'],
     cell: (exchange) => <ExchangeFeatures exchange={exchange} />,
     text: ({ durable }) => (durable === true ? 'durable' : 'transient'),
   },
   {
-    ...{ id: 'policy', title: 'Policy', fields: ['policy'], sort: 'policy', isExtra: true },
+    id: 'policy',
+    title: 'Policy',
+    fields: ['policy'],
+    sort: 'policy',
+    isExtra: true,
     cell: ({ policy }) => policy,
     text: ({ policy }) => policy,
   },

@@ -44,7 +44,8 @@ export function PublishForm({ vhost, exchange, type = '', routingKey }: PublishP
   const table = argumentTable(headers)
   const body = {
     routing_key: key,
-    ...{ payload, payload_encoding: encoding },
+    payload,
+    payload_encoding: encoding,
     properties: {
       delivery_mode: isPersistent ? 2 : 1,
       ...(known.ok ? known.table : {}),

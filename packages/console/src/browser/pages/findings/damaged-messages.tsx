@@ -22,9 +22,13 @@ interface Damaged {
 const SHOWN_MAX = 100
 
 const COLUMNS: readonly Column<Damaged>[] = [
-  { ...{ id: 'index', title: 'From index', fields: [], isHead: true, isNumber: true }, cell: ({ index }) => index },
+  { id: 'index', title: 'From index', fields: [], isHead: true, isNumber: true, cell: ({ index }) => index },
   {
-    ...{ id: 'messages', title: 'Messages', fields: [], isNumber: true, isMain: true },
+    id: 'messages',
+    title: 'Messages',
+    fields: [],
+    isNumber: true,
+    isMain: true,
     cell: ({ messages }) => countText(messages),
   },
   { id: 'node', title: 'On the disk of', fields: [], isMain: true, cell: ({ node }) => node },

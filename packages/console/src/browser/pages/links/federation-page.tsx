@@ -30,7 +30,10 @@ const nameOf = ({ exchange, queue }: FederationLink): string => exchange ?? queu
 
 const ALL: readonly Column<FederationLink>[] = [
   {
-    ...{ id: 'name', title: 'Gets messages', fields: [], isHead: true },
+    id: 'name',
+    title: 'Gets messages',
+    fields: [],
+    isHead: true,
     cell: (link) => (
       <ObjectLink
         to={
@@ -46,18 +49,28 @@ const ALL: readonly Column<FederationLink>[] = [
   { id: 'type', title: 'Kind', fields: [], sort: 'type', cell: ({ type }) => type, text: ({ type }) => type },
   { id: 'vhost', title: 'Vhost', fields: [], sort: 'vhost', cell: ({ vhost }) => vhost, text: ({ vhost }) => vhost },
   {
-    ...{ id: 'upstream', title: 'From upstream', fields: [], sort: 'upstream', isMain: true },
+    id: 'upstream',
+    title: 'From upstream',
+    fields: [],
+    sort: 'upstream',
+    isMain: true,
     cell: ({ upstream }) => <Name text={upstream} />,
     text: ({ upstream }) => upstream,
   },
   { id: 'uri', title: 'Address', fields: [], cell: ({ uri }) => <Name text={uri} />, text: ({ uri }) => uri },
   {
-    ...{ id: 'status', title: 'State', fields: [], sort: 'status', isMain: true },
+    id: 'status',
+    title: 'State',
+    fields: [],
+    sort: 'status',
+    isMain: true,
     cell: ({ status }) => <State state={status === 'error' ? 'failed' : status} />,
     text: ({ status }) => status,
   },
   {
-    ...{ id: 'error', title: 'Why it does not run', fields: [] },
+    id: 'error',
+    title: 'Why it does not run',
+    fields: [],
     cell: ({ error = '' }) => <Name text={error} />,
     text: ({ error }) => error,
   },

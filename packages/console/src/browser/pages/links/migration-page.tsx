@@ -40,17 +40,26 @@ interface Migration {
 type NumberField = 'messages_here' | 'messages_there' | 'consumers_here' | 'consumers_there'
 
 const count = (id: NumberField, title: string, isMain = false): Column<MigratedQueue> => ({
-  ...{ id, title, fields: [], isNumber: true, isMain },
+  id,
+  title,
+  fields: [],
+  isNumber: true,
+  isMain,
   cell: (queue) => <Count of={queue[id]} />,
 })
 
 const COLUMNS: readonly Column<MigratedQueue>[] = [
   {
-    ...{ id: 'name', title: 'Queue', fields: [], isHead: true },
+    id: 'name',
+    title: 'Queue',
+    fields: [],
+    isHead: true,
     cell: ({ vhost, name }) => <ObjectLink to={hashOf(['queues', vhost, name])} name={name} />,
   },
   {
-    ...{ id: 'to', title: 'Carried', fields: [] },
+    id: 'to',
+    title: 'Carried',
+    fields: [],
     cell: ({ to }) => (to === null ? 'not' : to === 'here' ? 'to Warren' : 'to RabbitMQ'),
   },
   count('messages_there', 'Messages there', true),
@@ -58,7 +67,10 @@ const COLUMNS: readonly Column<MigratedQueue>[] = [
   count('consumers_there', 'Consumers there'),
   count('consumers_here', 'Consumers here'),
   {
-    ...{ id: 'published', title: 'Published there', fields: [], isNumber: true },
+    id: 'published',
+    title: 'Published there',
+    fields: [],
+    isNumber: true,
     cell: ({ published_there: rate }) => <PerSecond of={rate} />,
   },
   { id: 'problem', title: 'Problem', fields: [], cell: ({ problem }) => <Name text={problem ?? ''} /> },

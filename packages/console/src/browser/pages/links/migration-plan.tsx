@@ -41,14 +41,17 @@ interface Addresses {
 }
 
 const KINDS: readonly Column<PlannedKind>[] = [
-  { ...{ id: 'what', title: 'There', fields: [], isHead: true }, cell: ({ what }) => <Name text={what} /> },
+  { id: 'what', title: 'There', fields: [], isHead: true, cell: ({ what }) => <Name text={what} /> },
   { id: 'count', title: 'How many', fields: [], isNumber: true, isMain: true, cell: ({ count }) => countText(count) },
   { id: 'messages', title: 'Messages', fields: [], isNumber: true, cell: ({ messages }) => countText(messages) },
   { id: 'becomes', title: 'Becomes here', fields: [], isMain: true, cell: ({ becomes }) => <Name text={becomes} /> },
 ]
 const DIFFERENCES: readonly Column<Difference>[] = [
   {
-    ...{ id: 'name', title: 'What differs', fields: [], isHead: true },
+    id: 'name',
+    title: 'What differs',
+    fields: [],
+    isHead: true,
     cell: ({ kind, name }) => <Name text={`${kind} ${name}`} />,
   },
   { id: 'vhost', title: 'Vhost', fields: [], cell: ({ vhost }) => vhost },

@@ -28,11 +28,16 @@ const KINDS = [
 ] as const
 const KNOWN: readonly KnownArgument[] = [
   {
-    ...{ name: 'ack-mode', title: 'A message is done', kind: 'text', choices: ['on-confirm', 'on-publish', 'no-ack'] },
+    name: 'ack-mode',
+    title: 'A message is done',
+    kind: 'text',
+    choices: ['on-confirm', 'on-publish', 'no-ack'],
     help: 'when the other side has confirmed it; the others are faster, and lose messages when something dies',
   },
   {
-    ...{ name: 'src-delete-after', title: 'It ends', kind: 'text' },
+    name: 'src-delete-after',
+    title: 'It ends',
+    kind: 'text',
     help: 'never; queue-length: when it has carried what was there; or after so many messages',
   },
   { name: 'src-prefetch-count', title: 'On the way at most', kind: 'count', help: 'messages; 1000 unless said' },

@@ -20,7 +20,11 @@ const UPSTREAM = 'federation-upstream'
 
 const ALL: readonly Column<Parameter>[] = [
   {
-    ...{ id: 'name', title: 'Name', fields: [], sort: 'name', isHead: true },
+    id: 'name',
+    title: 'Name',
+    fields: [],
+    sort: 'name',
+    isHead: true,
     cell: ({ vhost, name }) => (
       <a href={hashOf(['federation-upstreams', vhost, name])}>
         <Name text={name} />
@@ -30,12 +34,18 @@ const ALL: readonly Column<Parameter>[] = [
   },
   { id: 'vhost', title: 'Vhost', fields: [], sort: 'vhost', cell: ({ vhost }) => vhost, text: ({ vhost }) => vhost },
   {
-    ...{ id: 'value', title: 'Says', fields: [], isMain: true },
+    id: 'value',
+    title: 'Says',
+    fields: [],
+    isMain: true,
     cell: ({ value }) => <Arguments table={JSON.parse(shownJson(value)) as Parameter['value']} />,
     text: ({ value }) => shownJson(value),
   },
   {
-    ...{ id: 'delete', title: '', fields: [], isMain: true },
+    id: 'delete',
+    title: '',
+    fields: [],
+    isMain: true,
     cell: (upstream) => (
       <button type="button" class="plain small" onClick={() => askToDelete(upstream)}>
         Delete

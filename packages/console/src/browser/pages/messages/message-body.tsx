@@ -121,8 +121,11 @@ function publishAgain(vhost: string, message: MessageItem, text: string | undefi
     ([name]) => !/^x-(?:death|moved|first-death|last-death)/.test(name),
   )
   keepDraft({
-    ...{ routingKey: message.routing_key, properties, headers: Object.fromEntries(headers) },
-    ...{ payload: text ?? message.payload, encoding: text === undefined ? 'base64' : 'string' },
+    routingKey: message.routing_key,
+    properties,
+    headers: Object.fromEntries(headers),
+    payload: text ?? message.payload,
+    encoding: text === undefined ? 'base64' : 'string',
   })
   go(hashOf(['exchanges', vhost, exchangePart(message.exchange)], { form: 'publish' }))
 }

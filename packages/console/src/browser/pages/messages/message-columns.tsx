@@ -9,12 +9,17 @@ import { headersOf, holderText, type MessageItem } from './message-shape.ts'
 
 /** A delayed message leaves the queue of its exchange when it expires there. */
 const DUE: Column<MessageItem> = {
-  ...{ id: 'due', title: 'Due', fields: [], isMain: true },
+  id: 'due',
+  title: 'Due',
+  fields: [],
+  isMain: true,
   cell: ({ expires }) => <At ms={expires ?? undefined} />,
 }
 
 const DEATH: Column<MessageItem> = {
-  ...{ id: 'death', title: 'Why it is here', fields: [] },
+  id: 'death',
+  title: 'Why it is here',
+  fields: [],
   cell: (item) => {
     const last = deathsOf(headersOf(item)).at(-1)
     return last === undefined ? null : <Name text={`${last.how} in ${last.queue}`} />
@@ -22,7 +27,9 @@ const DEATH: Column<MessageItem> = {
 }
 
 const ID: Column<MessageItem> = {
-  ...{ id: 'id', title: 'Id', fields: [] },
+  id: 'id',
+  title: 'Id',
+  fields: [],
   cell: ({ properties }) => <Name text={String(properties['message_id'] ?? '')} />,
 }
 
@@ -50,7 +57,10 @@ export function messageColumns({ items, areDelayed, hrefOf }: Shown): readonly C
 function commonColumns(hrefOf: (index: number) => string): readonly Column<MessageItem>[] {
   return [
     {
-      ...{ id: 'index', title: 'Index', fields: [], isHead: true },
+      id: 'index',
+      title: 'Index',
+      fields: [],
+      isHead: true,
       cell: ({ index }) => (
         <a class="whole" href={hrefOf(index)}>
           {String(index)}
@@ -58,7 +68,9 @@ function commonColumns(hrefOf: (index: number) => string): readonly Column<Messa
       ),
     },
     {
-      ...{ id: 'state', title: 'State', fields: [] },
+      id: 'state',
+      title: 'State',
+      fields: [],
       cell: ({ state, held_by: holder, due, redelivered }) => (
         <span class="tags">
           {state === 'ready' || state === 'scheduled' ? (
@@ -75,7 +87,11 @@ function commonColumns(hrefOf: (index: number) => string): readonly Column<Messa
       ),
     },
     {
-      ...{ id: 'age', title: 'Age', fields: [], isNumber: true, isMain: true },
+      id: 'age',
+      title: 'Age',
+      fields: [],
+      isNumber: true,
+      isMain: true,
       cell: ({ arrived }) => (arrived === null ? '–' : durationText(Math.max(0, Date.now() - arrived))),
     },
     {
@@ -86,7 +102,9 @@ function commonColumns(hrefOf: (index: number) => string): readonly Column<Messa
     },
     { id: 'key', title: 'Routing key', fields: [], isMain: true, cell: ({ routing_key: key }) => <Name text={key} /> },
     {
-      ...{ id: 'type', title: 'Type', fields: [] },
+      id: 'type',
+      title: 'Type',
+      fields: [],
       cell: ({ properties }) => <Name text={String(properties['content_type'] ?? '')} />,
     },
     {

@@ -54,11 +54,18 @@ export function MessagesTab({ queue }: { readonly queue: Queue }): JSX.Element {
           {found.items.length === 0 ? null : <SaveButton key={JSON.stringify(wanted)} queue={queue} wanted={wanted} />}
         </div>
       </div>
-      {isSeen ? <List {...{ queue, found, wanted, picked, select }} /> : found.error === undefined ? <Loading /> : null}
+      {isSeen ? (
+        <List queue={queue} found={found} wanted={wanted} picked={picked} select={select} />
+      ) : found.error === undefined ? (
+        <Loading />
+      ) : null}
       {purpose === undefined || (!isSeen && found.error === undefined) ? null : (
         <MoveForm
           key={purpose.kind}
-          {...{ queue, purpose, selected, wanted }}
+          queue={queue}
+          purpose={purpose}
+          selected={selected}
+          wanted={wanted}
           isDead={found.items.some(isDeadLetter)}
           onEnded={found.again}
         />
@@ -146,7 +153,7 @@ function Search({ wanted, onAgain }: { readonly wanted: Wanted; readonly onAgain
     else changeQuery(changes, true)
   }
   const field = (name: string, label: string, value: string, placeholder: string): JSX.Element => (
-    <SearchField {...{ name, label, value, placeholder }} />
+    <SearchField name={name} label={label} value={value} placeholder={placeholder} />
   )
   return (
     <form class="search" onSubmit={submit}>

@@ -43,16 +43,24 @@ export function useMessages({ vhost, name }: { vhost: string; name: string }, wa
     const own = search.current
     const isGone = (): boolean => search.current !== own
     const query = {
-      ...{ from: from === '' ? undefined : from, order: wanted.order, count: COUNT, truncate: SHOWN_BYTES },
+      from: from === '' ? undefined : from,
+      order: wanted.order,
+      count: COUNT,
+      truncate: SHOWN_BYTES,
       ...searchQuery(wanted),
     }
     try {
       const page = await ask<MessagePage>(apiPath('queues', vhost, name, 'messages'), { query, isExact: true })
       if (isGone()) return
       setFound({
-        ...{ items: [...before.items, ...page.items].slice(-ROWS_MAX), count: before.count + page.items.length },
-        ...{ scanned: before.scanned + page.scanned, next: page.next },
-        ...{ isEnd: page.end, isBusy: false, error: undefined, seenAtMs: Date.now() },
+        items: [...before.items, ...page.items].slice(-ROWS_MAX),
+        count: before.count + page.items.length,
+        scanned: before.scanned + page.scanned,
+        next: page.next,
+        isEnd: page.end,
+        isBusy: false,
+        error: undefined,
+        seenAtMs: Date.now(),
       })
     } catch (error) {
       if (isGone()) return

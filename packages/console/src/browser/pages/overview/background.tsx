@@ -18,7 +18,11 @@ const CHURN: readonly ChurnRow[] = [
 
 export function Churn({ overview: { churn_rates: churn } }: { readonly overview: Overview }): JSX.Element {
   const number = (id: string, title: string, text: Column<ChurnRow>['cell']): Column<ChurnRow> => ({
-    ...{ id, title, fields: [], isNumber: true, cell: text },
+    id,
+    title,
+    fields: [],
+    isNumber: true,
+    cell: text,
   })
   const columns: readonly Column<ChurnRow>[] = [
     { id: 'what', title: 'What', fields: [], isHead: true, cell: ({ title }) => title },
@@ -34,11 +38,17 @@ type NodePorts = readonly [node: string, listeners: readonly Listener[]]
 
 const PORTS: readonly Column<NodePorts>[] = [
   {
-    ...{ id: 'node', title: 'Node', fields: [], isHead: true },
+    id: 'node',
+    title: 'Node',
+    fields: [],
+    isHead: true,
     cell: ([node]) => <ObjectLink to={hashOf(['nodes', node])} name={node} />,
   },
   {
-    ...{ id: 'ports', title: 'Listens on', fields: [], isMain: true },
+    id: 'ports',
+    title: 'Listens on',
+    fields: [],
+    isMain: true,
     cell: ([, listeners]) => <PortList listeners={listeners} />,
   },
 ]

@@ -17,14 +17,21 @@ export function queueKey({ vhost, name }: { readonly vhost: string; readonly nam
 }
 
 const number = (id: keyof Queue & string, title: string, more: Partial<Column<Queue>> = {}): Column<Queue> => ({
-  ...{ id, title, fields: [id], sort: id, isNumber: true },
+  id,
+  title,
+  fields: [id],
+  sort: id,
+  isNumber: true,
   cell: (queue) => <Count of={queue[id]} />,
   text: (queue) => (isKnown(queue[id]) ? Number(queue[id]) : undefined),
   ...more,
 })
 
 const rate = (field: string, title: string, more: Partial<Column<Queue>> = {}): Column<Queue> => ({
-  ...{ id: field, title, fields: ['messages', `message_stats.${field}_details.rate`], isNumber: true },
+  id: field,
+  title,
+  fields: ['messages', `message_stats.${field}_details.rate`],
+  isNumber: true,
   sort: `message_stats.${field}_details.rate`,
   cell: (queue) => <QueueRate queue={queue} counter={field} />,
   text: (queue) => queueRate(queue, field),
@@ -33,7 +40,11 @@ const rate = (field: string, title: string, more: Partial<Column<Queue>> = {}): 
 
 const ALL: readonly Column<Queue>[] = [
   {
-    ...{ id: 'name', title: 'Name', fields: ['name', 'vhost'], sort: 'name', isHead: true },
+    id: 'name',
+    title: 'Name',
+    fields: ['name', 'vhost'],
+    sort: 'name',
+    isHead: true,
     cell: (queue) => (
       <>
         <ObjectLink to={queueKey(queue)} name={queue.name} />
@@ -43,32 +54,43 @@ const ALL: readonly Column<Queue>[] = [
     text: ({ name }) => name,
   },
   {
-    ...{ id: 'vhost', title: 'Vhost', fields: ['vhost'], sort: 'vhost' },
+    id: 'vhost',
+    title: 'Vhost',
+    fields: ['vhost'],
+    sort: 'vhost',
     cell: ({ vhost }) => vhost,
     text: ({ vhost }) => vhost,
   },
   {
-    ...{
-      id: 'type',
-      title: 'Type',
-      fields: ['type', 'durable', 'auto_delete', 'exclusive', 'arguments'],
-      sort: 'type',
-    },
+    id: 'type',
+    title: 'Type',
+    fields: ['type', 'durable', 'auto_delete', 'exclusive', 'arguments'],
+    sort: 'type',
     cell: (queue) => <Features queue={queue} />,
     text: ({ type }) => type,
   },
   {
-    ...{ id: 'policy', title: 'Policy', fields: ['policy', 'operator_policy'], sort: 'policy', isExtra: true },
+    id: 'policy',
+    title: 'Policy',
+    fields: ['policy', 'operator_policy'],
+    sort: 'policy',
+    isExtra: true,
     cell: ({ policy, operator_policy }) => [policy, operator_policy].filter(Boolean).join(', '),
     text: ({ policy }) => policy,
   },
   {
-    ...{ id: 'state', title: 'State', fields: ['state'], sort: 'state', isMain: true },
+    id: 'state',
+    title: 'State',
+    fields: ['state'],
+    sort: 'state',
+    isMain: true,
     cell: ({ state }) => <State state={state} />,
     text: ({ state }) => state,
   },
   {
-    ...{ id: 'node', title: 'Leader and mirrors', sort: 'node' },
+    id: 'node',
+    title: 'Leader and mirrors',
+    sort: 'node',
     fields: ['node', 'slave_nodes', 'synchronised_slave_nodes', 'members', 'online'],
     cell: (queue) => <Replicas queue={queue} />,
     text: ({ node }) => node,
@@ -80,7 +102,9 @@ const ALL: readonly Column<Queue>[] = [
   number('messages_deduplicated', 'Left out', { isExtra: true }),
   number('messages', 'Total', { isExtra: true }),
   {
-    ...{ id: 'trend', title: 'Trend', fields: ['messages'] },
+    id: 'trend',
+    title: 'Trend',
+    fields: ['messages'],
     cell: (queue, atMs) => <Sparkline name={queueKey(queue)} value={queue.messages} atMs={atMs} />,
   },
   rate('publish', 'In'),
@@ -88,13 +112,11 @@ const ALL: readonly Column<Queue>[] = [
   rate('ack', 'Acked'),
   number('consumers', 'Consumers', { isMain: true }),
   {
-    ...{
-      id: 'oldest',
-      title: 'Oldest',
-      fields: ['oldest_message_age_seconds'],
-      sort: 'oldest_message_age_seconds',
-      isNumber: true,
-    },
+    id: 'oldest',
+    title: 'Oldest',
+    fields: ['oldest_message_age_seconds'],
+    sort: 'oldest_message_age_seconds',
+    isNumber: true,
     cell: ({ oldest_message_age_seconds: age }) => (isKnown(age) ? durationText(age * 1000) : '–'),
     text: ({ oldest_message_age_seconds: age }) => age,
   },

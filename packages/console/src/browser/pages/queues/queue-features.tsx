@@ -4,29 +4,25 @@ import { Tag } from '../../parts/name.tsx'
 import type { Queue } from '../../state/shapes.ts'
 
 const ARGUMENTS: Readonly<Record<string, string>> = {
-  ...{
-    'x-message-ttl': 'TTL',
-    'x-expires': 'expires',
-    'x-max-length': 'limit',
-    'x-max-length-bytes': 'limit of bytes',
-  },
-  ...{
-    'x-overflow': 'overflow',
-    'x-dead-letter-exchange': 'dead letters',
-    'x-dead-letter-routing-key': 'dead letter key',
-  },
-  ...{
-    'x-delivery-limit': 'delivery limit',
-    'x-consumer-timeout': 'ack timeout',
-    'x-delayed-retry-type': 'pauses',
-    'x-message-deduplication': 'each once',
-    'x-message-group-key': 'groups in order',
-    'x-retain-dropped': 'keeps dropped',
-    'x-retain-dropped-bytes': 'keeps dropped bytes',
-    'x-trace-sampling-rate': 'traced',
-    'x-internal-purpose': 'federation',
-  },
-  ...{ 'x-max-priority': 'priorities', 'x-single-active-consumer': 'single consumer', 'x-queue-mode': 'lazy' },
+  'x-message-ttl': 'TTL',
+  'x-expires': 'expires',
+  'x-max-length': 'limit',
+  'x-max-length-bytes': 'limit of bytes',
+  'x-overflow': 'overflow',
+  'x-dead-letter-exchange': 'dead letters',
+  'x-dead-letter-routing-key': 'dead letter key',
+  'x-delivery-limit': 'delivery limit',
+  'x-consumer-timeout': 'ack timeout',
+  'x-delayed-retry-type': 'pauses',
+  'x-message-deduplication': 'each once',
+  'x-message-group-key': 'groups in order',
+  'x-retain-dropped': 'keeps dropped',
+  'x-retain-dropped-bytes': 'keeps dropped bytes',
+  'x-trace-sampling-rate': 'traced',
+  'x-internal-purpose': 'federation',
+  'x-max-priority': 'priorities',
+  'x-single-active-consumer': 'single consumer',
+  'x-queue-mode': 'lazy',
 }
 
 /** They say more of another one. */

@@ -28,7 +28,9 @@ export function QueueForm(): JSX.Element {
   const given = argumentTable(rows)
   const table = { ...(type === 'quorum' ? { 'x-queue-type': type } : {}), ...(given.ok ? given.table : {}) }
   const body = {
-    ...{ durable: isDurable || type === 'quorum', auto_delete: isAutoDelete && type === 'classic', arguments: table },
+    durable: isDurable || type === 'quorum',
+    auto_delete: isAutoDelete && type === 'classic',
+    arguments: table,
     ...(node === '' ? {} : { node }),
   }
   const running = nodes.value.filter((one) => one.running === true).map((one) => [one.name, one.name] as const)

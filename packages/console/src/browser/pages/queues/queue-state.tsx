@@ -42,7 +42,8 @@ export function QueueState({ queue }: { readonly queue: Queue }): JSX.Element {
             ? []
             : [
                 {
-                  ...{ name: 'Left out', value: countText(queue.messages_deduplicated) },
+                  name: 'Left out',
+                  value: countText(queue.messages_deduplicated),
                   note: `${counted(queue.deduplication_ids ?? 0, 'id')} known`,
                 },
               ]),

@@ -23,7 +23,11 @@ function columns(
 ): readonly Column<Policy>[] {
   const all: readonly Column<Policy>[] = [
     {
-      ...{ id: 'name', title: 'Name', fields: ['name', 'vhost'], sort: 'name', isHead: true },
+      id: 'name',
+      title: 'Name',
+      fields: ['name', 'vhost'],
+      sort: 'name',
+      isHead: true,
       cell: ({ vhost, name }) => (
         <ObjectLink
           to={hashOf(['policies', vhost, name], { kind: kind === 'operator-policies' ? 'operator' : undefined })}
@@ -41,7 +45,11 @@ function columns(
       text: ({ vhost }) => vhost,
     },
     {
-      ...{ id: 'pattern', title: 'Pattern', fields: ['pattern'], sort: 'pattern', isMain: true },
+      id: 'pattern',
+      title: 'Pattern',
+      fields: ['pattern'],
+      sort: 'pattern',
+      isMain: true,
       cell: ({ pattern }) => (
         <code>
           <Name text={pattern} />
@@ -50,23 +58,35 @@ function columns(
       text: ({ pattern }) => pattern,
     },
     {
-      ...{ id: 'to', title: 'Applies to', fields: ['apply-to'], sort: 'apply-to' },
+      id: 'to',
+      title: 'Applies to',
+      fields: ['apply-to'],
+      sort: 'apply-to',
       cell: (policy) => policy['apply-to'],
       text: (policy) => policy['apply-to'],
     },
     {
-      ...{ id: 'definition', title: 'Says', fields: ['definition'] },
+      id: 'definition',
+      title: 'Says',
+      fields: ['definition'],
       cell: ({ definition }) => <Arguments table={definition} />,
       text: ({ definition }) => JSON.stringify(definition),
     },
     { id: 'followers', title: 'Holds for', fields: [], cell: followers, text: followers },
     {
-      ...{ id: 'priority', title: 'Priority', fields: ['priority'], sort: 'priority', isNumber: true, isMain: true },
+      id: 'priority',
+      title: 'Priority',
+      fields: ['priority'],
+      sort: 'priority',
+      isNumber: true,
+      isMain: true,
       cell: ({ priority }) => priority,
       text: ({ priority }) => priority,
     },
     {
-      ...{ id: 'delete', title: '', fields: [] },
+      id: 'delete',
+      title: '',
+      fields: [],
       cell: (policy) => (
         <button type="button" class="plain small" onClick={() => askToDeletePolicy(kind, policy)}>
           Delete

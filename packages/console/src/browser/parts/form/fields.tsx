@@ -24,14 +24,13 @@ export function TextField(props: TextProps): JSX.Element {
   const { label, help, value, onChange, lines, isCode, known } = props
   const id = useId()
   const common = {
-    ...{
-      id,
-      value,
-      required: props.isRequired === true,
-      spellcheck: false,
-      autocomplete: props.isSecret === true ? ('new-password' as const) : ('off' as const),
-    },
-    ...{ placeholder: props.placeholder ?? '', class: isCode === true ? 'code' : '' },
+    id,
+    value,
+    required: props.isRequired === true,
+    spellcheck: false,
+    autocomplete: props.isSecret === true ? ('new-password' as const) : ('off' as const),
+    placeholder: props.placeholder ?? '',
+    class: isCode === true ? 'code' : '',
     'aria-describedby': help === undefined ? undefined : `${id}-help`,
     'aria-invalid': props.isWrong === true,
   }

@@ -57,7 +57,12 @@ export function ListPage<Row>(props: ListPageProps<Row>): JSX.Element {
         <div class="actions">{actions}</div>
       </header>
       <ListTools
-        {...{ noun, filters, columns, shown, wanted, path: pathOf(props, columns, wanted) }}
+        noun={noun}
+        filters={filters}
+        columns={columns}
+        shown={shown}
+        wanted={wanted}
+        path={pathOf(props, columns, wanted)}
         isPaged={props.isPaged}
         plural={props.plural ?? `${noun}s`}
         rows={Array.isArray(live.value) && error === undefined ? foundHere<Row>(live.value, wanted, props.nameOf) : []}
@@ -90,7 +95,11 @@ export function ListPage<Row>(props: ListPageProps<Row>): JSX.Element {
             <Nothing page={page} {...props} wanted={wanted} />
           ) : (
             <Table
-              {...{ label: title, rows, keyOf, watch, selected }}
+              label={title}
+              rows={rows}
+              keyOf={keyOf}
+              watch={watch}
+              selected={selected}
               columns={shown}
               atMs={live.seenAtMs}
               sort={wanted.sort}

@@ -32,7 +32,8 @@ export function patternOf(name: string): string | undefined {
 export function selectionQuery({ name, sort, page }: Selection): Readonly<Record<string, string | undefined>> {
   const pattern = patternOf(name)
   return {
-    ...{ page: String(page), page_size: String(PAGE_SIZE) },
+    page: String(page),
+    page_size: String(PAGE_SIZE),
     ...(name === '' ? {} : { name: pattern ?? name, use_regex: pattern === undefined ? undefined : 'true' }),
     ...(sort === '' ? {} : { sort: sort.replace(/^-/, ''), sort_reverse: sort.startsWith('-') ? 'true' : undefined }),
   }
@@ -58,8 +59,11 @@ export function selectHere<Row>(rows: readonly Row[], wanted: Selection, nameOf:
   const shown = Math.min(page, pages)
   return {
     items: found.slice((shown - 1) * PAGE_SIZE, shown * PAGE_SIZE),
-    ...{ page: shown, page_count: pages, page_size: PAGE_SIZE },
-    ...{ filtered_count: found.length, total_count: rows.length },
+    page: shown,
+    page_count: pages,
+    page_size: PAGE_SIZE,
+    filtered_count: found.length,
+    total_count: rows.length,
   }
 }
 

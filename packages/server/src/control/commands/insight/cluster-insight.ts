@@ -35,8 +35,11 @@ async function route(context: AppContext): Promise<ControlReply> {
   const headers = at < 0 ? {} : { [header.slice(0, at)]: header.slice(at + 1) }
   const followed = await followRoute(context, vhostOption(request) as VhostName, {
     exchange: (exchange === 'amq.default' ? '' : exchange) as ExchangeName, // Looked up only, as the vhost.
-    ...{ routingKey, headers: plainToTable(headers), properties: [] },
-    ...{ bodyBytes: numberOption(request, 'payload-bytes') ?? 0, ttlMs: undefined },
+    routingKey,
+    headers: plainToTable(headers),
+    properties: [],
+    bodyBytes: numberOption(request, 'payload-bytes') ?? 0,
+    ttlMs: undefined,
   })
   return followed === undefined ? refused('Exchange not found') : done(followed)
 }

@@ -58,7 +58,8 @@ async function previewPolicy(context: AppContext): Promise<ControlReply> {
   const { request, emitRow } = context
   const effects = await policyEffects(context, {
     kind: flagOption(request, 'operator') ? 'setOperatorPolicy' : 'setPolicy',
-    ...{ vhost: vhostOption(request) as VhostName, name: (request.arguments[0] ?? '') as PolicyName }, // The vhost is looked up.
+    vhost: vhostOption(request) as VhostName,
+    name: (request.arguments[0] ?? '') as PolicyName, // The vhost is looked up.
     ...policyRule(request),
   })
   if (!effects.ok) return refused(domainErrorText(effects.error).text)
@@ -80,7 +81,10 @@ async function check({ app, request }: AppContext): Promise<ControlReply> {
   const routingKey = textOption(request, 'routing-key')
   return done(
     checkPermission(app.metadata, {
-      ...{ user, vhost: vhostOption(request), action, routingKey },
+      user,
+      vhost: vhostOption(request),
+      action,
+      routingKey,
       object: object === 'amq.default' ? '' : object,
     }),
   )

@@ -22,13 +22,19 @@ async function showLinks(context: AppContext): Promise<ControlReply> {
 function rowOf(link: ListedLink) {
   const isQueue = link.kind === 'queue'
   return {
-    ...{ id: link.id, status: link.state, type: link.kind, vhost: link.vhost, upstream: link.upstream, uri: link.uri },
+    id: link.id,
+    status: link.state,
+    type: link.kind,
+    vhost: link.vhost,
+    upstream: link.upstream,
+    uri: link.uri,
     exchange: isQueue ? '' : link.name,
     upstream_exchange: isQueue ? '' : link.upstreamName,
     queue: isQueue ? link.name : '',
     upstream_queue: isQueue ? link.upstreamName : '',
     consumer_tag: isQueue ? link.consumerTag : '',
-    ...{ error: link.reason ?? '', last_changed: new Date(link.sinceMs).toISOString().slice(0, 19).replace('T', ' ') },
+    error: link.reason ?? '',
+    last_changed: new Date(link.sinceMs).toISOString().slice(0, 19).replace('T', ' '),
     node: link.node,
   }
 }

@@ -18,7 +18,9 @@ const RELEASES = {
   },
   '4.2': {
     rabbitmq_version: '4.2.1',
-    ...{ product_name: 'RabbitMQ', rabbitmq_definition_format: 'cluster', original_cluster_name: 'shop' },
+    product_name: 'RabbitMQ',
+    rabbitmq_definition_format: 'cluster',
+    original_cluster_name: 'shop',
     users: [{ ...USER, tags: ['administrator', 'monitoring'], limits: {} }],
     vhosts: [{ name: '/', limits: [], metadata: { description: '', tags: [], default_queue_type: 'quorum' } }],
     global_parameters: [{ name: 'cluster_tags', value: { region: 'eu' } }],

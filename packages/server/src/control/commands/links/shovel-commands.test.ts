@@ -4,9 +4,20 @@ import { foundCluster } from '../../fake-cluster.ts'
 import { FakeNode, run } from '../../fake-node.ts'
 
 const STATUS: ShovelStatus = {
-  ...{ vhost: '/', name: 'mine', state: 'running', sinceMs: Date.UTC(2026, 0, 2, 3, 4, 5), reason: null },
-  ...{ isBlocked: false, source: 'amqp://', destination: 'amqp://there', sourceQueue: 'a', sourceExchange: null },
-  ...{ sourceExchangeKey: null, destinationQueue: null, destinationExchange: 'x', destinationExchangeKey: 'k' },
+  vhost: '/',
+  name: 'mine',
+  state: 'running',
+  sinceMs: Date.UTC(2026, 0, 2, 3, 4, 5),
+  reason: null,
+  isBlocked: false,
+  source: 'amqp://',
+  destination: 'amqp://there',
+  sourceQueue: 'a',
+  sourceExchange: null,
+  sourceExchangeKey: null,
+  destinationQueue: null,
+  destinationExchange: 'x',
+  destinationExchangeKey: 'k',
 }
 
 test('a shovel is made as a parameter, listed with its ends, restarted and deleted', async () => {
@@ -18,8 +29,15 @@ test('a shovel is made as a parameter, listed with its ends, restarted and delet
   const { rows } = await run(node, 'shovel_status')
   expect(rows).toEqual([
     expect.objectContaining({
-      ...{ name: 'mine', type: 'dynamic', source: 'amqp://', source_queue: 'a', destination_exchange_key: 'k' },
-      ...{ destination_queue: '', termination_reason: '', last_changed: '2026-01-02 03:04:05', node: node.name },
+      name: 'mine',
+      type: 'dynamic',
+      source: 'amqp://',
+      source_queue: 'a',
+      destination_exchange_key: 'k',
+      destination_queue: '',
+      termination_reason: '',
+      last_changed: '2026-01-02 03:04:05',
+      node: node.name,
     }),
   ])
   expect((await run(node, 'restart_shovel', ['mine'])).reply.kind).toBe('ok')

@@ -30,7 +30,11 @@ async function showShovels(context: AppContext): Promise<ControlReply> {
 function rowOf(shovel: ListedShovel) {
   const protocol = shovel.state === 'running' ? 'amqp091' : ''
   return {
-    ...{ name: shovel.name, vhost: shovel.vhost, type: shovel.type, state: shovel.state, node: shovel.node },
+    name: shovel.name,
+    vhost: shovel.vhost,
+    type: shovel.type,
+    state: shovel.state,
+    node: shovel.node,
     source: shovel.source ?? '',
     source_protocol: protocol,
     source_queue: shovel.sourceQueue ?? '',

@@ -54,7 +54,9 @@ async function listMessages(context: AppContext, record: QueueRecord | undefined
   const [contains, routingKey, header] = ['contains', 'routing-key', 'header'].map((name) => textOption(request, name))
   const page = await lookAtMessages(context, record, {
     ...startOf(context),
-    ...{ isBackwards: flagOption(request, 'newest-first'), count, ...payloadForm(context, LIST_BYTES) },
+    isBackwards: flagOption(request, 'newest-first'),
+    count,
+    ...payloadForm(context, LIST_BYTES),
     ...(contains === undefined || contains === '' ? {} : { contains }),
     ...(routingKey === undefined ? {} : { routingKey }),
     ...(header === undefined ? {} : { headers: headerOf(header) }),

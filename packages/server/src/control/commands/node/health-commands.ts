@@ -81,7 +81,8 @@ async function askAlarms(context: AppContext): Promise<Alarms> {
   return {
     local: alarms.filter((alarm) => alarm.node === node.name).map(alarmLine),
     global: alarms.filter((alarm) => alarm.node !== node.name).map(alarmLine),
-    ...{ node: node.name, warnings },
+    node: node.name,
+    warnings,
   }
 }
 

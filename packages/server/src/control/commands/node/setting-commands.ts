@@ -26,8 +26,15 @@ export const SETTING_COMMANDS: ControlCommandTable = {
 const BYTES = byteCount(0, Number.MAX_SAFE_INTEGER, '2GB')
 /** RabbitMQ's names; `notice` is nearer to a warning than to the rest. */
 const LOG_LEVELS: { readonly [name: string]: LogLevelName } = {
-  ...{ debug: 'debug', info: 'info', notice: 'warn', warning: 'warn', error: 'error' },
-  ...{ critical: 'silent', alert: 'silent', emergency: 'silent', none: 'silent' },
+  debug: 'debug',
+  info: 'info',
+  notice: 'warn',
+  warning: 'warn',
+  error: 'error',
+  critical: 'silent',
+  alert: 'silent',
+  emergency: 'silent',
+  none: 'silent',
 }
 
 async function setMemoryWatermark({ node, app, request, log }: AppContext): Promise<ControlReply> {

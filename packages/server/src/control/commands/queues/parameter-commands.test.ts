@@ -16,7 +16,8 @@ test('limits of a vhost are set, listed and cleared', async () => {
   expect(await reply('set_vhost_limits', ['{"max-queues":5}'])).toEqual(DONE)
   expect(await reply('list_vhost_limits')).toEqual({ kind: 'ok', value: { limits: { 'max-queues': 5 } } })
   expect(await reply('list_vhost_limits', [], { options: { global: true } })).toEqual({
-    ...{ kind: 'ok', value: { rows: [{ vhost: '/', limits: { 'max-queues': 5 } }] } },
+    kind: 'ok',
+    value: { rows: [{ vhost: '/', limits: { 'max-queues': 5 } }] },
   })
   expect(await reply('clear_vhost_limits')).toEqual(DONE)
   expect(await reply('list_vhost_limits')).toEqual({ kind: 'ok', value: { limits: {} } })

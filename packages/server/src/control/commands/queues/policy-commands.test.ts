@@ -36,8 +36,12 @@ describe('set_policy', () => {
     const others = { vhost: '/', pattern: '^q', 'apply-to': 'all', priority: 0 }
     expect(await rows('list_policies')).toEqual([
       {
-        ...{ vhost: '/', name: 'a', pattern: '', 'apply-to': 'exchanges' },
-        ...{ definition: '{"alternate-exchange":"x"}', priority: -5 },
+        vhost: '/',
+        name: 'a',
+        pattern: '',
+        'apply-to': 'exchanges',
+        definition: '{"alternate-exchange":"x"}',
+        priority: -5,
       },
       { ...others, name: '', definition: '{"max-length":2}' },
       { ...others, name: 'b', definition: '{"expires":9,"max-length":1}' },
@@ -119,26 +123,49 @@ test('list_queues shows the policy, and where a mirrored queue is', async () => 
   const uid = node.running.metadata.queue('/' as VhostName, 'q1' as QueueName)?.uid
   const pids = [`<rabbit@b.1.${uid}.1>`]
   const mirrored = {
-    ...{ name: 'q1', policy: 'ha', leader: 'rabbit@a', mirrors: ['rabbit@b'], epoch: 1, state: 'running' },
+    name: 'q1',
+    policy: 'ha',
+    leader: 'rabbit@a',
+    mirrors: ['rabbit@b'],
+    epoch: 1,
+    state: 'running',
     effective_policy_definition: '{"ha-mode":"all"}',
   }
   expect(await rows('list_queues', { columns })).toEqual([
     {
-      ...{ name: 'plain', policy: '', leader: 'rabbit@a', mirrors: '', synchronised_mirrors: '' },
-      ...{ sync_set: ['rabbit@a'], epoch: 1, state: 'running', slave_pids: '', synchronised_slave_pids: '' },
-      ...{ mirror_pids: '', synchronised_mirror_pids: '', effective_policy_definition: '' },
+      name: 'plain',
+      policy: '',
+      leader: 'rabbit@a',
+      mirrors: '',
+      synchronised_mirrors: '',
+      sync_set: ['rabbit@a'],
+      epoch: 1,
+      state: 'running',
+      slave_pids: '',
+      synchronised_slave_pids: '',
+      mirror_pids: '',
+      synchronised_mirror_pids: '',
+      effective_policy_definition: '',
     },
     {
       ...mirrored,
-      ...{ synchronised_mirrors: ['rabbit@b'], sync_set: ['rabbit@a', 'rabbit@b'] },
-      ...{ slave_pids: pids, synchronised_slave_pids: pids, mirror_pids: pids, synchronised_mirror_pids: pids },
+      synchronised_mirrors: ['rabbit@b'],
+      sync_set: ['rabbit@a', 'rabbit@b'],
+      slave_pids: pids,
+      synchronised_slave_pids: pids,
+      mirror_pids: pids,
+      synchronised_mirror_pids: pids,
     },
   ])
   node.running.do({ kind: 'nodeDown', node: IDS.b, incarnation: 1 as Incarnation })
   expect((await rows('list_queues', { columns }))[1]).toEqual({
     ...mirrored,
-    ...{ synchronised_mirrors: [], sync_set: ['rabbit@a'] },
-    ...{ slave_pids: [], synchronised_slave_pids: [], mirror_pids: [], synchronised_mirror_pids: [] },
+    synchronised_mirrors: [],
+    sync_set: ['rabbit@a'],
+    slave_pids: [],
+    synchronised_slave_pids: [],
+    mirror_pids: [],
+    synchronised_mirror_pids: [],
   })
 })
 
@@ -149,7 +176,10 @@ test('transfer_leader passes a queue to a node that has a synchronised mirror', 
   expect(await reply('transfer_leader', ['q1', 'rabbit@b:25672'])).toEqual(DONE)
   const columns = ['name', 'leader', 'epoch', 'sync_set']
   expect((await rows('list_queues', { columns }))[1]).toEqual({
-    ...{ name: 'q1', leader: 'rabbit@b', epoch: 2, sync_set: ['rabbit@b'] },
+    name: 'q1',
+    leader: 'rabbit@b',
+    epoch: 2,
+    sync_set: ['rabbit@b'],
   })
   expect(await reply('transfer_leader', ['q1', 'rabbit@a'])).toEqual(
     refusal(69, "Error:\nnode 'rabbit@a' has no synchronised mirror of queue 'q1' in vhost '/'"),
@@ -173,7 +203,8 @@ describe('operator policies', () => {
     const columns = ['policy', 'operator_policy', 'effective_policy_definition']
     expect(await rows('list_queues', { columns })).toEqual([
       {
-        ...{ policy: 'p', operator_policy: 'o' },
+        policy: 'p',
+        operator_policy: 'o',
         effective_policy_definition: '{"max-length":8,"overflow":"reject-publish"}',
       },
     ])

@@ -148,7 +148,9 @@ function peeked({ exchange, routing_key, payload, properties, delivery_count }: 
   const named = typeof headers === 'object' && headers !== null ? Object.entries(headers) : []
   const message = {
     ...others,
-    ...{ exchange, routing_keys: [routing_key], [`payload (max ${PEEKED_BYTES} bytes)`]: payload },
+    exchange,
+    routing_keys: [routing_key],
+    [`payload (max ${PEEKED_BYTES} bytes)`]: payload,
     ...Object.fromEntries(named.map(([name, value]) => [`header.${name}`, value as Json])),
     'header.x-delivery-count': delivery_count ?? 0,
   }

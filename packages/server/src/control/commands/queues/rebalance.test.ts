@@ -60,8 +60,18 @@ const NODES = ['a', 'b', 'c', 'd'] as NodeId[]
 
 function member(id: NodeId, isDraining: boolean): MemberRecord {
   return {
-    ...{ id, isDraining, name: `rabbit@${id}` as NodeName, role: 'disc', host: 'h', clusterPort: 1, amqpPort: 2 },
-    ...{ version: '1', running: true, incarnation: 1 as Incarnation, upSince: 1, featureFlags: [] },
+    id,
+    isDraining,
+    name: `rabbit@${id}` as NodeName,
+    role: 'disc',
+    host: 'h',
+    clusterPort: 1,
+    amqpPort: 2,
+    version: '1',
+    running: true,
+    incarnation: 1 as Incarnation,
+    upSince: 1,
+    featureFlags: [],
   }
 }
 

@@ -27,15 +27,23 @@ export const LIMITS: readonly KnownLimit[] = [
   { name: 'max-queues', title: 'Queues', help: 'more are refused', of: ['vhost'] },
   { name: 'max-channels', title: 'Channels', help: 'more are refused', of: ['user'] },
   {
-    ...{ name: 'max-messages-per-second', title: 'Messages per second', of: BOTH },
+    name: 'max-messages-per-second',
+    title: 'Messages per second',
+    of: BOTH,
     help: 'of all publishers together: who is faster has to wait',
   },
   {
-    ...{ name: 'max-bytes-per-second', title: 'Bytes per second', of: BOTH, isBytes: true },
+    name: 'max-bytes-per-second',
+    title: 'Bytes per second',
+    of: BOTH,
+    isBytes: true,
     help: 'of all publishers together: who is faster has to wait',
   },
   {
-    ...{ name: 'max-length-bytes', title: 'Stored bytes', of: BOTH, isBytes: true },
+    name: 'max-length-bytes',
+    title: 'Stored bytes',
+    of: BOTH,
+    isBytes: true,
     help: 'of messages in all queues of a vhost, or in those that a user has declared: then publishes are refused',
   },
 ]

@@ -25,14 +25,20 @@ interface SetLimit {
 
 const COLUMNS: readonly Column<SetLimit>[] = [
   {
-    ...{ id: 'name', title: 'Of', fields: [], isHead: true },
+    id: 'name',
+    title: 'Of',
+    fields: [],
+    isHead: true,
     cell: ({ kind, name }) =>
       isAdministrator.value ? <ObjectLink to={hashOf([`${kind}s`, name])} name={name} /> : <Name text={name} />,
   },
   { id: 'kind', title: 'Kind', fields: [], cell: ({ kind }) => kind },
-  { ...{ id: 'limit', title: 'Limit', fields: [], isMain: true }, cell: ({ known }) => known.title },
+  { id: 'limit', title: 'Limit', fields: [], isMain: true, cell: ({ known }) => known.title },
   {
-    ...{ id: 'used', title: 'Used', fields: [], isMain: true },
+    id: 'used',
+    title: 'Used',
+    fields: [],
+    isMain: true,
     cell: ({ known, usage }) => <LimitMeter known={known} usage={usage} />,
   },
 ]
@@ -80,7 +86,10 @@ export function LimitsPage(): JSX.Element {
 function limitsOf(kind: OwnerKind, usages: readonly LimitUsage[] = []): readonly SetLimit[] {
   return usages.flatMap((usage) =>
     LIMITS.filter(({ name }) => limitIn(usage.limits, name) !== undefined).map((known) => ({
-      ...{ kind, name: usage[kind] ?? '', known, usage },
+      kind,
+      name: usage[kind] ?? '',
+      known,
+      usage,
     })),
   )
 }

@@ -42,7 +42,7 @@ export function PermissionForm({
       help={help}
       isCode
       value={rights[id]}
-      onChange={(text) => setRights({ ...{ configure, write, read }, [id]: text })}
+      onChange={(text) => setRights({ configure, write, read, [id]: text })}
     />
   )
   return (

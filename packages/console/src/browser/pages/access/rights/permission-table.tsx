@@ -27,7 +27,10 @@ const link = (end: End, name: string): JSX.Element => <ObjectLink to={hashOf([`$
 export function PermissionTable({ permissions, end }: { permissions: readonly Permission[]; end: End }): JSX.Element {
   if (permissions.length === 0) return <p class="quiet">There are none.</p>
   const pattern = (id: 'configure' | 'write' | 'read', title: string): Column<Permission> => ({
-    ...{ id, title, fields: [], isMain: id !== 'configure' },
+    id,
+    title,
+    fields: [],
+    isMain: id !== 'configure',
     cell: (permission) => patternText(permission[id]),
   })
   const columns: readonly Column<Permission>[] = [
@@ -42,7 +45,10 @@ export function PermissionTable({ permissions, end }: { permissions: readonly Pe
     pattern('write', 'Send to'),
     pattern('read', 'Receive from'),
     {
-      ...{ id: 'clear', title: '', fields: [], isMain: true },
+      id: 'clear',
+      title: '',
+      fields: [],
+      isMain: true,
       cell: (permission) => (
         <>
           {end === 'vhost' ? (
@@ -85,7 +91,10 @@ export function TopicTable({ permissions, end }: { permissions: readonly TopicPe
     { id: 'write', title: 'Keys to send with', fields: [], isMain: true, cell: ({ write }) => patternText(write) },
     { id: 'read', title: 'Keys to bind with', fields: [], isMain: true, cell: ({ read }) => patternText(read) },
     {
-      ...{ id: 'clear', title: '', fields: [], isMain: true },
+      id: 'clear',
+      title: '',
+      fields: [],
+      isMain: true,
       cell: ({ user, vhost, exchange }) => (
         <button
           type="button"

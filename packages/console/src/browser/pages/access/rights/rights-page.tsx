@@ -18,7 +18,11 @@ const keyOf = (user: string, vhost: string): string => JSON.stringify([user, vho
 
 function columns(rights: Rights): readonly Column<UserRecord>[] {
   const ofVhost = (vhost: string, index: number): Column<UserRecord> => ({
-    ...{ id: `vhost ${vhost}`, title: vhost, fields: [], isExtra: index >= SHOWN_MAX, isMain: index < 2 },
+    id: `vhost ${vhost}`,
+    title: vhost,
+    fields: [],
+    isExtra: index >= SHOWN_MAX,
+    isMain: index < 2,
     cell: ({ name }) => <Cell user={name} vhost={vhost} permission={rights.get(keyOf(name, vhost))} />,
     text: ({ name }) => {
       const found = rights.get(keyOf(name, vhost))
@@ -27,7 +31,11 @@ function columns(rights: Rights): readonly Column<UserRecord>[] {
   })
   return [
     {
-      ...{ id: 'name', title: 'User', fields: ['name', 'tags'], sort: 'name', isHead: true },
+      id: 'name',
+      title: 'User',
+      fields: ['name', 'tags'],
+      sort: 'name',
+      isHead: true,
       cell: ({ name, tags }) => (
         <span class="tags">
           <ObjectLink to={hashOf(['users', name])} name={name} />

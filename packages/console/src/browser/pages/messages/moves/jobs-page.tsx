@@ -10,7 +10,11 @@ import { type Job, placeOf, progressText } from './move-text.ts'
 
 const COLUMNS: readonly Column<Job>[] = [
   {
-    ...{ id: 'queue', title: 'From', fields: [], sort: 'queue', isHead: true },
+    id: 'queue',
+    title: 'From',
+    fields: [],
+    sort: 'queue',
+    isHead: true,
     cell: ({ vhost, queue }) => <ObjectLink to={hashOf(['queues', vhost, queue])} name={queue} />,
     text: ({ queue }) => queue,
   },

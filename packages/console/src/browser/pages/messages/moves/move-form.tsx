@@ -45,7 +45,12 @@ export function MoveForm(props: MoveProps): JSX.Element {
   const { queue, purpose, selected, wanted, isDead, onEnded } = props
   const [draft, setDraft] = useState<MoveDraft>({
     which: selected.length > 0 ? 'selected' : isSearch(wanted) ? 'found' : 'all',
-    ...{ first: '100', target: isDead ? 'origin' : 'queue', place: '', key: '', rate: '', isCopy: false },
+    first: '100',
+    target: isDead ? 'origin' : 'queue',
+    place: '',
+    key: '',
+    rate: '',
+    isCopy: false,
   })
   const set = (part: Partial<MoveDraft>): void => setDraft((last) => ({ ...last, ...part }))
   const [job, setJob] = useState<Job | undefined>(undefined)
@@ -73,7 +78,8 @@ export function MoveForm(props: MoveProps): JSX.Element {
   return (
     <Panel title={title}>
       <Form
-        {...{ action, ctl }}
+        action={action}
+        ctl={ctl}
         request={{ method: 'POST', path, body }}
         problem={problem ?? counting}
         question={isLoss ? question : undefined}

@@ -12,7 +12,9 @@ const draft: MoveDraft = {
   isCopy: true,
 }
 const source: MoveSource = {
-  ...{ queue: { vhost: '/', name: 'q' }, selected: [], wanted: wantedOf({ header: 'a=b=c' }) },
+  queue: { vhost: '/', name: 'q' },
+  selected: [],
+  wanted: wantedOf({ header: 'a=b=c' }),
   purpose: { kind: 'move', verb: 'Move', owner: 'q' },
 }
 

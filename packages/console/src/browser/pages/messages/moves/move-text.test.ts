@@ -11,9 +11,21 @@ test('what would stay is told with its reason', () => {
 
 test('a job tells how far it is, and why it failed', () => {
   const job: Job = {
-    ...{ id: '1@a', vhost: '/', queue: 'dead', to: { kind: 'origin' }, copy: false, user: 'anna', state: 'failed' },
-    ...{ reason: 'another node leads the queue', done: 1200, failed: 3, skipped: 0, total: 5000, rate: 40 },
-    ...{ started: 0, ended: 1 },
+    id: '1@a',
+    vhost: '/',
+    queue: 'dead',
+    to: { kind: 'origin' },
+    copy: false,
+    user: 'anna',
+    state: 'failed',
+    reason: 'another node leads the queue',
+    done: 1200,
+    failed: 3,
+    skipped: 0,
+    total: 5000,
+    rate: 40,
+    started: 0,
+    ended: 1,
   }
   expect(progressText(job)).toBe('1,200 of 5,000, 3 came back, another node leads the queue')
   expect([placeOf(job), placeOf({ to: { kind: 'queue', name: 'q' } })]).toEqual(['where they died', 'queue q'])

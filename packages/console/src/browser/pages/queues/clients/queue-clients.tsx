@@ -78,11 +78,18 @@ function useHolders({ vhost, name }: Queue): HeldBy {
 function held(heldBy: HeldBy): readonly Column<Consumer>[] {
   return [
     {
-      ...{ id: 'held', title: 'Holds', fields: [], isNumber: true, isMain: true },
+      id: 'held',
+      title: 'Holds',
+      fields: [],
+      isNumber: true,
+      isMain: true,
       cell: (consumer) => <Count of={heldBy(consumer)?.messages ?? 0} />,
     },
     {
-      ...{ id: 'oldest', title: 'Oldest for', fields: [], isNumber: true },
+      id: 'oldest',
+      title: 'Oldest for',
+      fields: [],
+      isNumber: true,
       cell: (consumer) => {
         const holder = heldBy(consumer)
         return holder === undefined ? '–' : durationText(holder.held_ms)
@@ -102,17 +109,27 @@ interface Publisher {
 
 const PUBLISHERS: readonly Column<Publisher>[] = [
   {
-    ...{ id: 'connection', title: 'Connection', fields: [], isHead: true },
+    id: 'connection',
+    title: 'Connection',
+    fields: [],
+    isHead: true,
     cell: ({ connection }) => <ObjectLink to={hashOf(['connections', connection])} name={connection} />,
   },
   { id: 'user', title: 'User', fields: [], cell: ({ user }) => user },
   {
-    ...{ id: 'exchange', title: 'Through exchange', fields: [], isMain: true },
+    id: 'exchange',
+    title: 'Through exchange',
+    fields: [],
+    isMain: true,
     cell: ({ exchange }) => (exchange === '' ? <span class="quiet">default</span> : <Name text={exchange} />),
   },
   { id: 'key', title: 'Last key', fields: [], cell: ({ routing_key: key }) => <Name text={key} /> },
   {
-    ...{ id: 'rate', title: 'Publishes', fields: [], isNumber: true, isMain: true },
+    id: 'rate',
+    title: 'Publishes',
+    fields: [],
+    isNumber: true,
+    isMain: true,
     cell: ({ publish_details: details }) => <PerSecond of={details?.rate} />,
   },
 ]
@@ -147,7 +164,9 @@ function application<Row>(connectionOf: (row: Row) => Connection | undefined): C
 
 function library<Row>(connectionOf: (row: Row) => Connection | undefined): Column<Row> {
   return {
-    ...{ id: 'library', title: 'Client', fields: [] },
+    id: 'library',
+    title: 'Client',
+    fields: [],
     cell: (row) => {
       const connection = connectionOf(row)
       return connection === undefined ? null : <Name text={libraryOf(connection)} />

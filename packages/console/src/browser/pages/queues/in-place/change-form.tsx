@@ -31,7 +31,8 @@ export function ChangeForm({ queue }: { readonly queue: Queue }): JSX.Element {
       <Form
         action="Change queue"
         request={{ method: 'POST', path: apiPath('queues', vhost, name, 'change'), body }}
-        {...{ ctl, problem }}
+        ctl={ctl}
+        problem={problem}
         question={losses.length === 0 ? undefined : question}
         onDone={() => go(hashOf(['queues', vhost, draft.name]))}
       >

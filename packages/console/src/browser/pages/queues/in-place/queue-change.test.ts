@@ -33,7 +33,12 @@ test('a limit below what waits is a loss, unless the queue refuses instead', () 
 
 test('a policy with a limit that the new name or type may come under is a loss', () => {
   const policy = (pattern: string, takes: Policy['apply-to']): Policy => ({
-    ...{ vhost: '/', name: 'short', pattern, 'apply-to': takes, priority: 0, definition: { 'max-length': 4 } },
+    vhost: '/',
+    name: 'short',
+    pattern,
+    'apply-to': takes,
+    priority: 0,
+    definition: { 'max-length': 4 },
   })
   const losses = (changes: Partial<Draft>, ...policies: readonly Policy[]) =>
     queueChange(queue, { before, draft: { ...before, ...changes }, policies }).losses

@@ -77,7 +77,8 @@ export function conflictOf(
 function lossesOf(queue: Queue, rules: Table): readonly string[] {
   const limits = {
     overflow: rules['x-overflow'] ?? queue.effective_policy_definition?.['overflow'],
-    ...{ 'max-length': rules['x-max-length'], 'max-length-bytes': rules['x-max-length-bytes'] },
+    'max-length': rules['x-max-length'],
+    'max-length-bytes': rules['x-max-length-bytes'],
   }
   return excessOf(queue, limits).map((what) => `${what} will be dropped, the oldest first`)
 }
