@@ -43,7 +43,7 @@ const WITH_NODE_MODULES = new Set(['rpc', 'ctl', 'console', 'perf', 'server', 'o
 const NODE_MODULE_FILES = new Set(['packages/sim/src/main.ts'])
 /** `.arbitrary.ts`: generators of random values for property tests. */
 const TEST_FILE = /\.(?:test|arbitrary)\.ts$/
-const SECOND_DOORS = new Set(['@warren/rpc/client'])
+const SECOND_ENTRY_POINTS = new Set(['@warren/rpc/client'])
 const IMPORT =
   /(?:^|\n)\s*(?:import|export)\s[^'"\n;]*?(?:\{[^}]*\}[^'"\n;]*?)?from\s*['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]\s*\)|(?:^|\n)\s*import\s*['"]([^'"]+)['"]/g
 const IMPURE_MEMBERS = /\bMath\.random\b|\bglobalThis\.(?:Date|process|crypto|performance)\b/
@@ -120,7 +120,7 @@ function judge(specifier: string, place: Place): string | undefined {
   if (specifier.startsWith('node:')) return place.isPure ? 'a pure package touches no node: module' : undefined
   if (specifier.startsWith('@warren/')) {
     const target = specifier.slice('@warren/'.length)
-    if (target.includes('/') && !SECOND_DOORS.has(specifier)) return 'a deep import; use the package door'
+    if (target.includes('/') && !SECOND_ENTRY_POINTS.has(specifier)) return 'a deep import; use the package door'
     // Tests may stand on the simulator and on anything below themselves.
     if (!place.isProduct) return undefined
     if (!place.allowed.includes(target) && !place.allowed.includes(target.split('/')[0] ?? ''))

@@ -84,7 +84,7 @@ async function replicas(): Promise<void> {
     publisher.stop()
     await publisher.done
   })
-  await untilInStep(other, queue, 1)
+  await untilInSync(other, queue, 1)
   const deleted = `it is deleted with ${await count(queue, 'messages')}`
   await phase(deleted, home, async () => {
     await other.control('delete_queue', [queue], PHASE_MS_MAX)
@@ -137,18 +137,18 @@ async function consumeWithoutLimit({ options }: LocalNode, queue: string): Promi
 async function killAndStart(node: LocalNode, queue: string): Promise<void> {
   const survivor = node === home ? other : home
   await node.kill()
-  await untilInStep(survivor, queue, 0)
+  await untilInSync(survivor, queue, 0)
   node.start()
   await node.ready(PHASE_MS_MAX)
-  await untilInStep(survivor, queue, 1)
+  await untilInSync(survivor, queue, 1)
 }
 
-async function untilInStep(asked: LocalNode, queue: string, mirrors: number): Promise<void> {
-  const areInStep = async (): Promise<boolean> => {
-    const inStep = (await queueFacts(asked, queue, 'synchronised_mirrors'))?.synchronised_mirrors
-    return Array.isArray(inStep) && inStep.length === mirrors
+async function untilInSync(asked: LocalNode, queue: string, mirrors: number): Promise<void> {
+  const areInSync = async (): Promise<boolean> => {
+    const inSync = (await queueFacts(asked, queue, 'synchronised_mirrors'))?.synchronised_mirrors
+    return Array.isArray(inSync) && inSync.length === mirrors
   }
-  await until(`${mirrors} mirrors are in step`, areInStep, PHASE_MS_MAX)
+  await until(`${mirrors} mirrors are in step`, areInSync, PHASE_MS_MAX)
 }
 
 async function count(queue: string, column: string): Promise<number> {

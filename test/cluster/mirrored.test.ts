@@ -21,7 +21,7 @@ async function mirroring(via: LocalNode, queue: string): Promise<Mirroring | und
   }
 }
 
-function inStep(via: LocalNode, queue: string, wanted: Partial<Mirroring>): Promise<void> {
+function inSync(via: LocalNode, queue: string, wanted: Partial<Mirroring>): Promise<void> {
   return until(`${queue}: ${JSON.stringify(wanted)}`, async () => {
     const found = await mirroring(via, queue)
     return (
@@ -57,7 +57,7 @@ test('with ha-mode all either of two nodes may be killed, and its clients go on 
     expect(await one.mustCtl('set_policy', 'ha-all', '^ha\\.', '{"ha-mode":"all"}')).toBe(
       'Setting policy "ha-all" for pattern "^ha\\." to "{"ha-mode":"all"}" with priority "0" for vhost "/" ...\n',
     )
-    for (const queue of ['ha.flow', 'ha.kept']) await inStep(two, queue, { synchronised: two.name, policy: 'ha-all' })
+    for (const queue of ['ha.flow', 'ha.kept']) await inSync(two, queue, { synchronised: two.name, policy: 'ha-all' })
     expect(await mirroring(two, 'plain')).toEqual({ leader: one.name, synchronised: '', policy: '' })
     const kept = new ConfirmedLoad('ha.kept')
     const flow = new ConfirmedLoad('ha.flow')
@@ -75,9 +75,9 @@ test('with ha-mode all either of two nodes may be killed, and its clients go on 
       await consumer.stop()
       victim.start()
       await victim.ready()
-      await inStep(survivor, 'ha.flow', { leader: survivor.name, synchronised: victim.name }) // Nothing is left to fill.
+      await inSync(survivor, 'ha.flow', { leader: survivor.name, synchronised: victim.name }) // Nothing is left to fill.
       await survivor.mustCtl('sync_queue', 'ha.kept')
-      await inStep(victim, 'ha.kept', { leader: survivor.name, synchronised: victim.name })
+      await inSync(victim, 'ha.kept', { leader: survivor.name, synchronised: victim.name })
     }
     expect(consumer).toMatchObject({ late: [], unmarked: [], isCancelled: false })
     await one.kill() // What was confirmed while one of them was down is on the other one too, by now.
@@ -101,7 +101,7 @@ test('a policy that is set, changed and cleared under load loses and reorders no
       two.mustCtl('set_policy', 'live', '^ha', JSON.stringify({ 'ha-sync-mode': 'automatic', ...definition }))
     await load.flows()
     await policy({ 'ha-mode': 'all' })
-    await inStep(one, 'ha.live', { leader: one.name, synchronised: `${TWO},${THREE}` })
+    await inSync(one, 'ha.live', { leader: one.name, synchronised: `${TWO},${THREE}` })
     await load.flows()
     await policy({ 'ha-mode': 'exactly', 'ha-params': 2 })
     await until('one mirror is left', async () => !(await mirroring(one, 'ha.live'))?.synchronised.includes(','))
@@ -112,7 +112,7 @@ test('a policy that is set, changed and cleared under load loses and reorders no
     await one.kill() // It has nothing to do with the queue any more.
     await load.flows()
     await three.mustCtl('clear_policy', 'live')
-    await inStep(two, 'ha.live', { synchronised: '', policy: '' })
+    await inSync(two, 'ha.live', { synchronised: '', policy: '' })
     await load.flows()
     await load.stop()
     await until('what was confirmed is delivered', () => consumer.missing(load.confirmed) === 0)

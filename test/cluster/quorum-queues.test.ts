@@ -30,7 +30,7 @@ async function newsFrom(node: LocalNode): Promise<readonly string[]> {
   return news
 }
 
-async function isInStep(via: LocalNode, count: number): Promise<boolean> {
+async function isInSync(via: LocalNode, count: number): Promise<boolean> {
   const facts = await queueFacts(via, QUEUE, 'sync_set')
   return (facts?.sync_set as readonly string[] | undefined)?.length === count
 }
@@ -59,7 +59,7 @@ test('a quorum queue goes on while two of its three nodes run, whichever dies', 
     [one.name, 'follower'],
   ])
   expect(await one.mustCtl('grow', three.name, 'even', '--quiet')).toContain(`/\t${QUEUE}\t3\tok`)
-  await until('the new member is in step', () => isInStep(one, 3))
+  await until('the new member is in step', () => isInSync(one, 3))
   const load = new ConfirmedLoad(QUEUE)
   for (const [victim, survivor] of [
     [two, one],
@@ -73,7 +73,7 @@ test('a quorum queue goes on while two of its three nodes run, whichever dies', 
     expect((await queueFacts(survivor, QUEUE, 'online'))?.online).toHaveLength(2)
     victim.start()
     await victim.ready()
-    await until('all three are in step', () => isInStep(one, 3))
+    await until('all three are in step', () => isInSync(one, 3))
   }
   const leader = (await queueFacts(one, QUEUE, 'leader'))?.leader
   const [survivor = one] = nodes.filter(({ name }) => name !== leader)

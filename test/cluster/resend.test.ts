@@ -5,7 +5,7 @@ import { type LocalNode, queueFacts, startCluster, until } from '../support/proc
 
 const QUEUE = 'ha.resend'
 
-async function inStep(via: LocalNode): Promise<number> {
+async function inSync(via: LocalNode): Promise<number> {
   const mirrors = (await queueFacts(via, QUEUE, 'synchronised_mirrors'))?.synchronised_mirrors
   return Array.isArray(mirrors) ? mirrors.length : 0
 }
@@ -35,7 +35,7 @@ test('leaders are killed one after the other under a publisher elsewhere: no nac
     const load = new ConfirmedLoad(QUEUE)
     await load.start(three.uri)
     for (const [victim, heir] of [[one, two] as const, [two, one] as const]) {
-      await until('the mirror is in step', async () => (await inStep(heir)) === 1)
+      await until('the mirror is in step', async () => (await inSync(heir)) === 1)
       expect((await queueFacts(heir, QUEUE, 'leader'))?.leader).toBe(victim.name)
       await load.flows(1_000)
       await victim.kill()
@@ -58,7 +58,7 @@ test('the queue passes from node to node under a publisher on one of them: no na
     const load = new ConfirmedLoad(QUEUE)
     await load.start(one.uri)
     for (const heir of [two, three, one, two]) {
-      await until('the mirrors are in step', async () => (await inStep(one)) === 2)
+      await until('the mirrors are in step', async () => (await inSync(one)) === 2)
       await load.flows(1_000)
       await one.mustCtl('transfer_leader', QUEUE, heir.name)
       await load.flows(1_000)

@@ -62,7 +62,7 @@ export class Place {
   }
 
   /** How many replicas beside the leader are in step. */
-  async inStep(queue: string): Promise<number> {
+  async inSync(queue: string): Promise<number> {
     const answer = await this.#call('GET', `queues/${this.vhost}/${queue}`)
     const facts = (await answer.json()) as { synchronised_slave_nodes?: readonly string[]; online?: readonly string[] }
     return facts.synchronised_slave_nodes?.length ?? (facts.online?.length ?? 1) - 1

@@ -40,7 +40,7 @@ export type Received =
   | ReceivedMethod
   | { readonly kind: 'heartbeat' }
   /** A protocol header: the broker speaks another version than was asked for. */
-  | { readonly kind: 'header'; readonly octets: Buffer }
+  | { readonly kind: 'header'; readonly bytes: Buffer }
   | { readonly kind: 'undecodable'; readonly channel: number; readonly payload: Buffer }
   /** The broker ended the TCP connection; stays the last word. */
   | { readonly kind: 'closed' }
@@ -97,8 +97,8 @@ export class RawClient {
     return new RawClient(socket, options)
   }
 
-  bytes(octets: Uint8Array): void {
-    if (!this.#socket.destroyed) this.#socket.write(octets)
+  bytes(bytes: Uint8Array): void {
+    if (!this.#socket.destroyed) this.#socket.write(bytes)
   }
 
   /** One write for all of them. */
@@ -196,7 +196,7 @@ export class RawClient {
     if (start.length < PROTOCOL_HEADER_BYTES) return Buffer.alloc(0)
     this.#isPastStart = true
     this.#isAmqp10 = start[5] === 1 && start[6] === 0
-    this.#received.push({ kind: 'header', octets: start.subarray(0, PROTOCOL_HEADER_BYTES) })
+    this.#received.push({ kind: 'header', bytes: start.subarray(0, PROTOCOL_HEADER_BYTES) })
     return start.subarray(PROTOCOL_HEADER_BYTES)
   }
 
@@ -269,11 +269,11 @@ export function rawFrame(type: number, channel: number, payload: Uint8Array, end
 /** Method, header and body frames. */
 export function publishFrames(channel: number, options: PublishOptions): Buffer {
   const { exchange = '', routingKey = '', mandatory = false, immediate = false, properties = {}, body = '' } = options
-  const octets = Buffer.from(body)
+  const bytes = Buffer.from(body)
   const writer = new ByteWriter()
   encodeMethodFrame({ kind: 'basic.publish', exchange, routingKey, mandatory, immediate }, channel, writer)
-  encodeContentHeader(properties, octets.length, channel, writer)
-  encodeBodyFrames(octets, channel, (options.frameMax ?? 131_072) - FRAME_OVERHEAD_BYTES, writer)
+  encodeContentHeader(properties, bytes.length, channel, writer)
+  encodeBodyFrames(bytes, channel, (options.frameMax ?? 131_072) - FRAME_OVERHEAD_BYTES, writer)
   return writer.toBuffer()
 }
 
@@ -281,7 +281,7 @@ export function publishFrames(channel: number, options: PublishOptions): Buffer 
 function decodeLeniently(payload: Buffer): Result<Method, DecodeError> {
   const decoded = decodeMethod(payload, 0, payload.length)
   if (decoded.ok || decoded.error.kind !== 'invalidText') return decoded
-  const repaired = Buffer.from(payload.map((octet) => (octet >= 0xf8 ? '?'.charCodeAt(0) : octet)))
+  const repaired = Buffer.from(payload.map((byte) => (byte >= 0xf8 ? '?'.charCodeAt(0) : byte)))
   return decodeMethod(repaired, 0, repaired.length)
 }
 

@@ -1,10 +1,10 @@
 /** What connections and channels share on one node. Made by `Broker`. */
 
 import type {
+  AuthChain,
   Authenticator,
-  Doorkeeper,
+  ConnectionLimiter,
   FailedLogins,
-  LoginDesk,
   MessageDispatcher,
   NoteLogin,
   Principal,
@@ -46,8 +46,8 @@ export interface BrokerContext {
   readonly failedLogins: FailedLogins
   readonly noteLogin: NoteLogin | undefined
   /** Undefined: users of the metadata alone may log in. */
-  readonly logins: LoginDesk | undefined
-  readonly doorkeeper: Doorkeeper
+  readonly logins: AuthChain | undefined
+  readonly connectionLimiter: ConnectionLimiter
   readonly meters: PublishMeters
   readonly firehose: Firehose
   readonly events: EventExchange

@@ -1,18 +1,18 @@
 /** One node's broker: puts its parts together, accepts connections, knows them, closes them. */
 
 import {
+  AuthChain,
   Authenticator,
   type BackendStep,
   type ChannelConsumerFacts,
   type ChannelFacts,
   type ConnectionFacts,
+  ConnectionLimiter,
   type Credentials,
-  Doorkeeper,
   type ExchangeCount,
   FailedLogins,
   type HeldDelivery,
   LimitTable,
-  LoginDesk,
   type LoginError,
   limitUsage,
   loginErrorText,
@@ -42,9 +42,9 @@ import { DirectReplies } from './channel/delivering/direct-replies.ts'
 import { tellHeld } from './channel/delivering/held-deliveries.ts'
 import { contentError } from './channel/publishing/check-content.ts'
 import { Connection } from './connection/connection.ts'
+import { ConnectionTimer } from './connection/connection-timer.ts'
 import { type AlarmKind, Alarms } from './connection/flow/alarms.ts'
 import { OutboxPool } from './connection/flow/outbox-pool.ts'
-import { Patrol } from './connection/patrol.ts'
 import type { Transport } from './connection/transport.ts'
 import { EventExchange } from './events/event-exchange.ts'
 import { ExchangeCounts } from './exchange-counts.ts'
@@ -90,7 +90,7 @@ export class Broker {
   readonly #unsubscribe: () => void
   readonly #connections = new Map<number, Connection>()
   #state: 'accepting' | 'stopped' = 'accepting'
-  readonly #patrol: Patrol
+  readonly #connectionTimer: ConnectionTimer
   #allGone: (() => void) | undefined = undefined
 
   /** Queues are open when this returns; the metadata must be caught up by then. */
@@ -98,7 +98,7 @@ export class Broker {
     const { metadata, lanes, messageLog, recovered, clock, timers, random, secrets, config, nodeId } = options
     this.#messageLog = messageLog
     this.#timers = timers
-    this.#patrol = new Patrol(this.#connections, { clock, timers })
+    this.#connectionTimer = new ConnectionTimer(this.#connections, { clock, timers })
     this.turn = new Turn(timers)
     const limits = new LimitTable(metadata)
     const tracer = options.spans && new Tracer({ clock, random, sink: options.spans })
@@ -138,8 +138,8 @@ export class Broker {
       authenticator,
       failedLogins: new FailedLogins(),
       ...notifiers(options, this.directory),
-      logins: options.backends && new LoginDesk(authenticator, metadata, options.backends),
-      doorkeeper: new Doorkeeper({ nodeId, metadata, limits, timers }),
+      logins: options.backends && new AuthChain(authenticator, metadata, options.backends),
+      connectionLimiter: new ConnectionLimiter({ nodeId, metadata, limits, timers }),
       meters: new PublishMeters({ nodeId, metadata, limits, clock, timers }),
       tracer,
       outboxPool: new OutboxPool(),
@@ -188,7 +188,7 @@ export class Broker {
       log.warn('connection refused', { connection: connection.name, reason: isOverLimit ? 'limit' : this.#state })
       connection.destroy()
     }
-    this.#patrol.begin()
+    this.#connectionTimer.begin()
     return connection
   }
 
@@ -287,8 +287,8 @@ export class Broker {
 
   /** What vhosts and users have here of what can be limited. O(owners + queues in use). */
   listLimitUsage(): readonly OwnerUsage[] {
-    const { doorkeeper, meters } = this.#context
-    return limitUsage({ doorkeeper, meters, queues: this.directory.localQueues() })
+    const { connectionLimiter, meters } = this.#context
+    return limitUsage({ connectionLimiter, meters, queues: this.directory.localQueues() })
   }
 
   /** Closes one connection with 320 `CONNECTION_FORCED - <reason>`; false when there is none with that serial or name. */
@@ -345,7 +345,7 @@ export class Broker {
       this.#allGone = undefined
       waiting.cancel()
       giveUp.cancel()
-      this.#patrol.end()
+      this.#connectionTimer.end()
       this.turn.run()
       this.#unsubscribe()
       this.directory.close()

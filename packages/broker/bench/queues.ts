@@ -7,7 +7,7 @@ import {
   type DiskDone,
   type DiskFile,
   type LogIndex,
-  MessageInHand,
+  MessageRef,
   NO_TTL,
   type NodeId,
   type QueueName,
@@ -167,7 +167,7 @@ drain()
 const tracker = new Tracker()
 const content = new ByteWriter()
 encodeContent({ exchange: '', routingKey: 'q0', properties: {}, body: Buffer.alloc(bytes, 'x') }, content)
-const message = new MessageInHand()
+const message = new MessageRef()
 
 function oneBatch(from: number): void {
   for (let i = 0; i < BATCH; i += 1) {

@@ -12,7 +12,7 @@ import {
 } from '@warren/codec'
 import {
   type LogIndex,
-  MessageInHand,
+  MessageRef,
   NO_TTL,
   type NodeId,
   type NodeName,
@@ -59,7 +59,7 @@ export class QueueCluster {
   readonly nodes: QueueNode[] = []
   unsyncedBytesMax = 1_000_000
 
-  readonly #sizes: { readonly chunkBytes?: number; readonly memoryBytes?: number }
+  readonly #sizes: { readonly pageBytes?: number; readonly memoryBytes?: number }
 
   private constructor(sizes = {}) {
     this.#sizes = sizes
@@ -72,7 +72,7 @@ export class QueueCluster {
 
   /** Contents leave memory as soon as they can: chunks are of a few messages. */
   static paging(...names: string[]): Promise<QueueCluster> {
-    return QueueCluster.#open({ chunkBytes: 1024, memoryBytes: 0 }, names)
+    return QueueCluster.#open({ pageBytes: 1024, memoryBytes: 0 }, names)
   }
 
   static async #open(sizes: object, names: readonly string[]): Promise<QueueCluster> {
@@ -193,7 +193,7 @@ export class QueueCluster {
     const content = contentWith(text.padEnd(options.bytes ?? 32), options)
     const { dispatcher } = this.node(node).directory
     const { tracker, persistent = true } = options
-    const message = new MessageInHand()
+    const message = new MessageRef()
     const { priority = 0, expiration } = options.properties ?? {}
     const ttlMs = options.ttlMs ?? (expiration === undefined ? NO_TTL : Number(expiration))
     message.begin(content, 0, content.length, persistent, contentBodyBytes(content, 0), priority, ttlMs)

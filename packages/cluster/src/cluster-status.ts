@@ -2,13 +2,13 @@
 import type { NodeId } from '@warren/kernel'
 import type { MetadataReplica } from './consensus/metadata-replica.ts'
 import type { ClusterStatus, MemberStatus } from './metadata-access.ts'
-import type { PartitionDesk } from './partition/partition-desk.ts'
+import type { PartitionMonitor } from './partition/partition-monitor.ts'
 import type { PeerWatch } from './peers/peer-watch.ts'
 
 export interface StatusParts {
   readonly self: NodeId
   readonly replica: MetadataReplica
-  readonly partition: PartitionDesk
+  readonly partition: PartitionMonitor
   readonly watch: PeerWatch
 }
 

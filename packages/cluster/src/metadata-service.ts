@@ -29,7 +29,7 @@ import type { Alarm, OwnVitals, Peer, PeerVitals } from './control.ts'
 import { type ForgetError, forgetMember } from './membership/forget-member.ts'
 import { stopGracefully } from './membership/graceful-stop.ts'
 import { LeaderDuties } from './membership/leader-duties.ts'
-import { MembershipDesk } from './membership/membership-desk.ts'
+import { MembershipCoordinator } from './membership/membership-coordinator.ts'
 import { MembershipDoubt } from './membership/membership-doubt.ts'
 import { OwnStanding } from './membership/own-standing.ts'
 import { type StartRefusal, StartUp } from './membership/start-up.ts'
@@ -40,7 +40,7 @@ import {
   type EventsListener,
   type MetadataAccess,
 } from './metadata-access.ts'
-import { PartitionDesk } from './partition/partition-desk.ts'
+import { PartitionMonitor } from './partition/partition-monitor.ts'
 import { PartitionNews } from './partition/partition-news.ts'
 import { fullDisk } from './peers/full-disk.ts'
 import type { RequestDone, RequestHandler } from './peers/peer-requests.ts'
@@ -62,11 +62,11 @@ export class MetadataService implements MetadataAccess {
   readonly #watch: PeerWatch
   readonly #replica: MetadataReplica
   readonly #host: ClusterHost
-  readonly #desk: MembershipDesk
+  readonly #desk: MembershipCoordinator
   readonly #duties: LeaderDuties
   readonly #doubt: MembershipDoubt
   readonly #standing: OwnStanding
-  readonly #partition: PartitionDesk
+  readonly #partition: PartitionMonitor
   readonly #ticker: Ticker
   readonly #leaderListeners = new Set<(leader: NodeId | undefined) => void>()
   readonly #partitionNews: PartitionNews
@@ -135,7 +135,7 @@ export class MetadataService implements MetadataAccess {
     })
     const { tickMs } = this.#settings
     this.#ticker = new Ticker({ clock, timers, tickMs, onTick: (nowMs, owed) => this.#tick(nowMs, owed) })
-    this.#desk = new MembershipDesk(this.#host)
+    this.#desk = new MembershipCoordinator(this.#host)
     this.#duties = new LeaderDuties(this.#host)
     this.#doubt = new MembershipDoubt(this.#host, () => this.#standing.declareDown('removed'))
     this.#partitionNews = new PartitionNews({
@@ -144,7 +144,11 @@ export class MetadataService implements MetadataAccess {
       startUp: () => this.#startUp,
       refusing: () => this.#replica.failPending(CUT_OFF_TEXT),
     })
-    this.#partition = new PartitionDesk(this.#host, options.partitionHandling ?? { kind: 'auto' }, this.#partitionNews)
+    this.#partition = new PartitionMonitor(
+      this.#host,
+      options.partitionHandling ?? { kind: 'auto' },
+      this.#partitionNews,
+    )
   }
 
   get metadata(): Metadata {

@@ -6,7 +6,7 @@ import type { ProposeDone } from './consensus/proposals/proposal-book.ts'
 import type { ControlLanes, OwnVitals, Peer } from './control.ts'
 import type { ClusterSettings, LocalMember } from './metadata-access.ts'
 import type { PartitionHandling } from './partition/partition-handling.ts'
-import type { Superseded } from './partition/reunion.ts'
+import type { Superseded } from './partition/partition-merge.ts'
 import type { RaftRecovery, RaftStore } from './raft-store.ts'
 
 /** Sees a command before this node proposes it. It calls `next.propose`, or else calls `done` itself, but never at once. */

@@ -8,7 +8,7 @@ export interface Random {
 
 /** Octets that nobody can foresee, for names that others must not guess; seeded in the simulator. */
 export interface Secrets {
-  fill(octets: Uint8Array): void
+  fill(bytes: Uint8Array): void
 }
 
 /** mulberry32: 32 bits of state, good enough for schedules and jitter. */
@@ -30,7 +30,7 @@ export class SeededRandom implements Random, Secrets {
     return Math.floor(this.next() * below)
   }
 
-  fill(octets: Uint8Array): void {
-    for (let i = 0; i < octets.length; i += 1) octets[i] = this.below(256)
+  fill(bytes: Uint8Array): void {
+    for (let i = 0; i < bytes.length; i += 1) bytes[i] = this.below(256)
   }
 }

@@ -41,6 +41,12 @@ export { hashText } from './routing/chosen/text-hash.ts'
 export type { ExplainedMessage, ExplainedRoute, RouteStep } from './routing/explained/explain-route.ts'
 export { delayOf, deliverAtProblem, keptHeaders, routedHeaders } from './routing/kept/delay-headers.ts'
 export {
+  declareDroppedQueue,
+  droppedQueueName,
+  isRetaining,
+  retainedFrom,
+} from './routing/kept/dropped-queue.ts'
+export {
   delayQueueName,
   historyQueueName,
   isDelayQueue,
@@ -48,12 +54,6 @@ export {
   isOwnQueue,
   servedResource,
 } from './routing/kept/own-queue.ts'
-export {
-  declareRetentionQueue,
-  isRetaining,
-  retainedFrom,
-  retentionQueueName,
-} from './routing/kept/retention-queue.ts'
 export type { HeadersSource } from './routing/route-walk.ts'
 export type { RouteOutcome, Router } from './routing/router.ts'
 export { routingProperties } from './routing/routing-properties.ts'

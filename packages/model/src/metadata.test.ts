@@ -53,9 +53,9 @@ describe('replication', () => {
   test('cut or changed bytes are an error or another proposal, never an exception', () => {
     const bytes = encodeProposal(proposalOf(3, declareQueue('q')))
     fc.assert(
-      fc.property(fc.nat(bytes.length - 1), fc.nat(255), fc.boolean(), (at, octet, isCut) => {
+      fc.property(fc.nat(bytes.length - 1), fc.nat(255), fc.boolean(), (at, byte, isCut) => {
         const damaged = Buffer.from(isCut ? bytes.subarray(0, at) : bytes)
-        if (!isCut) damaged[at] = octet
+        if (!isCut) damaged[at] = byte
         expect(decodeProposal(damaged).ok).toBeTypeOf('boolean')
       }),
     )

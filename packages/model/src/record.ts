@@ -98,7 +98,7 @@ export interface QueueSettings {
   /** How long one that has come back rests; undefined: not at all. */
   readonly retry: RetrySettings | undefined
   /** Of what would be dropped; undefined: nothing is kept. */
-  readonly retention: RetentionSettings | undefined
+  readonly keepDropped: KeepDroppedSettings | undefined
   /** How long a delivery may stay unacknowledged, in place of the node's own timeout. */
   readonly consumerTimeoutMs: number | undefined
   readonly singleActiveConsumer: boolean
@@ -114,7 +114,7 @@ export interface QueueSettings {
 }
 
 /** How much of what a queue drops is kept: for so long, and the last ones of so many octets. At least one is there. */
-export interface RetentionSettings {
+export interface KeepDroppedSettings {
   readonly ms: number | undefined
   readonly bytesMax: number | undefined
 }

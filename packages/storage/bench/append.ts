@@ -8,7 +8,7 @@ import { crc32 } from 'node:zlib'
 import {
   type Epoch,
   type LogIndex,
-  MessageInHand,
+  MessageRef,
   NO_TTL,
   NumberRing,
   type Position,
@@ -28,7 +28,7 @@ const EPOCH = 1 as Epoch
 class Producer {
   readonly #log: MessageLog
   readonly #window: number
-  readonly #message = new MessageInHand()
+  readonly #message = new MessageRef()
   readonly #positions = new NumberRing()
   readonly #sequences = new NumberRing()
   readonly #times = new NumberRing()

@@ -9,7 +9,7 @@ import { crc32 } from 'node:zlib'
 import {
   type Epoch,
   type LogIndex,
-  MessageInHand,
+  MessageRef,
   NO_TTL,
   NumberRing,
   type Position,
@@ -107,7 +107,7 @@ const onFailure = (error: Error) => {
   throw error
 }
 const { log } = await MessageLog.open({ disk, crc32, log: SILENT_LOG, onFailure })
-const message = new MessageInHand()
+const message = new MessageRef()
 message.begin(Buffer.alloc(BODY_BYTES, 'x'), 0, BODY_BYTES, true, BODY_BYTES, 0, NO_TTL)
 const positions = new NumberRing()
 const firsts = new Float64Array(1)

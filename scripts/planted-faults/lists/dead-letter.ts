@@ -19,8 +19,8 @@ export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'dead-letter/overtakes-a-refused-message',
     file: 'packages/broker/src/dead-letters/refused-sources.ts',
-    original: 'isOvertaking(message: MessageInHand, nowMs: number): boolean {',
-    faulty: 'isOvertaking(message: MessageInHand, nowMs: number): boolean { return false;',
+    original: 'isOvertaking(message: MessageRef, nowMs: number): boolean {',
+    faulty: 'isOvertaking(message: MessageRef, nowMs: number): boolean { return false;',
     test: 'packages/broker/src/dead-letters/letter-writer.test.ts',
   },
   {

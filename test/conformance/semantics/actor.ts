@@ -61,9 +61,9 @@ export class Actor {
   }
 
   /** Octets of any kind; `note` stands for them in the transcript. */
-  bytes(note: string, octets: Uint8Array): void {
+  bytes(note: string, bytes: Uint8Array): void {
     this.#log(`${this.label} > ${note}`)
-    this.client.bytes(octets)
+    this.client.bytes(bytes)
   }
 
   /** Takes and writes down what came next on a channel. */

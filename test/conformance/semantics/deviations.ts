@@ -9,9 +9,9 @@ export interface Deviation {
 }
 
 // The version before 0-9-1, which no client of this century speaks, is not spoken.
-const OLD_VERSION: readonly Deviation[] = ['414d515001010800', '414d515001010901'].map((octets) => ({
+const OLD_VERSION: readonly Deviation[] = ['414d515001010800', '414d515001010901'].map((bytes) => ({
   group: 'negotiation',
-  name: `header of 0-8 as ${octets}`,
+  name: `header of 0-8 as ${bytes}`,
   from: 'a/0 < connection.start versionMajor=8',
   warren: ['a < header 414d515000000901'],
 }))

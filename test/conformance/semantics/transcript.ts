@@ -39,7 +39,7 @@ export function receivedText(received: Received): string {
     case 'heartbeat':
       return 'heartbeat'
     case 'header':
-      return `header ${received.octets.toString('hex')}`
+      return `header ${received.bytes.toString('hex')}`
     case 'undecodable':
       return `undecodable ${received.payload.toString('hex')}`
     case 'closed':

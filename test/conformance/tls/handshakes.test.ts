@@ -126,9 +126,9 @@ test.each([
   ['AMQP without TLS', PROTOCOL_HEADER, /is not using TLS/],
   ['HTTP', Buffer.from('GET / HTTP/1.1\r\n\r\n'), /sent plain HTTP/],
   ['half a handshake', Buffer.from('\x16\x03\x01', 'latin1'), /timed out/],
-])('%s is closed, and a line says what it was', async (_, octets, line) => {
+])('%s is closed, and a line says what it was', async (_, bytes, line) => {
   const before = refusals().length
-  const socket = tcpConnect(ports.amqps, '127.0.0.1', () => socket.write(octets))
+  const socket = tcpConnect(ports.amqps, '127.0.0.1', () => socket.write(bytes))
   socket.on('error', () => undefined).resume()
   await new Promise((closed) => socket.once('close', closed))
   await until('the log says so', () => refusals().length > before)

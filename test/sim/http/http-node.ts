@@ -52,7 +52,7 @@ export class HttpNode {
       incarnation,
       nodeName: this.#name,
       config: { ...DEFAULT_BROKER_CONFIG, unsyncedBytesMax },
-      secrets: { fill: (octets) => octets.set(octets.map(() => random.below(256))) },
+      secrets: { fill: (bytes) => bytes.set(bytes.map(() => random.below(256))) },
       hash: { verify: () => false },
     })
     const timers: Timers = {

@@ -13,7 +13,7 @@ const WAY_MS_MAX = 3
 const CALM_MS = 300
 const PATIENCE_MS = 3_000
 
-export interface Surroundings {
+export interface Dependencies {
   readonly world: World
   readonly cluster: MirrorCluster
   readonly ledger: HttpLedger
@@ -41,12 +41,12 @@ type Way = { readonly node: MirrorNode; readonly ms: number }
 export class HttpPrograms {
   /** `draining`: nothing is published, and all is acknowledged. */
   phase: 'working' | 'draining' | 'over' = 'working'
-  readonly #around: Surroundings
+  readonly #dependencies: Dependencies
   /** By id: deliveries that are answered for only when their message has come again. */
   readonly #forgotten = new Map<string, { readonly batch: Batch; readonly part: Tagged }>()
 
-  constructor(around: Surroundings) {
-    this.#around = around
+  constructor(dependencies: Dependencies) {
+    this.#dependencies = dependencies
   }
 
   begin(): void {
@@ -56,7 +56,7 @@ export class HttpPrograms {
 
   async #publish(): Promise<void> {
     if (this.phase !== 'working') return
-    const { world, ledger, isFaultless } = this.#around
+    const { world, ledger, isFaultless } = this.#dependencies
     const messages = Array.from({ length: 1 + world.random.below(8) }, () => ({
       routing_key: world.chance(0.1) ? 'nowhere' : world.pick(QUEUES),
       payload: ledger.publishing().padEnd(world.random.below(600)),
@@ -74,7 +74,7 @@ export class HttpPrograms {
   }
 
   async #take(): Promise<void> {
-    const { world, cluster, ledger, isFaultless, httpOf } = this.#around
+    const { world, cluster, ledger, isFaultless, httpOf } = this.#dependencies
     const [way, queue] = [this.#way(), world.pick(QUEUES) as QueueName] // There are two.
     const holder = httpOf(way.node)
     if (holder === undefined) return
@@ -103,7 +103,7 @@ export class HttpPrograms {
 
   /** Later, while the program takes more. */
   #answerFor(batch: Batch, tagged: Tagged): void {
-    const { world } = this.#around
+    const { world } = this.#dependencies
     const isDraining = this.phase !== 'working'
     if (!isDraining && this.#answerForgotten(tagged)) {
       this.#after(CALM_MS, () => this.#answer(batch, { kind: 'requeue', part: tagged, isAll: true }, this.#way()))
@@ -128,7 +128,7 @@ export class HttpPrograms {
 
   /** H2: earlier deliveries of these are acknowledged now that somebody else has them. Whether a token of one may still be known. */
   #answerForgotten(tagged: Tagged): boolean {
-    const { world } = this.#around
+    const { world } = this.#dependencies
     const earlier = tagged.flatMap(([, { id }]) => this.#forgotten.get(id) ?? [])
     for (const [, { id }] of tagged) this.#forgotten.delete(id)
     for (const { batch, part } of earlier)
@@ -145,7 +145,7 @@ export class HttpPrograms {
     }: { readonly kind: 'ack' | 'reject' | 'requeue'; readonly part: Tagged; readonly isAll: boolean },
     way: Way,
   ): Promise<void> {
-    const { world, ledger, isFaultless, httpOf } = this.#around
+    const { world, ledger, isFaultless, httpOf } = this.#dependencies
     const isLate = batch.holder.isOver || world.nowMs > batch.unknownFromMs
     const isInTime = world.nowMs < batch.knownUntilMs - CALM_MS
     if (isLate) ledger.counts.lateAnswers += 1
@@ -169,17 +169,17 @@ export class HttpPrograms {
 
   async #answerAsStranger({ token }: Batch): Promise<void> {
     const response = await this.#ask({ path: '/taken/:token', parameters: { token }, body: {}, user: 'stranger' })
-    if (response?.status === 200) this.#around.world.fail('a token is known to another user') // H3
+    if (response?.status === 200) this.#dependencies.world.fail('a token is known to another user') // H3
   }
 
   #way(): Way {
-    const { world, cluster } = this.#around
+    const { world, cluster } = this.#dependencies
     return { node: world.pick([...cluster.nodes.values()]) as MirrorNode, ms: world.between(0.1, WAY_MS_MAX) } // There are two at least.
   }
 
   /** Undefined: no response has come. */
   #ask(request: Omit<Request, 'method' | 'user'> & Partial<Request>, way = this.#way(), patienceMs = PATIENCE_MS) {
-    const { world, httpOf } = this.#around
+    const { world, httpOf } = this.#dependencies
     const { process } = way.node
     const http = httpOf(way.node)
     return new Promise<Response | undefined>((resolve) => {
@@ -202,7 +202,7 @@ export class HttpPrograms {
   }
 
   #repeat(gapMsMax: number, work: () => Promise<void>): void {
-    this.#after(this.#around.world.between(1, gapMsMax), async () => {
+    this.#after(this.#dependencies.world.between(1, gapMsMax), async () => {
       if (this.phase === 'over') return
       await work()
       this.#repeat(gapMsMax, work)
@@ -210,7 +210,7 @@ export class HttpPrograms {
   }
 
   #after(delayMs: number, work: () => Promise<void>): void {
-    const { world } = this.#around
+    const { world } = this.#dependencies
     world.schedule(delayMs, () => void work().catch((error: unknown) => world.abort(error)))
   }
 }

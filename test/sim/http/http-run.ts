@@ -53,7 +53,7 @@ export class HttpRun {
     await cluster.pass(FAULT_MS)
     cluster.isHealed = true
     this.#faults.heal()
-    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing() && cluster.areInStep())
+    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing() && cluster.areInSync())
     programs.phase = 'draining'
     await this.#drain()
     programs.phase = 'over'
@@ -109,7 +109,7 @@ export class HttpRun {
 
   #areQueuesKnown(): boolean {
     const { nodes, consensus } = this.#cluster
-    return this.#cluster.areInStep() && [...nodes.values()].every((node) => node.appliedIndex === consensus.length)
+    return this.#cluster.areInSync() && [...nodes.values()].every((node) => node.appliedIndex === consensus.length)
   }
 
   /** Until all has come that is owed, and nothing is left anywhere. */

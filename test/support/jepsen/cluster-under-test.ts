@@ -14,7 +14,7 @@ export interface NodeUnderTest {
 export interface QueuePlaces {
   readonly leader: string
   /** Nodes other than the leader that have all that it has. */
-  readonly inStep: readonly string[]
+  readonly inSync: readonly string[]
 }
 
 export interface ClusterUnderTest {

@@ -68,7 +68,7 @@ async function failOver(
   failure: Failure,
   victim: number,
 ): Promise<Omit<Failover, 'system'>> {
-  const leader = await inStep(cluster)
+  const leader = await inSync(cluster)
   const watch = new FailoverClients(cluster.node(3 - victim))
   try {
     await watch.start()
@@ -90,12 +90,12 @@ async function failOver(
 }
 
 /** Both nodes run and the mirror has everything; the leader's name. */
-async function inStep(cluster: ClusterUnderTest): Promise<string> {
+async function inSync(cluster: ClusterUnderTest): Promise<string> {
   const deadlineMs = performance.now() + IN_STEP_MS
   while (performance.now() < deadlineMs) {
     if ((await cluster.whyNotWhole()) === undefined) {
       const places = await cluster.places(QUEUE)
-      if (places?.inStep.length === 1) return places.leader
+      if (places?.inSync.length === 1) return places.leader
     }
     await pause(ASK_EVERY_MS)
   }

@@ -114,8 +114,8 @@ export class RabbitmqUnderTest implements ClusterUnderTest {
     for (const node of this.nodes) {
       if (!node.isRunning) continue
       const lines = node.ctl('list_queues', '--quiet', 'name', 'pid', 'synchronised_slave_pids').split('\n')
-      const [, leader = '', inStep = ''] = lines.find((line) => line.startsWith(`${queue}\t`))?.split('\t') ?? []
-      if (leader !== '') return Promise.resolve({ leader: nodesOf(leader)[0] ?? '', inStep: nodesOf(inStep) })
+      const [, leader = '', inSync = ''] = lines.find((line) => line.startsWith(`${queue}\t`))?.split('\t') ?? []
+      if (leader !== '') return Promise.resolve({ leader: nodesOf(leader)[0] ?? '', inSync: nodesOf(inSync) })
     }
     return Promise.resolve(undefined)
   }

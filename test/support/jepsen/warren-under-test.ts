@@ -79,7 +79,7 @@ export class WarrenUnderTest implements ClusterUnderTest {
       const answer = await node.list('list_queues', ['name', 'leader', 'synchronised_mirrors'], ASK_MS)
       const rows = (answer?.rows ?? []) as readonly { name: string; leader: string; synchronised_mirrors: string[] }[]
       const row = rows.find(({ name }) => name === queue)
-      if (row !== undefined) return { leader: row.leader, inStep: row.synchronised_mirrors }
+      if (row !== undefined) return { leader: row.leader, inSync: row.synchronised_mirrors }
     }
     return undefined
   }

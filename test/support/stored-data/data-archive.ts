@@ -18,7 +18,7 @@ export function packFolder(folder: string): Buffer {
     const path = relative(folder, join(entry.parentPath, entry.name))
     if (!entry.isFile() || path === 'node.pid') continue
     const content = readFileSync(join(folder, path))
-    const used = content.findLastIndex((octet) => octet !== 0) + 1
+    const used = content.findLastIndex((byte) => byte !== 0) + 1
     files.push({ path, bytes: content.length, used })
     parts.push(content.subarray(0, used))
   }

@@ -4,7 +4,7 @@
  * C1 While a method waits for an answer of the cluster or of a queue, or the client does not read its answers, later frames
  *    of the channel are copied to the backlog.
  *    Over its limit the connection stops reading; nothing is dropped.
- * C2 What rests on something uncertain is tried again before it is answered: `MethodInHand`.
+ * C2 What rests on something uncertain is tried again before it is answered: `PendingMethod`.
  * C3 After channel.close was sent nothing of the channel is looked at but open, close and close-ok, wherever they wait.
  */
 
@@ -45,8 +45,8 @@ import { Deliveries } from './delivering/deliveries.ts'
 import { DeliveryTimeout, deliveryTimedOut } from './delivering/delivery-timeout.ts'
 import { forgetConsumers, releaseConsumers } from './delivering/release-consumers.ts'
 import type { ReplyConsumer } from './delivering/reply-consumer.ts'
-import { MethodInHand } from './method-in-hand.ts'
 import { carryOut } from './methods/methods.ts'
+import { PendingMethod } from './pending-method.ts'
 import { Publisher } from './publishing/publisher.ts'
 
 type ChannelState = 'open' | 'closing' | 'awaitingCloseOk' | 'closed'
@@ -64,7 +64,7 @@ export class Channel implements ChannelScope {
   lastQueue = ''
   prefetch: number
   readonly #backlog: Backlog
-  readonly #inHand: MethodInHand
+  readonly #pendingMethod: PendingMethod
   readonly timeout: DeliveryTimeout
   readonly #whenIdle: (() => void)[] = []
   #state: ChannelState = 'open'
@@ -93,7 +93,7 @@ export class Channel implements ChannelScope {
     broker.directory.claims.holders.add(this)
     this.publisher = new Publisher(this)
     this.#backlog = new Backlog(host.frameBytesMax)
-    this.#inHand = new MethodInHand(this)
+    this.#pendingMethod = new PendingMethod(this)
     this.timeout = new DeliveryTimeout(broker.config.consumerTimeoutMs)
   }
 
@@ -122,19 +122,19 @@ export class Channel implements ChannelScope {
   }
 
   get doubt(): string | undefined {
-    return this.#inHand.doubt
+    return this.#pendingMethod.doubt
   }
 
   change(command: Command, subject: string, done: (outcome: CommandOk) => void, abandoned?: () => void): void {
-    this.#inHand.change(command, subject, done, abandoned)
+    this.#pendingMethod.change(command, subject, done, abandoned)
   }
 
   refresh(action: () => void): void {
-    this.#inHand.refresh(action)
+    this.#pendingMethod.refresh(action)
   }
 
   whenSeen(subject: string, action: () => void, abandoned?: () => void): void {
-    this.#inHand.whenSeen(subject, action, abandoned)
+    this.#pendingMethod.whenSeen(subject, action, abandoned)
   }
 
   /**
@@ -262,13 +262,13 @@ export class Channel implements ChannelScope {
       return
     }
     const run = (): void => carryOut(this, method)
-    this.#inHand.take(run)
+    this.#pendingMethod.take(run)
     this.#attempt(run)
   }
 
   #attempt(action: () => void): void {
-    this.#inHand.attempt(action)
-    if (!this.#isBusy) this.#inHand.letGo()
+    this.#pendingMethod.attempt(action)
+    if (!this.#isBusy) this.#pendingMethod.letGo()
   }
 
   #frameWhileClosing(scanner: FrameScanner): void {
@@ -291,7 +291,7 @@ export class Channel implements ChannelScope {
     this.replyConsumer?.close()
     this.#state = state
     this.#isBusy = false
-    this.#inHand.letGo()
+    this.#pendingMethod.letGo()
     if (state !== 'awaitingCloseOk') this.#backlog.clear() // Else a close may lie in it, which is to be answered.
     this.#updateLimit()
   }

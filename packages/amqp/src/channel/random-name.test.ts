@@ -4,7 +4,7 @@ import { consumeOf } from '../../test-support/test-client.ts'
 import { randomName } from './random-name.ts'
 
 test('a name is made of 16 octets of the secret source', () => {
-  const secrets = { fill: (octets: Uint8Array) => void octets.set(octets.map((_, i) => 0xf0 + i)) }
+  const secrets = { fill: (bytes: Uint8Array) => void bytes.set(bytes.map((_, i) => 0xf0 + i)) }
   expect(randomName('amq.gen-', secrets)).toBe('amq.gen-8PHy8_T19vf4-fr7_P3-_w')
 })
 

@@ -4,7 +4,7 @@ import type { Secrets } from '@warren/kernel'
 const SECRET_BYTES = 16
 
 export function randomName(prefix: string, secrets: Secrets): string {
-  const octets = Buffer.alloc(SECRET_BYTES)
-  secrets.fill(octets)
-  return `${prefix}${octets.toString('base64url')}`
+  const bytes = Buffer.alloc(SECRET_BYTES)
+  secrets.fill(bytes)
+  return `${prefix}${bytes.toString('base64url')}`
 }

@@ -1,5 +1,5 @@
 /** The channels of one connection by number. */
-import type { Stay } from '@warren/broker'
+import type { LimitSlot } from '@warren/broker'
 import { AmqpError, ReplyCode } from '@warren/codec'
 import type { BrokerContext } from '../broker-context.ts'
 import type { Channel } from '../channel/channel.ts'
@@ -7,17 +7,20 @@ import { releaseConsumers } from '../channel/delivering/release-consumers.ts'
 import { nodeChannelLimitReached } from '../errors/limit-errors.ts'
 import type { Handshake } from './handshake/handshake.ts'
 
-type ChannelSurroundings = Pick<BrokerContext, 'config' | 'counters' | 'doorkeeper' | 'events' | 'metadata' | 'nodeId'>
+type ChannelDependencies = Pick<
+  BrokerContext,
+  'config' | 'counters' | 'connectionLimiter' | 'events' | 'metadata' | 'nodeId'
+>
 
 export class Channels {
   readonly #byNumber = new Map<number, Channel>()
-  readonly #stays = new Map<number, Stay>()
-  readonly #broker: ChannelSurroundings
+  readonly #stays = new Map<number, LimitSlot>()
+  readonly #broker: ChannelDependencies
   readonly #handshake: Pick<Handshake, 'tuning' | 'user'>
   /** The one of the last frame: most frames follow one of the same channel. */
   #last: Channel | undefined = undefined
 
-  constructor(broker: ChannelSurroundings, handshake: Pick<Handshake, 'tuning' | 'user'>) {
+  constructor(broker: ChannelDependencies, handshake: Pick<Handshake, 'tuning' | 'user'>) {
     this.#broker = broker
     this.#handshake = handshake
   }
@@ -50,11 +53,11 @@ export class Channels {
   }
 
   /** One more, which counts for the user. */
-  arrive(): Stay {
-    return this.#broker.doorkeeper.arrive([{ what: 'channels', kind: 'user', name: this.#handshake.user }])
+  arrive(): LimitSlot {
+    return this.#broker.connectionLimiter.arrive([{ what: 'channels', kind: 'user', name: this.#handshake.user }])
   }
 
-  add(channel: Channel, stay: Stay): void {
+  add(channel: Channel, stay: LimitSlot): void {
     this.#byNumber.set(channel.number, channel)
     this.#stays.set(channel.number, stay)
     this.#broker.counters.channelsOpened += 1

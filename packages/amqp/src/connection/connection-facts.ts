@@ -4,7 +4,7 @@ import type { BrokerContext } from '../broker-context.ts'
 import type { Outbox } from './flow/outbox.ts'
 import type { FrameIntake } from './frame-intake.ts'
 import type { Handshake } from './handshake/handshake.ts'
-import type { Session } from './session.ts'
+import type { OpenConnection } from './open-connection.ts'
 
 /** 'finishing': the client has said its last, channels still carry out what came before. */
 export type ConnectionStage = 'header' | 'handshake' | 'running' | 'finishing' | 'closing' | 'closed'
@@ -16,7 +16,7 @@ export interface ConnectionParts {
   readonly connectedAtMs: number
   readonly transport: TransportFacts
   readonly handshake: Handshake
-  readonly session: Session | undefined
+  readonly session: OpenConnection | undefined
   readonly intake: FrameIntake
   readonly outbox: Outbox
   /** The broker reads less than the client sends. */

@@ -24,8 +24,8 @@ export class ConnectionJournal {
     this.#handshake = handshake
   }
 
-  foreignProtocol(octets: Buffer): void {
-    this.#log.error('client of another protocol', { connection: this.#connection, protocol: foreignProtocol(octets) })
+  foreignProtocol(bytes: Buffer): void {
+    this.#log.error('client of another protocol', { connection: this.#connection, protocol: foreignProtocol(bytes) })
   }
 
   handshakeFailed(reason: string): void {

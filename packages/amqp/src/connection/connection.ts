@@ -36,7 +36,7 @@ import { FrameIntake } from './frame-intake.ts'
 import { Handshake, type HandshakeHost } from './handshake/handshake.ts'
 import type { Tuning } from './handshake/tuning.ts'
 import { Liveness } from './liveness.ts'
-import { Session } from './session.ts'
+import { OpenConnection } from './open-connection.ts'
 import type { Transport } from './transport.ts'
 
 /** After a frame that cannot be read the client's close-ok cannot either: RabbitMQ drops the socket about then. */
@@ -59,7 +59,7 @@ export class Connection implements HandshakeHost {
   #state: ConnectionStage = 'header'
   #isTransportClosed = false
   /** From connection.open-ok on. */
-  #session: Session | undefined = undefined
+  #session: OpenConnection | undefined = undefined
 
   /** `gone` is called once, when the transport has closed and what was received is carried out. */
   constructor(broker: BrokerContext, transport: Transport, gone: (connection: Connection) => void) {
@@ -77,14 +77,14 @@ export class Connection implements HandshakeHost {
     this.#intake = new FrameIntake({
       loginFrameBytesMax: broker.config.initialFrameMax,
       frameBytesMax: Math.max(broker.config.initialFrameMax, broker.config.frameMax),
-      greeted: (outcome, octets) => this.#greeted(outcome, octets),
+      greeted: (outcome, bytes) => this.#greeted(outcome, bytes),
       dispatch: (scanner) => this.#dispatch(scanner),
     })
     this.#connectedAtMs = broker.clock.wallMs()
   }
 
   /** Undefined before connection.open-ok. */
-  get session(): Session | undefined {
+  get session(): OpenConnection | undefined {
     return this.#session
   }
 
@@ -196,7 +196,7 @@ export class Connection implements HandshakeHost {
     this.#state = 'running'
     this.#transport.loggedIn?.()
     this.#liveness.setDeadline(undefined)
-    this.#session = new Session({
+    this.#session = new OpenConnection({
       broker: this.#broker,
       serial: this.serial,
       name: this.name,
@@ -218,12 +218,12 @@ export class Connection implements HandshakeHost {
     this.#liveness.setDeadline(this.#broker.clock.nowMs() + this.#broker.config.silentCloseDelayMs)
   }
 
-  #greeted(outcome: ProtocolHeaderOutcome, octets: Buffer): void {
+  #greeted(outcome: ProtocolHeaderOutcome, bytes: Buffer): void {
     if (outcome === 'accepted') {
       this.#state = 'handshake'
       this.#handshake.begin()
     } else {
-      this.#journal.foreignProtocol(octets)
+      this.#journal.foreignProtocol(bytes)
       // The version this server speaks, as the protocol asks for (AMQP 0-9-1 §2.2.4).
       this.#outbox.append(PROTOCOL_HEADER)
       this.#end()

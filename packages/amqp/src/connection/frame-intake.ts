@@ -10,8 +10,8 @@ export interface FrameIntakeOptions {
   readonly loginFrameBytesMax: number
   /** Largest frame there may ever be. */
   readonly frameBytesMax: number
-  /** The header has come, whole: `octets`. */
-  readonly greeted: (outcome: ProtocolHeaderOutcome, octets: Buffer) => void
+  /** The header has come, whole: `bytes`. */
+  readonly greeted: (outcome: ProtocolHeaderOutcome, bytes: Buffer) => void
   readonly dispatch: (scanner: FrameScanner) => void
 }
 
@@ -86,8 +86,8 @@ export class FrameIntake {
 
   #receiveHeader(chunk: Buffer, length: number): number {
     const taken = this.#header.feed(chunk, length)
-    const { outcome, octets } = this.#header
-    if (outcome !== 'incomplete') this.#greeted(outcome, octets)
+    const { outcome, bytes } = this.#header
+    if (outcome !== 'incomplete') this.#greeted(outcome, bytes)
     return taken
   }
 }

@@ -5,7 +5,7 @@
 import { type MessageDispatcher, type QueueDirectory, takeContent } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import { type FieldTable, readContentHeaders } from '@warren/codec'
-import { type ExchangeName, type Log, MessageInHand, type Timers, type VhostName } from '@warren/kernel'
+import { type ExchangeName, type Log, MessageRef, type Timers, type VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 
 export interface DeferredPublisherOptions {
@@ -29,7 +29,7 @@ interface Notification {
 export class DeferredPublisher {
   readonly #options: DeferredPublisherOptions
   readonly #exchange: ExchangeName
-  readonly #message = new MessageInHand()
+  readonly #message = new MessageRef()
   #waiting: Notification[] = []
   #waitingBytes = 0
   #dropped = 0

@@ -20,7 +20,7 @@ import {
   type QueueUid,
   type Timers,
 } from '@warren/kernel'
-import { isDelayQueue, type QueueRecord, type QueueSettings, retentionQueueName } from '@warren/model'
+import { droppedQueueName, isDelayQueue, type QueueRecord, type QueueSettings } from '@warren/model'
 import type { DeadEnding, Endings } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import {
@@ -30,9 +30,9 @@ import {
 } from '../publishing/internal-publisher.ts'
 import { type Letter, writeDeadLetter } from './dead-letter.ts'
 import { isCycle } from './death-record.ts'
+import { DroppedStore } from './dropped-store.ts'
 import { writeDueMessage } from './due-message.ts'
 import { LetterContents } from './letter-contents.ts'
-import { Retention } from './retention.ts'
 
 const RETRY_MS = 1_000
 /** A confirm takes milliseconds. Without one for this long, the messages count as waiting for their target. */
@@ -48,7 +48,7 @@ export interface LetterSource {
   mark(): void
 }
 
-export interface LetterSurroundings extends Omit<InternalPublisherOptions, 'onRoom'> {
+export interface DeadLetterDependencies extends Omit<InternalPublisherOptions, 'onRoom'> {
   readonly messageLog: MessageLog
   readonly clock: Clock
   readonly timers: Timers
@@ -68,10 +68,10 @@ interface DeadMessage {
 export class LetterWriter {
   readonly #source: LetterSource
   readonly #endings: Endings
-  readonly #around: LetterSurroundings
+  readonly #dependencies: DeadLetterDependencies
   readonly #publisher: InternalPublisher
   readonly #content = new ByteWriter()
-  readonly #retention: Retention
+  readonly #keepDropped: DroppedStore
   readonly #contents: LetterContents
   /** Of letters that some queues have and others do not: who has them. */
   readonly #reached = new Map<LogIndex, readonly QueueUid[]>()
@@ -88,24 +88,24 @@ export class LetterWriter {
   /** What has been logged: once is enough. */
   readonly #told = new Set<string>()
 
-  constructor(source: LetterSource, endings: Endings, around: LetterSurroundings) {
+  constructor(source: LetterSource, endings: Endings, dependencies: DeadLetterDependencies) {
     this.#source = source
     this.#endings = endings
-    this.#around = around
-    this.#publisher = new InternalPublisher({ ...around, onRoom: () => source.mark() })
-    this.#retention = new Retention(source, around)
-    this.#contents = new LetterContents(endings, around.messageLog, () => source.mark())
+    this.#dependencies = dependencies
+    this.#publisher = new InternalPublisher({ ...dependencies, onRoom: () => source.mark() })
+    this.#keepDropped = new DroppedStore(source, dependencies)
+    this.#contents = new LetterContents(endings, dependencies.messageLog, () => source.mark())
   }
 
   /** The number of dead-lettered messages that wait for a target. Zero while they flow. */
   get blockedCount(): number {
-    const isBlocked = this.#refused.size > 0 || this.#around.clock.nowMs() - this.#progressAtMs > STALLED_MS
+    const isBlocked = this.#refused.size > 0 || this.#dependencies.clock.nowMs() - this.#progressAtMs > STALLED_MS
     return isBlocked ? this.#endings.table.size : 0
   }
 
   /** Writes the letters that are to be written, as far as there is room. */
   write(): void {
-    this.#progressAtMs = Math.min(this.#progressAtMs, this.#around.clock.nowMs())
+    this.#progressAtMs = Math.min(this.#progressAtMs, this.#dependencies.clock.nowMs())
     for (let left = LETTERS_AT_ONCE; this.#isNextHere() && this.#publisher.hasRoom(); left -= 1) {
       if (left === 0) {
         this.#source.mark()
@@ -126,10 +126,10 @@ export class LetterWriter {
   #isNextHere(): boolean {
     const index = this.#endings.waitingAt(0)
     if (index === undefined || this.#isPausing || this.#failing.size > 0) return false
-    return (!this.#isForRetention(index) || this.#retention.isReady()) && this.#contents.isFirstHere()
+    return (!this.#isForDroppedStore(index) || this.#keepDropped.isReady()) && this.#contents.isFirstHere()
   }
 
-  #isForRetention(index: number): boolean {
+  #isForDroppedStore(index: number): boolean {
     return this.#source.record.settings.deadLetterExchange === undefined || this.#unroutable.has(index)
   }
 
@@ -139,9 +139,9 @@ export class LetterWriter {
     const { nextIndex: index, nextEnding: ending, nextTurn: turn } = endings
     const dead = { index, ending, turn }
     const { settings, name } = this.#source.record
-    const isKept = this.#isForRetention(index)
-    const retention = isKept ? this.#retention.settings : undefined
-    if ((isKept && retention === undefined) || !endings.table.find(index)) {
+    const isKept = this.#isForDroppedStore(index)
+    const keepDropped = isKept ? this.#keepDropped.settings : undefined
+    if ((isKept && keepDropped === undefined) || !endings.table.find(index)) {
       this.#leave(dead) // The queue's settings have changed meanwhile, or the message was damaged.
       return
     }
@@ -152,7 +152,7 @@ export class LetterWriter {
     const facts = {
       queue: name,
       ending,
-      timeSeconds: Math.floor(this.#around.clock.wallMs() / 1000),
+      timeSeconds: Math.floor(this.#dependencies.clock.wallMs() / 1000),
       exchange: isKept ? undefined : settings.deadLetterExchange,
       routingKey: isKept ? undefined : settings.deadLetterRoutingKey,
       hiddenKeys: headHiddenKeys(buffer, recordStart),
@@ -161,7 +161,8 @@ export class LetterWriter {
     const write = isDelayQueue(name) ? writeDueMessage : writeDeadLetter
     const letter = write(buffer, contentStart, contentEnd, facts, content)
     const bodyBytes = contentBodyBytes(content.buffer, 0)
-    const way = facts.exchange === undefined ? wayToKept(name, retention?.ms) : { ...letter, exchange: facts.exchange }
+    const way =
+      facts.exchange === undefined ? wayToKept(name, keepDropped?.ms) : { ...letter, exchange: facts.exchange }
     this.#publisher.publish(this.#outgoing(dead, letter, way, bodyBytes, isKept), content.buffer, 0, content.length)
   }
 
@@ -177,7 +178,7 @@ export class LetterWriter {
       refused: () => this.#failing.add(dead.index),
       ended: (isSafe) => {
         if (!isSafe) this.#repeat(dead, reached)
-        else if (reached.length === 0 && !isKept && this.#retention.settings !== undefined) this.#retain(dead)
+        else if (reached.length === 0 && !isKept && this.#keepDropped.settings !== undefined) this.#retain(dead)
         else this.#leave(dead)
       },
     }
@@ -188,7 +189,7 @@ export class LetterWriter {
     this.#refused.delete(index)
     this.#unroutable.delete(index)
     this.#endings.leave(index, ending)
-    this.#progressAtMs = this.#endings.table.size === 0 ? Number.POSITIVE_INFINITY : this.#around.clock.nowMs()
+    this.#progressAtMs = this.#endings.table.size === 0 ? Number.POSITIVE_INFINITY : this.#dependencies.clock.nowMs()
     this.#source.mark()
   }
 
@@ -206,7 +207,7 @@ export class LetterWriter {
     this.#endings.again(index, ending, turn)
     if (this.#isPausing) return
     this.#isPausing = true
-    this.#around.timers.after(RETRY_MS, () => {
+    this.#dependencies.timers.after(RETRY_MS, () => {
       this.#isPausing = this.#isClosed
       this.#source.mark()
     })
@@ -226,13 +227,13 @@ export class LetterWriter {
     if (this.#told.has(what)) return
     this.#told.add(what)
     const { vhost, name: queue } = this.#source.record
-    this.#around.log.warn(what, { vhost, queue, to })
+    this.#dependencies.log.warn(what, { vhost, queue, to })
   }
 }
 
 /** To the queue that keeps what `source` drops. */
 function wayToKept(source: QueueName, ttlMs: number | undefined): LetterWay {
-  const way = { exchange: DEFAULT_EXCHANGE, routingKey: retentionQueueName(source), extraKeys: [] }
+  const way = { exchange: DEFAULT_EXCHANGE, routingKey: droppedQueueName(source), extraKeys: [] }
   return ttlMs === undefined ? way : { ...way, ttlMs }
 }
 

@@ -4,7 +4,7 @@
  * made space meanwhile, until the source starts again with the first one (which is not marked as pipelined).
  */
 import { contentExchange, readContentHeaders, tableLookup } from '@warren/codec'
-import type { MessageInHand } from '@warren/kernel'
+import type { MessageRef } from '@warren/kernel'
 
 /** A source retries every second. One that is silent for this long has been deleted, or has another target. */
 const FORGET_MS = 60_000
@@ -14,7 +14,7 @@ export class RefusedSources {
   readonly #refusedAtMs = new Map<string, number>()
 
   /** Whether the message would overtake one that was refused. */
-  isOvertaking(message: MessageInHand, nowMs: number): boolean {
+  isOvertaking(message: MessageRef, nowMs: number): boolean {
     for (const [source, atMs] of this.#refusedAtMs) {
       if (nowMs - atMs < FORGET_MS) break
       this.#refusedAtMs.delete(source)
@@ -25,13 +25,13 @@ export class RefusedSources {
     return false
   }
 
-  add(message: MessageInHand, nowMs: number): void {
+  add(message: MessageRef, nowMs: number): void {
     this.#refusedAtMs.set(sourceOf(message), nowMs)
   }
 }
 
 /** The exchange identifies the messages of a delayed exchange, which have not died in a queue. */
-function sourceOf({ source, contentStart }: MessageInHand): string {
+function sourceOf({ source, contentStart }: MessageRef): string {
   const headers = readContentHeaders(source, contentStart)
   const queue = headers.ok ? tableLookup(headers.value, 'x-last-death-queue') : undefined
   return JSON.stringify([contentExchange(source, contentStart), queue?.type === 'longstr' ? queue.value : ''])

@@ -1,5 +1,5 @@
 /** What vhosts and users have on this node of what can be limited. */
-import type { Doorkeeper } from './doorkeeper.ts'
+import type { ConnectionLimiter } from './connection-limiter.ts'
 import type { LimitOwner } from './limit-table.ts'
 import type { HoldingQueue } from './owner-lengths.ts'
 import type { PublishMeters } from './publish-meters.ts'
@@ -16,13 +16,13 @@ export interface OwnerUsage extends LimitOwner {
 }
 
 export interface UsageSources {
-  readonly doorkeeper: Doorkeeper
+  readonly connectionLimiter: ConnectionLimiter
   readonly meters: PublishMeters
   readonly queues: Iterable<HoldingQueue>
 }
 
 /** Owners that have nothing here are left out. O(owners + queues in use). */
-export function limitUsage({ doorkeeper, meters, queues }: UsageSources): readonly OwnerUsage[] {
+export function limitUsage({ connectionLimiter, meters, queues }: UsageSources): readonly OwnerUsage[] {
   const found = { vhost: new Map<string, OwnerUsage>(), user: new Map<string, OwnerUsage>() }
   const usageOf = ({ kind, name }: LimitOwner): OwnerUsage => {
     let usage = found[kind].get(name)
@@ -33,7 +33,7 @@ export function limitUsage({ doorkeeper, meters, queues }: UsageSources): readon
     }
     return usage
   }
-  for (const { place, held } of doorkeeper.held()) usageOf(place)[place.what] = held
+  for (const { place, held } of connectionLimiter.held()) usageOf(place)[place.what] = held
   for (const { owner, used } of meters.used()) Object.assign(usageOf(owner), used)
   for (const { record, heldBytes } of queues) {
     if (heldBytes === 0) continue

@@ -1,11 +1,11 @@
 /** What a message's head says, from its properties: for contents that came without a head. */
 import { contentBodyOffset, contentHeaderOffset, FRAME_HEAD_BYTES, PropertyScan } from '@warren/codec'
-import { type MessageInHand, NO_TTL } from '@warren/kernel'
+import { type MessageRef, NO_TTL } from '@warren/kernel'
 
 const INTEGER = /^[+-]?\d+$/
 
 /** Takes the content (wire form) from `start` to `end` of `source` in hand. Not for the hot path, where a publish has been scanned already. */
-export function takeContent(message: MessageInHand, source: Buffer, start: number, end: number): void {
+export function takeContent(message: MessageRef, source: Buffer, start: number, end: number): void {
   const scan = new PropertyScan()
   const header = contentHeaderOffset(source, start)
   scan.scan(source, header + FRAME_HEAD_BYTES, contentBodyOffset(source, header) - 1)

@@ -5,7 +5,7 @@
 import { ByteWriter, type FieldTable, rewriteContent } from '@warren/codec'
 import type { ExchangeName, LogIndex } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { LetterSurroundings } from '../dead-letters/letter-writer.ts'
+import type { DeadLetterDependencies } from '../dead-letters/letter-writer.ts'
 import { InternalPublisher } from '../publishing/internal-publisher.ts'
 import type { MessageLook, SeenMessage } from '../queues/look/message-look.ts'
 
@@ -54,7 +54,7 @@ export class MessageMover {
   #waiting: MoveRequest[] = []
   #isReading = false
 
-  constructor(queue: MovingQueue, letters: LetterSurroundings) {
+  constructor(queue: MovingQueue, letters: DeadLetterDependencies) {
     this.#queue = queue
     this.#publisher = new InternalPublisher({ ...letters, onRoom: () => this.#moveNext() })
   }

@@ -2,26 +2,26 @@
 import { contentRoutingKey, readContentHeaders } from '@warren/codec'
 import type { ExchangeName, Position, QueueUid, VhostName } from '@warren/kernel'
 import { type BindingRecord, historyQueueName } from '@warren/model'
-import type { LetterSurroundings } from '../dead-letters/letter-writer.ts'
+import type { DeadLetterDependencies } from '../dead-letters/letter-writer.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import { InternalPublisher } from './internal-publisher.ts'
 
 const DEFAULT_EXCHANGE = '' as ExchangeName
 
 export class BindingHistory {
-  readonly #around: LetterSurroundings
+  readonly #dependencies: DeadLetterDependencies
   readonly #localQueue: (uid: QueueUid) => LocalQueue | undefined
   readonly #publisher: InternalPublisher
 
-  constructor(around: LetterSurroundings, localQueue: (uid: QueueUid) => LocalQueue | undefined) {
-    this.#around = around
+  constructor(dependencies: DeadLetterDependencies, localQueue: (uid: QueueUid) => LocalQueue | undefined) {
+    this.#dependencies = dependencies
     this.#localQueue = localQueue
-    this.#publisher = new InternalPublisher({ ...around, onRoom: () => {} })
+    this.#publisher = new InternalPublisher({ ...dependencies, onRoom: () => {} })
   }
 
   /** The binding has just been made. */
   bound({ vhost, source, destination }: BindingRecord): void {
-    const { metadata } = this.#around.metadata
+    const { metadata } = this.#dependencies.metadata
     if (metadata.exchange(vhost, source)?.type !== 'x-recent-history') return
     const record = metadata.queue(vhost, historyQueueName(source))
     const history = record === undefined ? undefined : this.#localQueue(record.uid)
@@ -29,7 +29,7 @@ export class BindingHistory {
     const positions: Position[] = []
     history.deliverNow() // So that it is no longer than it may be.
     history.forEachHeld(0, (_, position) => positions.push(position))
-    for (const position of positions) this.#around.messageLog.retain(position, 1)
+    for (const position of positions) this.#dependencies.messageLog.retain(position, 1)
     this.#copy(positions, [], (contents) => {
       for (const content of contents) this.#publish(vhost, destination, content)
     })
@@ -55,7 +55,7 @@ export class BindingHistory {
 
   /** Of each that is not copied yet, which is then let go: what is published may move what lies in the log's memory. */
   #copy(positions: readonly Position[], copied: Buffer[], done: (contents: readonly Buffer[]) => void): void {
-    const { messageLog } = this.#around
+    const { messageLog } = this.#dependencies
     for (const [i, position] of positions.entries()) {
       const isDamaged = messageLog.damage.has(position)
       if (!isDamaged && !messageLog.isHere(position)) {

@@ -2,7 +2,7 @@
  * A publish of which some queues are those of exchanges that delay it: there it waits for its time as others wait to expire (model's
  * own-queue.ts). So its time to live is another there than in the queues that get it at once, and the message is handed on twice.
  */
-import { type MessageInHand, NO_TTL } from '@warren/kernel'
+import { type MessageRef, NO_TTL } from '@warren/kernel'
 import { isDelayQueue } from '@warren/model'
 import type { ConfirmParts } from '../queues/confirm-parts.ts'
 import type { FlowGate } from '../queues/flow-gate.ts'
@@ -18,7 +18,7 @@ export function isAnyDelaying(targets: readonly QueueHandle[]): boolean {
 export function publishDelayed(
   dispatcher: MessageDispatcher,
   targets: readonly QueueHandle[],
-  message: MessageInHand,
+  message: MessageRef,
   delayMs: number,
   tracker: ConfirmParts | undefined,
   seqNo: number,
@@ -31,7 +31,7 @@ export function publishDelayed(
 function publishTwice(
   dispatcher: MessageDispatcher,
   targets: readonly QueueHandle[],
-  message: MessageInHand,
+  message: MessageRef,
   delayMs: number,
   tracker: ConfirmParts | undefined,
   seqNo: number,

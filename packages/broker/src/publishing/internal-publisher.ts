@@ -4,7 +4,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { FieldTable } from '@warren/codec'
-import { type Clock, type ExchangeName, MessageInHand, type QueueUid, type VhostName } from '@warren/kernel'
+import { type Clock, type ExchangeName, MessageRef, type QueueUid, type VhostName } from '@warren/kernel'
 import { type HeadersSource, isDelayQueue, type QueueRecord } from '@warren/model'
 import { takeContent } from '../message/take-content.ts'
 import type { ConfirmParts } from '../queues/confirm-parts.ts'
@@ -70,7 +70,7 @@ interface Part {
 
 export class InternalPublisher implements ConfirmParts, GateWaiter {
   readonly #options: InternalPublisherOptions
-  readonly #inHand = new MessageInHand()
+  readonly #inHand = new MessageRef()
   readonly #targets: QueueHandle[] = []
   readonly #parts = new Map<number, Part>()
   /** The number of `#parts` by queue; no entry for none. */

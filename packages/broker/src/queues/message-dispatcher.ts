@@ -1,23 +1,23 @@
 /** Takes a routed message to the queues it was routed to, and sees to it that the publisher's tracker hears of each part. */
 import type { FieldTable } from '@warren/codec'
-import type { MessageInHand } from '@warren/kernel'
+import type { MessageRef } from '@warren/kernel'
 import { delayOf } from '@warren/model'
 import type { ConfirmParts } from './confirm-parts.ts'
 import type { FlowGate } from './flow-gate.ts'
-import type { Link } from './link/link.ts'
 import { isWritten } from './local/admission.ts'
 import type { LocalPublisher } from './local/local-publisher.ts'
 import type { LocalQueue } from './local/local-queue.ts'
+import type { PeerClient } from './peers/peer-client.ts'
 import type { QueueHandle } from './queue-handle.ts'
 import type { RemoteQueue } from './remote-queue.ts'
-import type { PublishStream } from './resend/publish-stream.ts'
+import type { ResendBuffer } from './resend/resend-buffer.ts'
 
 export class MessageDispatcher {
   readonly #publisher: LocalPublisher
   /** Of the publish under way; reused. */
   readonly #localQueues: LocalQueue[] = []
-  readonly #links: Link[] = []
-  readonly #streams: PublishStream[] = []
+  readonly #links: PeerClient[] = []
+  readonly #streams: ResendBuffer[] = []
   /** Those that have had the message. */
   readonly #had: LocalQueue[] = []
   /** Persistent messages are not confirmed now: no disc node is heard that would remember their queues. */
@@ -55,7 +55,7 @@ export class MessageDispatcher {
   publish(
     targets: readonly QueueHandle[],
     targetCount: number,
-    message: MessageInHand,
+    message: MessageRef,
     tracker: ConfirmParts | undefined,
     seqNo: number,
   ): FlowGate | undefined {
@@ -121,12 +121,12 @@ export class MessageDispatcher {
     }
     let gate = sequence > 0 || publisher.mirroredCount > 0 ? publisher.shutGate : undefined
     for (let i = 0; i < linkCount; i += 1) {
-      const link = this.#links[i] as Link // i < linkCount.
+      const link = this.#links[i] as PeerClient // i < linkCount.
       link.publish(message, tracker, seqNo)
       if (link.gate.isShut) gate = link.gate
     }
     for (let i = 0; i < streamCount; i += 1) {
-      const stream = this.#streams[i] as PublishStream // i < streamCount.
+      const stream = this.#streams[i] as ResendBuffer // i < streamCount.
       stream.publish(message, tracker, seqNo)
       gate = stream.shutGate ?? gate
     }

@@ -14,9 +14,7 @@ import { LimitTable } from '../limits/limit-table.ts'
 import type { NodeCounts } from '../statistics/node-counts.ts'
 import type { Tracer } from '../tracing/tracer.ts'
 import type { Turn } from '../turn.ts'
-import { DamageDesk } from './damage/damage-desk.ts'
-import type { OwnedQueues } from './link/link-handler.ts'
-import { Links } from './link/links.ts'
+import { DamageHandler } from './damage/damage-handler.ts'
 import { DeliveryClaims } from './local/consumers/delivery-claims.ts'
 import { LocalPublisher } from './local/local-publisher.ts'
 import type { LocalQueue } from './local/local-queue.ts'
@@ -24,13 +22,15 @@ import { LocalQueues } from './local/local-queues.ts'
 import { OwnLeadership } from './local/own-leadership.ts'
 import type { WatchEndings } from './local/queue-pump.ts'
 import { MessageDispatcher } from './message-dispatcher.ts'
-import { MirrorDesk } from './mirror/mirror-desk.ts'
+import { MirrorRegistry } from './mirror/mirror-registry.ts'
 import type { Replica } from './mirror/replica.ts'
+import { PeerConnections } from './peers/peer-connections.ts'
+import type { OwnedQueues } from './peers/peer-server.ts'
 import type { QueueHandle } from './queue-handle.ts'
 import { QueueRoles } from './queue-roles.ts'
 import { RemoteQueues } from './remote-queue.ts'
 import type { LedQueues } from './resend/produced-queues.ts'
-import { PublishStreams } from './resend/publish-streams.ts'
+import { ResendBuffers } from './resend/resend-buffers.ts'
 import { UnclaimedMessages } from './unclaimed-messages.ts'
 
 /** How often the message log is let give up what is mostly dead. */
@@ -69,10 +69,10 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
   readonly #nodeId: NodeId
   readonly #leadership: OwnLeadership
   readonly #metadata: MetadataAccess
-  readonly #links: Links
-  readonly #mirrors: MirrorDesk
+  readonly #links: PeerConnections
+  readonly #mirrors: MirrorRegistry
   readonly #publisher: LocalPublisher
-  readonly #streams: PublishStreams
+  readonly #streams: ResendBuffers
   readonly #local: LocalQueues
   readonly #remote: RemoteQueues
   readonly #unclaimed: UnclaimedMessages
@@ -121,7 +121,7 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
         handleOf: (queue) => this.get(queue),
       },
     })
-    this.#mirrors = new MirrorDesk({
+    this.#mirrors = new MirrorRegistry({
       nodeId: options.nodeId,
       metadata: options.metadata,
       messageLog: options.messageLog,
@@ -138,7 +138,7 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
         if (recovered !== undefined) replica.recover(recovered)
       },
     })
-    this.#streams = new PublishStreams({
+    this.#streams = new ResendBuffers({
       nodeId: options.nodeId,
       publisher: this.#publisher,
       timers,
@@ -147,7 +147,7 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
       localQueue: (uid) => this.localQueue(uid),
       peer: (node) => this.#links.openLane(node),
     })
-    this.#links = new Links({
+    this.#links = new PeerConnections({
       lanes,
       owned: this,
       publisher: this.#publisher,
@@ -178,7 +178,7 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
       unclaimed: this.#unclaimed,
       changed: () => this.changed(),
     })
-    new DamageDesk({
+    new DamageHandler({
       nodeId: options.nodeId,
       metadata: options.metadata,
       messageLog: options.messageLog,
@@ -195,7 +195,7 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
     return this.#generation
   }
 
-  get links(): Links {
+  get links(): PeerConnections {
     return this.#links
   }
 

@@ -15,7 +15,7 @@ export const DELIVERED_NOTE = 'delivered'
 export type Note = readonly [key: string, text: string]
 
 /** What they are logged with; a leader's surroundings, and a replica's. */
-export interface NoteSurroundings {
+export interface NoteDependencies {
   readonly messageLog: MessageLog
   readonly turn: Turn
 }
@@ -26,17 +26,17 @@ export class QueueNotes implements TurnMember {
   producers: ProducerTable
   readonly #uid: QueueUid
   readonly #isLogged: boolean
-  readonly #around: NoteSurroundings
+  readonly #dependencies: NoteDependencies
   /** All but those of producers, which have a table. */
   readonly #texts = new Map<string, string>()
   #isClosed = false
 
   /** `isLogged`: the queue is to be found again after a restart. */
-  constructor(uid: QueueUid, isLogged: boolean, around: NoteSurroundings, producers: ProducerTable) {
+  constructor(uid: QueueUid, isLogged: boolean, dependencies: NoteDependencies, producers: ProducerTable) {
     this.producers = producers
     this.#uid = uid
     this.#isLogged = isLogged
-    this.#around = around
+    this.#dependencies = dependencies
   }
 
   get(key: string): string | undefined {
@@ -78,7 +78,7 @@ export class QueueNotes implements TurnMember {
 
   /** A producer has taken something that is in the log: at the turn's end, behind the messages, that is said there. */
   mark(): void {
-    if (!this.marked && this.#isLogged) this.#around.turn.queueDirty(this)
+    if (!this.marked && this.#isLogged) this.#dependencies.turn.queueDirty(this)
   }
 
   flush(): void {
@@ -104,7 +104,7 @@ export class QueueNotes implements TurnMember {
 
   #log(key: string, text: string): void {
     if (!this.#isLogged || this.#isClosed) return
-    const { messageLog, turn } = this.#around
+    const { messageLog, turn } = this.#dependencies
     messageLog.appendNote(this.#uid, 0 as Epoch, 0 as LogIndex, key, text)
     turn.logLater()
   }

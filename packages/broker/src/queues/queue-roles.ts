@@ -6,15 +6,15 @@ import type { MetadataAccess } from '@warren/cluster'
 import type { Log, NodeId, QueueUid } from '@warren/kernel'
 import { livesAlone, type MetadataEvent, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
-import type { Links } from './link/links.ts'
 import type { LocalPublisher } from './local/local-publisher.ts'
 import type { LocalQueue } from './local/local-queue.ts'
 import type { LocalQueues } from './local/local-queues.ts'
 import type { OwnLeadership } from './local/own-leadership.ts'
-import type { MirrorDesk } from './mirror/mirror-desk.ts'
+import type { MirrorRegistry } from './mirror/mirror-registry.ts'
+import type { PeerConnections } from './peers/peer-connections.ts'
 import type { RemoteQueues } from './remote-queue.ts'
 import { handOn } from './resend/hand-on.ts'
-import type { PublishStreams } from './resend/publish-streams.ts'
+import type { ResendBuffers } from './resend/resend-buffers.ts'
 import type { UnclaimedMessages } from './unclaimed-messages.ts'
 
 /** Everything that has a part of some queue. */
@@ -24,10 +24,10 @@ export interface QueueParts {
   readonly leadership: OwnLeadership
   readonly messageLog: MessageLog
   readonly log: Log
-  readonly links: Links
-  readonly mirrors: MirrorDesk
+  readonly links: PeerConnections
+  readonly mirrors: MirrorRegistry
   readonly publisher: LocalPublisher
-  readonly streams: PublishStreams
+  readonly streams: ResendBuffers
   readonly local: LocalQueues
   readonly remote: RemoteQueues
   readonly unclaimed: UnclaimedMessages
@@ -41,10 +41,10 @@ export class QueueRoles {
   readonly #leadership: OwnLeadership
   readonly #messageLog: MessageLog
   readonly #log: Log
-  readonly #links: Links
-  readonly #mirrors: MirrorDesk
+  readonly #links: PeerConnections
+  readonly #mirrors: MirrorRegistry
   readonly #publisher: LocalPublisher
-  readonly #streams: PublishStreams
+  readonly #streams: ResendBuffers
   readonly #local: LocalQueues
   readonly #remote: RemoteQueues
   readonly #unclaimed: UnclaimedMessages

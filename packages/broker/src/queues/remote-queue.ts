@@ -6,7 +6,8 @@
 import type { ByteReader } from '@warren/codec'
 import { fail, type LogIndex, ok, type QueueUid, type Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { Link } from './link/link.ts'
+import type { OutgoingSettles } from './peers/outgoing-settles.ts'
+import type { PeerClient } from './peers/peer-client.ts'
 import {
   DELETE_IF_EMPTY,
   DELETE_IF_UNUSED,
@@ -18,16 +19,15 @@ import {
   KIND_STATISTICS,
   readConsumerFacts,
   readStatistics,
-} from './link/link-codec.ts'
-import type { Links } from './link/links.ts'
-import type { OutgoingSettles } from './link/outgoing-settles.ts'
+} from './peers/peer-codec.ts'
+import type { PeerConnections } from './peers/peer-connections.ts'
 import {
   AnsweredRequest,
   DELETE_TIMEOUT_MS,
   GetRequest,
   type PendingRequest,
   REQUEST_TIMEOUT_MS,
-} from './link/requests/link-requests.ts'
+} from './peers/requests/peer-requests.ts'
 import type {
   ConsumeOptions,
   ConsumerFacts,
@@ -39,25 +39,25 @@ import type {
   QueueStatistics,
   SettleOutcome,
 } from './queue-handle.ts'
-import type { PublishStream } from './resend/publish-stream.ts'
-import type { PublishStreams } from './resend/publish-streams.ts'
+import type { ResendBuffer } from './resend/resend-buffer.ts'
+import type { ResendBuffers } from './resend/resend-buffers.ts'
 
 /** Shared by all handles of one queue. */
 export interface RemoteQueueFacts {
   record: QueueRecord
-  /** Where publishes go, if it is, or was, mirrored (PublishStream, K4). */
-  stream: PublishStream | undefined
+  /** Where publishes go, if it is, or was, mirrored (ResendBuffer, K4). */
+  stream: ResendBuffer | undefined
 }
 
 export class RemoteQueue implements QueueHandle {
   readonly isLocal = false
   readonly uid: QueueUid
-  readonly link: Link
+  readonly link: PeerClient
   readonly #facts: RemoteQueueFacts
   readonly #sessionCount: number
   readonly #settles: OutgoingSettles
 
-  constructor(facts: RemoteQueueFacts, link: Link) {
+  constructor(facts: RemoteQueueFacts, link: PeerClient) {
     this.uid = facts.record.uid
     this.link = link
     this.#facts = facts
@@ -76,7 +76,7 @@ export class RemoteQueue implements QueueHandle {
     return stream === undefined ? !this.isDown : stream.takesPublishes
   }
   /** Where publishes go, if they are kept until they are answered. Hot. */
-  get stream(): PublishStream | undefined {
+  get stream(): ResendBuffer | undefined {
     return this.#facts.stream
   }
   /** Made in a session that has ended. */
@@ -173,11 +173,11 @@ function answered<Value>(
 
 /** Those of other nodes that somebody here has a handle of. */
 export class RemoteQueues {
-  readonly #links: Links
-  readonly #streams: PublishStreams
+  readonly #links: PeerConnections
+  readonly #streams: ResendBuffers
   readonly #queues = new Map<QueueUid, { readonly facts: RemoteQueueFacts; handle: RemoteQueue }>()
 
-  constructor(links: Links, streams: PublishStreams) {
+  constructor(links: PeerConnections, streams: ResendBuffers) {
     this.#links = links
     this.#streams = streams
   }
@@ -229,7 +229,7 @@ export class RemoteQueues {
     this.#queues.delete(uid)
   }
 
-  #streamOf(record: QueueRecord): PublishStream | undefined {
+  #streamOf(record: QueueRecord): ResendBuffer | undefined {
     return record.mirrors.length > 0 ? this.#streams.of(record) : this.#streams.find(record.uid)
   }
 }

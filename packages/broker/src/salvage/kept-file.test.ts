@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
 import { ByteWriter, encodeContent } from '@warren/codec'
-import { MessageInHand, NO_TTL } from '@warren/kernel'
+import { MessageRef, NO_TTL } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { MemoryDisk } from '../../../storage/src/testing/memory-disk.ts'
@@ -18,7 +18,7 @@ const HEAD_BYTES = 16 + 14
 async function written(messages: readonly Written[]): Promise<MemoryDisk> {
   const disk = new MemoryDisk()
   const writer = new KeptFileWriter(await disk.open(FILE, 'create'), crc32)
-  const message = new MessageInHand()
+  const message = new MessageRef()
   for (const { index, isPersistent, content } of messages) {
     message.begin(Buffer.from(content), 0, content.length, isPersistent, content.length, 0, NO_TTL)
     const source = Buffer.alloc(3 + message.recordBytes + 3)

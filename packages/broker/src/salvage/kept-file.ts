@@ -6,7 +6,7 @@
  * Written once, read from the front in pieces. Numbers are big-endian. In files of format 1 there is an octet of flags (bit 0: persistent)
  * in place of the head.
  */
-import { type DiskFile, isRecord, MessageInHand } from '@warren/kernel'
+import { type DiskFile, isRecord, MessageRef } from '@warren/kernel'
 import type { Crc32 } from '@warren/storage'
 import { takeContent } from '../message/take-content.ts'
 
@@ -75,7 +75,7 @@ export interface KeptMessage {
   /** Of the entry in the file, and of the one behind it. */
   readonly offset: number
   readonly nextOffset: number
-  readonly message: MessageInHand
+  readonly message: MessageRef
 }
 
 /** The file is not what was written. */
@@ -88,7 +88,7 @@ export class KeptFileReader {
   readonly #crc32: Crc32
   readonly #endOffset: number
   readonly #format: KeptFileFormat
-  readonly #message = new MessageInHand()
+  readonly #message = new MessageRef()
   #piece = Buffer.alloc(0)
   /** Where in the file `#piece` begins. */
   #base: number

@@ -1,5 +1,5 @@
 /** What salvage wants of the node around it. */
-import type { LogIndex, MessageInHand, NodeId, QueueUid } from '@warren/kernel'
+import type { LogIndex, MessageRef, NodeId, QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { ConfirmParts } from '../queues/confirm-parts.ts'
 import type { FlowGate } from '../queues/flow-gate.ts'
@@ -10,7 +10,7 @@ export interface SalvagePort {
   /** Publishers of clients are blocked. */
   readonly isBlocked: boolean
   /** As `MessageDispatcher.publish`, to one queue. */
-  publish(queue: QueueRecord, message: MessageInHand, tracker: ConfirmParts, seqNo: number): FlowGate | undefined
+  publish(queue: QueueRecord, message: MessageRef, tracker: ConfirmParts, seqNo: number): FlowGate | undefined
   /** Calls back, perhaps within this call, once the mirrors in step have all that the queue has now. False: it does not lead here. */
   whenSafe(uid: QueueUid, done: (isSafe: boolean) => void): void
   /** Undefined: the queue does not lead here. */
@@ -31,7 +31,7 @@ export class DirectorySalvagePort implements SalvagePort {
     return this.#isBlocked()
   }
 
-  publish(queue: QueueRecord, message: MessageInHand, tracker: ConfirmParts, seqNo: number): FlowGate | undefined {
+  publish(queue: QueueRecord, message: MessageRef, tracker: ConfirmParts, seqNo: number): FlowGate | undefined {
     this.#targets[0] = this.#directory.get(queue)
     return this.#directory.dispatcher.publish(this.#targets, 1, message, tracker, seqNo)
   }

@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib'
 import type { EventsListener } from '@warren/cluster'
 import {
   fail,
-  MessageInHand,
+  MessageRef,
   NO_TTL,
   type NodeId,
   ok,
@@ -31,7 +31,7 @@ const VHOST = '/' as VhostName
 type Answer = object | undefined
 
 function recordOf(body: string): Buffer {
-  const message = new MessageInHand()
+  const message = new MessageRef()
   message.begin(Buffer.from(body), 0, body.length, true, body.length, 0, NO_TTL)
   const record = Buffer.alloc(message.recordBytes)
   message.write(record, 0)
@@ -39,7 +39,7 @@ function recordOf(body: string): Buffer {
 }
 
 /** A node, its queue, and a peer that answers what it is told to. */
-class Surroundings {
+class Dependencies {
   readonly disk = new MemoryDisk()
   readonly time = new ManualTime()
   readonly queues = new Map<string, QueueRecord>()
@@ -179,157 +179,157 @@ class Surroundings {
 }
 
 test('what was kept is published in its order, one file after the other, and its files go', async () => {
-  const around = new Surroundings()
-  around.declare('q')
-  await around.keep('1', ['a', 'b', 'c'])
-  await around.keep('2', ['d', 'e'])
-  const salvager = await around.start()
-  await around.pass(200)
-  expect(around.taken).toEqual(['a', 'b', 'c', 'd', 'e'])
+  const dependencies = new Dependencies()
+  dependencies.declare('q')
+  await dependencies.keep('1', ['a', 'b', 'c'])
+  await dependencies.keep('2', ['d', 'e'])
+  const salvager = await dependencies.start()
+  await dependencies.pass(200)
+  expect(dependencies.taken).toEqual(['a', 'b', 'c', 'd', 'e'])
   expect(salvager.facts()).toEqual([])
-  expect(await around.files()).toEqual([])
+  expect(await dependencies.files()).toEqual([])
 })
 
 test('what is refused is published again, what was confirmed behind it is not', async () => {
-  const around = new Surroundings()
-  around.declare('q')
-  await around.keep('1', ['a', 'b', 'c'])
+  const dependencies = new Dependencies()
+  dependencies.declare('q')
+  await dependencies.keep('1', ['a', 'b', 'c'])
   let refusals = 2
-  around.refuses = (body) => body === 'b' && refusals-- > 0
-  const salvager = await around.start()
-  await around.pass(300)
-  expect(around.taken).toEqual(['a', 'c'])
+  dependencies.refuses = (body) => body === 'b' && refusals-- > 0
+  const salvager = await dependencies.start()
+  await dependencies.pass(300)
+  expect(dependencies.taken).toEqual(['a', 'c'])
   expect(salvager.facts()[0]).toMatchObject({ state: 'waiting', reason: 'the queue refuses them', messages: 2 })
-  await around.pass(6_000)
-  expect(around.taken).toEqual(['a', 'c', 'b'])
+  await dependencies.pass(6_000)
+  expect(dependencies.taken).toEqual(['a', 'c', 'b'])
   expect(salvager.facts()).toEqual([])
 })
 
 test('a queue that does not answer is asked again, from the first message without an answer on', async () => {
-  const around = new Surroundings()
-  around.declare('q')
-  await around.keep('1', ['a', 'b'])
-  around.answersNothing = true
-  const salvager = await around.start()
-  await around.pass(60_700)
+  const dependencies = new Dependencies()
+  dependencies.declare('q')
+  await dependencies.keep('1', ['a', 'b'])
+  dependencies.answersNothing = true
+  const salvager = await dependencies.start()
+  await dependencies.pass(60_700)
   expect(salvager.facts()[0]).toMatchObject({ state: 'waiting', reason: 'the queue does not answer', messages: 2 })
-  around.answersNothing = false
-  await around.pass(2_500)
-  expect(around.taken).toEqual(['a', 'b'])
-  expect(await around.files()).toEqual([])
+  dependencies.answersNothing = false
+  await dependencies.pass(2_500)
+  expect(dependencies.taken).toEqual(['a', 'b'])
+  expect(await dependencies.files()).toEqual([])
 })
 
 test('messages wait for a durable queue of their name, and come soon after it is declared', async () => {
-  const around = new Surroundings()
-  await around.keep('1', ['a'])
-  const salvager = await around.start()
-  await around.pass(40_000)
+  const dependencies = new Dependencies()
+  await dependencies.keep('1', ['a'])
+  const salvager = await dependencies.start()
+  await dependencies.pass(40_000)
   expect(salvager.facts()[0]).toMatchObject({ state: 'waiting', reason: 'there is no such queue' })
-  around.declare('q', { durable: false })
-  await around.pass(2_000)
+  dependencies.declare('q', { durable: false })
+  await dependencies.pass(2_000)
   expect(salvager.facts()[0]?.reason).toBe('the queue is not durable')
-  around.declare('q')
-  await around.pass(2_000)
-  expect(around.taken).toEqual(['a'])
+  dependencies.declare('q')
+  await dependencies.pass(2_000)
+  expect(dependencies.taken).toEqual(['a'])
 })
 
 test('a mirror keeps its copy until who led the queue has published, and drops it then', async () => {
-  const around = new Surroundings()
-  around.declare('q')
-  await around.keep('1', ['a'], { leader: TWO })
-  around.peer = () => ({ published: 'no' })
-  const salvager = await around.start()
-  await around.pass(1_000)
-  expect(around.asked[0]).toEqual({ kind: 'published', lineage: LINEAGE, of: LOST, uid: 9 })
+  const dependencies = new Dependencies()
+  dependencies.declare('q')
+  await dependencies.keep('1', ['a'], { leader: TWO })
+  dependencies.peer = () => ({ published: 'no' })
+  const salvager = await dependencies.start()
+  await dependencies.pass(1_000)
+  expect(dependencies.asked[0]).toEqual({ kind: 'published', lineage: LINEAGE, of: LOST, uid: 9 })
   expect(salvager.facts()[0]?.reason).toBe('two, which led the queue, publishes it')
-  around.peer = () => ({ published: 'yes' })
-  await around.pass(8_000)
-  expect(around.taken).toEqual([])
-  expect(await around.files()).toEqual([])
+  dependencies.peer = () => ({ published: 'yes' })
+  await dependencies.pass(8_000)
+  expect(dependencies.taken).toEqual([])
+  expect(await dependencies.files()).toEqual([])
 })
 
 test('a mirror publishes its copy when who led the queue knows nothing, or is no member any more', async () => {
   for (const isMember of [true, false]) {
-    const around = new Surroundings()
-    around.declare('q')
-    await around.keep('1', ['a'], { leader: TWO })
-    if (!isMember) around.members.delete(TWO)
-    around.peer = () => ({ published: 'unknown' })
-    await around.start()
-    await around.pass(1_000)
-    expect(around.taken).toEqual(['a'])
+    const dependencies = new Dependencies()
+    dependencies.declare('q')
+    await dependencies.keep('1', ['a'], { leader: TWO })
+    if (!isMember) dependencies.members.delete(TWO)
+    dependencies.peer = () => ({ published: 'unknown' })
+    await dependencies.start()
+    await dependencies.pass(1_000)
+    expect(dependencies.taken).toEqual(['a'])
   }
 })
 
 test('no answer, or an answer that is none, is waited for', async () => {
-  const around = new Surroundings()
-  around.declare('q')
-  await around.keep('1', ['a'], { leader: TWO })
-  const salvager = await around.start()
-  await around.pass(1_000)
-  around.peer = () => ({ published: 'perhaps' })
-  await around.pass(8_000)
-  around.isReachable = false
-  const asked = around.asked.length
-  await around.pass(20_000)
-  expect(around.asked).toHaveLength(asked)
-  expect(around.taken).toEqual([])
+  const dependencies = new Dependencies()
+  dependencies.declare('q')
+  await dependencies.keep('1', ['a'], { leader: TWO })
+  const salvager = await dependencies.start()
+  await dependencies.pass(1_000)
+  dependencies.peer = () => ({ published: 'perhaps' })
+  await dependencies.pass(8_000)
+  dependencies.isReachable = false
+  const asked = dependencies.asked.length
+  await dependencies.pass(20_000)
+  expect(dependencies.asked).toHaveLength(asked)
+  expect(dependencies.taken).toEqual([])
   expect(salvager.facts()[0]?.reason).toBe('two, which led the queue, does not answer')
 })
 
 test('messages of a queue that has another name in this history go there', async () => {
-  const around = new Surroundings()
-  around.declare('renamed')
-  around.declare('q', { uid: 10 as QueueUid })
-  await around.keep('1', ['a'])
-  await around.start()
-  await around.pass(200)
-  expect([...around.takers]).toEqual(['renamed'])
+  const dependencies = new Dependencies()
+  dependencies.declare('renamed')
+  dependencies.declare('q', { uid: 10 as QueueUid })
+  await dependencies.keep('1', ['a'])
+  await dependencies.start()
+  await dependencies.pass(200)
+  expect([...dependencies.takers]).toEqual(['renamed'])
 })
 
 test('what the queue has already is not published', async () => {
-  const around = new Surroundings()
-  around.declare('q')
-  await around.keep('1', ['a', 'b', 'c', 'd'], { compared: [[1, 4]] })
-  around.peer = () => ({
+  const dependencies = new Dependencies()
+  dependencies.declare('q')
+  await dependencies.keep('1', ['a', 'b', 'c', 'd'], { compared: [[1, 4]] })
+  dependencies.peer = () => ({
     held: [
       [1, 1],
       [3, 1],
     ],
   })
-  await around.start()
-  await around.pass(1_000)
-  expect(around.taken).toEqual(['b', 'd'])
-  expect(await around.files()).toEqual([])
+  await dependencies.start()
+  await dependencies.pass(1_000)
+  expect(dependencies.taken).toEqual(['b', 'd'])
+  expect(await dependencies.files()).toEqual([])
 })
 
 test('in another history than the one it was kept for, indexes are not compared', async () => {
-  const around = new Surroundings()
-  around.declare('q')
-  await around.keep('1', ['a', 'b'], { compared: [[1, 2]], comparedIn: LINEAGE - 1 })
-  around.peer = () => ({ held: [[1, 2]] })
-  await around.start()
-  await around.pass(1_000)
-  expect(around.taken).toEqual(['a', 'b'])
+  const dependencies = new Dependencies()
+  dependencies.declare('q')
+  await dependencies.keep('1', ['a', 'b'], { compared: [[1, 2]], comparedIn: LINEAGE - 1 })
+  dependencies.peer = () => ({ held: [[1, 2]] })
+  await dependencies.start()
+  await dependencies.pass(1_000)
+  expect(dependencies.taken).toEqual(['a', 'b'])
 })
 
 test('many that wait have their turn each', async () => {
-  const around = new Surroundings()
-  for (let i = 0; i < 40; i += 1) await around.keep(`${100 + i}`, ['a'], { queue: `absent ${i}` as QueueName })
-  await around.keep('999', ['b'])
-  around.declare('q', { state: 'down' })
-  await around.start()
-  await around.pass(400_000)
-  around.declare('q')
-  await around.pass(5_000)
-  expect(around.taken).toEqual(['b'])
+  const dependencies = new Dependencies()
+  for (let i = 0; i < 40; i += 1) await dependencies.keep(`${100 + i}`, ['a'], { queue: `absent ${i}` as QueueName })
+  await dependencies.keep('999', ['b'])
+  dependencies.declare('q', { state: 'down' })
+  await dependencies.start()
+  await dependencies.pass(400_000)
+  dependencies.declare('q')
+  await dependencies.pass(5_000)
+  expect(dependencies.taken).toEqual(['b'])
 }, 60_000)
 
 test('a file that is damaged stays, and its mirrors hear that nothing is known of it', async () => {
-  const around = new Surroundings()
-  around.declare('q')
-  await around.keep('1', ['a', 'b'])
-  const store = await KeptStore.open(around.disk)
+  const dependencies = new Dependencies()
+  dependencies.declare('q')
+  await dependencies.keep('1', ['a', 'b'])
+  const store = await KeptStore.open(dependencies.disk)
   await store.addLed(
     LOST,
     new Map([
@@ -337,87 +337,89 @@ test('a file that is damaged stays, and its mirrors hear that nothing is known o
       [10, [TWO]],
     ]),
   )
-  const folder = await around.disk.subdirectory('kept-aside')
+  const folder = await dependencies.disk.subdirectory('kept-aside')
   const bytes = Buffer.from((await folder.readFile('1.messages')) ?? [])
   bytes[bytes.length - 1] = 0
   await folder.replaceFile('1.messages', bytes)
   const question = { kind: 'published', lineage: LINEAGE, of: LOST, uid: 9 }
-  const salvager = await around.start()
-  expect(around.ask(question)).toEqual({ published: 'no' })
-  await around.pass(1_000)
+  const salvager = await dependencies.start()
+  expect(dependencies.ask(question)).toEqual({ published: 'no' })
+  await dependencies.pass(1_000)
   expect(salvager.facts()[0]?.reason).toContain('damaged record')
-  expect(around.ask(question)).toEqual({ published: 'unknown' })
-  expect(around.ask({ ...question, uid: 10 }, THREE)).toEqual({ published: 'yes' })
+  expect(dependencies.ask(question)).toEqual({ published: 'unknown' })
+  expect(dependencies.ask({ ...question, uid: 10 }, THREE)).toEqual({ published: 'yes' })
   // It may have had more than this leader ever saw.
-  expect(around.ask({ ...question, uid: 10 }, TWO)).toEqual({ published: 'unknown' })
-  expect(await around.files()).toContain('1.messages')
+  expect(dependencies.ask({ ...question, uid: 10 }, TWO)).toEqual({ published: 'unknown' })
+  expect(await dependencies.files()).toContain('1.messages')
 })
 
 test('a disk that fails for a while keeps nothing back', async () => {
-  const around = new Surroundings()
-  around.declare('q')
-  await around.keep('1', ['a', 'b', 'c'])
-  const folder = await around.disk.subdirectory('kept-aside')
+  const dependencies = new Dependencies()
+  dependencies.declare('q')
+  await dependencies.keep('1', ['a', 'b', 'c'])
+  const folder = await dependencies.disk.subdirectory('kept-aside')
   const replaceFile = folder.replaceFile.bind(folder)
   folder.replaceFile = async () => Promise.reject(new Error('no space'))
   let refusals = 1
-  around.refuses = (body) => body === 'c' && refusals-- > 0
-  const salvager = await around.start()
-  await around.pass(1_000)
+  dependencies.refuses = (body) => body === 'c' && refusals-- > 0
+  const salvager = await dependencies.start()
+  await dependencies.pass(1_000)
   expect(salvager.facts()[0]).toMatchObject({ state: 'waiting', reason: 'no space', messages: 1 })
   folder.replaceFile = replaceFile
-  await around.pass(302_000)
-  expect(around.taken).toEqual(['a', 'b', 'c'])
-  expect(await around.files()).toEqual([])
+  await dependencies.pass(302_000)
+  expect(dependencies.taken).toEqual(['a', 'b', 'c'])
+  expect(await dependencies.files()).toEqual([])
 }, 60_000)
 
 test('facts that cannot be read keep the node from nothing, and from saying that all is published', async () => {
-  const around = new Surroundings()
-  around.declare('q')
-  await around.keep('1', ['a'])
-  await (await KeptStore.open(around.disk)).addLed(
+  const dependencies = new Dependencies()
+  dependencies.declare('q')
+  await dependencies.keep('1', ['a'])
+  await (await KeptStore.open(dependencies.disk)).addLed(
     LOST,
     new Map([
       [9, []],
       [10, []],
     ]),
   )
-  await (await around.disk.subdirectory('kept-aside')).replaceFile('0.json', Buffer.from('{'))
-  await around.start()
-  await around.pass(500)
-  expect(around.taken).toEqual(['a'])
-  expect(around.ask({ kind: 'published', lineage: LINEAGE, of: LOST, uid: 10 })).toEqual({ published: 'unknown' })
+  await (await dependencies.disk.subdirectory('kept-aside')).replaceFile('0.json', Buffer.from('{'))
+  await dependencies.start()
+  await dependencies.pass(500)
+  expect(dependencies.taken).toEqual(['a'])
+  expect(dependencies.ask({ kind: 'published', lineage: LINEAGE, of: LOST, uid: 10 })).toEqual({ published: 'unknown' })
 })
 
 test('who follows another history is told nothing, nor who asks nothing that is known', async () => {
-  const around = new Surroundings()
-  await around.start()
-  expect(around.ask({ kind: 'published', lineage: LOST, of: LOST, uid: 9 })).toBe('this node follows another history')
-  expect(around.ask({ kind: 'held', lineage: LINEAGE, uid: 9, runs: [[1, 1e12]] })).toBe('not a question')
-  expect(around.ask({ kind: 'held', lineage: LINEAGE, uid: 9, runs: [[1, 2]] })).toEqual({ held: [[1, 2]] })
+  const dependencies = new Dependencies()
+  await dependencies.start()
+  expect(dependencies.ask({ kind: 'published', lineage: LOST, of: LOST, uid: 9 })).toBe(
+    'this node follows another history',
+  )
+  expect(dependencies.ask({ kind: 'held', lineage: LINEAGE, uid: 9, runs: [[1, 1e12]] })).toBe('not a question')
+  expect(dependencies.ask({ kind: 'held', lineage: LINEAGE, uid: 9, runs: [[1, 2]] })).toEqual({ held: [[1, 2]] })
 })
 
 test('as configured, messages are shown and not published', async () => {
-  const around = new Surroundings()
-  around.declare('q')
-  await around.keep('1', ['a'])
-  const salvager = await around.start('keep')
-  await around.pass(2_000)
-  expect(around.taken).toEqual([])
+  const dependencies = new Dependencies()
+  dependencies.declare('q')
+  await dependencies.keep('1', ['a'])
+  const salvager = await dependencies.start('keep')
+  await dependencies.pass(2_000)
+  expect(dependencies.taken).toEqual([])
   expect(salvager.facts()[0]).toMatchObject({ state: 'kept', reason: 'as configured', messages: 1 })
   await salvager.stop()
 })
 
 test('after a crash it goes on behind what was confirmed and noted', async () => {
-  const around = new Surroundings()
-  around.declare('q')
-  await around.keep('1', ['a', 'b', 'c'])
-  around.refuses = (body) => body === 'c'
-  const before = await around.start()
-  await around.pass(300)
+  const dependencies = new Dependencies()
+  dependencies.declare('q')
+  await dependencies.keep('1', ['a', 'b', 'c'])
+  dependencies.refuses = (body) => body === 'c'
+  const before = await dependencies.start()
+  await dependencies.pass(300)
   await before.stop()
-  around.refuses = () => false
-  await around.start()
-  await around.pass(300)
-  expect(around.taken).toEqual(['a', 'b', 'c'])
+  dependencies.refuses = () => false
+  await dependencies.start()
+  await dependencies.pass(300)
+  expect(dependencies.taken).toEqual(['a', 'b', 'c'])
 })

@@ -2,8 +2,8 @@
 import { copyBody, readU32, readU64 } from '@warren/codec'
 import { contentStartOf, EPOCH_INDEXES } from '@warren/kernel'
 import type { IndexRuns } from '@warren/queue'
-import { BATCH_HEADER_BYTES, RECORD_HEADER_BYTES } from '../../src/queues/link/link-codec.ts'
 import * as mirror from '../../src/queues/mirror/mirror-codec.ts'
+import { BATCH_HEADER_BYTES, RECORD_HEADER_BYTES } from '../../src/queues/peers/peer-codec.ts'
 import * as resend from '../../src/queues/resend/resend-codec.ts'
 
 /** Greetings, notes and the records of remote consumers are omitted. */

@@ -5,7 +5,7 @@
 import { fail, type NodeId, type NodeName, ok, type Result, type Timer, type Timers } from '@warren/kernel'
 import type { Unavailable } from '../consensus/proposals/proposal-book.ts'
 import type { Answer, ControlLanes, Peer } from '../control.ts'
-import type { Superseded } from '../partition/reunion.ts'
+import type { Superseded } from '../partition/partition-merge.ts'
 import { decodeMembershipAnswer, encodeJson, MEMBERSHIP } from './membership-messages.ts'
 
 export type StartRefusal =

@@ -4,8 +4,8 @@ import type { OwnStanding } from '../membership/own-standing.ts'
 import type { StartUp } from '../membership/start-up.ts'
 import { subscribe, type Unsubscribe } from '../peers/subscription.ts'
 import type { MetadataServiceOptions, PartitionEvent } from '../service-options.ts'
-import type { PartitionEvents } from './partition-desk.ts'
-import type { Superseded } from './reunion.ts'
+import type { Superseded } from './partition-merge.ts'
+import type { PartitionEvents } from './partition-monitor.ts'
 
 export interface PartitionNewsOptions {
   readonly self: MetadataServiceOptions['self']

@@ -9,7 +9,7 @@ test('a ram node is told again when the last disc node that it heard goes as wel
   r.start()
   cluster.run(2000)
   const told: string[] = []
-  // As PartitionAttendant has it: what it decides by `reachesDisc` it decides when it is told.
+  // As PartitionHandler has it: what it decides by `reachesDisc` it decides when it is told.
   r.service.onPartition((event) => {
     if (event.kind === 'refusing') told.push(`${event.isRefusing}, ${r.service.reachesDisc ? 'a' : 'no'} disc node`)
   })

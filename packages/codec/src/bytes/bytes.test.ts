@@ -63,10 +63,10 @@ test('64-bit numbers beyond the safe integers stay exact as bigint', () => {
 })
 
 test('a short string of wrong octets is refused when its replacement could not be written', () => {
-  const shortstr = (octets: number): ByteReader => {
-    const reader = new ByteReader(Buffer.concat([Buffer.from([octets]), Buffer.alloc(octets, 0xff)]))
+  const shortstr = (bytes: number): ByteReader => {
+    const reader = new ByteReader(Buffer.concat([Buffer.from([bytes]), Buffer.alloc(bytes, 0xff)]))
     const text = reader.lenientShortstr()
-    if (reader.error === undefined) expect(text).toBe('\ufffd'.repeat(octets))
+    if (reader.error === undefined) expect(text).toBe('\ufffd'.repeat(bytes))
     return reader
   }
   expect(shortstr(85).error).toBeUndefined()
@@ -94,8 +94,8 @@ test.each([
   ['an octet that begins nothing', [0xff]],
   ['an unfinished character', [0x61, 0xf0, 0x9f, 0x98]],
   ['a character that is too long', [0xc0, 0x80]],
-])('%s makes a strict short string fail', (_name, octets) => {
-  const reader = new ByteReader(Buffer.from([octets.length, ...octets]))
+])('%s makes a strict short string fail', (_name, bytes) => {
+  const reader = new ByteReader(Buffer.from([bytes.length, ...bytes]))
   reader.shortstr()
   expect(reader.error).toEqual({ kind: 'invalidText' })
 })

@@ -55,14 +55,14 @@ export function decodeProperties(
   let more = flags
   while ((more & FLAG_MORE) !== 0 && reader.error === undefined) more = reader.u16() // No further property is defined.
   const text = (flag: number): string | undefined => ((flags & flag) === 0 ? undefined : reader.lenientShortstr())
-  const octet = (flag: number): number | undefined => ((flags & flag) === 0 ? undefined : reader.u8())
+  const byte = (flag: number): number | undefined => ((flags & flag) === 0 ? undefined : reader.u8())
   // A literal's fields are evaluated in order, which is the order of the wire.
   const properties: BasicProperties = {
     contentType: text(FLAG_CONTENT_TYPE),
     contentEncoding: text(FLAG_CONTENT_ENCODING),
     headers: (flags & FLAG_HEADERS) === 0 ? undefined : readHeaders(reader),
-    deliveryMode: octet(FLAG_DELIVERY_MODE),
-    priority: octet(FLAG_PRIORITY),
+    deliveryMode: byte(FLAG_DELIVERY_MODE),
+    priority: byte(FLAG_PRIORITY),
     correlationId: text(FLAG_CORRELATION_ID),
     replyTo: text(FLAG_REPLY_TO),
     expiration: text(FLAG_EXPIRATION),
@@ -86,7 +86,7 @@ export function encodeProperties(properties: BasicProperties, writer: ByteWriter
     flags |= flag
     writer.shortstr(value)
   }
-  const octet = (flag: number, value: number | undefined): void => {
+  const byte = (flag: number, value: number | undefined): void => {
     if (value === undefined) return
     flags |= flag
     writer.u8(value)
@@ -97,8 +97,8 @@ export function encodeProperties(properties: BasicProperties, writer: ByteWriter
     flags |= FLAG_HEADERS
     encodeTable(properties.headers, writer)
   }
-  octet(FLAG_DELIVERY_MODE, properties.deliveryMode)
-  octet(FLAG_PRIORITY, properties.priority)
+  byte(FLAG_DELIVERY_MODE, properties.deliveryMode)
+  byte(FLAG_PRIORITY, properties.priority)
   text(FLAG_CORRELATION_ID, properties.correlationId)
   text(FLAG_REPLY_TO, properties.replyTo)
   text(FLAG_EXPIRATION, properties.expiration)

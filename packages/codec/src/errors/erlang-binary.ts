@@ -17,16 +17,16 @@ const ESCAPES: Readonly<Record<number, string>> = {
 export function erlangBinary(bytes: Uint8Array): string {
   if (bytes.length === 0) return '<<>>'
   let text = ''
-  for (const octet of bytes) {
-    const escaped = ESCAPES[octet]
+  for (const byte of bytes) {
+    const escaped = ESCAPES[byte]
     if (escaped !== undefined) text += escaped
-    else if ((octet >= 32 && octet < 127) || octet >= 160) text += String.fromCharCode(octet)
+    else if ((byte >= 32 && byte < 127) || byte >= 160) text += String.fromCharCode(byte)
     else return `<<${bytes.join(',')}>>`
   }
   return `<<"${text}">>`
 }
 
-/** `all octets = <<"abc">>`, or `first 16 octets = <<...>>` of a longer payload. */
+/** `all bytes = <<"abc">>`, or `first 16 bytes = <<...>>` of a longer payload. */
 export function payloadSnippet(buffer: Buffer, start: number, end: number): string {
   const shown = Math.min(end - start, SNIPPET_BYTES)
   const which = end - start <= SNIPPET_BYTES ? 'all' : `first ${SNIPPET_BYTES}`

@@ -75,7 +75,7 @@ describe('frames', () => {
     expect(
       scan(
         new FrameScanner(),
-        [...bytes].map((octet) => Buffer.from([octet])),
+        [...bytes].map((byte) => Buffer.from([byte])),
       ),
     ).toEqual(whole)
   })
@@ -127,7 +127,7 @@ describe('illegal frames', () => {
     const cut = new FrameScanner(frameBytesMax)
     scan(
       cut,
-      [...bytes].map((octet) => Buffer.from([octet])),
+      [...bytes].map((byte) => Buffer.from([byte])),
     )
     expect(cut.error?.amqpError.text).toBe(whole.error?.amqpError.text)
     expect(whole.next()).toBe(0)

@@ -10,7 +10,7 @@ export type ProtocolHeaderOutcome = 'incomplete' | 'accepted' | 'refused'
 /** Collects the header from the first chunks of a connection, however they are cut. */
 export class ProtocolHeaderReader {
   /** What came in place of a header, when it was refused. */
-  readonly octets: Buffer = Buffer.alloc(PROTOCOL_HEADER_BYTES)
+  readonly bytes: Buffer = Buffer.alloc(PROTOCOL_HEADER_BYTES)
   #received = 0
   outcome: ProtocolHeaderOutcome = 'incomplete'
 
@@ -22,10 +22,10 @@ export class ProtocolHeaderReader {
   /** Takes what it needs of `chunk` up to `end`; the offset where the frames begin. */
   feed(chunk: Buffer, end: number): number {
     const taken = Math.min(PROTOCOL_HEADER_BYTES - this.#received, end)
-    chunk.copy(this.octets, this.#received, 0, taken)
+    chunk.copy(this.bytes, this.#received, 0, taken)
     this.#received += taken
     if (this.#received === PROTOCOL_HEADER_BYTES) {
-      const known = this.octets.equals(PROTOCOL_HEADER) || this.octets.equals(PROTOCOL_HEADER_OLD)
+      const known = this.bytes.equals(PROTOCOL_HEADER) || this.bytes.equals(PROTOCOL_HEADER_OLD)
       this.outcome = known ? 'accepted' : 'refused'
     }
     return taken

@@ -30,7 +30,7 @@ export type Misuse =
   /** Said as it is, without usage. */
   | { readonly kind: 'plain'; readonly exitCode: number; readonly text: string }
 
-export interface Surroundings {
+export interface Dependencies {
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly hostName: string
   /** `ctl` when absent. */
@@ -60,8 +60,8 @@ type GlobalOptions = {
   tlsHostnameCheck: boolean
 }
 
-export function parseCommandLine(argv: readonly string[], surroundings: Surroundings): Result<Parsed, Misuse> {
-  const { program: name } = surroundings
+export function parseCommandLine(argv: readonly string[], dependencies: Dependencies): Result<Parsed, Misuse> {
+  const { program: name } = dependencies
   const asked = askedForHelp(argv, name)
   if (asked !== undefined) return asked
   const found: { spec?: CommandSpec; arguments: readonly string[]; options: Record<string, unknown> } = {
@@ -90,7 +90,7 @@ export function parseCommandLine(argv: readonly string[], surroundings: Surround
   if (found.spec.name === 'autocomplete')
     return ok({ kind: 'script', text: completing(found.arguments[0] ?? '', name) })
   if (found.spec.name === 'help') return helpOn(found.arguments[0], name)
-  return toInvocation(found.spec, { argv, surroundings, globals: program.opts<GlobalOptions>(), ...found })
+  return toInvocation(found.spec, { argv, dependencies, globals: program.opts<GlobalOptions>(), ...found })
 }
 
 /** `--help` counts wherever it stands, also where arguments are missing. */
@@ -175,15 +175,15 @@ function toInvocation(
   spec: CommandSpec,
   found: {
     readonly argv: readonly string[]
-    readonly surroundings: Surroundings
+    readonly dependencies: Dependencies
     readonly globals: GlobalOptions
     readonly arguments: readonly string[]
     readonly options: Record<string, unknown>
   },
 ): Result<Parsed, Misuse> {
-  const { argv, surroundings, globals } = found
-  const given = globals.node ?? NODE_VARIABLES.map((name) => surroundings.environment[name]).find(Boolean)
-  const target = completeNodeName(given ?? 'rabbit', surroundings.hostName, globals.longnames === true)
+  const { argv, dependencies, globals } = found
+  const given = globals.node ?? NODE_VARIABLES.map((name) => dependencies.environment[name]).find(Boolean)
+  const target = completeNodeName(given ?? 'rabbit', dependencies.hostName, globals.longnames === true)
   if (!target.ok) return fail({ kind: 'plain', exitCode: EXIT_BAD_DATA, text: target.error })
   const lists = spec.result.kind === 'list' ? spec.result : undefined
   const columnsAt = lists?.columns === undefined ? found.arguments.length : spec.arguments.length - 1
@@ -216,7 +216,7 @@ function toInvocation(
     columns,
     options: found.options as Invocation['options'], // commander gives texts, flags and parsed numbers.
   }
-  const refusal = spec.check?.(invocation, surroundings.hostName)
+  const refusal = spec.check?.(invocation, dependencies.hostName)
   return refusal === undefined ? ok({ kind: 'command', invocation }) : invalid(refusal.exitCode, refusal.text)
 }
 

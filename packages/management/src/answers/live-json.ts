@@ -37,7 +37,7 @@ export function nodeOf(pid: Json | undefined): string {
 
 export function connectionJson(row: Row, growthOf: GrowthOf): JsonObject {
   const properties = plainTable(row['client_properties'])
-  const octets = { recv_oct: Number(row['recv_oct']), send_oct: Number(row['send_oct']) }
+  const bytes = { recv_oct: Number(row['recv_oct']), send_oct: Number(row['send_oct']) }
   const ownName = properties['connection_name']
   return {
     ...pick(row, 'auth_mechanism channel_max channels connected_at frame_max host name peer_host peer_port port'),
@@ -51,7 +51,7 @@ export function connectionJson(row: Row, growthOf: GrowthOf): JsonObject {
     user_who_performed_action: row['user'] ?? '',
     ...(ownName === undefined ? {} : { user_provided_name: ownName }),
     ...(row['state'] === 'blocked' ? pick(row, 'blocked_since blocked_reason') : {}),
-    ...growthOf(`connection ${String(row['pid'])}`, octets).details(octets, 'data_rates'),
+    ...growthOf(`connection ${String(row['pid'])}`, bytes).details(bytes, 'data_rates'),
   }
 }
 

@@ -92,10 +92,10 @@ describe('the sync set', () => {
   })
 
   test('is left alone by word of a mirror whose node has restarted since, in step before or not', () => {
-    for (const isInStep of [false, true]) {
+    for (const isInSync of [false, true]) {
       const late = growth(hare)
-      if (isInStep) replica.do(late)
-      const incarnation = isInStep ? 2 : 1
+      if (isInSync) replica.do(late)
+      const incarnation = isInSync ? 2 : 1
       replica.do(nodeDown(hare, incarnation))
       replica.do(nodeUp(hare, incarnation + 1, [mole, vole]))
       expect(queue().syncSet).toEqual([mole])

@@ -4,7 +4,7 @@
  */
 
 import { fail, ok, type Result, type VhostName } from '@warren/kernel'
-import { RETAIN_DROPPED } from '../arguments/retention-arguments.ts'
+import { RETAIN_DROPPED } from '../arguments/keep-dropped-arguments.ts'
 import { TRACE_KEY } from '../arguments/trace-argument.ts'
 import type { ClearOperatorPolicy, ClearPolicy, SetOperatorPolicy, SetPolicy } from '../command.ts'
 import type { Change } from '../decision/change.ts'
@@ -12,8 +12,8 @@ import { change, type Decision, keep, refuse } from '../decision/decision.ts'
 import type { DomainError } from '../domain-error.ts'
 import {
   DELAYED_RETRY,
-  DROPPED_RETENTION,
   FEDERATION,
+  DROPPED_RETENTION,
   LOOK_AROUND,
   MESSAGE_GROUP_POLICY,
   MESSAGE_TRACES,
@@ -82,8 +82,8 @@ export function checkedPolicy(
   if (hasRetry && !state.featureFlags.has(DELAYED_RETRY.name)) {
     return fail({ kind: 'featureFlagDisabled', flag: DELAYED_RETRY.name })
   }
-  const hasRetention = Object.keys(definition.value).some((key) => key.startsWith(RETAIN_DROPPED))
-  if (hasRetention && !state.featureFlags.has(DROPPED_RETENTION.name)) {
+  const keepsDropped = Object.keys(definition.value).some((key) => key.startsWith(RETAIN_DROPPED))
+  if (keepsDropped && !state.featureFlags.has(DROPPED_RETENTION.name)) {
     return fail({ kind: 'featureFlagDisabled', flag: DROPPED_RETENTION.name })
   }
   if (definition.value[TRACE_KEY] !== undefined && !state.featureFlags.has(MESSAGE_TRACES.name)) {

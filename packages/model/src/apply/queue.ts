@@ -18,8 +18,8 @@ import { isReservedName } from '../names.ts'
 import { queueLimitReached } from '../parameters/parameter.ts'
 import { queueSettings } from '../policies/effective-settings.ts'
 import type { QueueRecord } from '../record.ts'
+import { droppedQueueName, retainedFrom } from '../routing/kept/dropped-queue.ts'
 import { isDelayQueue } from '../routing/kept/own-queue.ts'
-import { retainedFrom, retentionQueueName } from '../routing/kept/retention-queue.ts'
 import type { MetadataState } from '../state.ts'
 import { removeInbound } from './binding.ts'
 
@@ -102,7 +102,7 @@ export function decideDeleteQueue(state: MetadataState, command: DeleteQueue): D
   const { expiresMs = Number.POSITIVE_INFINITY } = queue.settings
   if (unusedMs < expiresMs) return keep({ kind: 'queueDeleted', changed: false, queue })
   return changeTo((target) => {
-    const retained = topology.queues.get(retentionQueueName(queue.name))?.record
+    const retained = topology.queues.get(droppedQueueName(queue.name))?.record
     if (retained !== undefined) removeQueue(target, retained, 'deleted')
     removeQueue(target, queue, 'deleted')
     return { kind: 'queueDeleted', changed: true, queue }

@@ -220,7 +220,7 @@ describe('before all members know the rule', () => {
 class Contents {
   readonly #held = new Map<string, Set<number>>()
   /** Of each message, who was in step while it was there. */
-  readonly #inStep = new Map<number, Set<NodeId>>()
+  readonly #inSync = new Map<number, Set<NodeId>>()
   #messages = 0
 
   of(uid: QueueUid, node: NodeId): Set<number> {
@@ -232,7 +232,7 @@ class Contents {
 
   publish({ uid, leader, mirrors, syncSet }: QueueRecord, runs: (node: NodeId) => boolean): void {
     this.#messages += 1
-    this.#inStep.set(this.#messages, new Set(syncSet))
+    this.#inSync.set(this.#messages, new Set(syncSet))
     for (const node of [leader, ...mirrors]) if (runs(node)) this.of(uid, node).add(this.#messages)
   }
 
@@ -251,12 +251,12 @@ class Contents {
         const held = this.of(old.uid, node)
         if (member === undefined)
           held.clear() // Given up by the operator.
-        else if (queue?.syncSet.includes(node) === true && queue.state === 'running') this.#isInStep(led, node)
+        else if (queue?.syncSet.includes(node) === true && queue.state === 'running') this.#isInSync(led, node)
         if (member === undefined || (queue !== undefined && (queue.state === 'down' || !member.running))) continue
         const isMirror = queue?.leader === node || queue?.mirrors.includes(node) === true
         if (!isMirror && queue?.parted.includes(node) === true) continue
         for (const message of held) {
-          if (!led.has(message) && this.#inStep.get(message)?.has(node) === true) lost.push(`${message} of ${node}`)
+          if (!led.has(message) && this.#inSync.get(message)?.has(node) === true) lost.push(`${message} of ${node}`)
           if (!led.has(message) || !isMirror) held.delete(message)
         }
       }
@@ -264,8 +264,8 @@ class Contents {
     return lost
   }
 
-  #isInStep(messages: ReadonlySet<number>, node: NodeId): void {
-    for (const message of messages) this.#inStep.get(message)?.add(node)
+  #isInSync(messages: ReadonlySet<number>, node: NodeId): void {
+    for (const message of messages) this.#inSync.get(message)?.add(node)
   }
 }
 

@@ -22,7 +22,7 @@ import {
 import { type Difference, differentArgument, differentValue } from './argument-equivalence.ts'
 import { boolOf, integerOf, stringOf } from './argument-values.ts'
 import { DEDUPLICATION_CHECKS, MESSAGE_DEDUPLICATION } from './deduplication-arguments.ts'
-import { RETENTION_ARGUMENTS } from './retention-arguments.ts'
+import { KEEP_DROPPED_ARGUMENTS } from './keep-dropped-arguments.ts'
 import { RETRY_ARGUMENTS } from './retry-arguments.ts'
 import { checkTraceRate, TRACE_ARGUMENT } from './trace-argument.ts'
 
@@ -84,7 +84,7 @@ const CLASSIC_ARGUMENTS: ReadonlyMap<string, ArgumentCheck> = new Map<string, Ar
   ['x-consumer-timeout', checkCount],
   [GROUP_KEY, checkGroupKey], // Not RabbitMQ's.
   ...RETRY_ARGUMENTS, // RabbitMQ has them for quorum queues only, as it has these.
-  ...RETENTION_ARGUMENTS,
+  ...KEEP_DROPPED_ARGUMENTS,
 ])
 
 const QUORUM_ARGUMENTS: ReadonlyMap<string, ArgumentCheck> = new Map<string, ArgumentCheck>([
@@ -105,7 +105,7 @@ const QUORUM_ARGUMENTS: ReadonlyMap<string, ArgumentCheck> = new Map<string, Arg
   ['x-delivery-limit', () => undefined], // RabbitMQ takes whatever it is.
   [GROUP_KEY, checkGroupKey],
   ...RETRY_ARGUMENTS,
-  ...RETENTION_ARGUMENTS,
+  ...KEEP_DROPPED_ARGUMENTS,
 ])
 
 /** Older members know nothing of these, and take any value. */
@@ -113,7 +113,7 @@ const FLAG_OF: ReadonlyMap<string, string> = new Map([
   [GROUP_KEY, MESSAGE_GROUPS.name],
   [TRACE_ARGUMENT, MESSAGE_TRACES.name],
   ...RETRY_ARGUMENTS.map(([name]) => [name, DELAYED_RETRY.name] as const),
-  ...RETENTION_ARGUMENTS.map(([name]) => [name, DROPPED_RETENTION.name] as const),
+  ...KEEP_DROPPED_ARGUMENTS.map(([name]) => [name, DROPPED_RETENTION.name] as const),
 ])
 
 /** Those that a re-declare may give other values. */
@@ -188,7 +188,7 @@ export function differentQueueArgument(received: FieldTable, current: FieldTable
 export interface QueueArgumentSettings
   extends Omit<
     QueueSettings,
-    'overflow' | 'retry' | 'retention' | 'lazy' | 'mirroring' | 'deduplication' | 'traceSamplingRate'
+    'overflow' | 'retry' | 'keepDropped' | 'lazy' | 'mirroring' | 'deduplication' | 'traceSamplingRate'
   > {
   readonly deduplicates: boolean | undefined
   readonly overflow: QueueOverflow | undefined

@@ -15,7 +15,7 @@ import {
 } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import type { QueueRecord } from '../record.ts'
-import { declareRetentionQueue } from '../routing/kept/retention-queue.ts'
+import { declareDroppedQueue } from '../routing/kept/dropped-queue.ts'
 
 interface Wishes {
   readonly name?: string
@@ -108,7 +108,7 @@ test('it follows the policies of its new name', () => {
 
 test('what the queue has dropped, and keeps, follows it', () => {
   const { replica, queue } = open({ 'x-retain-dropped': 1000 })
-  replica.do(declareRetentionQueue(queue))
+  replica.do(declareDroppedQueue(queue))
   const kept = replica.queue('amq.dropped.q') as QueueRecord
   replica.do(changing(queue, { name: 'r', arguments: { 'x-retain-dropped': 1000, 'x-queue-type': 'quorum' } }))
   expect([replica.queue('amq.dropped.q'), replica.queue('amq.dropped.r')?.uid]).toEqual([undefined, kept.uid])

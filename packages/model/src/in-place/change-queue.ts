@@ -5,8 +5,8 @@
 import { type FieldTable, tableLookup } from '@warren/codec'
 import type { QueueName, QueueUid } from '@warren/kernel'
 import { equalFieldValues } from '../arguments/field-equality.ts'
+import { droppedQueueArguments } from '../arguments/keep-dropped-arguments.ts'
 import { checkQueueArguments, queueTypeOf } from '../arguments/queue-arguments.ts'
-import { retentionQueueArguments } from '../arguments/retention-arguments.ts'
 import type { DeclareQueue } from '../command.ts'
 import type { Change } from '../decision/change.ts'
 import { change, type Decision, keep, refuse } from '../decision/decision.ts'
@@ -18,7 +18,7 @@ import { quorumObstacle } from '../mirroring/quorum-obstacle.ts'
 import { isReservedName } from '../names.ts'
 import { queueSettings } from '../policies/effective-settings.ts'
 import type { QueueRecord } from '../record.ts'
-import { retentionQueueName } from '../routing/kept/retention-queue.ts'
+import { droppedQueueName } from '../routing/kept/dropped-queue.ts'
 import type { MetadataState } from '../state.ts'
 import { type FormerQueue, formerOf } from './former-queue.ts'
 
@@ -68,7 +68,7 @@ export function decideMergeChange(state: MetadataState, before: QueueRecord, res
 /** `known` replaces the former names and declarations that the change would leave. */
 function performChange(target: Change, before: QueueRecord, command: ChangeQueue, known?: Partial<FormerQueue>): void {
   const { state, index } = target
-  const kept = state.queue(before.vhost, retentionQueueName(before.name))
+  const kept = state.queue(before.vhost, droppedQueueName(before.name))
   const changed = changedQueue(state, before, command, index)
   target.changeQueue(before, { ...changed, former: changed.former && { ...changed.former, ...known } })
   if (kept !== undefined) target.changeQueue(kept, changedQueue(state, kept, keptAlike(kept, command), index))
@@ -79,7 +79,7 @@ function performChange(target: Change, before: QueueRecord, command: ChangeQueue
 
 /** What the queue keeps of what it has dropped follows it. */
 function keptAlike({ uid }: QueueRecord, { name, arguments: declared }: ChangeQueue): ChangeQueue {
-  const facts = { name: retentionQueueName(name), arguments: retentionQueueArguments(name, declared) }
+  const facts = { name: droppedQueueName(name), arguments: droppedQueueArguments(name, declared) }
   return { kind: 'changeQueue', uid, ...facts, forgets: true }
 }
 

@@ -68,8 +68,8 @@ export function withoutMirrors(queue: QueueRecord, index: number): QueueRecord {
  */
 export function promote(state: MetadataState, queue: QueueRecord, succession: Succession): QueueRecord {
   const { successor, index } = succession
-  const isInStep = queue.syncSet.includes(successor)
-  const others = isInStep ? queue.syncSet.filter((node) => node !== queue.leader && node !== successor) : []
+  const isInSync = queue.syncSet.includes(successor)
+  const others = isInSync ? queue.syncSet.filter((node) => node !== queue.leader && node !== successor) : []
   return {
     ...queue,
     leader: successor,
@@ -135,9 +135,9 @@ function mirrorsOf(state: MetadataState, queue: QueueRecord, places: MirrorPlace
 /** P2, P3 */
 function exactly(state: MetadataState, queue: QueueRecord, count: number): readonly NodeId[] {
   const up = queue.mirrors.filter((node) => state.isRunning(node))
-  const inStep = up.filter((node) => queue.syncSet.includes(node))
+  const inSync = up.filter((node) => queue.syncSet.includes(node))
   const lagging = up.filter((node) => !queue.syncSet.includes(node))
-  const kept = [...inStep, ...lagging].slice(0, count)
+  const kept = [...inSync, ...lagging].slice(0, count)
   const added = kept.length < count ? leastLoaded(state, queue, count - kept.length) : []
   const open = count - kept.length - added.length
   const away = queue.mirrors.filter((node) => !up.includes(node) && state.members.has(node)).slice(0, open)

@@ -4,8 +4,8 @@ import type { ExchangeName, NodeName, RoutingKey } from '@warren/kernel'
 import { EXPIRY_MS_MAX } from '../arguments/argument-checks.ts'
 import { deduplicationSettings, MESSAGE_DEDUPLICATION } from '../arguments/deduplication-arguments.ts'
 import { alternateExchangeOf } from '../arguments/exchange-arguments.ts'
+import { keepDroppedPolicy, keepDroppedSettings } from '../arguments/keep-dropped-arguments.ts'
 import { type QueueArgumentSettings, queueArgumentSettings } from '../arguments/queue-arguments.ts'
-import { retentionPolicy, retentionSettings } from '../arguments/retention-arguments.ts'
 import { retrySettings } from '../arguments/retry-arguments.ts'
 import { traceSamplingRate } from '../arguments/trace-argument.ts'
 import type {
@@ -62,7 +62,7 @@ export function queueSettings(
 }
 
 function mergedSettings(declared: FieldTable, definition: PolicyDefinition, isExclusive: boolean): QueueSettings {
-  const policy = retentionPolicy(declared, definition)
+  const policy = keepDroppedPolicy(declared, definition)
   const own = queueArgumentSettings(declared)
   return {
     type: own.type,
@@ -76,7 +76,7 @@ function mergedSettings(declared: FieldTable, definition: PolicyDefinition, isEx
     priorityMax: own.priorityMax,
     deliveryLimit: smaller(own.deliveryLimit, unlessNegative(policy['delivery-limit'])),
     retry: retrySettings(declared, policy),
-    retention: retentionSettings(declared, policy),
+    keepDropped: keepDroppedSettings(declared, policy),
     consumerTimeoutMs: smaller(own.consumerTimeoutMs, policy['consumer-timeout']),
     singleActiveConsumer: own.singleActiveConsumer,
     // A queue cannot have both priorities and groups. Its own x-max-priority takes precedence over a policy.

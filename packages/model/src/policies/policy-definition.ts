@@ -7,7 +7,7 @@ import {
   isPersistence,
   MESSAGE_DEDUPLICATION,
 } from '../arguments/deduplication-arguments.ts'
-import { RETAIN_DROPPED, RETAIN_DROPPED_BYTES } from '../arguments/retention-arguments.ts'
+import { RETAIN_DROPPED, RETAIN_DROPPED_BYTES } from '../arguments/keep-dropped-arguments.ts'
 import { RETRY_TYPES } from '../arguments/retry-arguments.ts'
 import { isTraceRate, TRACE_KEY } from '../arguments/trace-argument.ts'
 import { compilePattern } from '../patterns/pattern.ts'

@@ -2,8 +2,8 @@
 import { assert, type PolicyName, type VhostName } from '@warren/kernel'
 import { compilePattern, type Pattern } from '../patterns/pattern.ts'
 import type { PolicyRecord, QueueType } from '../record.ts'
+import { retainedFrom } from '../routing/kept/dropped-queue.ts'
 import { isDelayQueue } from '../routing/kept/own-queue.ts'
-import { retainedFrom } from '../routing/kept/retention-queue.ts'
 import { isForQueueType } from './policy-definition.ts'
 
 /** `exchange`, or the queue's type. `new`: a queue whose place a policy may say, even if its keys keep it from applying then. */

@@ -8,7 +8,7 @@ import type { InvalidCommand } from '../domain-error.ts'
 import { FORMER_MAX } from '../in-place/former-queue.ts'
 import { isReservedName, NAME_BYTES_MAX, stripLineBreaks } from '../names.ts'
 import { PATTERN_LENGTH_MAX } from '../patterns/pattern.ts'
-import { retainedFrom } from '../routing/kept/retention-queue.ts'
+import { retainedFrom } from '../routing/kept/dropped-queue.ts'
 import { integerProblem, jsonProblem, lengthProblem } from './value-problems.ts'
 
 /**

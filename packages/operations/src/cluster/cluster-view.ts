@@ -52,7 +52,7 @@ const QUEUES_AT_ONCE = 5_000
 interface QueueCounts {
   led: number
   mirrors: number
-  inStep: number
+  inSync: number
   stopping: number
 }
 
@@ -75,7 +75,7 @@ export async function clusterFacts(place: Place): Promise<ClusterFacts> {
     metadata_leader: views.get(place.node.id)?.leader ?? null,
     disc_nodes: { total: disc.length, running: discRunning, majority },
     members: members.map((member) => {
-      const { led = 0, mirrors = 0, inStep = 0, stopping = 0 } = counts.get(member.id) ?? {}
+      const { led = 0, mirrors = 0, inSync = 0, stopping = 0 } = counts.get(member.id) ?? {}
       // Without a majority nobody is declared down: only one that answers is sure to go on.
       const goingOn = disc.filter(({ id }) => id !== member.id && views.has(id)).length
       const isNeeded = member.role === 'disc' && member.running && goingOn < majority
@@ -86,7 +86,7 @@ export async function clusterFacts(place: Place): Promise<ClusterFacts> {
         maintenance: member.isDraining,
         queues_led: led,
         mirrors,
-        mirrors_in_step: inStep,
+        mirrors_in_step: inSync,
         queues_stopping: stopping,
         may_be_stopped: !isNeeded && stopping === 0,
         view: views.get(member.id) ?? null,
@@ -113,7 +113,7 @@ async function countQueues(
   { metadata }: AppControl,
   members: readonly MemberRecord[],
 ): Promise<ReadonlyMap<NodeId, QueueCounts>> {
-  const counts = new Map(members.map(({ id }) => [id, { led: 0, mirrors: 0, inStep: 0, stopping: 0 }]))
+  const counts = new Map(members.map(({ id }) => [id, { led: 0, mirrors: 0, inSync: 0, stopping: 0 }]))
   const queues = [...metadata.queues()]
   for (const [at, queue] of queues.entries()) {
     if (at > 0 && at % QUEUES_AT_ONCE === 0) await nextTurn()
@@ -124,7 +124,7 @@ async function countQueues(
       const ofMirror = counts.get(mirror)
       if (ofMirror === undefined) continue
       ofMirror.mirrors += 1
-      if (syncSet.includes(mirror)) ofMirror.inStep += 1
+      if (syncSet.includes(mirror)) ofMirror.inSync += 1
     }
     if (state !== 'running' || isBelowMinimum(queue)) continue
     // Without one of them it stops, or has too few to confirm anything.

@@ -35,10 +35,10 @@ export function replicaFindings(record: QueueRecord, members: Members): readonly
     const facts = { state: 'minority', in_step: record.syncSet.length, needed: replicasMin(record), missing }
     return [finding(record, 'not_served', 'error', facts)]
   }
-  const inStep = synchronisedMirrors(record).length
+  const inSync = synchronisedMirrors(record).length
   const wanted = wantedMirrors(record, members)
-  if (inStep >= wanted) return []
-  return [finding(record, 'lacks_replicas', 'warning', { mirrors_in_step: inStep, mirrors_wanted: wanted, missing })]
+  if (inSync >= wanted) return []
+  return [finding(record, 'lacks_replicas', 'warning', { mirrors_in_step: inSync, mirrors_wanted: wanted, missing })]
 }
 
 function wantedMirrors({ mirrors, settings }: QueueRecord, members: Members): number {

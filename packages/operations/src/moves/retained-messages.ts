@@ -1,6 +1,6 @@
 /** What queues keep of the messages that they have dropped: listed by queue, and brought back. */
 import { fail, type Result } from '@warren/kernel'
-import { type QueueRecord, retainedFrom, retentionQueueName } from '@warren/model'
+import { droppedQueueName, type QueueRecord, retainedFrom } from '@warren/model'
 import type { Place } from '../peers/gather.ts'
 import { queueNumbers } from '../queues/queue-numbers.ts'
 import { messagesIn } from '../queues/queue-view.ts'
@@ -40,7 +40,7 @@ export async function restoreRetained(
   { vhost, name }: QueueRecord,
   order: Omit<MoveOrder, 'kind' | 'uid' | 'to'>,
 ): Promise<Result<JobFacts | MoveForecast, MoveRefusal | { readonly kind: 'nothingKept' }>> {
-  const kept = place.app.metadata.queue(vhost, retentionQueueName(name))
+  const kept = place.app.metadata.queue(vhost, droppedQueueName(name))
   return kept === undefined
     ? fail({ kind: 'nothingKept' })
     : moveMessages(place, kept, { ...order, to: { kind: 'queue', name } })

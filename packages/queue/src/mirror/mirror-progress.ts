@@ -77,7 +77,7 @@ export class MirrorProgress {
   }
 
   /** It has all that it must have to count among those in step. */
-  get isInStep(): boolean {
+  get isInSync(): boolean {
     return this.#phase === 'streaming'
   }
 
@@ -211,7 +211,7 @@ export class MirrorProgress {
 
   /** Whether it has owed an answer, up to `lastIndex`, for longer than `timeoutMs`. Asked each tick. */
   isOverdue(lastIndex: number, nowMs: number, timeoutMs: number): boolean {
-    if (this.isInStep && this.#acknowledged >= lastIndex) {
+    if (this.isInSync && this.#acknowledged >= lastIndex) {
       this.#owesSinceMs = undefined
       return false
     }

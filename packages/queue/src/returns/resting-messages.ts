@@ -17,7 +17,7 @@ import type { Returns } from './returns.ts'
 const WAKES_MAX = 4096
 
 /** The other parts of the queue. */
-interface Surroundings {
+interface Dependencies {
   readonly ready: ReadyOrder
   readonly endings: Endings
   readonly held: HeldMessages
@@ -33,15 +33,15 @@ class Rest {
 }
 
 export class RestingMessages {
-  #around: Surroundings
+  #dependencies: Dependencies
   #rest: Rest | undefined = undefined
   /** The queue has no such rule any more: nothing rests. */
   isOver = false
   /** So many have rested enough, those first whose time comes first. */
   #endedCount = 0
 
-  constructor(around: Surroundings) {
-    this.#around = around
+  constructor(dependencies: Dependencies) {
+    this.#dependencies = dependencies
   }
 
   get size(): number {
@@ -66,13 +66,13 @@ export class RestingMessages {
   add(index: number, from: ReturnableMessages, untilMs: number, group: number): void {
     if (this.#rest === undefined) {
       this.#rest = new Rest()
-      this.#around.held.include(this, this.#rest.messages.table)
+      this.#dependencies.held.include(this, this.#rest.messages.table)
     }
     const { table, takenPriority, takenDeadlineMs } = from
     const meta = (table.takenMeta | MESSAGE_REDELIVERED) >>> 0
     this.#rest.messages.add(index, table.takenPosition, meta, takenPriority, takenDeadlineMs)
     this.#rest.times.set(index, Math.min(untilMs, takenDeadlineMs))
-    this.#around.groups?.rest(index, group)
+    this.#dependencies.groups?.rest(index, group)
   }
 
   /** All that rest now have rested enough: `wake` makes them ready. Returns how many. */
@@ -83,7 +83,7 @@ export class RestingMessages {
 
   /** As `ReturnableMessages.reorder`. */
   reorder(ready: ReadyOrder, groups: GroupOrder | undefined, priorityOf: PriorityOf): void {
-    this.#around = { ...this.#around, ready, groups }
+    this.#dependencies = { ...this.#dependencies, ready, groups }
     this.#rest?.messages.reorder(priorityOf, groups)
   }
 
@@ -98,7 +98,7 @@ export class RestingMessages {
       }
       if (isEnded) {
         this.#endedCount -= 1
-        this.#around.returns.restedEnough(index)
+        this.#dependencies.returns.restedEnough(index)
       }
       this.#end(index, nowMs, 'expired')
     }
@@ -124,7 +124,7 @@ export class RestingMessages {
     messages.take(index)
     const { takenDeadlineMs: deadlineMs, takenPriority: priority } = messages
     const { takenPosition: position, takenMeta: meta } = messages.table
-    if (deadlineMs <= nowMs) this.#around.endings.end(index, position, meta, ending)
-    else this.#around.ready.giveBack(index, position, meta, priority, deadlineMs)
+    if (deadlineMs <= nowMs) this.#dependencies.endings.end(index, position, meta, ending)
+    else this.#dependencies.ready.giveBack(index, position, meta, priority, deadlineMs)
   }
 }

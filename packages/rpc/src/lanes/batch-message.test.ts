@@ -50,8 +50,8 @@ test.each([
   ['a wire type that does not exist', [0x0a, 1, 7, 0x17]],
   ['records as a number', [0x08, 7]],
   ['a double', [0, 64, 8, 0, 0, 0, 0, 0, 0]],
-])('a message with %s is refused with a text', (_name, octets) => {
-  const decoded = decodeBatch(Buffer.from(octets))
+])('a message with %s is refused with a text', (_name, bytes) => {
+  const decoded = decodeBatch(Buffer.from(bytes))
   expect(decoded.ok ? '' : decoded.error).toMatch(/^a (malformed batch: .+|batch without records)$/)
 })
 

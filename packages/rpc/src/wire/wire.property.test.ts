@@ -88,20 +88,20 @@ test('a damaged stream yields the same messages and the same error however it is
     writePrefix(prefix, message.length)
     return Buffer.concat([prefix, message])
   })
-  const read = (bytes: Buffer, chunkBytes: number): readonly (number | string)[] => {
+  const read = (bytes: Buffer, pageBytes: number): readonly (number | string)[] => {
     const results: (number | string)[] = []
     const reader = new MessageReader({
       messageBytesMax: MESSAGE_BYTES_MAX,
       onMessage: ({ length }) => results.push(length),
     })
-    for (let at = 0; at < bytes.length; at += chunkBytes) {
-      const result = reader.read(bytes.subarray(at, at + chunkBytes))
+    for (let at = 0; at < bytes.length; at += pageBytes) {
+      const result = reader.read(bytes.subarray(at, at + pageBytes))
       if (!result.ok) return [...results, result.error.kind]
     }
     return results
   }
-  const check = (bytes: Buffer, chunkBytes: number): void => {
-    const results = read(bytes, chunkBytes)
+  const check = (bytes: Buffer, pageBytes: number): void => {
+    const results = read(bytes, pageBytes)
     expect(results).toEqual(read(bytes, bytes.length + 1))
     expect(results.filter((each) => typeof each === 'number' && each > MESSAGE_BYTES_MAX)).toEqual([])
   }

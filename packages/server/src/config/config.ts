@@ -78,7 +78,7 @@ export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, Tl
   readonly singleSignOn: SingleSignOnConfig | undefined
   readonly ldap: LdapConfig
   /** Limits on unauthenticated connections. */
-  readonly strangerLimits: { readonly inAll: number; readonly perAddress: number }
+  readonly preLoginLimits: { readonly inAll: number; readonly perAddress: number }
   readonly authMechanisms: readonly AuthMechanism[]
   readonly certificateName: CertificateName
   readonly defaultUserTags: readonly string[]
@@ -101,7 +101,7 @@ export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, Tl
 }
 
 /** The inputs of a configuration that are not values of settings. */
-export interface Surroundings {
+export interface Dependencies {
   /** The host part of node names on this machine. */
   readonly ownHost: string
   /** Undefined if the user has no home directory. */
@@ -132,15 +132,15 @@ const PORT_MAX = 65_535
 const GUEST = 'guest'
 
 /** Adds conflicts between settings to `findings`. */
-export function assembleConfig(values: SettingValues, surroundings: Surroundings, findings: Findings): Config {
-  const { workingDirectory, ownHost, configFiles } = surroundings
+export function assembleConfig(values: SettingValues, dependencies: Dependencies, findings: Findings): Config {
+  const { workingDirectory, ownHost, configFiles } = dependencies
   const { problems, warnings } = findings
   const nodeName = values.nodeName ?? (`rabbit@${ownHost}` as NodeName)
-  const amqpListeners = listeners(values, surroundings)
+  const amqpListeners = listeners(values, dependencies)
   const absolute = (path: string): string => resolve(workingDirectory, path)
   const dataDirectory = absolute(values.dataDirectory ?? `.warren/${nodeName}`)
   const { defaultConfigure: configure, defaultWrite: write, defaultRead: read } = values
-  const fromVariables = { clients: surroundings.tlsPort, http: surroundings.httpsPort }
+  const fromVariables = { clients: dependencies.tlsPort, http: dependencies.httpsPort }
   const tlsPorts = tlsPortsOf(values, { absolute, fromVariables, problems, warnings })
   const backends = backendsOf(values, problems)
   const oauth2 = oauth2Of(values, { absolute, isUsed: uses(backends, 'oauth2'), problems })
@@ -153,19 +153,19 @@ export function assembleConfig(values: SettingValues, surroundings: Surroundings
   }
   return Object.freeze({
     ...values,
-    ...resourceLimitsOf(values, surroundings.memoryBytes),
+    ...resourceLimitsOf(values, dependencies.memoryBytes),
     nodeName,
     isNodeNamed: values.nodeName !== undefined,
     dataDirectory,
     configFiles: Object.freeze(configFiles.map(absolute)),
     isCookieFileNamed: values.cookieFile !== undefined,
     cookieFile: absolute(
-      values.cookieFile ?? defaultCookieFile(values, surroundings, problems) ?? `${dataDirectory}.cookie`,
+      values.cookieFile ?? defaultCookieFile(values, dependencies, problems) ?? `${dataDirectory}.cookie`,
     ),
     amqpListeners: Object.freeze(amqpListeners),
     clusterPort: values.clusterPort ?? clusterPortBeside(amqpListeners, problems),
     loopbackUsers: Object.freeze(namesOf(values.loopbackUsers) ?? [GUEST]),
-    strangerLimits: Object.freeze({ inAll: values.strangersMax, perAddress: values.strangersPerAddressMax }),
+    preLoginLimits: Object.freeze({ inAll: values.strangersMax, perAddress: values.strangersPerAddressMax }),
     backends,
     httpBackend: httpBackendOf(values, absolute),
     ldap: ldapOf(values, { absolute, isUsed: uses(backends, 'ldap'), problems }),
@@ -187,8 +187,8 @@ export function assembleConfig(values: SettingValues, surroundings: Surroundings
     scopeLevels: Object.freeze(scopeLevelsOf(values)),
     tracing: tracingOf(values, { absolute, warnings }),
     vhostDefaults: vhostDefaultsOf(values, findings),
-    hasEventExchange: surroundings.plugins.includes('rabbitmq_event_exchange'),
-    staticShovels: surroundings.staticShovels,
+    hasEventExchange: dependencies.plugins.includes('rabbitmq_event_exchange'),
+    staticShovels: dependencies.staticShovels,
     warnings,
   })
 }
@@ -196,7 +196,7 @@ export function assembleConfig(values: SettingValues, surroundings: Surroundings
 /** In the home directory, as in RabbitMQ. A missing home directory is a problem unless the cookie itself was given. */
 function defaultCookieFile(
   { cookie }: SettingValues,
-  { homeDirectory }: Surroundings,
+  { homeDirectory }: Dependencies,
   problems: string[],
 ): string | undefined {
   if (homeDirectory !== undefined) return `${homeDirectory}/.erlang.cookie`
@@ -207,7 +207,7 @@ function defaultCookieFile(
 }
 
 /** The AMQP listeners without TLS. */
-function listeners(values: SettingValues, { tlsPort }: Surroundings): Address[] {
+function listeners(values: SettingValues, { tlsPort }: Dependencies): Address[] {
   const { amqpPort, amqpHost, tcpListeners } = values
   const named = tcpListeners === undefined ? undefined : [...tcpListeners.values()]
   const preset = tlsPort === undefined ? [{ host: undefined, port: AMQP_PORT }] : []

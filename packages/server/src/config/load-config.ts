@@ -94,7 +94,7 @@ function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, fi
   const { homeDirectory, workingDirectory, memoryBytes = 0 } = sources
   const { tlsPort, httpsPort } = variables
   const staticShovels = staticShovelsOf(merged.shovels, problems)
-  const surroundings = {
+  const dependencies = {
     ownHost,
     homeDirectory,
     workingDirectory,
@@ -105,7 +105,7 @@ function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, fi
     tlsPort,
     httpsPort,
   }
-  const config = assembleConfig(withMetricsListener(reader.values()), surroundings, findings)
+  const config = assembleConfig(withMetricsListener(reader.values()), dependencies, findings)
   reportUnsupported(reader.ignored, config, findings)
   Object.freeze(warnings)
   return config

@@ -14,7 +14,7 @@ export interface ClusterFacts {
 
 export function statusFacts(snapshot: NodeSnapshot, totals: ClusterFacts): Json {
   const { fileDescriptors, memory } = snapshot
-  const warnings = wayOutWarnings(totals.wayOut)
+  const warnings = quorumLossWarnings(totals.wayOut)
   return {
     active_plugins: BUILT_IN_PLUGINS.map(({ name }) => name),
     alarms: snapshot.alarms.map((alarm) => alarmFact(alarm, snapshot.name)),
@@ -57,7 +57,7 @@ export function statusFacts(snapshot: NodeSnapshot, totals: ClusterFacts): Json 
 }
 
 /** `ctl` prints them beside the facts. */
-export function wayOutWarnings(wayOut: string | undefined): readonly string[] {
+export function quorumLossWarnings(wayOut: string | undefined): readonly string[] {
   return wayOut === undefined ? [] : [`no metadata quorum: ${wayOut}`]
 }
 

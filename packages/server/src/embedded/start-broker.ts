@@ -122,8 +122,8 @@ async function startNode(
   const log = openLog({ names, control: logControl, format: config.logFormat, base: { node: name }, sink: OUTPUT })
   const loopMonitor = new LoopMonitor(log)
   const files = options.directory === undefined ? inMemory() : await onDisk(directory, log)
-  const around = { config, cookie, tls: undefined, log, logControl, names, loopMonitor, onEnd: () => undefined }
-  const node = await openNode({ ...around, ...files })
+  const dependencies = { config, cookie, tls: undefined, log, logControl, names, loopMonitor, onEnd: () => undefined }
+  const node = await openNode({ ...dependencies, ...files })
   const stop = async (): Promise<void> => {
     await node.runtime.stopApp()
     await node.close()

@@ -34,4 +34,4 @@ export const NODE_RANDOM: Random = {
   below: (below: number) => Math.floor(Math.random() * below),
 }
 
-export const NODE_SECRETS: Secrets = { fill: (octets) => void randomFillSync(octets) }
+export const NODE_SECRETS: Secrets = { fill: (bytes) => void randomFillSync(bytes) }

@@ -29,15 +29,15 @@ import { NODE_CLOCK, NODE_RANDOM, NODE_SECRETS, NODE_TIMERS } from '../platform/
 import { hashPassword, NODE_PASSWORD_HASH } from '../platform/node-password-hash.ts'
 import type { CertificateKeeper } from '../platform/tls/certificate-keeper.ts'
 import { openExporter, type SpanOutlet } from '../tracing/open-exporter.ts'
-import type { Entrance } from './entrance.ts'
+import type { ClientListeners } from './client-listeners.ts'
 import { firstBootCommands } from './first-boot.ts'
 import { type NodeShovels, startShovels } from './links/node-shovels.ts'
-import { makeEntrance } from './open-entrance.ts'
+import { makeListeners } from './open-listeners.ts'
 import { openFence } from './opening/open-fence.ts'
+import { makeDefinitionsAgain } from './partitions/lost-definitions.ts'
+import { PartitionHandler } from './partitions/partition-handler.ts'
 import { openRaftSource, type RaftSource } from './raft-source.ts'
 import { type ResourceLimits, ResourceMonitor, type Stores } from './resource-monitor.ts'
-import { makeDefinitionsAgain } from './reunion/lost-definitions.ts'
-import { PartitionAttendant } from './reunion/partition-attendant.ts'
 import { brokerConfig } from './settings/broker-settings.ts'
 import { declarationLimitsFilter } from './settings/declaration-limits.ts'
 import { vhostDefaultsFilter } from './settings/vhost-defaults.ts'
@@ -90,7 +90,7 @@ export class Application {
   readonly salvager: Salvager
   readonly shovels: NodeShovels
   readonly spans: SpanOutlet
-  readonly #entrance: Entrance
+  readonly #clientListeners: ClientListeners
   isStopping = false
   readonly #undo: Undo[]
 
@@ -98,7 +98,7 @@ export class Application {
     this.metadata = parts.metadata
     this.broker = parts.broker
     this.messageLog = parts.messageLog
-    this.#entrance = parts.entrance
+    this.#clientListeners = parts.clientListeners
     this.resources = parts.resources
     this.salvager = parts.salvager
     this.shovels = parts.shovels
@@ -123,7 +123,7 @@ export class Application {
   }
 
   get listeners(): readonly TcpListener[] {
-    return this.#entrance.listeners
+    return this.#clientListeners.listeners
   }
 
   /** A partition keeps clients away. */
@@ -133,23 +133,23 @@ export class Application {
 
   /** Before maintenance. Returns how many clients were sent away. */
   closeToClients(): number {
-    this.#entrance.close('drained')
+    this.#clientListeners.close('drained')
     return this.broker.closeConnections('Node was put into maintenance mode')
   }
 
   /** After maintenance; idempotent. Rejects with a text for the operator when a port cannot be opened. */
   openToClients(): Promise<void> {
-    return this.#entrance.open('drained')
+    return this.#clientListeners.open('drained')
   }
 
   /** Nobody new is let in. */
   suspendListeners(): void {
-    this.#entrance.close('suspended')
+    this.#clientListeners.close('suspended')
   }
 
   /** As `openToClients`. */
   resumeListeners(): Promise<void> {
-    return this.#entrance.open('suspended')
+    return this.#clientListeners.open('suspended')
   }
 
   async stop(log: Log): Promise<void> {
@@ -162,7 +162,7 @@ type Parts = Pick<
   Application,
   'metadata' | 'broker' | 'messageLog' | 'resources' | 'salvager' | 'shovels' | 'spans'
 > & {
-  readonly entrance: Entrance
+  readonly clientListeners: ClientListeners
 }
 
 async function startSteps(
@@ -227,10 +227,10 @@ async function startSteps(
   await settled(metadata.value, broker, self)
   const fence = openFence(metadata.value, options)
   undo.push({ name: 'fence', run: async () => fence.stop() })
-  const entrance = makeEntrance(options, broker, fence)
-  undo.push({ name: 'listeners', run: async () => entrance.close('stopped') })
-  await entrance.open()
-  const attendant = new PartitionAttendant({ metadata: metadata.value, broker, fence, entrance, log })
+  const clientListeners = makeListeners(options, broker, fence)
+  undo.push({ name: 'listeners', run: async () => clientListeners.close('stopped') })
+  await clientListeners.open()
+  const attendant = new PartitionHandler({ metadata: metadata.value, broker, fence, clientListeners, log })
   undo.push({ name: 'partition attendant', run: async () => attendant.stop() })
   const salvager = await startSalvage(options, metadata.value, broker)
   undo.push({ name: 'salvage', run: () => salvager.stop() })
@@ -242,8 +242,17 @@ async function startSteps(
     log,
   })
   undo.push({ name: 'shovels', run: async () => shovels.stop() })
-  log.info('application started', { node: self.name, amqp: entrance.listeners.map((listener) => listener.port) })
-  return ok({ metadata: metadata.value, broker, messageLog: opened.log, entrance, resources, salvager, shovels, spans })
+  log.info('application started', { node: self.name, amqp: clientListeners.listeners.map((listener) => listener.port) })
+  return ok({
+    metadata: metadata.value,
+    broker,
+    messageLog: opened.log,
+    clientListeners,
+    resources,
+    salvager,
+    shovels,
+    spans,
+  })
 }
 
 async function openRaft({ config, self, contacts, disk }: ApplicationOptions, undo: Undo[]): Promise<RaftSource> {

@@ -10,8 +10,8 @@ import { NodeDisk } from '../platform/node-disk.ts'
 import { memoryUsage } from '../platform/resources/process-memory.ts'
 import { RABBITMQ_VERSION, VERSION } from '../version.ts'
 import type { Application } from './application.ts'
+import { shownKeptAside } from './partitions/kept-aside.ts'
 import { diskFreeLimitBytes, memoryLimitBytes, type ResourceLimits } from './resource-monitor.ts'
-import { shownKeptAside } from './reunion/kept-aside.ts'
 
 export interface SnapshotSources {
   readonly config: Config

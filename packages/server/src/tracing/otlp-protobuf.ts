@@ -25,10 +25,10 @@ export function encodeProtobuf(spans: readonly Span[], sender: Sender): Uint8Arr
 }
 
 function writeSpan(writer: Writer, span: Span): void {
-  octets(writer, 1, span.traceId)
-  octets(writer, 2, span.spanId)
+  bytes(writer, 1, span.traceId)
+  bytes(writer, 2, span.spanId)
   text(writer, 3, span.traceState)
-  if (span.parentId !== undefined) octets(writer, 4, span.parentId)
+  if (span.parentId !== undefined) bytes(writer, 4, span.parentId)
   text(writer, 5, span.name)
   tag(writer, 6, VARINT).uint32(KINDS[span.kind])
   tag(writer, 7, FIXED_64).fixed64(Math.round(span.startMs * NANOS_PER_MS))
@@ -73,7 +73,7 @@ function text(writer: Writer, field: number, value: string): void {
   if (value !== '') tag(writer, field, LENGTH_DELIMITED).string(value)
 }
 
-function octets(writer: Writer, field: number, hexadecimal: string): void {
+function bytes(writer: Writer, field: number, hexadecimal: string): void {
   tag(writer, field, LENGTH_DELIMITED).bytes(Buffer.from(hexadecimal, 'hex'))
 }
 

@@ -21,7 +21,7 @@ const TLS_PORT = 5671
 const PORT_MAX = 65_535
 const PARTS =
   /^(?<userInfo>[^@/?#]*@)?(?<host>\[[^\]]*\]|[^:/?#]*)(?::(?<port>[^/?#]*))?(?<path>\/[^?#]*)?(?:\?(?<query>[^#]*))?/
-const HEX_OCTET = /^[0-9a-fA-F]{2}$/
+const HEX_BYTE = /^[0-9a-fA-F]{2}$/
 
 /** Thrown inside, as an Erlang term: what RabbitMQ's text has of it. */
 class Refusal extends Error {}
@@ -89,16 +89,16 @@ function credentialsOf(userInfo: string | undefined): readonly [user: string | u
 /** Escapes are octets of UTF-8. */
 function decoded(text: string): string {
   if (!text.includes('%')) return text
-  const octets: Buffer[] = []
+  const bytes: Buffer[] = []
   const parts = text.split('%')
-  octets.push(Buffer.from(parts[0] ?? ''))
+  bytes.push(Buffer.from(parts[0] ?? ''))
   for (const part of parts.slice(1)) {
     const code = part.slice(0, 2)
     if (code.length < 2) throw new Refusal(`{unterminated_entity,['%'${code === '' ? '' : `,${code.charCodeAt(0)}`}]}`)
-    if (!HEX_OCTET.test(code)) throw new Refusal(`{invalid_entitiy,['%',${code.charCodeAt(0)},${code.charCodeAt(1)}]}`) // RabbitMQ's own slip.
-    octets.push(Buffer.from([Number.parseInt(code, 16)]), Buffer.from(part.slice(2)))
+    if (!HEX_BYTE.test(code)) throw new Refusal(`{invalid_entitiy,['%',${code.charCodeAt(0)},${code.charCodeAt(1)}]}`) // RabbitMQ's own slip.
+    bytes.push(Buffer.from([Number.parseInt(code, 16)]), Buffer.from(part.slice(2)))
   }
-  return Buffer.concat(octets).toString()
+  return Buffer.concat(bytes).toString()
 }
 
 /** Whether it is one without a host: of this cluster. */

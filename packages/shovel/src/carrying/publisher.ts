@@ -114,8 +114,8 @@ function emptyPublish(): Buffer {
 
 function shortText(text: string | undefined): Buffer | undefined {
   if (text === undefined) return undefined
-  const octets = Buffer.from(text)
-  return Buffer.concat([Buffer.from([octets.length]), octets])
+  const bytes = Buffer.from(text)
+  return Buffer.concat([Buffer.from([bytes.length]), bytes])
 }
 
 /** Whole frames, on the channel of the publish. */

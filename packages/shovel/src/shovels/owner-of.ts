@@ -21,7 +21,7 @@ export function ownerOf(key: string, members: Iterable<MemberRecord>): NodeId | 
 /** FNV-1a with a last mix, for names that differ in their ends alone. */
 export function hash(text: string): number {
   let sum = FNV_START
-  for (const octet of Buffer.from(text)) sum = Math.imul(sum ^ octet, FNV_FACTOR)
+  for (const byte of Buffer.from(text)) sum = Math.imul(sum ^ byte, FNV_FACTOR)
   sum = Math.imul(sum ^ (sum >>> 16), 0x85ebca6b)
   return (sum ^ (sum >>> 13)) >>> 0
 }

@@ -10,7 +10,7 @@ import {
   takeContent,
 } from '@warren/broker'
 import { ByteWriter, copyBody, EMPTY_TABLE, encodeContent, plainToTable } from '@warren/codec'
-import { type ExchangeName, type LogIndex, MessageInHand, NO_TTL, type QueueName, type VhostName } from '@warren/kernel'
+import { type ExchangeName, type LogIndex, MessageRef, NO_TTL, type QueueName, type VhostName } from '@warren/kernel'
 import { delayQueueName, type QueueRecord } from '@warren/model'
 import { bodyOf, idOf } from '../mirror/checks/message-copy.ts'
 import type { Application, MirrorNode } from '../mirror/mirror-node.ts'
@@ -30,7 +30,7 @@ const DEFAULT_EXCHANGE = '' as ExchangeName
 const RESUBSCRIBE_MS = 60
 const MOVED_AT_ONCE = 8
 
-export interface CarriedSurroundings {
+export interface CarriedDependencies {
   readonly world: World
   readonly ledger: CarriedLedger
   /** Nothing is published any more, and operators move what is left. */
@@ -40,15 +40,15 @@ export interface CarriedSurroundings {
 export class CarriedClients implements ConfirmParts {
   readonly #node: MirrorNode
   readonly #application: Application
-  readonly #around: CarriedSurroundings
+  readonly #dependencies: CarriedDependencies
   /** By sequence: answers that have yet to come. One that has failed is not here. */
   readonly #awaited = new Map<number, number>()
   #sequence = 0
 
-  constructor(node: MirrorNode, application: Application, around: CarriedSurroundings) {
+  constructor(node: MirrorNode, application: Application, dependencies: CarriedDependencies) {
     this.#node = node
     this.#application = application
-    this.#around = around
+    this.#dependencies = dependencies
   }
 
   begin(): void {
@@ -67,8 +67,8 @@ export class CarriedClients implements ConfirmParts {
     if (left === undefined) return
     this.#awaited.set(sequence, left - 1)
     if (left > 1) return
-    this.#around.world.note('confirm', this.#idOf(sequence))
-    this.#around.ledger.confirmed(this.#idOf(sequence))
+    this.#dependencies.world.note('confirm', this.#idOf(sequence))
+    this.#dependencies.ledger.confirmed(this.#idOf(sequence))
   }
 
   partFailed(sequence: number): void {
@@ -76,7 +76,7 @@ export class CarriedClients implements ConfirmParts {
   }
 
   #publish(): void {
-    const { world, ledger, isEnding } = this.#around
+    const { world, ledger, isEnding } = this.#dependencies
     const delayMs = world.chance(0.6) ? 1 + world.random.below(DELAY_MS_MAX) : undefined
     const record = this.#queue(delayMs === undefined ? PARKED : delayQueueName(LATER))
     if (isEnding || record === undefined) return
@@ -88,7 +88,7 @@ export class CarriedClients implements ConfirmParts {
     const body = Buffer.from(bodyOf(id, 30 + world.random.below(600)), 'latin1')
     const writer = new ByteWriter()
     encodeContent({ exchange: LATER, routingKey: DUE, properties: { deliveryMode: 2, headers }, body }, writer)
-    const message = new MessageInHand()
+    const message = new MessageRef()
     takeContent(message, writer.buffer, 0, writer.length)
     const { directory } = this.#application
     const keptMs = delayMs === undefined ? NO_TTL : directory.dispatcher.delayFor(headers)
@@ -109,8 +109,8 @@ export class CarriedClients implements ConfirmParts {
       cancelled: again,
       deliver: (index, isRedelivered, source, start, end) => {
         const id = idOf(copyBody(source, start, end))
-        this.#around.world.note('deliver', name, id, isRedelivered)
-        this.#around.ledger.arrived(id, isRedelivered)
+        this.#dependencies.world.note('deliver', name, id, isRedelivered)
+        this.#dependencies.ledger.arrived(id, isRedelivered)
         this.#after(10, () => queue.settle(index, 'ack'))
       },
     }
@@ -125,7 +125,7 @@ export class CarriedClients implements ConfirmParts {
 
   /** Some messages of a queue that leads here are looked at, sent on, sent where they are refused, or deleted. */
   #operate(): void {
-    const { world, isEnding } = this.#around
+    const { world, isEnding } = this.#dependencies
     const record = this.#queue(isEnding || world.chance(0.7) ? PARKED : delayQueueName(LATER))
     const pump = record === undefined ? undefined : this.#application.directory.localQueue(record.uid)?.pump
     if (pump === undefined) return
@@ -139,7 +139,7 @@ export class CarriedClients implements ConfirmParts {
 
   /** `to` undefined: it is only looked at. */
   #request(index: LogIndex, to: QueueName | 'nowhere' | undefined): Parameters<MessageMover['move']>[0] {
-    const { world, ledger } = this.#around
+    const { world, ledger } = this.#dependencies
     let id = ''
     const way = { exchange: DEFAULT_EXCHANGE, extraKeys: [], headers: EMPTY_TABLE }
     const targetOf = ({ source, contentStart, contentEnd }: SeenMessage): MoveTarget | 'nowhere' | undefined => {
@@ -173,7 +173,7 @@ export class CarriedClients implements ConfirmParts {
   }
 
   #after(msMax: number, act: () => void): void {
-    this.#node.process.after(this.#around.world.between(1, msMax), () => {
+    this.#node.process.after(this.#dependencies.world.between(1, msMax), () => {
       if (this.#node.application === this.#application) act()
     })
   }

@@ -11,7 +11,7 @@ import { MirrorFaults } from '../mirror/mirror-faults.ts'
 import { World } from '../world.ts'
 import {
   CarriedClients,
-  type CarriedSurroundings,
+  type CarriedDependencies,
   DELAY_MS_MAX,
   DUE,
   FULL,
@@ -29,7 +29,7 @@ export class CarriedRun {
   readonly #cluster: MirrorCluster
   readonly #faults: MirrorFaults
   readonly #isFaultless: boolean
-  readonly #around: CarriedSurroundings
+  readonly #dependencies: CarriedDependencies
 
   constructor(seed: number, traceEvents?: number) {
     const world = new World(seed, traceEvents)
@@ -39,15 +39,15 @@ export class CarriedRun {
     this.#faults = new MirrorFaults(world, network, fabric, () => [...nodes.values()])
     this.#isFaultless = world.chance(0.2)
     const ledger = new CarriedLedger(world, { isFaultless: this.#isFaultless, jumpedMs: () => this.#faults.jumpedMs })
-    this.#around = { world, ledger, isEnding: false }
+    this.#dependencies = { world, ledger, isEnding: false }
   }
 
   async run(): Promise<Readonly<Record<string, number>>> {
-    const [world, cluster, { ledger }] = [this.#world, this.#cluster, this.#around]
+    const [world, cluster, { ledger }] = [this.#world, this.#cluster, this.#dependencies]
     cluster.found({
       featureFlags: FEATURE_FLAG_NAMES,
       onEnded: () => {},
-      onServing: (node) => node.application && new CarriedClients(node, node.application, this.#around).begin(),
+      onServing: (node) => node.application && new CarriedClients(node, node.application, this.#dependencies).begin(),
     })
     await cluster.until('the nodes serve', RECOVERY_MS_MAX, () => cluster.areServing())
     this.#define()
@@ -59,9 +59,9 @@ export class CarriedRun {
     const healedMs = world.nowMs
     cluster.isHealed = true
     this.#faults.heal()
-    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing() && cluster.areInStep())
+    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing() && cluster.areInSync())
     const recoveryMs = world.nowMs - healedMs
-    this.#around.isEnding = true
+    this.#dependencies.isEnding = true
     await this.#empty()
     const { crashes, stops, cuts } = this.#faults
     return { seed: world.seed, events: world.ran, ...ledger.counts, crashes, stops, cuts, recoveryMs }
@@ -93,7 +93,7 @@ export class CarriedRun {
       destination: { kind: 'queue', name: DUE },
     })
     consensus.onCommitted = () => {
-      this.#around.ledger.leaders = 1 + (consensus.truth.queue(VHOST, delayQueueName(LATER))?.epoch ?? 0)
+      this.#dependencies.ledger.leaders = 1 + (consensus.truth.queue(VHOST, delayQueueName(LATER))?.epoch ?? 0)
     }
   }
 
@@ -115,7 +115,7 @@ export class CarriedRun {
 
   /** Until all has come that is owed, and nothing is left anywhere. */
   async #empty(): Promise<void> {
-    const { ledger } = this.#around
+    const { ledger } = this.#dependencies
     for (let waitedMs = 0; waitedMs < RECOVERY_MS_MAX; waitedMs += DELAY_MS_MAX) {
       await this.#cluster.pass(DELAY_MS_MAX)
       if (ledger.owed().length === 0 && this.#left() === 0) return

@@ -120,7 +120,7 @@ export class CombinedRun {
   #isSettled(): boolean {
     const { nodes, consensus } = this.#cluster
     const isApplied = [...nodes.values()].every(({ metadata }) => metadata?.appliedIndex === consensus.length)
-    return isApplied && this.#cluster.areInStep()
+    return isApplied && this.#cluster.areInSync()
   }
 
   /** Waits until every publish is answered and every queue is empty, then checks M1. */

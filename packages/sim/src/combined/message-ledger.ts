@@ -10,7 +10,7 @@
  * M5 A message is dead-lettered only for a reason that applies to it.
  */
 import { type FieldTable, fieldToPlain, tableLookup } from '@warren/codec'
-import { retentionQueueName } from '@warren/model'
+import { droppedQueueName } from '@warren/model'
 import type { World } from '../world.ts'
 import type { Disturbances } from './disturbances.ts'
 import type { QueuePlan } from './queue-plan.ts'
@@ -140,7 +140,7 @@ export class MessageLedger {
   #delayCount({ name, message }: Publish, queue: string): number {
     let count = message.isDelayed ? 1 : 0
     let plan = message.queue
-    while (plan.name !== queue && retentionQueueName(plan.name) !== queue) {
+    while (plan.name !== queue && droppedQueueName(plan.name) !== queue) {
       const route = plan.deadLetter ?? this.#world.fail(`M2: ${queue} delivered ${name} of ${message.queue.name}`)
       if (route.isDelayed) count += 1
       plan = route.target

@@ -58,7 +58,7 @@ test('the message log has after a power loss what it had after the restart, and 
         log: SILENT_LOG,
         salt: seed,
         segmentBytes: 65536,
-        chunkBytes: 65536,
+        pageBytes: 65536,
         onFailure,
       }
       const { log, recovered } = await timers.until(MessageLog.open(options))

@@ -63,7 +63,7 @@ class Run {
   readonly #timers = new VirtualTimers()
   #disk: SimDisk
   readonly #segmentBytes: number
-  readonly #chunkBytes: number
+  readonly #pageBytes: number
   /** Large: queues are drained, and segments go. */
   readonly #settledMax: number
   readonly #numbersSettles: boolean
@@ -92,11 +92,11 @@ class Run {
     for (let i = 0; i < 8; i += 1) this.#random.next()
     this.#disk = new SimDisk({ timers: this.#timers, random: this.#random, sectorBytes: this.#pick([512, 4096]) })
     this.#segmentBytes = this.#pick([1500, 4096, 10_000])
-    this.#chunkBytes = this.#pick([256, 1024, 4096])
+    this.#pageBytes = this.#pick([256, 1024, 4096])
     this.#settledMax = this.#pick([10, 30, 300])
     this.#slack = this.#pick([0, 2, 1000])
     this.#numbersSettles = this.#random.next() < 0.5
-    this.#memoryBytes = this.#pick([0, 3 * this.#chunkBytes, Number.POSITIVE_INFINITY])
+    this.#memoryBytes = this.#pick([0, 3 * this.#pageBytes, Number.POSITIVE_INFINITY])
   }
 
   async life(isLast: boolean): Promise<void> {
@@ -178,9 +178,9 @@ class Run {
       nodeId: 'hare',
       salt: this.#random.below(2 ** 32),
       segmentBytes: this.#segmentBytes,
-      chunkBytes: this.#chunkBytes,
+      pageBytes: this.#pageBytes,
       diskSlackBytes: this.#slack * this.#segmentBytes,
-      memorySlackBytes: this.#slack * this.#chunkBytes,
+      memorySlackBytes: this.#slack * this.#pageBytes,
       memoryBytes: this.#memoryBytes,
       onFailure: () => {
         this.#failures += 1

@@ -51,7 +51,7 @@ export class SimInode {
   /** As `read`, but for what has rotted: it is told as it was written. */
   readWritten(target: Uint8Array, offset: number): number {
     const bytes = this.read(target, offset)
-    for (const [at, octet] of this.#rotten) if (at >= offset && at < offset + bytes) target[at - offset] = octet
+    for (const [at, byte] of this.#rotten) if (at >= offset && at < offset + bytes) target[at - offset] = byte
     return bytes
   }
 
@@ -168,10 +168,10 @@ export class SimInode {
 
   /** Flips a bit, as a medium that fails. */
   rot(offset: number): void {
-    const octet = this.#contents[offset] ?? 0
+    const byte = this.#contents[offset] ?? 0
     if (this.#rotten.has(offset)) return
-    this.#rotten.set(offset, octet)
-    this.#contents[offset] = octet ^ 0x10
+    this.#rotten.set(offset, byte)
+    this.#contents[offset] = byte ^ 0x10
   }
 
   #renewed(from: number, to: number): void {

@@ -19,7 +19,7 @@ import { WatchedPort } from '../salvage/watched-port.ts'
 import type { World } from '../world.ts'
 
 const SEGMENT_BYTES = 16_384
-const CHUNK_BYTES = 8_192
+const PAGE_BYTES = 8_192
 const UNSYNCED_BYTES_MAX = 16_384
 const PUBLISH_MS_MAX = 400
 
@@ -169,8 +169,8 @@ export class MemberQueues implements BesideMetadata, ClientHome {
       nodeId: id,
       salt: world.random.below(2 ** 32),
       segmentBytes: SEGMENT_BYTES,
-      chunkBytes: CHUNK_BYTES,
-      memoryBytes: CHUNK_BYTES,
+      pageBytes: PAGE_BYTES,
+      memoryBytes: PAGE_BYTES,
       onFailure: (error) => world.abort(error),
     })
     if (start !== this.#starts) return

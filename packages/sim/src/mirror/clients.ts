@@ -8,7 +8,7 @@ import {
   takeContent,
 } from '@warren/broker'
 import { ByteWriter, encodeContent, plainToTable } from '@warren/codec'
-import { type LogIndex, MessageInHand, type QueueUid } from '@warren/kernel'
+import { type LogIndex, MessageRef, type QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { World } from '../world.ts'
 import { GROUP_HEADER, type Groups, groupIn } from './checks/groups.ts'
@@ -26,7 +26,7 @@ const RESUBSCRIBE_MS = 60
 const UNKNOWN_PURGE_MS = 8_000
 const CONTENT = new ByteWriter()
 
-export interface ClientSurroundings {
+export interface ClientDependencies {
   /** Queues change in place. */
   readonly isChanging: boolean
   readonly world: World
@@ -59,17 +59,17 @@ type Awaited = { readonly id: string; readonly queues: readonly QueueUid[]; left
 
 export class SimPublisher implements ConfirmParts {
   readonly name: string
-  readonly #around: ClientSurroundings
+  readonly #dependencies: ClientDependencies
   readonly #application: Application
   readonly #awaited = new Map<number, Awaited>()
-  readonly #message = new MessageInHand()
+  readonly #message = new MessageRef()
   #sequence = 0
   #gate: FlowGate | undefined = undefined
 
-  constructor(name: string, application: Application, around: ClientSurroundings) {
+  constructor(name: string, application: Application, dependencies: ClientDependencies) {
     this.name = name
     this.#application = application
-    this.#around = around
+    this.#dependencies = dependencies
   }
 
   get awaitedCount(): number {
@@ -78,8 +78,8 @@ export class SimPublisher implements ConfirmParts {
 
   /** A shut gate is heeded by most. Returns whether it was published. */
   publish(records: readonly QueueRecord[], wishes: Wishes): boolean {
-    if (this.#gate?.isShut === true && this.#around.world.chance(0.8)) return false
-    const { sent } = this.#around
+    if (this.#gate?.isShut === true && this.#dependencies.world.chance(0.8)) return false
+    const { sent } = this.#dependencies
     const next = this.#sequence + 1
     // What may be published again has no place in an order.
     const id = sent === undefined ? `${this.name}:${next}` : `${this.name}.${next}:1`
@@ -90,7 +90,7 @@ export class SimPublisher implements ConfirmParts {
 
   /** What somebody has published before, whatever became of it. */
   repeat(): void {
-    const { sent, world } = this.#around
+    const { sent, world } = this.#dependencies
     const again = sent === undefined ? undefined : world.pick(world.chance(0.5) ? sent.slice(-20) : sent)
     if (again === undefined) return
     // Somebody at another node may have published it: this one routes to what it knows itself.
@@ -110,12 +110,12 @@ export class SimPublisher implements ConfirmParts {
       priority: priority ?? 0,
       ttlMs: Number(expiration ?? Number.POSITIVE_INFINITY),
     }
-    for (const { uid } of records) this.#around.ledger.published(uid, id, facts)
-    this.#around.world.note('publish', id, records.map(({ name }) => name).join(), facts)
+    for (const { uid } of records) this.#dependencies.ledger.published(uid, id, facts)
+    this.#dependencies.world.note('publish', id, records.map(({ name }) => name).join(), facts)
     this.#awaited.set(sequence, { id, queues: records.map(({ uid }) => uid), left: -1, isFailed: false })
     CONTENT.reset()
     const own = group === undefined ? {} : { [GROUP_HEADER]: group }
-    const repeated = this.#around.sent === undefined ? {} : { 'x-deduplication-header': id }
+    const repeated = this.#dependencies.sent === undefined ? {} : { 'x-deduplication-header': id }
     const headers = plainToTable({ ...own, ...repeated })
     const properties = { ...(isPersistent ? { deliveryMode: 2 } : {}), priority, expiration, headers }
     const body = Buffer.from(bodyOf(id, bytes), 'latin1')
@@ -128,7 +128,7 @@ export class SimPublisher implements ConfirmParts {
 
   expect(seqNo: number, parts: number): void {
     const awaited = this.#awaited.get(seqNo)
-    if (awaited?.left !== -1) this.#around.world.fail(`publish ${this.name}:${seqNo} is expected twice`)
+    if (awaited?.left !== -1) this.#dependencies.world.fail(`publish ${this.name}:${seqNo} is expected twice`)
     awaited.left = Math.max(parts, 1)
     if (parts === 0) this.partDone(seqNo) // Where it must be already.
   }
@@ -142,7 +142,7 @@ export class SimPublisher implements ConfirmParts {
   }
 
   #part(seqNo: number, isFailed: boolean): void {
-    const { ledger, checker, world } = this.#around
+    const { ledger, checker, world } = this.#dependencies
     const awaited = this.#awaited.get(seqNo)
     if (awaited === undefined) throw world.fail(`publish ${this.name}:${seqNo} is answered once too often`)
     awaited.left -= 1
@@ -193,17 +193,17 @@ export class SimConsumer {
   held = 0
   readonly node: MirrorNode
   readonly application: Application
-  readonly around: ClientSurroundings
+  readonly dependencies: ClientDependencies
   #subscription: Subscription | undefined = undefined
   #isGone = false
 
-  constructor(options: ConsumerOptions, around: ClientSurroundings) {
+  constructor(options: ConsumerOptions, dependencies: ClientDependencies) {
     this.name = options.name
     this.record = options.record
     this.node = options.node
     this.application = options.application
     this.wishes = options.wishes
-    this.around = around
+    this.dependencies = dependencies
   }
 
   get isGone(): boolean {
@@ -223,7 +223,8 @@ export class SimConsumer {
   /** The subscription is over. */
   subscribeLater(): void {
     this.#subscription = undefined
-    if (!this.#isGone) this.node.process.after(this.around.world.between(1, RESUBSCRIBE_MS), () => this.subscribe())
+    if (!this.#isGone)
+      this.node.process.after(this.dependencies.world.between(1, RESUBSCRIBE_MS), () => this.subscribe())
   }
 
   /** The client goes: what it holds is requeued, as a channel does. */
@@ -248,7 +249,7 @@ class Subscription implements ConsumerSink {
   begin(): void {
     const { name, wishes } = this.#consumer
     const { noAck, prefetch, isAlone } = wishes
-    const askedMs = this.#consumer.around.world.nowMs
+    const askedMs = this.#consumer.dependencies.world.nowMs
     this.queue.consume(
       {
         sink: this,
@@ -263,8 +264,13 @@ class Subscription implements ConsumerSink {
         user: 'guest',
       },
       (result) => {
-        this.#consumer.around.world.note('subscribed', name, this.queue.record.leader, result.ok || result.error.kind)
-        if (result.ok) this.#consumer.around.ledger.used(this.queue.record, askedMs)
+        this.#consumer.dependencies.world.note(
+          'subscribed',
+          name,
+          this.queue.record.leader,
+          result.ok || result.error.kind,
+        )
+        if (result.ok) this.#consumer.dependencies.ledger.used(this.queue.record, askedMs)
         if (result.ok && this.#isOver) result.value.cancel(() => {})
         else if (result.ok) this.#handle = result.value
         else this.cancelled(result.error.kind)
@@ -287,16 +293,16 @@ class Subscription implements ConsumerSink {
   }
 
   deliver(index: LogIndex, redelivered: boolean, source: Buffer, start: number, end: number): void {
-    const { around, name, record, wishes, node } = this.#consumer
-    const { ledger, world } = around
+    const { dependencies, name, record, wishes, node } = this.#consumer
+    const { ledger, world } = dependencies
     const copy = copyOf(source, start, end)
     world.note('deliver', name, record.name, copy, index, redelivered)
     if (this.#isOver) world.fail(`${name} is given a message and is gone`)
-    const entry = ledger.given(record.uid, index, copy, redelivered, around.checker.mayForget())
-    around.handOuts.check(this.queue, entry, redelivered)
-    around.rests.check(this.queue, index, node.process.nowMs())
+    const entry = ledger.given(record.uid, index, copy, redelivered, dependencies.checker.mayForget())
+    dependencies.handOuts.check(this.queue, entry, redelivered)
+    dependencies.rests.check(this.queue, index, node.process.nowMs())
     const group = groupIn(source, start)
-    if (!wishes.noAck) around.groups.given(this.queue, index, group, name)
+    if (!wishes.noAck) dependencies.groups.given(this.queue, index, group, name)
     this.#checkOrder(entry, redelivered, group)
     if (wishes.noAck) {
       entry.isAcknowledged = true
@@ -308,15 +314,15 @@ class Subscription implements ConsumerSink {
 
   cancelled(reason: string): void {
     if (this.#isOver) return
-    this.#consumer.around.world.note('cancelled', this.#consumer.name, reason)
+    this.#consumer.dependencies.world.note('cancelled', this.#consumer.name, reason)
     this.#isOver = true
     this.#consumer.subscribeLater()
   }
 
   #settle(index: LogIndex, entry: Entry): void {
-    const { application, node, around, name, record, isGone, subscription } = this.#consumer
+    const { application, node, dependencies, name, record, isGone, subscription } = this.#consumer
     if (node.application !== application) return
-    const { world, rests } = around
+    const { world, rests } = dependencies
     this.#consumer.held -= 1
     const choice = world.random.below(10)
     const back = choice === 8 && !isGone ? 'release' : 'requeue'
@@ -330,7 +336,7 @@ class Subscription implements ConsumerSink {
     const handle = isMoved && world.chance(0.5) ? queue : this.queue
     if (!isMoved || outcome !== back) {
       rests.settling(handle, index, outcome, node.process.nowMs())
-      around.groups.settling(handle, index)
+      dependencies.groups.settling(handle, index)
       handle.settle(index, outcome)
     }
     subscription?.creditAvailable()
@@ -338,29 +344,29 @@ class Subscription implements ConsumerSink {
 
   /** Of each publisher, and each priority or group. */
   #checkOrder(entry: Entry, redelivered: boolean, group: string): void {
-    const { wishes, record, node, around, name } = this.#consumer
+    const { wishes, record, node, dependencies, name } = this.#consumer
     const id = entry.copy
     if (redelivered || !wishes.isAlone || isLetter(id)) return
     // A leader that does not know yet that it is none any more loses consumers to those who know: what was under way comes back.
-    if (node.metadata?.queueByUid(record.uid)?.epoch !== around.ledger.queue(record.uid).record.epoch) return
+    if (node.metadata?.queueByUid(record.uid)?.epoch !== dependencies.ledger.queue(record.uid).record.epoch) return
     const at = id.lastIndexOf(':')
     const publisher = id.slice(0, at)
     const sequence = Number(id.slice(at + 1))
     const isGrouped = this.queue.record.settings.groupKey !== undefined
-    if ((isGrouped || around.isChanging) && group === '') return
+    if ((isGrouped || dependencies.isChanging) && group === '') return
     // The leader may have the order of before still, or already the next one: what holds in each of them.
-    const level = around.isChanging ? `${entry.priority} ${group}` : levelOf(this.queue, entry)
-    const stream = `${publisher} ${isGrouped && !around.isChanging ? group : level}`
+    const level = dependencies.isChanging ? `${entry.priority} ${group}` : levelOf(this.queue, entry)
+    const stream = `${publisher} ${isGrouped && !dependencies.isChanging ? group : level}`
     const last = this.#last.get(stream) ?? 0
-    if (sequence <= last) around.world.fail(`${name} is given ${id} after ${publisher}:${last}`)
+    if (sequence <= last) dependencies.world.fail(`${name} is given ${id} after ${publisher}:${last}`)
     this.#last.set(stream, sequence)
   }
 }
 
 /** basic.get: the message may be acknowledged, returned, or kept for a while. */
-export function getOne(options: GetOptions, around: ClientSurroundings): void {
+export function getOne(options: GetOptions, dependencies: ClientDependencies): void {
   const { node, application, record, noAck } = options
-  const { world, ledger } = around
+  const { world, ledger } = dependencies
   const queue = application.directory.get(record)
   const askedMs = world.nowMs
   queue.get(noAck, (result) => {
@@ -369,27 +375,27 @@ export function getOne(options: GetOptions, around: ClientSurroundings): void {
     const { index, redelivered, source, contentStart, contentEnd } = result.value
     const copy = copyOf(source, contentStart, contentEnd)
     world.note('got', node.id, record.name, copy, index, noAck)
-    const entry = ledger.given(record.uid, index, copy, redelivered, around.checker.mayForget())
-    around.handOuts.check(queue, entry, redelivered)
-    around.rests.check(queue, index, node.process.nowMs())
+    const entry = ledger.given(record.uid, index, copy, redelivered, dependencies.checker.mayForget())
+    dependencies.handOuts.check(queue, entry, redelivered)
+    dependencies.rests.check(queue, index, node.process.nowMs())
     entry.isAcknowledged ||= noAck
     if (noAck) return
-    around.groups.given(queue, index, groupIn(source, contentStart), `a get of ${index}`)
+    dependencies.groups.given(queue, index, groupIn(source, contentStart), `a get of ${index}`)
     node.process.after(world.between(0, HOLD_MS_MAX), () => {
       if (node.application !== application) return
       const isAck = world.chance(0.6)
       entry.isAcknowledged ||= isAck
       const outcome = isAck ? 'ack' : world.chance(0.5) ? 'requeue' : 'release'
-      around.rests.settling(queue, index, outcome, node.process.nowMs())
-      around.groups.settling(queue, index)
+      dependencies.rests.settling(queue, index, outcome, node.process.nowMs())
+      dependencies.groups.settling(queue, index)
       queue.settle(index, outcome)
     })
   })
 }
 
 /** Until it is answered, and for long after no answer, what is published may go with it. */
-export function purge(application: Application, record: QueueRecord, around: ClientSurroundings): void {
-  const { world, ledger } = around
+export function purge(application: Application, record: QueueRecord, dependencies: ClientDependencies): void {
+  const { world, ledger } = dependencies
   world.note('purge', record.name)
   ledger.purging(record.uid)
   application.directory.get(record).purge((result) => {

@@ -75,7 +75,7 @@ export class MirrorCluster {
   }
 
   /** All queues run, and have all their mirrors. */
-  areInStep(): boolean {
+  areInSync(): boolean {
     for (const { state, mirrors, parted, syncSet } of this.consensus.truth.queues()) {
       if (state === 'down' || syncSet.length !== mirrors.length + 1 || parted.length > 0) return false
     }

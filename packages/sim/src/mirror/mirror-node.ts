@@ -14,9 +14,9 @@ import type { LaneFabric, LanePort } from './lane-fabric.ts'
 import { ConsensusReplica, type ConsensusReplicaOptions, type ModelledConsensus } from './modelled-consensus.ts'
 
 const SEGMENT_BYTES = 32_768
-const CHUNK_BYTES = 8_192
+const PAGE_BYTES = 8_192
 /** In two of three lives contents leave memory all the time. */
-const MEMORY_BYTES = [0, 3 * CHUNK_BYTES, Number.POSITIVE_INFINITY]
+const MEMORY_BYTES = [0, 3 * PAGE_BYTES, Number.POSITIVE_INFINITY]
 const UNSYNCED_BYTES_MAX = 16_384
 const ANNOUNCE_RETRY_MS = 50
 const CLIENTS_AFTER_MS_MAX = 150
@@ -303,10 +303,10 @@ export class MirrorNode {
       nodeId: this.id,
       salt,
       segmentBytes: SEGMENT_BYTES,
-      chunkBytes: CHUNK_BYTES,
+      pageBytes: PAGE_BYTES,
       memoryBytes: MEMORY_BYTES[salt % MEMORY_BYTES.length] as number,
       diskSlackBytes: 2 * SEGMENT_BYTES,
-      memorySlackBytes: 4 * CHUNK_BYTES,
+      memorySlackBytes: 4 * PAGE_BYTES,
       onFailure: (error) => this.#failed(error),
     })
   }

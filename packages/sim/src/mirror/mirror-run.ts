@@ -15,7 +15,7 @@ import { Ledger } from './checks/ledger.ts'
 import { Losses } from './checks/losses.ts'
 import { MirrorChecker } from './checks/mirror-checker.ts'
 import { Rests } from './checks/rests.ts'
-import type { ClientSurroundings } from './clients.ts'
+import type { ClientDependencies } from './clients.ts'
 import { type MemberHooks, MirrorCluster } from './mirror-cluster.ts'
 import { MirrorFaults } from './mirror-faults.ts'
 import type { MirrorNode } from './mirror-node.ts'
@@ -89,7 +89,7 @@ export class MirrorRun {
     this.#rests = rests
     const groups = new Groups(world)
     const sent = isRepeating ? [] : undefined
-    const around: ClientSurroundings = {
+    const dependencies: ClientDependencies = {
       world,
       ledger: this.#ledger,
       checker: this.#checker,
@@ -104,7 +104,7 @@ export class MirrorRun {
     const rules = new RandomRules(world, this.#queues)
     rules.isRepeating = isRepeating
     this.#ledger.isRepeating = isRepeating
-    this.#workload = new MirrorWorkload(this.#consensus, around, rules, nodes)
+    this.#workload = new MirrorWorkload(this.#consensus, dependencies, rules, nodes)
     this.#faults = new MirrorFaults(world, network, fabric, nodes)
     fabric.onBroken = (node) => this.#ledger.laneBroke(node)
     const jumpedMs = () => this.#faults.jumpedMs
@@ -242,7 +242,7 @@ export class MirrorRun {
     this.#workload.isCalm = true
     this.#syncAll()
     await this.#cluster.until('all nodes serve', RECOVERY_MS_MAX, () => this.#cluster.areServing())
-    await this.#cluster.until('all queues run, all mirrors in step', RECOVERY_MS_MAX, () => this.#cluster.areInStep())
+    await this.#cluster.until('all queues run, all mirrors in step', RECOVERY_MS_MAX, () => this.#cluster.areInSync())
     await this.#cluster.until('every publish is answered', RECOVERY_MS_MAX, () =>
       this.#isIdle(() => this.#workload.awaitedCount),
     )
@@ -265,7 +265,7 @@ export class MirrorRun {
       node.start()
     }
     await this.#cluster.until('all nodes serve again', RECOVERY_MS_MAX, () => this.#cluster.areServing())
-    await this.#cluster.until('all mirrors are in step again', RECOVERY_MS_MAX, () => this.#cluster.areInStep())
+    await this.#cluster.until('all mirrors are in step again', RECOVERY_MS_MAX, () => this.#cluster.areInSync())
     await this.#cluster.pass(QUIET_MS)
   }
 

@@ -3,7 +3,7 @@ import { EMPTY_TABLE, type FieldTable, longstr, plainToTable } from '@warren/cod
 import type { ExchangeName, NodeId, PolicyName, QueueName, RoutingKey, VhostName } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
 import type { World } from '../world.ts'
-import { type ClientSurroundings, getOne, purge, SimConsumer, SimPublisher } from './clients.ts'
+import { type ClientDependencies, getOne, purge, SimConsumer, SimPublisher } from './clients.ts'
 import type { Application, MirrorNode } from './mirror-node.ts'
 import type { ModelledConsensus } from './modelled-consensus.ts'
 import { LETTERS_EXCHANGE, type RandomRules } from './random-rules.ts'
@@ -29,7 +29,7 @@ interface Clients {
 export class MirrorWorkload {
   readonly #world: World
   readonly #consensus: ModelledConsensus
-  readonly #around: ClientSurroundings
+  readonly #dependencies: ClientDependencies
   readonly #nodes: () => readonly MirrorNode[]
   readonly #rules: RandomRules
   readonly #clients = new Map<MirrorNode, Clients>()
@@ -47,14 +47,14 @@ export class MirrorWorkload {
 
   constructor(
     consensus: ModelledConsensus,
-    around: ClientSurroundings,
+    dependencies: ClientDependencies,
     rules: RandomRules,
     nodes: () => readonly MirrorNode[],
   ) {
     this.#rules = rules
-    this.#world = around.world
+    this.#world = dependencies.world
     this.#consensus = consensus
-    this.#around = around
+    this.#dependencies = dependencies
     this.#nodes = nodes
   }
 
@@ -118,7 +118,7 @@ export class MirrorWorkload {
     const clients: Clients = { publishers: [], consumers: [] }
     this.#clients.set(node, clients)
     for (let count = 1 + this.#world.random.below(2); count > 0; count -= 1) {
-      clients.publishers.push(new SimPublisher(`${node.id}${this.#nextName()}`, application, this.#around))
+      clients.publishers.push(new SimPublisher(`${node.id}${this.#nextName()}`, application, this.#dependencies))
     }
     const act = (run: () => void, everyMsMax: number): void => {
       node.process.after(this.#world.between(0, everyMsMax), () => {
@@ -148,7 +148,7 @@ export class MirrorWorkload {
       const { application, metadata } = node
       if (application === undefined || metadata === undefined) continue
       for (const record of metadata.queues()) {
-        const publisher = new SimPublisher(`${node.id}${this.#nextName()}`, application, this.#around)
+        const publisher = new SimPublisher(`${node.id}${this.#nextName()}`, application, this.#dependencies)
         publisher.publish([record], { isPersistent: this.#world.chance(0.7), bytes: 40 })
         publishers.push(publisher)
       }
@@ -168,11 +168,11 @@ export class MirrorWorkload {
     for (let burst = this.#world.chance(0.2) ? 8 : 1; burst > 0; burst -= 1) {
       const large = this.#world.chance(0.06) ? HUGE_BYTES : LARGE_BYTES
       const bytes = this.#world.chance(0.03) ? large : 30 + this.#world.random.below(100)
-      const isPersistent = this.#world.chance(0.6) || this.#around.sent !== undefined
+      const isPersistent = this.#world.chance(0.6) || this.#dependencies.sent !== undefined
       const wishes = { isPersistent, bytes, ...this.#rules.properties() }
       if (publisher.publish(targets, wishes)) this.published += 1
     }
-    if (this.#around.sent !== undefined && this.#world.chance(0.6)) publisher.repeat()
+    if (this.#dependencies.sent !== undefined && this.#world.chance(0.6)) publisher.repeat()
   }
 
   #consume(node: MirrorNode, clients: Clients): void {
@@ -184,7 +184,7 @@ export class MirrorWorkload {
     if (choice < 30 && clients.consumers.length < 4) {
       const wishes = { noAck: this.#world.chance(0.15), prefetch: this.#world.pick([0, 1, 3, 20]) ?? 0, isAlone }
       const name = `consumer ${node.id}${this.#nextName()}`
-      const consumer = new SimConsumer({ name, record, node, application, wishes }, this.#around)
+      const consumer = new SimConsumer({ name, record, node, application, wishes }, this.#dependencies)
       clients.consumers.push(consumer)
       consumer.subscribe()
     } else if (choice < 45) {
@@ -192,10 +192,10 @@ export class MirrorWorkload {
       const at = clients.consumers.findIndex((consumer) => !this.#alone.has(consumer.record.name))
       if (at >= 0) clients.consumers.splice(at, 1)[0]?.leave()
     } else if (choice < 90) {
-      if (!isAlone) getOne({ node, application, record, noAck: this.#world.chance(0.3) }, this.#around)
+      if (!isAlone) getOne({ node, application, record, noAck: this.#world.chance(0.3) }, this.#dependencies)
     } else if (choice < 93) {
       // What is purged may be published again, whatever its id: that would not be told from a second taking.
-      if (this.#around.sent === undefined) purge(application, record, this.#around)
+      if (this.#dependencies.sent === undefined) purge(application, record, this.#dependencies)
     } else if (choice < 97) {
       this.#endPauses(application, record)
     }
@@ -206,7 +206,7 @@ export class MirrorWorkload {
     const queue = directory.localQueue(uid)
     if (queue === undefined || queue.isClosed) return
     this.#world.note('end pauses', name)
-    this.#around.rests.ended(queue)
+    this.#dependencies.rests.ended(queue)
     queue.pump.machine.resting.endPauses()
     queue.pump.deliverNow()
     queue.pump.mark()
@@ -337,7 +337,7 @@ export class MirrorWorkload {
   }
 
   #typed(drawn: FieldTable, isDurable: boolean): FieldTable {
-    const rules = this.#around.sent === undefined ? drawn : [...drawn, ...ONCE]
+    const rules = this.#dependencies.sent === undefined ? drawn : [...drawn, ...ONCE]
     if (!this.isQuorum || !isDurable) return rules
     return [
       ...rules.filter(({ name }) => name !== 'x-max-priority'),

@@ -55,7 +55,7 @@ function open(disk: Disk): ReturnType<typeof MessageLog.open> {
   return disk
     .subdirectory('messages')
     .then((messages) =>
-      MessageLog.open({ disk: messages, crc32, log: SILENT_LOG, onFailure, segmentBytes: 4096, chunkBytes: 1024 }),
+      MessageLog.open({ disk: messages, crc32, log: SILENT_LOG, onFailure, segmentBytes: 4096, pageBytes: 1024 }),
     )
 }
 

@@ -1,7 +1,7 @@
 /** Clients of one start of a node: a publisher with confirms, and one who takes messages now and then. They go with the application. */
 import { type ConfirmParts, type FlowGate, takeContent } from '@warren/broker'
 import { ByteWriter, copyBody, encodeContent } from '@warren/codec'
-import { MessageInHand, type NodeId } from '@warren/kernel'
+import { MessageRef, type NodeId } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
 import { bodyOf, idOf } from '../mirror/checks/message-copy.ts'
 import type { Application } from '../mirror/mirror-node.ts'
@@ -41,7 +41,7 @@ export class SalvageClients implements ConfirmParts {
   readonly #options: SalvageClientsOptions
   readonly #name: string
   readonly #awaited = new Map<number, Awaited>()
-  readonly #message = new MessageInHand()
+  readonly #message = new MessageRef()
   #sequence = 0
   #gate: FlowGate | undefined = undefined
 

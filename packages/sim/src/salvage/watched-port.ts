@@ -1,7 +1,7 @@
 /** Salvage's way to the queues of a node, which tells the ledger what they refuse: that is sent again, behind what they took meanwhile. */
 import { type ConfirmParts, DirectorySalvagePort, type FlowGate } from '@warren/broker'
 import { copyBody } from '@warren/codec'
-import type { MessageInHand } from '@warren/kernel'
+import type { MessageRef } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { idOf } from '../mirror/checks/message-copy.ts'
 import type { SalvageLedger } from './salvage-ledger.ts'
@@ -16,7 +16,7 @@ export class WatchedPort extends DirectorySalvagePort {
 
   override publish(
     queue: QueueRecord,
-    message: MessageInHand,
+    message: MessageRef,
     tracker: ConfirmParts,
     seqNo: number,
   ): FlowGate | undefined {

@@ -10,7 +10,7 @@ import { FILE_HEADER_BYTES } from '../file-header.ts'
 import { joinChecksum } from './entries/checksum.ts'
 import { entryChecksum } from './entries/entry.ts'
 import { NO_ENTRIES } from './entries/entry-block.ts'
-import type { Chunk } from './memory/chunk.ts'
+import type { Page } from './memory/page.ts'
 import type { Segment } from './segments/segment.ts'
 import type { SegmentFiles } from './segments/segment-files.ts'
 
@@ -18,12 +18,12 @@ import type { SegmentFiles } from './segments/segment-files.ts'
 const BLOCK_BYTES_MAX = 8 * 1024 * 1024
 
 export class Extent {
-  readonly chunk: Chunk
+  readonly page: Page
   readonly start: number
   end: number
 
-  constructor(chunk: Chunk, start: number, end: number) {
-    this.chunk = chunk
+  constructor(page: Page, start: number, end: number) {
+    this.page = page
     this.start = start
     this.end = end
   }
@@ -90,20 +90,20 @@ export class BlockQueue {
     return this.#open(entryBytes)
   }
 
-  /** The append sequence of the entry that takes `start` to `end` of `chunk`, checksum and all. */
-  append(chunk: Chunk, start: number, end: number): number {
+  /** The append sequence of the entry that takes `start` to `end` of `page`, checksum and all. */
+  append(page: Page, start: number, end: number): number {
     const block = this.#gathering
-    assert(block !== undefined && chunk.segment === block.segment, 'append without reserve')
+    assert(block !== undefined && page.segment === block.segment, 'append without reserve')
     const extents = block.extents
     const last = extents.length > 0 ? extents[extents.length - 1] : undefined
-    if (last !== undefined && last.chunk === chunk && last.end === start) {
+    if (last !== undefined && last.page === page && last.end === start) {
       last.end = end
     } else {
-      extents.push(new Extent(chunk, start, end))
-      chunk.unsyncedExtents += 1
+      extents.push(new Extent(page, start, end))
+      page.unsyncedExtents += 1
     }
     block.bytes += end - start
-    block.checksum = joinChecksum(block.checksum, entryChecksum(chunk.view, start))
+    block.checksum = joinChecksum(block.checksum, entryChecksum(page.view, start))
     this.#appendedSequence += 1
     block.lastSequence = this.#appendedSequence
     return this.#appendedSequence

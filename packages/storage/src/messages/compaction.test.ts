@@ -58,7 +58,7 @@ class Run {
   }
 
   #open() {
-    const sizes = { segmentBytes: SEGMENT_BYTES, chunkBytes: 2048, memoryBytes: this.#memoryBytes }
+    const sizes = { segmentBytes: SEGMENT_BYTES, pageBytes: 2048, memoryBytes: this.#memoryBytes }
     const onFailure = (error: Error): never => {
       throw error
     }

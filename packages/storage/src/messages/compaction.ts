@@ -29,9 +29,9 @@ import {
   sealEntry,
   TARGET_BYTES,
 } from './entries/entry.ts'
-import type { Chunk } from './memory/chunk.ts'
 import type { MessageMemory } from './memory/message-memory.ts'
-import type { AwayChunk } from './paging/away-chunk.ts'
+import type { Page } from './memory/page.ts'
+import type { EvictedPage } from './paging/evicted-page.ts'
 import type { Segment } from './segments/segment.ts'
 
 /** Segments may take this many times the live bytes: a byte appended costs at most one copied then. */
@@ -44,7 +44,7 @@ const DISK_BYTES_PER_STEP = 256 * 1024
 const MEMORY_RATIO_MAX = 2
 /** A chunk is sparse when this share of it, or less, is live. */
 const SPARSE_SHARE = 0.25
-const CHUNKS_PER_STEP = 128
+const PAGES_PER_STEP = 128
 const MEMORY_BYTES_PER_STEP = 1024 * 1024
 
 /** True only when it is certain that the queue no longer holds this index: its messages were settled, or it is deleted. */
@@ -59,7 +59,7 @@ export interface CompactionOptions {
   /** An entry was appended. */
   appended(bytes: number): void
   /** Reads a chunk back that is to be moved; `step` is called once it has come. */
-  bringBack(away: AwayChunk): void
+  bringBack(away: EvictedPage): void
   /** What may be wasted of each, whatever the ratio; on disk only while the oldest segment has just filled. */
   readonly diskSlackBytes: number
   readonly memorySlackBytes: number
@@ -71,7 +71,7 @@ export class Compaction {
   /** The segment that was left with messages that may not be moved. */
   #stuck: Segment | undefined = undefined
   /** Goes around all chunks, a stretch at each step. */
-  #cursor: MapIterator<Chunk> | undefined = undefined
+  #cursor: MapIterator<Page> | undefined = undefined
   /** Targets of the message being moved that remain: offsets in its entry. */
   readonly #kept: number[] = []
   /** The first of those that had not filled at the last call. */
@@ -112,12 +112,12 @@ export class Compaction {
     if (oldest === this.#stuck && this.#options.isSettled() === undefined) return 0
     if (oldest.liveMessages === 0 || oldest.pendingBlocks > 0 || !this.#isWasteful(oldest)) return 0
     let moved = 0
-    for (const chunk of oldest.chunks) {
+    for (const page of oldest.pages) {
       if (moved >= budget) return moved
-      moved += this.#reappend(chunk, budget - moved)
+      moved += this.#reappend(page, budget - moved)
     }
     if (moved > 0) return moved // Some may be left in a chunk.
-    for (const away of oldest.awayChunks) {
+    for (const away of oldest.evictedPages) {
       if (away.isDamaged) continue // It leaves once its queue has let go of it.
       this.#options.bringBack(away)
       return 0
@@ -139,28 +139,28 @@ export class Compaction {
   }
 
   /** Appends the live messages of a chunk again, until these are about so many bytes; bytes appended. */
-  #reappend(chunk: Chunk, budget: number): number {
-    const { view, used } = chunk
+  #reappend(page: Page, budget: number): number {
+    const { view, used } = page
     let moved = 0
-    for (let at = 0; at < used && chunk.liveMessages > 0 && moved < budget; at += view.getUint32(at)) {
-      if (view.getUint8(at + ENTRY_KIND) !== KIND_MESSAGE || !chunk.isLive(at)) continue
-      if (chunk.isShared(at) && this.#options.isSettled() === undefined) continue
-      moved += this.#reappendMessage(chunk, at)
+    for (let at = 0; at < used && page.liveMessages > 0 && moved < budget; at += view.getUint32(at)) {
+      if (view.getUint8(at + ENTRY_KIND) !== KIND_MESSAGE || !page.isLive(at)) continue
+      if (page.isShared(at) && this.#options.isSettled() === undefined) continue
+      moved += this.#reappendMessage(page, at)
     }
-    this.#memory.chunks.freeIfDone(chunk)
+    this.#memory.pages.freeIfDone(page)
     return moved
   }
 
-  #reappendMessage(chunk: Chunk, at: number): number {
+  #reappendMessage(page: Page, at: number): number {
     const { blocks } = this.#options
-    const kept = this.#keptTargets(chunk, at)
-    const targets = chunk.view.getUint16(at + ENTRY_COUNT)
-    const bytes = chunk.view.getUint32(at) - (targets - kept.length) * TARGET_BYTES
+    const kept = this.#keptTargets(page, at)
+    const targets = page.view.getUint16(at + ENTRY_COUNT)
+    const bytes = page.view.getUint32(at) - (targets - kept.length) * TARGET_BYTES
     const segment = kept.length > 0 ? blocks.reserve(bytes) : undefined
-    const to = this.#memory.chunkFor(segment, bytes)
+    const to = this.#memory.pageFor(segment, bytes)
     const start = to.used
-    this.#copy(chunk, at, to, kept)
-    this.#memory.move(chunk, at, to, start, bytes)
+    this.#copy(page, at, to, kept)
+    this.#memory.move(page, at, to, start, bytes)
     if (segment === undefined) return 0
     sealEntry(to.view, start, start + bytes, segment.owner.seed)
     blocks.append(to, start, start + bytes)
@@ -169,9 +169,9 @@ export class Compaction {
   }
 
   /** Offsets, from the entry's beginning, of the targets that hold the message. One array, overwritten by each call. */
-  #keptTargets(chunk: Chunk, at: number): readonly number[] {
-    const { view } = chunk
-    const isSettled = chunk.isShared(at) ? this.#options.isSettled() : undefined
+  #keptTargets(page: Page, at: number): readonly number[] {
+    const { view } = page
+    const isSettled = page.isShared(at) ? this.#options.isSettled() : undefined
     this.#kept.length = 0
     for (let i = view.getUint16(at + ENTRY_COUNT); i > 0; i -= 1) {
       const target = MESSAGE_TARGETS + (i - 1) * TARGET_BYTES
@@ -183,69 +183,69 @@ export class Compaction {
   }
 
   /** Writes the entry to `to.used` with these targets only, and moves `used` behind it. */
-  #copy(chunk: Chunk, at: number, to: Chunk, targets: readonly number[]): void {
+  #copy(page: Page, at: number, to: Page, targets: readonly number[]): void {
     const start = to.used
-    const end = at + chunk.view.getUint32(at)
-    const content = at + MESSAGE_TARGETS + chunk.view.getUint16(at + ENTRY_COUNT) * TARGET_BYTES
-    chunk.buffer.copy(to.buffer, start, at, at + MESSAGE_TARGETS)
+    const end = at + page.view.getUint32(at)
+    const content = at + MESSAGE_TARGETS + page.view.getUint16(at + ENTRY_COUNT) * TARGET_BYTES
+    page.buffer.copy(to.buffer, start, at, at + MESSAGE_TARGETS)
     let into = start + MESSAGE_TARGETS
     for (const target of targets) {
-      chunk.buffer.copy(to.buffer, into, at + target, at + target + TARGET_BYTES)
+      page.buffer.copy(to.buffer, into, at + target, at + target + TARGET_BYTES)
       into += TARGET_BYTES
     }
-    chunk.buffer.copy(to.buffer, into, content, end)
+    page.buffer.copy(to.buffer, into, content, end)
     to.used = into + end - content
     to.view.setUint32(start, to.used - start)
     to.view.setUint16(start + ENTRY_COUNT, targets.length)
   }
 
   #compactMemory(): void {
-    const { chunks, liveBytes } = this.#memory
-    if (chunks.usedBytes <= (liveBytes - chunks.awayLiveBytes) * MEMORY_RATIO_MAX + this.#options.memorySlackBytes) {
+    const { pages, liveBytes } = this.#memory
+    if (pages.usedBytes <= (liveBytes - pages.awayLiveBytes) * MEMORY_RATIO_MAX + this.#options.memorySlackBytes) {
       this.#cursor = undefined
       return
     }
-    this.#cursor ??= chunks.all()
-    const groups = new Map<Segment | undefined, Chunk[]>()
+    this.#cursor ??= pages.all()
+    const groups = new Map<Segment | undefined, Page[]>()
     let found = 0
-    for (let i = 0; i < CHUNKS_PER_STEP && found < MEMORY_BYTES_PER_STEP; i += 1) {
+    for (let i = 0; i < PAGES_PER_STEP && found < MEMORY_BYTES_PER_STEP; i += 1) {
       const next = this.#cursor.next()
       if (next.done === true) {
         this.#cursor = undefined
         break
       }
-      const chunk = next.value
-      if (!isSparse(chunk)) continue
-      found += chunk.liveBytes
-      const group = groups.get(chunk.segment)
-      if (group === undefined) groups.set(chunk.segment, [chunk])
-      else group.push(chunk)
+      const page = next.value
+      if (!isSparse(page)) continue
+      found += page.liveBytes
+      const group = groups.get(page.segment)
+      if (group === undefined) groups.set(page.segment, [page])
+      else group.push(page)
     }
     for (const [segment, group] of groups) this.#gather(segment, group)
   }
 
   /** Copies the live messages of these chunks into one that has just room for them. */
-  #gather(segment: Segment | undefined, group: readonly Chunk[]): void {
+  #gather(segment: Segment | undefined, group: readonly Page[]): void {
     let bytes = 0
-    for (const chunk of group) bytes += chunk.liveBytes
-    const to = this.#memory.chunks.takeExact(bytes, segment, 'exact')
+    for (const page of group) bytes += page.liveBytes
+    const to = this.#memory.pages.takeExact(bytes, segment, 'exact')
     to.sealed = true
-    for (const chunk of group) {
-      for (let at = 0; at < chunk.used && chunk.liveMessages > 0; at += chunk.view.getUint32(at)) {
-        if (!chunk.isLive(at) || chunk.view.getUint8(at + ENTRY_KIND) !== KIND_MESSAGE) continue
+    for (const page of group) {
+      for (let at = 0; at < page.used && page.liveMessages > 0; at += page.view.getUint32(at)) {
+        if (!page.isLive(at) || page.view.getUint8(at + ENTRY_KIND) !== KIND_MESSAGE) continue
         const start = to.used
-        const end = at + chunk.view.getUint32(at)
-        chunk.buffer.copy(to.buffer, start, at, end)
-        if (!chunk.place.isEmpty && chunk.passing === undefined) to.place.add(start, chunk.place.offsetOf(at))
+        const end = at + page.view.getUint32(at)
+        page.buffer.copy(to.buffer, start, at, end)
+        if (!page.place.isEmpty && page.passing === undefined) to.place.add(start, page.place.offsetOf(at))
         to.used = start + end - at
-        this.#memory.move(chunk, at, to, start, end - at)
+        this.#memory.move(page, at, to, start, end - at)
       }
-      this.#memory.chunks.freeIfDone(chunk)
+      this.#memory.pages.freeIfDone(page)
     }
   }
 }
 
-function isSparse(chunk: Chunk): boolean {
-  if (!chunk.sealed || chunk.unsyncedExtents > 0 || chunk.liveMessages === 0) return false
-  return chunk.liveBytes <= chunk.buffer.length * SPARSE_SHARE
+function isSparse(page: Page): boolean {
+  if (!page.sealed || page.unsyncedExtents > 0 || page.liveMessages === 0) return false
+  return page.liveBytes <= page.buffer.length * SPARSE_SHARE
 }

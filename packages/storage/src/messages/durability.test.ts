@@ -10,7 +10,7 @@ const QUEUE = 7 as QueueUid
 const SEGMENT_BYTES = 8_192
 
 async function open(disk: MemoryDisk): Promise<MessageLog> {
-  const options = { disk, crc32, log: SILENT_LOG, segmentBytes: SEGMENT_BYTES, chunkBytes: 2_048 }
+  const options = { disk, crc32, log: SILENT_LOG, segmentBytes: SEGMENT_BYTES, pageBytes: 2_048 }
   return (await MessageLog.open({ ...options, onFailure: (error) => Promise.reject(error) })).log
 }
 

@@ -10,7 +10,7 @@ const SEGMENT_BYTES = 8192
 
 async function open(disk: MemoryDisk) {
   const onFailure = vi.fn<(error: Error) => void>()
-  const options = { disk, crc32, log: SILENT_LOG, segmentBytes: SEGMENT_BYTES, chunkBytes: 2048, onFailure }
+  const options = { disk, crc32, log: SILENT_LOG, segmentBytes: SEGMENT_BYTES, pageBytes: 2048, onFailure }
   return { ...(await MessageLog.open(options)), onFailure }
 }
 

@@ -162,7 +162,7 @@ export class GroupCommit {
     }
     this.#blockSequence += 1
     const parts: Buffer[] = []
-    for (const extent of block.extents) parts.push(extent.chunk.buffer.subarray(extent.start, extent.end))
+    for (const extent of block.extents) parts.push(extent.page.buffer.subarray(extent.start, extent.end))
     sealEntryBlock(this.#header, block.bytes, this.#blockSequence, block.checksum, block.segment.owner)
     parts.unshift(this.#header)
     this.#put(handle, parts, block)

@@ -1,8 +1,8 @@
-import type { Disk, Log, MessageInHand } from '@warren/kernel'
+import type { Disk, Log, MessageRef } from '@warren/kernel'
 import type { Crc32 } from '../crc32.ts'
 import type { Pause } from '../pause.ts'
 
-export type TakeContent = (message: MessageInHand, source: Buffer, start: number, end: number) => void
+export type TakeContent = (message: MessageRef, source: Buffer, start: number, end: number) => void
 
 export interface MessageLogOptions {
   readonly disk: Disk
@@ -15,7 +15,7 @@ export interface MessageLogOptions {
   /** 64 MiB; a larger record has a larger segment. */
   readonly segmentBytes?: number
   /** 1 MiB; at most 4 MiB. */
-  readonly chunkBytes?: number
+  readonly pageBytes?: number
   /**
    * What dead messages may keep of the disk, and of memory, before live ones are moved away from among them: 8
    * segments, and 64 chunks. Beyond it the disk may take 4 times the live bytes, memory twice.

@@ -3,7 +3,7 @@ import {
   DiskFullError,
   type Epoch,
   type LogIndex,
-  MessageInHand,
+  MessageRef,
   type Position,
   type QueueUid,
   SILENT_LOG,
@@ -23,7 +23,7 @@ const SECOND = 8 as QueueUid
 const queue = (uid: number) => uid as QueueUid
 const index = (value: number) => value as LogIndex
 
-const small = { segmentBytes: 8192, chunkBytes: 2048, nodeId: 'hare' }
+const small = { segmentBytes: 8192, pageBytes: 2048, nodeId: 'hare' }
 
 async function open(disk: MemoryDisk, options: Partial<MessageLogOptions> = {}) {
   const onFailure = vi.fn<(error: Error) => void>()
@@ -79,7 +79,7 @@ test('a synced message is there again after a restart, with its index and its he
   const position = again.recovered.get(FIRST)?.positions[0] as Position
   again.log.locate(position)
   const { buffer, recordStart, contentEnd } = again.log.located
-  const message = new MessageInHand()
+  const message = new MessageRef()
   message.read(buffer, recordStart, contentEnd)
   expect(message.isPersistent).toBe(true)
   expect(message.arrivalAt(99)).toBe(1)
@@ -503,14 +503,14 @@ test('a disk that is full while the next segment is prepared is no failure until
 
 test('a settle of very many ranges is whole after a restart', async () => {
   const disk = new MemoryDisk()
-  const { log } = await open(disk, { segmentBytes: 1 << 20, chunkBytes: 1 << 20 })
+  const { log } = await open(disk, { segmentBytes: 1 << 20, pageBytes: 1 << 20 })
   const count = 10_000
   for (let at = 1; at <= count * 2; at += 1) append(log, 'm', [FIRST, at])
   const firsts = new Float64Array(count)
   for (let i = 0; i < count; i += 1) firsts[i] = 2 * i + 1
   log.appendSettle(FIRST, EPOCH, index(count * 2 + 1), firsts, new Float64Array(count).fill(1), count)
   await log.close()
-  const again = await open(disk, { segmentBytes: 1 << 20, chunkBytes: 1 << 20 })
+  const again = await open(disk, { segmentBytes: 1 << 20, pageBytes: 1 << 20 })
   const found = again.recovered.get(FIRST)
   expect(found?.lastIndex).toBe(count * 2 + 1)
   expect(found?.indexes.length).toBe(count)

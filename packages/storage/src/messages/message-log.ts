@@ -37,8 +37,8 @@ import {
 } from './entries/entry.ts'
 import { QueueEntries } from './entries/queue-entries.ts'
 import { GroupCommit } from './group-commit.ts'
-import { Chunk, MESSAGE_BYTES_MIN } from './memory/chunk.ts'
 import { type LocatedMessage, MessageMemory } from './memory/message-memory.ts'
+import { MESSAGE_BYTES_MIN, Page } from './memory/page.ts'
 import type { MessageLogOptions } from './message-log-options.ts'
 import type { NoteTable } from './note-table.ts'
 import type { HeadFacts } from './paging/away-messages.ts'
@@ -82,7 +82,7 @@ export class MessageLog {
   #unsyncedBytes = 0
   #isClosing = false
   // The message between `beginMessage` and `endMessage`; `#openEnd` is 0 when there is none.
-  #openChunk: Chunk
+  #openPage: Page
   #openStart = 0
   #openEnd = 0
   #openTargets = 0
@@ -104,8 +104,8 @@ export class MessageLog {
     this.damage = new DamagedMessages(this.#memory, opened.damaged)
     this.located = this.#memory.located
     this.head = this.#memory.head
-    this.#openChunk = new Chunk(Buffer.alloc(MESSAGE_BYTES_MIN), undefined, true) // Stands for "none": never in the store.
-    this.recordBuffer = this.#openChunk.buffer
+    this.#openPage = new Page(Buffer.alloc(MESSAGE_BYTES_MIN), undefined, true) // Stands for "none": never in the store.
+    this.recordBuffer = this.#openPage.buffer
     this.#blocks = new BlockQueue(opened.files, opened.appendSegment, (segment) => this.#retirement.add(segment))
     this.#commit = new GroupCommit({
       files: opened.files,
@@ -187,12 +187,12 @@ export class MessageLog {
 
   /** Of the chunks in use: what `memoryBytes` of the options bounds. */
   get contentBytes(): number {
-    return this.#memory.chunks.usedBytes
+    return this.#memory.pages.usedBytes
   }
 
   /** Of the chunks in memory, in use and pooled: what the log really takes. */
   get memoryBytes(): number {
-    return this.#memory.chunks.bytes
+    return this.#memory.pages.bytes
   }
 
   /** Of the log's files, spare ones included. */
@@ -212,38 +212,38 @@ export class MessageLog {
     const entryBytes = recordStart + recordBytes
     // A head and an AMQP content have 40 bytes at least; a copy may lose all targets, and must still fill a granule of live bits.
     assert(MESSAGE_TARGETS + recordBytes >= MESSAGE_BYTES_MIN, 'a message without content')
-    const chunk = this.#memory.chunkFor(toDisk ? this.#blocks.reserve(entryBytes) : undefined, entryBytes)
-    const start = chunk.used
-    writePrefix(chunk.view, start, entryBytes, KIND_MESSAGE, isNumbered ? FLAG_NUMBERED : 0, targetCount)
-    this.#openChunk = chunk
+    const page = this.#memory.pageFor(toDisk ? this.#blocks.reserve(entryBytes) : undefined, entryBytes)
+    const start = page.used
+    writePrefix(page.view, start, entryBytes, KIND_MESSAGE, isNumbered ? FLAG_NUMBERED : 0, targetCount)
+    this.#openPage = page
     this.#openStart = start
     this.#openEnd = start + entryBytes
     this.#openTargets = targetCount
-    this.recordBuffer = chunk.buffer
+    this.recordBuffer = page.buffer
     this.recordOffset = start + recordStart
-    return this.#memory.positionOf(chunk, start)
+    return this.#memory.positionOf(page, start)
   }
 
   /** Of the message just begun: target `i` of `targetCount`. */
   setTarget(i: number, uid: QueueUid, epoch: Epoch, index: LogIndex): void {
     assert(i < this.#openTargets, 'more targets than announced')
     const at = this.#openStart + MESSAGE_TARGETS + i * TARGET_BYTES
-    writeTarget(this.#openChunk.view, at, uid, epoch, index)
+    writeTarget(this.#openPage.view, at, uid, epoch, index)
     this.#queues.mention(uid, epoch, index, this.#blocks.segment.id)
   }
 
   /** The append sequence to wait for in `onDurable`; 0 when the message does not go to disk. */
   endMessage(): number {
-    const chunk = this.#openChunk
+    const page = this.#openPage
     const start = this.#openStart
     const end = this.#openEnd
     assert(end > 0, 'no message was begun')
     this.#openEnd = 0
-    this.#memory.add(chunk, start, end)
-    if (chunk.segment === undefined) return 0
-    sealEntry(chunk.view, start, end, chunk.segment.owner.seed)
+    this.#memory.add(page, start, end)
+    if (page.segment === undefined) return 0
+    sealEntry(page.view, start, end, page.segment.owner.seed)
     this.#unsyncedBytes += end - start
-    return this.#blocks.append(chunk, start, end)
+    return this.#blocks.append(page, start, end)
   }
 
   /** Adds references to a message, which begins with one: a message in n queues needs n-1 extra ones. */
@@ -284,7 +284,7 @@ export class MessageLog {
 
   /** Hot. Whether there are messages whose contents are not here. */
   get hasAway(): boolean {
-    return this.#memory.chunks.hasAway
+    return this.#memory.pages.hasAway
   }
 
   /** Hot. Whether `locate` may be called now: else the contents are only on disk, and `fetch` brings them. */
@@ -372,11 +372,11 @@ export class MessageLog {
   #blockDurable(block: Block): void {
     this.#durableSequence = block.lastSequence
     let offset = block.offset + BLOCK_HEADER_BYTES
-    for (const { chunk, start, end } of block.extents) {
+    for (const { page, start, end } of block.extents) {
       this.#unsyncedBytes -= end - start
-      chunk.place.add(start, offset)
+      page.place.add(start, offset)
       offset += end - start
-      this.#memory.written(chunk)
+      this.#memory.written(page)
     }
     this.#retirement.closeIfComplete(block.segment)
     if (!this.#isClosing) this.#upkeep.step(block.bytes)

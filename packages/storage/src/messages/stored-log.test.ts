@@ -2,15 +2,7 @@ import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { contentBodyBytes, contentIsPersistent, readContentProperties } from '@warren/codec'
-import {
-  type Epoch,
-  type LogIndex,
-  MessageInHand,
-  NO_TTL,
-  type Position,
-  type QueueUid,
-  SILENT_LOG,
-} from '@warren/kernel'
+import { type Epoch, type LogIndex, MessageRef, NO_TTL, type Position, type QueueUid, SILENT_LOG } from '@warren/kernel'
 import { expect, test, vi } from 'vitest'
 import { queuesOf, type StoredQueue, unpackLog } from '../../test-support/stored-log/stored-log.ts'
 import { MemoryDisk } from '../testing/memory-disk.ts'
@@ -33,7 +25,7 @@ function open(commit: string): { readonly disk: MemoryDisk; readonly queues: rea
   return { disk, queues }
 }
 
-const takeContent = (message: MessageInHand, source: Buffer, start: number, end: number): void => {
+const takeContent = (message: MessageRef, source: Buffer, start: number, end: number): void => {
   const properties = readContentProperties(source, start)
   const priority = properties.ok ? (properties.value.priority ?? 0) : 0
   message.begin(
@@ -51,7 +43,7 @@ function recover(disk: MemoryDisk, nowMs: number): ReturnType<typeof MessageLog.
   const onFailure = (error: Error): never => {
     throw error
   }
-  const sizes = { segmentBytes: 96 * 1024, chunkBytes: 16 * 1024, diskSlackBytes: 96 * 1024 }
+  const sizes = { segmentBytes: 96 * 1024, pageBytes: 16 * 1024, diskSlackBytes: 96 * 1024 }
   return MessageLog.open({
     disk,
     crc32,
@@ -66,9 +58,9 @@ function recover(disk: MemoryDisk, nowMs: number): ReturnType<typeof MessageLog.
 }
 
 /** What the head of the first message of the queue that has most says. */
-function headOfFirst(log: MessageLog, recovered: RecoveredQueues): MessageInHand {
+function headOfFirst(log: MessageLog, recovered: RecoveredQueues): MessageRef {
   log.locate(recovered.get(107 as QueueUid)?.positions[0] as Position)
-  const message = new MessageInHand()
+  const message = new MessageRef()
   const { buffer, recordStart, contentEnd } = log.located
   message.read(buffer, recordStart, contentEnd)
   return message

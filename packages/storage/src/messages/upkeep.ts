@@ -41,7 +41,7 @@ export class Upkeep {
 
   constructor(options: UpkeepOptions) {
     const { sizes, opened, memory, blocks, entries, commit, retirement, paging } = options
-    const { files, queues, chunks } = opened
+    const { files, queues, pages } = opened
     const segments = () => retirement.segmentsInUse
     this.#options = options
     this.#compaction = new Compaction({
@@ -52,7 +52,7 @@ export class Upkeep {
       appended: options.appended,
       bringBack: (away) => paging.bringBack(away, options.movable),
       diskSlackBytes: sizes.diskSlackBytes ?? 8 * files.segmentBytes,
-      memorySlackBytes: sizes.memorySlackBytes ?? 64 * chunks.chunkBytes,
+      memorySlackBytes: sizes.memorySlackBytes ?? 64 * pages.pageBytes,
     })
     this.#summaries = new Summaries({
       files,
@@ -85,7 +85,7 @@ export class Upkeep {
     paging.maintain()
     damage.tellAll()
     this.#summaries.maintain()
-    opened.chunks.letGo()
+    opened.pages.letGo()
     this.#lastBlock.maintain()
     opened.files.maintain((error) => commit.fail(error))
   }

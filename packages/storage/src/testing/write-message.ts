@@ -1,5 +1,5 @@
 /** Appends messages for tests: any octets as their contents. */
-import { type Epoch, type LogIndex, MessageInHand, NO_TTL, type Position, type QueueUid } from '@warren/kernel'
+import { type Epoch, type LogIndex, MessageRef, NO_TTL, type Position, type QueueUid } from '@warren/kernel'
 import type { MessageLog } from '../messages/message-log.ts'
 
 export interface WrittenMessage {
@@ -18,7 +18,7 @@ export function writeMessage(
   isNumbered = false,
 ): WrittenMessage {
   const toDisk = targets.length > 0
-  const message = new MessageInHand()
+  const message = new MessageRef()
   message.begin(content, 0, content.length, toDisk, content.length, 0, NO_TTL)
   const position = log.beginMessage(toDisk, targets.length, message.recordBytes, isNumbered)
   message.writeArrived(log.recordBuffer, log.recordOffset, 1)

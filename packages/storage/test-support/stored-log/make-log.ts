@@ -39,7 +39,7 @@ const options = {
   nodeId: NODE_ID,
   salt: 0x5eed,
   segmentBytes: SEGMENT_BYTES,
-  chunkBytes: 16 * 1024,
+  pageBytes: 16 * 1024,
   diskSlackBytes: 2 * SEGMENT_BYTES,
   memorySlackBytes: 64 * 1024,
   onFailure: (error: Error): never => {

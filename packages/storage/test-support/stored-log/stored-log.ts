@@ -35,7 +35,7 @@ export function queuesOf(log: MessageLog, recovered: ReadonlyMap<QueueUid, Recov
 export function packLog(files: ReadonlyMap<string, Buffer>, queues: readonly StoredQueue[]): Buffer {
   const parts: Buffer[] = []
   const list = Array.from(files, ([name, content]) => {
-    const used = content.findLastIndex((octet) => octet !== 0) + 1
+    const used = content.findLastIndex((byte) => byte !== 0) + 1
     parts.push(content.subarray(0, used))
     return { name, bytes: content.length, used }
   })

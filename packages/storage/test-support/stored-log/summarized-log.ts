@@ -15,14 +15,14 @@ const HELD = [7 as QueueUid, 8 as QueueUid]
 export function openSummarized(
   disk: MemoryDisk,
   segmentBytes = SEGMENT_BYTES,
-  chunkBytes = 4096,
+  pageBytes = 4096,
   /** Any limit makes summaries; this one keeps everything. */
   memoryBytes = Number.MAX_SAFE_INTEGER,
 ): ReturnType<typeof MessageLog.open> {
   const onFailure = (error: Error): never => {
     throw error
   }
-  const sizes = { segmentBytes, chunkBytes, memoryBytes, diskSlackBytes: 64 * SEGMENT_BYTES }
+  const sizes = { segmentBytes, pageBytes, memoryBytes, diskSlackBytes: 64 * SEGMENT_BYTES }
   return MessageLog.open({ disk, crc32, log: SILENT_LOG, nodeId: 'stored', salt: 3, ...sizes, onFailure })
 }
 

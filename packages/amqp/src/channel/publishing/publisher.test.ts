@@ -96,7 +96,7 @@ test('a publish cut at every byte arrives whole, and so do those around it', asy
 
 test('one byte at a time does as well', async () => {
   const { client } = await open()
-  for (const octet of publishFrames(1, 'q', 'slow', { frameMax: 10 })) client.bytes(Buffer.from([octet]))
+  for (const byte of publishFrames(1, 'q', 'slow', { frameMax: 10 })) client.bytes(Buffer.from([byte]))
   expect(await bodies(client)).toEqual(['slow'])
 })
 

@@ -38,7 +38,7 @@ import {
   readU32,
   undecodableMethod,
 } from '@warren/codec'
-import { MessageInHand, NO_TTL } from '@warren/kernel'
+import { MessageRef, NO_TTL } from '@warren/kernel'
 import { type RefusedRoute, routeError } from '../../errors/route-errors.ts'
 import type { ChannelScope } from '../channel-scope.ts'
 import { ConfirmTracker } from './confirm-tracker.ts'
@@ -69,7 +69,7 @@ export class Publisher {
   readonly #scope: ChannelScope
   readonly #assembler = new ContentAssembler()
   readonly #properties = new PropertyScan()
-  readonly #message = new MessageInHand()
+  readonly #message = new MessageRef()
   /** The address of the last publish, and where it led. */
   readonly #lastAddress = Buffer.allocUnsafe(ADDRESS_BYTES_MAX)
   #lastAddressBytes = 0
@@ -225,9 +225,9 @@ export class Publisher {
     if (message.targets.length === 0 && !isReply && !this.#isSettled(source, start, bits, end)) return
     const ttlMs = expirationAt(source, scan.expirationStart)
     const { isPersistent, bodyBytes, priority } = scan
-    const inHand = this.#message
-    inHand.begin(message.source, message.start, message.end, isPersistent, bodyBytes, priority, ttlMs)
-    if (message.hiddenKeys.length > 0) inHand.hideKeys(message.hiddenKeys)
+    const pendingMethod = this.#message
+    pendingMethod.begin(message.source, message.start, message.end, isPersistent, bodyBytes, priority, ttlMs)
+    if (message.hiddenKeys.length > 0) pendingMethod.hideKeys(message.hiddenKeys)
     this.#routedBesides += message.targets.length - route.targets.length
     const { trace, targets, delayMs } = message
     const confirms = trace === undefined ? this.#confirms : trace.before(this.#confirms)

@@ -14,7 +14,7 @@ import {
   type SettleOutcome,
 } from '@warren/broker'
 import { AmqpError, ReplyCode } from '@warren/codec'
-import { contentStartOf, MessageInHand, NO_TTL } from '@warren/kernel'
+import { contentStartOf, MessageRef, NO_TTL } from '@warren/kernel'
 import type { ChannelScope } from '../channel-scope.ts'
 import { writeReturn } from './message-return.ts'
 
@@ -53,7 +53,7 @@ export class Transaction {
     return this.#settlements.length
   }
 
-  publish(targets: readonly QueueHandle[], isMandatory: boolean, message: MessageInHand, delayMs: number): void {
+  publish(targets: readonly QueueHandle[], isMandatory: boolean, message: MessageRef, delayMs: number): void {
     const record = Buffer.allocUnsafeSlow(message.recordBytes)
     message.write(record, 0)
     this.#publishes.push({ targets, isMandatory, record, delayMs })
@@ -89,7 +89,7 @@ export class Transaction {
     this.rollback()
     const { host, broker, deliveries, number } = this.#scope
     const parts = new CommitParts(publishes.length)
-    const message = new MessageInHand()
+    const message = new MessageRef()
     publishes.forEach((publish, index) => {
       const { record } = publish
       message.read(record, 0, record.length)

@@ -40,7 +40,7 @@ test.each([
 test('the older spelling of the header is accepted, cut anywhere', async () => {
   const cluster = await BrokerCluster.open()
   const client = cluster.connect()
-  for (const octet of Buffer.from('AMQP\x01\x01\0\x09', 'latin1')) client.bytes(Buffer.from([octet]))
+  for (const byte of Buffer.from('AMQP\x01\x01\0\x09', 'latin1')) client.bytes(Buffer.from([byte]))
   expect((await client.next()).method.kind).toBe('connection.start')
 })
 

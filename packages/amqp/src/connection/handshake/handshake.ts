@@ -4,15 +4,15 @@
  */
 
 import {
+  type AuthChain,
   type Credentials,
   type FullPlace,
-  type LoginDesk,
+  type LimitSlot,
   type LoginError,
   loginErrorText,
   mayEnter,
   type Principal,
   readCredentials,
-  type Stay,
 } from '@warren/broker'
 import {
   AmqpError,
@@ -64,7 +64,7 @@ export class Handshake {
   readonly #transport: Pick<Transport, 'facts' | 'vouchedUser' | 'insider'>
   /** That this client may log in by. */
   readonly #mechanisms: readonly string[]
-  #stay: Stay | undefined = undefined
+  #stay: LimitSlot | undefined = undefined
 
   constructor(
     broker: BrokerContext,
@@ -182,7 +182,7 @@ export class Handshake {
     else this.#decided(login)
   }
 
-  #askBackends(logins: LoginDesk, { user, password, isVouched }: Claim): void {
+  #askBackends(logins: AuthChain, { user, password, isVouched }: Claim): void {
     const attempt = { user, password: isVouched ? undefined : password, peerHost: this.#host.peerHost }
     let decision: Result<Principal, LoginError> | undefined
     const ask = (resume: () => void): void =>
@@ -274,7 +274,7 @@ export class Handshake {
 
   /** As one of the connections that the vhost and the user may have. */
   #enter(vhost: VhostName): void {
-    const stay = this.#broker.doorkeeper.arrive([
+    const stay = this.#broker.connectionLimiter.arrive([
       { what: 'connections', kind: 'vhost', name: vhost },
       { what: 'connections', kind: 'user', name: this.user },
     ])

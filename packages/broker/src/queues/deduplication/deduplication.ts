@@ -3,7 +3,7 @@
  * through an exchange of type `x-message-deduplication`, which each queue remembers for itself. So an id is taken in one step with its message.
  */
 import { contentExchange, readContentHeaders } from '@warren/codec'
-import type { LogIndex, MessageInHand } from '@warren/kernel'
+import type { LogIndex, MessageRef } from '@warren/kernel'
 import type { DeduplicationSettings, QueueRecord } from '@warren/model'
 import type { TurnTime } from '../../message/turn-time.ts'
 import type { DeduplicatingExchanges, ExchangesOnTheWay } from './deduplicating-exchanges.ts'
@@ -16,7 +16,7 @@ export interface DeduplicatingQueue extends SeeingQueue {
   readonly nextIndex: LogIndex
 }
 
-export interface DeduplicationSurroundings {
+export interface DeduplicationDependencies {
   readonly deduplicating: DeduplicatingExchanges
   readonly time: TurnTime
   readonly idBudget: IdBudget
@@ -36,7 +36,7 @@ export class Deduplication {
   /** Messages that were left out since the queue was opened here. */
   duplicates = 0
   readonly #queue: DeduplicatingQueue
-  readonly #around: DeduplicationSurroundings
+  readonly #dependencies: DeduplicationDependencies
   readonly #scopes = new Map<string, SeenIds>()
   #onTheWay: ExchangesOnTheWay = new Map()
   #generation = -1
@@ -46,20 +46,20 @@ export class Deduplication {
   #isTransient = false
   readonly #takers: NewId[] = []
 
-  constructor(queue: DeduplicatingQueue, around: DeduplicationSurroundings) {
+  constructor(queue: DeduplicatingQueue, dependencies: DeduplicationDependencies) {
     this.#queue = queue
-    this.#around = around
+    this.#dependencies = dependencies
   }
 
   /** Of a queue that is opened here. */
   static recall(
     queue: DeduplicatingQueue,
-    around: DeduplicationSurroundings,
+    dependencies: DeduplicationDependencies,
     before: SeenBefore,
   ): Deduplication | undefined {
     const scopes = seenNotes(queue)
     if (scopes.size === 0) return undefined
-    const deduplication = new Deduplication(queue, around)
+    const deduplication = new Deduplication(queue, dependencies)
     for (const [scope, notes] of scopes) deduplication.#idsOf(scope).recall(notes, before)
     deduplication.prune()
     return deduplication
@@ -70,10 +70,10 @@ export class Deduplication {
   }
 
   /** If not, its id is taken with it by `note`, or let go by `refused`. */
-  isDuplicate(message: MessageInHand): boolean {
+  isDuplicate(message: MessageRef): boolean {
     this.refused()
     const own = this.#queue.record.settings.deduplication
-    const exchange = this.#around.deduplicating.isOn ? this.#exchangeOf(message) : undefined
+    const exchange = this.#dependencies.deduplicating.isOn ? this.#exchangeOf(message) : undefined
     if (own === undefined && exchange === undefined) return false
     const headers = readContentHeaders(message.source, message.contentStart)
     const id = headers.ok ? messageId(headers.value) : undefined
@@ -81,7 +81,7 @@ export class Deduplication {
     if (own !== undefined) this.#takers.push({ ids: this.#idsOf(OWN), settings: own })
     if (exchange?.deduplication !== undefined)
       this.#takers.push({ ids: this.#idsOf(String(exchange.declaredAt)), settings: exchange.deduplication })
-    const { wallMs } = this.#around.time
+    const { wallMs } = this.#dependencies.time
     // An exempt message still records its id, so that it keeps later duplicates out.
     const isExempt = message.isReplacement || isDeadLetteredOrMoved(headers.value)
     if (!isExempt && this.#takers.some(({ ids }) => ids.has(id, wallMs))) {
@@ -92,7 +92,7 @@ export class Deduplication {
     this.#id = id
     this.#ttlMs = idTtlMs(headers.value)
     this.#isTransient = !message.isPersistent
-    this.#around.awaitId()
+    this.#dependencies.awaitId()
     return false
   }
 
@@ -104,8 +104,8 @@ export class Deduplication {
   /** The message is published now. */
   note(): void {
     if (this.#id === undefined) return
-    const { wallMs } = this.#around.time
-    const isSpent = this.#around.idBudget.isSpent()
+    const { wallMs } = this.#dependencies.time
+    const isSpent = this.#dependencies.idBudget.isSpent()
     for (const { ids, settings } of this.#takers) {
       const ttlMs = this.#ttlMs ?? settings.ttlMs ?? (settings.idsMax === undefined ? 0 : FOR_EVER)
       const untilMs = ttlMs === 0 ? 0 : wallMs + ttlMs
@@ -134,13 +134,13 @@ export class Deduplication {
     }
   }
 
-  #exchangeOf(message: MessageInHand): ReturnType<ExchangesOnTheWay['get']> {
+  #exchangeOf(message: MessageRef): ReturnType<ExchangesOnTheWay['get']> {
     const exchanges = this.#exchanges()
     return exchanges.size === 0 ? undefined : exchanges.get(contentExchange(message.source, message.contentStart))
   }
 
   #exchanges(): ExchangesOnTheWay {
-    const { deduplicating } = this.#around
+    const { deduplicating } = this.#dependencies
     const { generation } = deduplicating
     if (generation !== this.#generation) {
       this.#generation = generation

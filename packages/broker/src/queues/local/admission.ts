@@ -1,12 +1,12 @@
 /** Whether a queue takes a message: asked in this one place by channels, other nodes and resends alike, before anything is written. */
-import type { MessageInHand } from '@warren/kernel'
+import type { MessageRef } from '@warren/kernel'
 import { isBelowMinimum, isRetaining, type QueueRecord, type QueueSettings } from '@warren/model'
 import type { QueueRules } from '@warren/queue'
 import { RefusedSources } from '../../dead-letters/refused-sources.ts'
 import {
   type DeduplicatingQueue,
   Deduplication,
-  type DeduplicationSurroundings,
+  type DeduplicationDependencies,
 } from '../deduplication/deduplication.ts'
 import type { SeenBefore } from '../deduplication/seen-ids.ts'
 
@@ -27,7 +27,7 @@ export interface Room {
   takes(vhost: string, declaredBy: string | undefined, bodyBytes: number): boolean
 }
 
-export interface AdmissionSurroundings extends DeduplicationSurroundings {
+export interface AdmissionDependencies extends DeduplicationDependencies {
   readonly room: Room
 }
 
@@ -45,7 +45,7 @@ export interface AdmittingQueue extends DeduplicatingQueue {
 
 export class Admission {
   readonly #queue: AdmittingQueue
-  readonly #around: AdmissionSurroundings
+  readonly #dependencies: AdmissionDependencies
   readonly #room: Room
   #deduplication: Deduplication | undefined = undefined
   #refusedSources: RefusedSources | undefined = undefined
@@ -56,15 +56,15 @@ export class Admission {
   #isLimited = false
   #hasLetters = false
 
-  constructor(queue: AdmittingQueue, around: AdmissionSurroundings) {
+  constructor(queue: AdmittingQueue, dependencies: AdmissionDependencies) {
     this.#queue = queue
-    this.#around = around
-    this.#room = around.room
+    this.#dependencies = dependencies
+    this.#room = dependencies.room
   }
 
   /** The queue has been opened here. */
   recall(before: SeenBefore): void {
-    this.#deduplication = Deduplication.recall(this.#queue, this.#around, before)
+    this.#deduplication = Deduplication.recall(this.#queue, this.#dependencies, before)
   }
 
   /** The queue is empty by an operator's will. */
@@ -100,12 +100,12 @@ export class Admission {
   }
 
   /** Hot. `isConfirmed`: the publisher waits for an answer, and so for the replicas that `min-in-sync` asks for. */
-  ask(message: MessageInHand, isConfirmed: boolean): Admittance {
+  ask(message: MessageRef, isConfirmed: boolean): Admittance {
     return message.isLetter ? this.#askInOrder(message, isConfirmed) : this.#ask(message, isConfirmed)
   }
 
-  #askInOrder(message: MessageInHand, isConfirmed: boolean): Admittance {
-    const { nowMs } = this.#around.time
+  #askInOrder(message: MessageRef, isConfirmed: boolean): Admittance {
+    const { nowMs } = this.#dependencies.time
     if (this.#refusedSources?.isOvertaking(message, nowMs) === true) return 'refused'
     const admittance = this.#ask(message, isConfirmed)
     if (admittance === 'refused' || admittance === 'unsafe') {
@@ -115,10 +115,10 @@ export class Admission {
     return admittance
   }
 
-  #ask(message: MessageInHand, isConfirmed: boolean): Admittance {
+  #ask(message: MessageRef, isConfirmed: boolean): Admittance {
     if (this.#isBelowMinimum && isConfirmed) return 'unsafe'
-    if (!this.#deduplicates && !this.#around.deduplicating.isOn) return this.#findRoom(message.bodyBytes)
-    this.#deduplication ??= new Deduplication(this.#queue, this.#around)
+    if (!this.#deduplicates && !this.#dependencies.deduplicating.isOn) return this.#findRoom(message.bodyBytes)
+    this.#deduplication ??= new Deduplication(this.#queue, this.#dependencies)
     if (this.#deduplication.isDuplicate(message)) return 'duplicate'
     const admittance = this.#findRoom(message.bodyBytes)
     if (admittance !== 'taken') this.#deduplication.refused()

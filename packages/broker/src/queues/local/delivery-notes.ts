@@ -29,7 +29,7 @@ const AHEAD_MAX = 8192
 /** Told ahead at most of what has gone out without a rest: an eighth. So the first few are exact. */
 const AHEAD_SHIFT = 3
 
-export interface NotedSurroundings {
+export interface NotedDependencies {
   readonly messageLog: MessageLog
   readonly turn: Turn
   readonly clock: Clock
@@ -46,7 +46,7 @@ interface Extension {
 export class DeliveryNotes implements ConfirmParts {
   readonly #queue: PumpedQueue
   readonly #machine: QueueMachine<LocalRequest>
-  readonly #around: NotedSurroundings
+  readonly #dependencies: NotedDependencies
   /** Without the epoch; undefined when there is no note. */
   #told: string | undefined = undefined
   /** On its way: what may go out then, `undefined` for everything. */
@@ -68,10 +68,10 @@ export class DeliveryNotes implements ConfirmParts {
   #isDoubtful = false
   #isClosed = false
 
-  constructor(queue: PumpedQueue, machine: QueueMachine<LocalRequest>, around: NotedSurroundings) {
+  constructor(queue: PumpedQueue, machine: QueueMachine<LocalRequest>, dependencies: NotedDependencies) {
     this.#queue = queue
     this.#machine = machine
-    this.#around = around
+    this.#dependencies = dependencies
   }
 
   get isExtending(): boolean {
@@ -158,7 +158,7 @@ export class DeliveryNotes implements ConfirmParts {
       this.#getsWaiting -= 1
       act()
     })
-    if (!this.isExtending) this.#extend(0, this.#around.clock.nowMs())
+    if (!this.isExtending) this.#extend(0, this.#dependencies.clock.nowMs())
   }
 
   /** The node stops, or the queue is led here no more. */
@@ -200,7 +200,7 @@ export class DeliveryNotes implements ConfirmParts {
     else reach.limitTo(this.#extension.index, this.#extension.priority)
     this.#isDoubtful = false
     this.#hasExtended = true
-    this.#around.turn.queueDirty(this.#queue.pump)
+    this.#dependencies.turn.queueDirty(this.#queue.pump)
   }
 
   /** The queue is led here no more. */
@@ -237,7 +237,7 @@ export class DeliveryNotes implements ConfirmParts {
 
   /** D1 */
   #await(): void {
-    const { messageLog, turn } = this.#around
+    const { messageLog, turn } = this.#dependencies
     const { mirrors, isDurable } = this.#queue
     this.#attempt += 1
     const part = this.#attempt * 2
@@ -248,7 +248,7 @@ export class DeliveryNotes implements ConfirmParts {
     this.#awaitsMirrors = mirrors !== undefined
     if (isDurable && !messageLog.lacksRoom && sequence > messageLog.durableSequence) {
       turn.logDirty()
-      this.#around.awaitDurable(sequence, this, part)
+      this.#dependencies.awaitDurable(sequence, this, part)
       this.#watch() // D5
     } else this.partDone(part)
     if (index !== undefined) mirrors?.known.await(index, this, part + 1)
@@ -284,7 +284,7 @@ export class DeliveryNotes implements ConfirmParts {
     if (this.#isWatching) return
     this.#isWatching = true
     const before = this.#handedOut
-    this.#around.timers.after(REST_MS, () => {
+    this.#dependencies.timers.after(REST_MS, () => {
       this.#isWatching = false
       if (!this.#isClosed) this.#look(this.#handedOut - before)
     })
@@ -294,7 +294,7 @@ export class DeliveryNotes implements ConfirmParts {
   #look(count: number): void {
     const machine = this.#machine
     if (this.isExtending) {
-      if (this.#awaitsLog && this.#around.messageLog.lacksRoom)
+      if (this.#awaitsLog && this.#dependencies.messageLog.lacksRoom)
         this.partDone(this.#attempt * 2) // D5
       else this.#watch()
       return

@@ -2,7 +2,7 @@
  * Puts a message into queues of this node: one record in the log however many queues there are, one reference each.
  * Serves channels (through the dispatcher) and other nodes (through their link handlers) alike.
  */
-import type { Clock, LogIndex, MessageInHand, NodeId } from '@warren/kernel'
+import type { Clock, LogIndex, MessageRef, NodeId } from '@warren/kernel'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, type Producer } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import { TurnTime } from '../../message/turn-time.ts'
@@ -49,7 +49,7 @@ export class LocalPublisher {
    * Enqueues the message in the first `count` (at least one) of `queues`. The log sequence that must be durable before
    * the publisher may be told, or 0 when nothing has to be waited for: a transient message, or no durable queue.
    */
-  publish(queues: readonly LocalQueue[], count: number, message: MessageInHand): number {
+  publish(queues: readonly LocalQueue[], count: number, message: MessageRef): number {
     const { recordBytes, isPersistent: persistent } = message
     if (this.hasId) this.#noteIds(queues, count)
     let durableCount = 0
@@ -90,13 +90,7 @@ export class LocalPublisher {
    * As `publish`, to one queue, of what its producer numbers: the queue and its mirrors remember that they have it. `redelivered`: the
    * leader before has handed it out.
    */
-  produce(
-    queue: LocalQueue,
-    producer: Producer,
-    sequence: number,
-    message: MessageInHand,
-    redelivered: boolean,
-  ): number {
+  produce(queue: LocalQueue, producer: Producer, sequence: number, message: MessageRef, redelivered: boolean): number {
     producer.take(sequence, message.isPersistent && queue.isDurable)
     this.#producer = producer
     this.#sequence = sequence

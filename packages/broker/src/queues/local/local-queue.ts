@@ -4,7 +4,7 @@ import {
   type Epoch,
   fail,
   type LogIndex,
-  type MessageInHand,
+  type MessageRef,
   NO_TTL,
   type NodeId,
   ok,
@@ -39,8 +39,8 @@ import type {
   QueueStatistics,
 } from '../queue-handle.ts'
 import { noteOf, QueueNotes } from '../queue-notes.ts'
-import { Admission, type AdmissionSurroundings, type Admittance } from './admission.ts'
-import { ConsumerDesk } from './consumers/consumer-desk.ts'
+import { Admission, type AdmissionDependencies, type Admittance } from './admission.ts'
+import { ConsumerRegistry } from './consumers/consumer-registry.ts'
 import {
   consumerFacts,
   contentsOf,
@@ -50,8 +50,8 @@ import {
 } from './consumers/local-consumer.ts'
 import { PRIORITIES_NOTE } from './contents/message-order.ts'
 import { hasLedSince, Inheritance } from './inherited/inheritance.ts'
-import { type DeletionSurroundings, obstacleTo, QueueDeletion } from './queue-deletion.ts'
-import { type LocalRequest, type PumpSurroundings, QueuePump } from './queue-pump.ts'
+import { type DeletionDependencies, obstacleTo, QueueDeletion } from './queue-deletion.ts'
+import { type LocalRequest, type PumpDependencies, QueuePump } from './queue-pump.ts'
 
 type GetDone = (result: Result<GotMessage | undefined, QueueError>) => void
 
@@ -59,7 +59,7 @@ const NOT_FOUND: QueueError = { kind: 'notFound' }
 const OWNER_DOWN: QueueError = { kind: 'ownerDown' }
 
 /** What a local queue needs from around it; one object for all queues of the node. */
-export interface LocalQueueSurroundings extends DeletionSurroundings, PumpSurroundings, AdmissionSurroundings {
+export interface LocalQueueDependencies extends DeletionDependencies, PumpDependencies, AdmissionDependencies {
   lead(queue: LocalQueue): MirrorLeader
   /** Somebody uses the queue: its lease begins anew, if it has one (`x-expires`). */
   renew(record: QueueRecord): void
@@ -74,18 +74,18 @@ export class LocalQueue implements QueueHandle {
   /** Messages for it are logged, if they are persistent: not those of exclusive queues, which end with their connection. */
   readonly isDurable: boolean
   readonly notes: QueueNotes
-  /** Publishes that name no epoch (`LinkHandler`, I6) are for this one: there was none before on another node, or it has been without mirrors. */
+  /** Publishes that name no epoch (`PeerServer`, I6) are for this one: there was none before on another node, or it has been without mirrors. */
   takesUnfenced = false
   mirrors: MirrorLeader | undefined = undefined
   #record: QueueRecord
-  readonly #around: LocalQueueSurroundings
+  readonly #dependencies: LocalQueueDependencies
   readonly #pump: QueuePump
   readonly #machine: QueueMachine<LocalRequest>
   readonly #inheritance: Inheritance
   #isClosed = false
   #gone = NOT_FOUND
   readonly #deletion: QueueDeletion
-  readonly #desk: ConsumerDesk
+  readonly #desk: ConsumerRegistry
   readonly admission: Admission
   /** The message that comes next is refused, and here for its dead letter only. */
   #refusesNext = false
@@ -93,29 +93,29 @@ export class LocalQueue implements QueueHandle {
 
   constructor(
     record: QueueRecord,
-    around: LocalQueueSurroundings,
+    dependencies: LocalQueueDependencies,
     recovered: RecoveredQueue | undefined,
     replica?: Replica,
   ) {
     this.#record = record
     this.uid = record.uid
     this.isDurable = record.durable && record.exclusiveOwner === undefined
-    this.#around = around
-    this.#deletion = new QueueDeletion(this, around)
-    this.#pump = new QueuePump(this, around)
+    this.#dependencies = dependencies
+    this.#deletion = new QueueDeletion(this, dependencies)
+    this.#pump = new QueuePump(this, dependencies)
     this.#machine = this.#pump.machine
-    const renew = (used: QueueRecord) => around.renew(used)
-    this.#desk = new ConsumerDesk({ queue: this, pump: this.#pump, deletion: this.#deletion, renew })
+    const renew = (used: QueueRecord) => dependencies.renew(used)
+    this.#desk = new ConsumerRegistry({ queue: this, pump: this.#pump, deletion: this.#deletion, renew })
     this.#pump.obey(record)
-    this.admission = new Admission(this, around)
+    this.admission = new Admission(this, dependencies)
     this.admission.update(record)
     // What was taken in before a replica that has been here ever since, nobody knows.
     const notes = recovered === undefined ? replica?.notes : undefined
-    this.notes = notes ?? new QueueNotes(record.uid, this.isDurable, around, new ProducerTable(record.epoch))
+    this.notes = notes ?? new QueueNotes(record.uid, this.isDurable, dependencies, new ProducerTable(record.epoch))
     this.producers.since = Math.min(this.producers.since, record.epoch)
     if (recovered !== undefined) this.notes.recover(recovered.notes)
     this.#inheritance = new Inheritance(this)
-    this.#pump.notes.begin(this.#inheritance.adopt(this.#machine, around, recovered, replica))
+    this.#pump.notes.begin(this.#inheritance.adopt(this.#machine, dependencies, recovered, replica))
     this.admission.recall({ lastIndex: this.lastIndex, isRestart: recovered !== undefined })
     this.#beginEpoch()
     this.#updateMirrors()
@@ -213,7 +213,7 @@ export class LocalQueue implements QueueHandle {
   }
 
   /** Hot. Whether it takes the message now: asked before anything is written. */
-  admit(message: MessageInHand, isConfirmed: boolean): Admittance {
+  admit(message: MessageRef, isConfirmed: boolean): Admittance {
     if (message.priority > NORMAL_PRIORITY_MAX) this.#notePriorities()
     const admittance = this.admission.ask(message, isConfirmed)
     this.#refusesNext = admittance === 'refusedWithLetter'
@@ -236,10 +236,10 @@ export class LocalQueue implements QueueHandle {
   }
 
   /** Hot. Takes over one reference to the message at `position`, under the index that `nextIndex` had. `flags` of message-meta.ts. */
-  enqueue(position: Position, message: MessageInHand, flags: number): void {
+  enqueue(position: Position, message: MessageRef, flags: number): void {
     if (this.#isClosed) {
       // Routed before the deletion, by a route that somebody still holds: as if it had been deleted a moment later.
-      this.#around.messageLog.release(position)
+      this.#dependencies.messageLog.release(position)
       return
     }
     const { bodyBytes, priority, ttlMs } = message
@@ -249,7 +249,7 @@ export class LocalQueue implements QueueHandle {
     } else if (ttlMs === NO_TTL && this.#record.settings.messageTtlMs === undefined) {
       this.#machine.enqueue(position, bodyBytes, flags, priority)
     } else {
-      const { nowMs, wallMs } = this.#around.time
+      const { nowMs, wallMs } = this.#dependencies.time
       const ageMs = Math.max(0, wallMs - message.arrivalAt(wallMs))
       const timed = ttlMs === NO_TTL ? 0 : MESSAGE_TIMED
       this.#machine.enqueue(position, bodyBytes, flags | timed, priority, ttlMs, nowMs - ageMs)
@@ -328,7 +328,7 @@ export class LocalQueue implements QueueHandle {
 
   declared(done: (result: Result<QueueStatistics, QueueError>) => void): void {
     if (this.#deletion.delays(() => this.declared(done), done)) return
-    this.#around.renew(this.#record)
+    this.#dependencies.renew(this.#record)
     this.statistics(done)
   }
 
@@ -337,8 +337,8 @@ export class LocalQueue implements QueueHandle {
     this.deliverNow() // What expires with the queue has ended before it.
     const { consumerCount, endings } = this.#machine
     if (this.#isClosed || consumerCount > 0) return
-    if (endings.table.size > 0) this.#around.renew(this.#record)
-    else this.#deletion.expired(() => this.#around.renew(this.#record))
+    if (endings.table.size > 0) this.#dependencies.renew(this.#record)
+    else this.#deletion.expired(() => this.#dependencies.renew(this.#record))
   }
 
   /** As they are: nothing is delivered for it. */
@@ -347,7 +347,7 @@ export class LocalQueue implements QueueHandle {
   }
 
   contents(): QueueContents {
-    return contentsOf(this.#machine, this.#around.messageLog)
+    return contentsOf(this.#machine, this.#dependencies.messageLog)
   }
 
   consumers(done: (result: Result<readonly ConsumerFacts[], QueueError>) => void): void {
@@ -392,7 +392,7 @@ export class LocalQueue implements QueueHandle {
   #updateMirrors(): void {
     const isAlone = this.#record.mirrors.length === 0
     if (isAlone) this.takesUnfenced = true
-    if (!isAlone && this.mirrors === undefined) this.mirrors = this.#around.lead(this)
+    if (!isAlone && this.mirrors === undefined) this.mirrors = this.#dependencies.lead(this)
     else this.mirrors?.update()
   }
 }

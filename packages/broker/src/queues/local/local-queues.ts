@@ -3,7 +3,7 @@ import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, fail, type Log, type NodeId, type QueueUid, type Result, type Timers } from '@warren/kernel'
 import { FENCED_DELETIONS, type QueueRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
-import type { LetterSurroundings } from '../../dead-letters/letter-writer.ts'
+import type { DeadLetterDependencies } from '../../dead-letters/letter-writer.ts'
 import { LengthLimits } from '../../limits/length-limits.ts'
 import type { LimitTable } from '../../limits/limit-table.ts'
 import type { TurnTime } from '../../message/turn-time.ts'
@@ -21,7 +21,7 @@ import type { Room } from './admission.ts'
 import type { DeliveryClaims } from './consumers/delivery-claims.ts'
 import { conditionsOf, deletionResult } from './deletion-result.ts'
 import type { LocalPublisher } from './local-publisher.ts'
-import { LocalQueue, type LocalQueueSurroundings } from './local-queue.ts'
+import { LocalQueue, type LocalQueueDependencies } from './local-queue.ts'
 import type { DeletionCause } from './queue-deletion.ts'
 import type { WatchEndings } from './queue-pump.ts'
 import { QueueTimes, type TimedQueues } from './queue-times.ts'
@@ -39,7 +39,7 @@ export interface LocalQueuesOptions {
   readonly log: Log
   /** The mirrors of a queue that has some. */
   readonly lead: (queue: LocalQueue) => MirrorLeader
-  readonly letters: LetterSurroundings
+  readonly letters: DeadLetterDependencies
   readonly publisher: LocalPublisher
   readonly claims: DeliveryClaims
   /** Opens the queue, if it leads here. */
@@ -48,14 +48,14 @@ export interface LocalQueuesOptions {
   readonly tracer: Tracer | undefined
 }
 
-export class LocalQueues implements LocalQueueSurroundings, TimedQueues {
+export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   readonly messageLog: MessageLog
   readonly turn: Turn
   readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
   readonly lead: (queue: LocalQueue) => MirrorLeader
-  readonly letters: LetterSurroundings
+  readonly letters: DeadLetterDependencies
   readonly times: QueueTimes
   readonly time: TurnTime
   readonly watchEndings: WatchEndings | undefined

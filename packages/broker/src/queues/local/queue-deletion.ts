@@ -28,7 +28,7 @@ export interface DeletableQueue {
   readonly isAbandoned: boolean
 }
 
-export interface DeletionSurroundings {
+export interface DeletionDependencies {
   readonly timers: Timers
   readonly log: Log
   /** Calls `done` once the local metadata holds all that was committed before; after a while in any case. */
@@ -51,22 +51,22 @@ export class QueueDeletion {
   #isInDoubt = false
   #waiting: (() => void)[] = []
   readonly #queue: DeletableQueue
-  readonly #around: DeletionSurroundings
+  readonly #dependencies: DeletionDependencies
 
-  constructor(queue: DeletableQueue, around: DeletionSurroundings) {
+  constructor(queue: DeletableQueue, dependencies: DeletionDependencies) {
     this.#queue = queue
-    this.#around = around
+    this.#dependencies = dependencies
   }
 
   /** `answered` hears of the first attempt, `ended` of the one whose outcome is known. */
   begin(cause: DeletionCause, answered: Done, ended: Done = () => {}): void {
     this.isUnderWay = true
-    this.#around.deleteRecord(this.#queue.record, cause, (result) => {
+    this.#dependencies.deleteRecord(this.#queue.record, cause, (result) => {
       const isUnknown = !result.ok && result.error.kind === 'unavailable'
       this.#isInDoubt = isUnknown && cause !== 'wanted' && !this.#queue.isClosed
       this.isUnderWay = this.#isInDoubt
       answered(result)
-      if (this.#isInDoubt) this.#around.timers.after(DOUBT_RETRY_MS, () => this.#beginAgain(cause, ended))
+      if (this.#isInDoubt) this.#dependencies.timers.after(DOUBT_RETRY_MS, () => this.#beginAgain(cause, ended))
       else ended(result)
       const waiting = this.#waiting
       this.#waiting = []
@@ -94,7 +94,7 @@ export class QueueDeletion {
     if (this.isUnderWay) return
     const { vhost, name } = this.#queue.record
     const ended: Done = (result) => {
-      if (result.ok) this.#around.log.info('queue expired', { vhost, queue: name })
+      if (result.ok) this.#dependencies.log.info('queue expired', { vhost, queue: name })
       else if (!this.#queue.isClosed) failed()
     }
     this.begin('expired', () => {}, ended)
@@ -107,8 +107,8 @@ export class QueueDeletion {
    */
   abandoned(done: (() => void) | undefined): void {
     if (this.#queue.record.mirrors.length === 0) this.#beginAbandoned(done ?? (() => {}))
-    else if (done === undefined) this.#around.timers.after(RETURN_MS, () => this.abandoned(() => {}))
-    else this.#around.refresh(() => this.#beginAbandoned(done))
+    else if (done === undefined) this.#dependencies.timers.after(RETURN_MS, () => this.abandoned(() => {}))
+    else this.#dependencies.refresh(() => this.#beginAbandoned(done))
   }
 
   /** One that is refused is repeated for as long as nobody consumes. */
@@ -121,8 +121,8 @@ export class QueueDeletion {
     const ended: Done = (result) => {
       if (result.ok || queue.isClosed) return
       const { vhost, name } = queue.record
-      this.#around.log.warn('auto-delete queue not deleted', { vhost, queue: name, reason: result.error.kind })
-      this.#around.timers.after(RETRY_MS, () => this.#beginAbandoned(() => {}))
+      this.#dependencies.log.warn('auto-delete queue not deleted', { vhost, queue: name, reason: result.error.kind })
+      this.#dependencies.timers.after(RETRY_MS, () => this.#beginAbandoned(() => {}))
     }
     this.begin('unused', () => done(), ended)
   }

@@ -8,7 +8,7 @@ import type { QueueRecord } from '@warren/model'
 import { type Ending, type MachineOutcome, type QueueConsumer, type QueueHost, QueueMachine } from '@warren/queue'
 import type { LocatedMessage } from '@warren/storage'
 import { writeWithDeliveryCount } from '../../dead-letters/delivery-count.ts'
-import { type LetterSurroundings, LetterWriter } from '../../dead-letters/letter-writer.ts'
+import { type DeadLetterDependencies, LetterWriter } from '../../dead-letters/letter-writer.ts'
 import type { TurnTime } from '../../message/turn-time.ts'
 import { MessageMover } from '../../moving/message-mover.ts'
 import type { NodeCounts } from '../../statistics/node-counts.ts'
@@ -24,7 +24,7 @@ import { ContentFetcher } from './contents/content-fetcher.ts'
 import { orderOf, priorityIn } from './contents/message-order.ts'
 import { MessageWaits } from './contents/message-waits.ts'
 import { DROPPED_MAX, PUMP_BUDGET, RETURNED_MAX, SlicedWork } from './contents/sliced-work.ts'
-import { DeliveryNotes, type NotedSurroundings } from './delivery-notes.ts'
+import { DeliveryNotes, type NotedDependencies } from './delivery-notes.ts'
 import { returnsNote, returnsText } from './inherited/adopt-messages.ts'
 import type { QueueTimes } from './queue-times.ts'
 import { SettleJournal } from './settle-journal.ts'
@@ -51,9 +51,9 @@ export interface PumpedQueue {
   note(key: string, text: string, index?: LogIndex): void
 }
 
-export interface PumpSurroundings extends NotedSurroundings {
+export interface PumpDependencies extends NotedDependencies {
   readonly times: QueueTimes
-  readonly letters: LetterSurroundings
+  readonly letters: DeadLetterDependencies
   readonly time: TurnTime
   readonly counts: NodeCounts
   readonly watchEndings: WatchEndings | undefined
@@ -79,7 +79,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   /** What is delivered just now is as it is in the log, and with mirrors. */
   deliversAsStored = true
   readonly #queue: PumpedQueue
-  readonly #around: PumpSurroundings
+  readonly #dependencies: PumpDependencies
   readonly #settled: SettleJournal
   readonly sliced: SlicedWork
   #watchEndings: WatchEndings | undefined
@@ -92,17 +92,17 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   #wakesAtMs = Number.POSITIVE_INFINITY
   #end: PumpEnd | undefined = undefined
 
-  constructor(queue: PumpedQueue, around: PumpSurroundings) {
+  constructor(queue: PumpedQueue, dependencies: PumpDependencies) {
     this.#queue = queue
-    this.#around = around
-    this.#settled = new SettleJournal(queue, around.messageLog, around.turn)
-    this.#watchEndings = around.watchEndings
-    const contents = around.messageLog
+    this.#dependencies = dependencies
+    this.#settled = new SettleJournal(queue, dependencies.messageLog, dependencies.turn)
+    this.#watchEndings = dependencies.watchEndings
+    const contents = dependencies.messageLog
     this.machine = new QueueMachine<LocalRequest>({ host: this, contents, ...orderOf(queue.record, contents) })
-    this.contents = new ContentFetcher(this.machine, around.messageLog, () => this.mark())
-    this.sliced = new SlicedWork(this.machine, around.clock)
-    this.waits = new MessageWaits(this.machine, around)
-    this.notes = new DeliveryNotes(queue, this.machine, around)
+    this.contents = new ContentFetcher(this.machine, dependencies.messageLog, () => this.mark())
+    this.sliced = new SlicedWork(this.machine, dependencies.clock)
+    this.waits = new MessageWaits(this.machine, dependencies)
+    this.notes = new DeliveryNotes(queue, this.machine, dependencies)
   }
 
   get record(): QueueRecord {
@@ -117,7 +117,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   /** As the metadata has it from now on. */
   obey(record: QueueRecord): void {
     this.machine.obey(rulesOf(record))
-    const { tracer, messageLog, watchEndings } = this.#around
+    const { tracer, messageLog, watchEndings } = this.#dependencies
     const isTraced = tracer !== undefined && record.settings.traceSamplingRate !== undefined
     if (isTraced === (this.#traces !== undefined)) return
     this.#traces?.close('not traced any more')
@@ -139,11 +139,11 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
     const { machine, notes } = this
     const isPumpDue = machine.canPump || machine.isOverfull || machine.nextDeadlineMs < this.#wakesAtMs
     if ((isPumpDue && !this.isBehind) || notes.isDue || !this.#settled.isEmpty || machine.endings.waitingCount > 0)
-      this.#around.turn.queueDirty(this)
+      this.#dependencies.turn.queueDirty(this)
   }
 
   mark(): void {
-    if (!this.marked) this.#around.turn.queueDirty(this)
+    if (!this.marked) this.#dependencies.turn.queueDirty(this)
   }
 
   /** Consumers would take what may not go out yet: it does once that has been told (`DeliveryNotes`). */
@@ -153,7 +153,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
 
   /** What it holds stands in the order that its settings ask for now. */
   reorder(): void {
-    const { messageLog } = this.#around
+    const { messageLog } = this.#dependencies
     this.deliverNow()
     if (this.#end !== undefined) return
     this.machine.reorder(orderOf(this.record, messageLog), priorityIn(messageLog))
@@ -167,7 +167,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
     const hasDeadlines = machine.nextDeadlineMs !== Number.POSITIVE_INFINITY
     if (this.#end !== undefined || this.sliced.isUnderWay || !(machine.canPump || machine.isOverfull || hasDeadlines))
       return
-    const nowMs = this.#around.clock.nowMs()
+    const nowMs = this.#dependencies.clock.nowMs()
     do {
       if (!this.sliced.pumpAll(nowMs)) {
         this.mark()
@@ -229,7 +229,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   }
 
   nowMs(): number {
-    return this.#around.clock.nowMs()
+    return this.#dependencies.clock.nowMs()
   }
 
   /** Hot. False, and no effect, for an index that nobody has. */
@@ -241,13 +241,13 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   /** Or rejected: when. */
   #givenBack(index: LogIndex, outcome: MachineOutcome): number {
     this.#traces?.settled(index, outcome)
-    return this.#around.clock.nowMs()
+    return this.#dependencies.clock.nowMs()
   }
 
   /** The turn's work: deliveries, dead letters, then the settle record. */
   flush(): void {
     const { machine, notes } = this
-    const nowMs = this.#around.clock.nowMs()
+    const nowMs = this.#dependencies.clock.nowMs()
     if (this.sliced.hasMore) this.sliced.step()
     const isHandingOut = this.#end === undefined && !this.sliced.isUnderWay
     const hasMore = this.sliced.hasMore || (isHandingOut && machine.pump(PUMP_BUDGET, nowMs))
@@ -259,9 +259,9 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
     this.#queue.mirrors?.flush()
     if (machine.nextDeadlineMs < this.#wakesAtMs) {
       this.#wakesAtMs = machine.nextDeadlineMs
-      this.#around.times.setDeadline(this.#queue.uid, this.#wakesAtMs)
+      this.#dependencies.times.setDeadline(this.#queue.uid, this.#wakesAtMs)
     }
-    if (hasMore) this.#around.turn.queueDirty(this)
+    if (hasMore) this.#dependencies.turn.queueDirty(this)
   }
 
   /** A message may have expired. */
@@ -281,7 +281,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   /** Messages are let go. */
   close(end: PumpEnd): void {
     const { machine } = this
-    const { messageLog, turn } = this.#around
+    const { messageLog, turn } = this.#dependencies
     // The queue may come back to this node: nothing of now may come back from the log then.
     if (end === 'moved') machine.held.tellAll((index) => this.#settled.add(index))
     if (end !== 'deleted') this.#settled.write()
@@ -305,7 +305,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
   gone(index: LogIndex, position: Position, logged: boolean, ending: Ending): void {
     if (ending !== 'acknowledged') {
       const { type } = this.#queue.record.settings
-      this.#around.counts.ended(type, ending, this.machine.endings.isDeadLettering)
+      this.#dependencies.counts.ended(type, ending, this.machine.endings.isDeadLettering)
     }
     const watchEndings = this.#watchEndings
     if (watchEndings !== undefined && (this.#end ?? 'deleted') === 'deleted') {
@@ -315,7 +315,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
       this.#queue.mirrors?.settled(index)
       if (logged) this.#settled.add(index)
     }
-    if (this.#end !== 'demoted') this.#around.messageLog.release(position)
+    if (this.#end !== 'demoted') this.#dependencies.messageLog.release(position)
   }
 
   /** Its contents cannot be read any more. False while somebody has it. */
@@ -334,7 +334,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
 
   returned(index: LogIndex, returns: number, restMs: number): void {
     if (this.#end !== undefined) return
-    const untilMs = restMs === 0 ? 0 : this.#around.clock.wallMs() + restMs
+    const untilMs = restMs === 0 ? 0 : this.#dependencies.clock.wallMs() + restMs
     const group = this.machine.groups?.keyOf(index) ?? 0
     this.#queue.note(returnsNote(index), returns === 0 ? '' : returnsText(returns, untilMs, group))
   }
@@ -356,7 +356,7 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
     redelivered: boolean,
     saysNever = false,
   ): Omit<LocatedMessage, 'recordStart'> {
-    const { messageLog } = this.#around
+    const { messageLog } = this.#dependencies
     messageLog.locate(position)
     const { located } = messageLog
     if (!redelivered) this.waits.ended(located)
@@ -370,17 +370,17 @@ export class QueuePump implements TurnMember, QueueHost<LocalRequest> {
 
   /** For operators. */
   look(): MessageLook {
-    return new MessageLook(this.machine, this.#around.messageLog, this.#around.clock)
+    return new MessageLook(this.machine, this.#dependencies.messageLog, this.#dependencies.clock)
   }
 
   /** For operators who carry messages elsewhere. */
   get mover(): MessageMover {
-    this.#mover ??= new MessageMover(this, this.#around.letters)
+    this.#mover ??= new MessageMover(this, this.#dependencies.letters)
     return this.#mover
   }
 
   #writeLetters(): void {
-    this.#letters ??= new LetterWriter(this, this.machine.endings, this.#around.letters)
+    this.#letters ??= new LetterWriter(this, this.machine.endings, this.#dependencies.letters)
     this.#letters.write()
   }
 }

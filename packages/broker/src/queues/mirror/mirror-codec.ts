@@ -22,7 +22,7 @@
 import { ByteReader, ByteWriter, readU32, readU64, writeU32, writeU64 } from '@warren/codec'
 import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
 import { IndexRuns } from '@warren/queue'
-import type { BatchWriter } from '../link/batches/batch-writer.ts'
+import type { BatchWriter } from '../peers/batches/batch-writer.ts'
 import type { Note } from '../queue-notes.ts'
 
 export const KIND_MIRROR_NOTE = 31

@@ -217,7 +217,7 @@ export class MirrorLeader {
   compared(node: NodeId, have: IndexRuns): void {
     this.#parted.delete(node) // It has been there since, perhaps made anew.
     const progress = this.#mirrors.get(node)
-    if (progress?.isInStep) progress.opened(this.#queue.lastIndex) // Nobody has asked: some of what it had is damaged.
+    if (progress?.isInSync) progress.opened(this.#queue.lastIndex) // Nobody has asked: some of what it had is damaged.
     // A member of the sync set is waited for. Of others the operator decides; if he has not, one that returns gets what it missed, and
     // a new mirror is filled if the policy says so.
     const isAutomatic = isSyncedByItself(this.#queue.record)

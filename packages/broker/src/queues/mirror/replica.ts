@@ -78,7 +78,7 @@ export class Replica implements TurnMember {
   #leader: NodeId | undefined = undefined
   /** R4; empty or undefined when everything may have been seen. */
   #deliveredWord: string | undefined = undefined
-  #isInStep = false
+  #isInSync = false
   #lastIndex = 0
   #streamed = 0
   #marked = 0
@@ -118,17 +118,17 @@ export class Replica implements TurnMember {
 
   /** As `DeliveryReach` reads it; undefined when nobody can tell (R4). */
   get deliveredWord(): string | undefined {
-    return this.#isInStep && this.#deliveredWord !== '' ? this.#deliveredWord : undefined
+    return this.#isInSync && this.#deliveredWord !== '' ? this.#deliveredWord : undefined
   }
 
   /** The metadata has gone on by more than this node was told: it may have been out of step. */
   doubt(): void {
-    this.#isInStep = false
+    this.#isInSync = false
   }
 
   /** If the metadata names a newer leader, the older one's records are refused from now on (R2). */
   follow({ epoch, syncSet }: QueueRecord): void {
-    this.#isInStep = syncSet.includes(this.#host.nodeId)
+    this.#isInSync = syncSet.includes(this.#host.nodeId)
     if (epoch <= this.#epoch) return
     this.#epoch = epoch
     this.#leader = undefined

@@ -57,7 +57,7 @@ export class SyncSetChanges {
 
   /** L3: first it is waited for, then it has all that was confirmed before, then it is proposed. */
   grow(node: NodeId, progress: MirrorProgress): void {
-    if (!progress.isInStep || this.#isClosed || this.#queue.record.syncSet.includes(node)) return
+    if (!progress.isInSync || this.#isClosed || this.#queue.record.syncSet.includes(node)) return
     const growing = this.#growing.get(node) ?? { kind: 'joining', index: this.#queue.lastIndex }
     if (growing.kind !== 'joining') return
     this.#growing.set(node, growing)

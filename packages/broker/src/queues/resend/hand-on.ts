@@ -5,28 +5,28 @@
  * H1 The next leader tells by the index whether it has the message (`ProducerTable.fateOfIndex`). It can do so only if it took over from
  *    the very epoch in which the index was given out, so only that is handed on.
  * H2 What a producer has numbered is not: whoever sent it keeps it, and sends it again.
- * H3 What another node published without naming the epoch (LinkHandler, I6) may be older than what that node has sent to the next leader
+ * H3 What another node published without naming the epoch (PeerServer, I6) may be older than what that node has sent to the next leader
  *    itself, since it knew of the mirrors. So the next leader only tells whether it has it, and the publisher is told no if it has not. Who
  *    wants no confirm would not hear of that: his go on like the others, late rather than lost.
  * H4 What is only on disk takes its place among the others, and is sent, with all behind it, when it has been read.
  */
-import { MessageInHand } from '@warren/kernel'
+import { MessageRef } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { MESSAGE_REDELIVERED, metaBytes } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { ConfirmParts } from '../confirm-parts.ts'
 import { RepeatedPublish } from '../deduplication/repeated-publish.ts'
-import { LinkHandler } from '../link/link-handler.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
+import { PeerServer } from '../peers/peer-server.ts'
 import { ProducerIntake } from './producer-intake.ts'
-import type { PublishStreams } from './publish-streams.ts'
+import type { ResendBuffers } from './resend-buffers.ts'
 import { PRODUCE_LATE, PRODUCE_REDELIVERED } from './resend-codec.ts'
 
 /** Before the queue is closed or becomes a replica. `record` is that of the next leader. O(messages held). */
 export function handOn(
   queue: LocalQueue,
   record: QueueRecord,
-  streams: PublishStreams,
+  streams: ResendBuffers,
   messageLog: MessageLog,
   wallMs: number,
 ): void {
@@ -40,7 +40,7 @@ export function handOn(
     else waiting.set(index, { tracker, seqNo })
   })
   const stream = streams.of(record)
-  const message = new MessageInHand()
+  const message = new MessageRef()
   queue.forEachHeld(mirrors.safe, (index, position, meta) => {
     if (messageLog.isNumbered(position)) return
     const { tracker, seqNo = 0 } = waiting.get(index) ?? {}
@@ -50,7 +50,7 @@ export function handOn(
       return
     }
     const redelivered = (meta & MESSAGE_REDELIVERED) === 0 ? 0 : PRODUCE_REDELIVERED
-    const flags = redelivered | (tracker instanceof LinkHandler ? PRODUCE_LATE : 0)
+    const flags = redelivered | (tracker instanceof PeerServer ? PRODUCE_LATE : 0)
     const take = (): void => {
       messageLog.locate(position)
       const { buffer, recordStart, contentEnd } = messageLog.located

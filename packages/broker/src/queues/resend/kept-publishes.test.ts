@@ -1,4 +1,4 @@
-import { MessageInHand, NO_TTL } from '@warren/kernel'
+import { MessageRef, NO_TTL } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ConfirmParts } from '../confirm-parts.ts'
@@ -56,7 +56,7 @@ function add(kept: KeptPublishes, known: Map<number, Known>, bytes: number, flag
   const sequence = kept.next
   const content = Buffer.alloc(bytes, sequence)
   const source = Buffer.concat([Buffer.from('before'), content, Buffer.from('behind')])
-  const message = new MessageInHand()
+  const message = new MessageRef()
   message.begin(source, 6, 6 + bytes, true, bytes, 0, NO_TTL)
   expect(kept.add(message, flags, TRACKER, sequence * 2, sequence)).toBeGreaterThan(bytes)
   source.fill(0xee) // Nothing of it is kept.

@@ -2,7 +2,7 @@
  * Publishes that may have to be sent again: records and who waits, by sequence, in a ring. Sequences are dense and settle in any order;
  * the ring's head moves over what has settled. Records lie in slabs, which go back to the pool when all in them has settled.
  */
-import { MessageInHand } from '@warren/kernel'
+import { MessageRef } from '@warren/kernel'
 import type { ConfirmParts } from '../confirm-parts.ts'
 import { Slab, type SlabPool } from './slab-pool.ts'
 
@@ -30,7 +30,7 @@ export class KeptPublishes {
   #oldest = 1
   #next = 1
   /** The publish that `find` found. */
-  readonly found = new MessageInHand()
+  readonly found = new MessageRef()
   foundFlags = 0
   foundOrigin = 0
   /** Of the publish that `take` took. */
@@ -55,7 +55,7 @@ export class KeptPublishes {
   }
 
   /** Hot. What it counts for, in bytes; its sequence is what `next` was. */
-  add(message: MessageInHand, flags: number, tracker: ConfirmParts | undefined, seqNo: number, nowMs: number): number {
+  add(message: MessageRef, flags: number, tracker: ConfirmParts | undefined, seqNo: number, nowMs: number): number {
     const slot = this.#addSlot(flags, tracker, seqNo, nowMs)
     return this.#write(slot, message) + SLOT_BYTES
   }
@@ -75,14 +75,14 @@ export class KeptPublishes {
   }
 
   /** By how much more it counts than was said; 0 if it has settled meanwhile. */
-  fill(sequence: number, message: MessageInHand): number {
+  fill(sequence: number, message: MessageRef): number {
     if (sequence < this.#oldest || !this.isToCome(sequence)) return 0
     const slot = sequence & (this.#slabs.length - 1)
     TO_COME.live -= 1
     return -(this.#lengths[slot] as number) + this.#write(slot, message)
   }
 
-  #write(slot: number, message: MessageInHand): number {
+  #write(slot: number, message: MessageRef): number {
     const bytes = message.recordBytes
     const slab = this.#slabFor(bytes)
     const at = slab.used

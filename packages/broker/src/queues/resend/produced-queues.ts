@@ -1,17 +1,17 @@
 /**
  * A peer's publishes to mirrored queues that lead here, in one session: each queue's in the order in which the peer sent them, those it
- * sends again included. `PublishStream` is the other end.
+ * sends again included. `ResendBuffer` is the other end.
  *
- * A record names the epoch of the leader that it is for. One for an epoch that this node has yet to apply waits (LinkHandler, I4); one
+ * A record names the epoch of the leader that it is for. One for an epoch that this node has yet to apply waits (PeerServer, I4); one
  * for an epoch that is over is dropped: the peer will hear of the new one, and send it again. So nothing is taken in behind a gap.
  * So is one of a start of the peer that is over, which the lane has brought late: nobody waits for it, and its numbers are forgotten.
  */
 import { readU32, readU64 } from '@warren/codec'
-import { MessageInHand, type NodeId, type QueueUid } from '@warren/kernel'
+import { MessageRef, type NodeId, type QueueUid } from '@warren/kernel'
 import { SettleRanges } from '@warren/queue'
-import type { PeerLane } from '../link/peer-lane.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
+import type { PeerLane } from '../peers/peer-lane.ts'
 import { ProducerIntake } from './producer-intake.ts'
 import { PRODUCE_HAD, PRODUCE_HEADER_BYTES, PRODUCE_ORIGIN_BYTES, writeProduced } from './resend-codec.ts'
 
@@ -41,7 +41,7 @@ interface ProducedQueue {
 export class ProducedQueues {
   readonly #options: ProducedQueuesOptions
   readonly #queues = new Map<QueueUid, ProducedQueue>()
-  readonly #message = new MessageInHand()
+  readonly #message = new MessageRef()
   #toWrite: ProducedAnswers[] = []
 
   constructor(options: ProducedQueuesOptions) {

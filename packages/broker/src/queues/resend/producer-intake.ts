@@ -2,7 +2,7 @@
  * The leader's end of one producer's publishes to one queue, in one epoch: takes in what is new, leaves out what the queue has had
  * already, and answers each when it is where it must be. Of a replaced leader nothing is answered: the next one will.
  */
-import type { MessageInHand } from '@warren/kernel'
+import type { MessageRef } from '@warren/kernel'
 import type { Producer, SequenceFate } from '@warren/queue'
 import type { ConfirmParts } from '../confirm-parts.ts'
 import { isWritten } from '../local/admission.ts'
@@ -35,7 +35,7 @@ export class ProducerIntake implements ConfirmParts {
   }
 
   /** Hot. `firstEpoch`: of the leader to whom it was sent first, or who had it under the index `origin`. */
-  take(sequence: number, firstEpoch: number, flags: number, origin: number, message: MessageInHand): void {
+  take(sequence: number, firstEpoch: number, flags: number, origin: number, message: MessageRef): void {
     const { queue } = this
     const { isPersistent } = message
     const fate = this.#fateOf(sequence, firstEpoch, flags, origin)

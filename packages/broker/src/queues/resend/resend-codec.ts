@@ -12,9 +12,9 @@
 import { readU32, readU64, writeU32, writeU64 } from '@warren/codec'
 import type { QueueUid } from '@warren/kernel'
 import type { SettleRanges } from '@warren/queue'
-import type { BatchWriter } from '../link/batches/batch-writer.ts'
-import { RANGE_BYTES, RANGES_HEADER_BYTES, RANGES_PER_RECORD_MAX } from '../link/link-codec.ts'
-import { writeRanges } from '../link/outgoing-settles.ts'
+import type { BatchWriter } from '../peers/batches/batch-writer.ts'
+import { writeRanges } from '../peers/outgoing-settles.ts'
+import { RANGE_BYTES, RANGES_HEADER_BYTES, RANGES_PER_RECORD_MAX } from '../peers/peer-codec.ts'
 
 export const KIND_PRODUCE = 48
 export const KIND_PRODUCED = 49

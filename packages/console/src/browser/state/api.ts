@@ -75,7 +75,7 @@ export async function ask<Value>(path: string, options: AskOptions = {}): Promis
 }
 
 /** What is no text. Rejects with ApiError. */
-export async function askOctets(path: string): Promise<Uint8Array> {
+export async function askBytes(path: string): Promise<Uint8Array> {
   const response = await fetch(path, { headers: OWN_HEADER, signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => {
     throw new ApiError(0, 'The node does not answer.')
   })

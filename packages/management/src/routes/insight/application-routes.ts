@@ -36,8 +36,8 @@ async function listApplications(call: Call): Promise<Answer> {
 /** Of those of its connections that have been looked at twice; not known while none has. */
 function traffic({ growthOf, query }: Call, { connections }: Application): JsonObject {
   const rates = connections.map((row) => {
-    const octets = { recv_oct: Number(row['recv_oct']), send_oct: Number(row['send_oct']) }
-    return growthOf(`connection ${String(row['pid'])}`, octets).rates
+    const bytes = { recv_oct: Number(row['recv_oct']), send_oct: Number(row['send_oct']) }
+    return growthOf(`connection ${String(row['pid'])}`, bytes).rates
   })
   const sum = (counter: string): JsonObject => {
     const known = rates.flatMap((one) => one[counter] ?? [])

@@ -75,7 +75,7 @@ export function lostFeatures(
     [settings.groupKey !== undefined, 'message groups (x-message-group-key)'],
     [settings.retry !== undefined && !(isQuorum && isStrictRelease(version)), 'delayed retry (x-delayed-retry-*)'],
     [settings.deduplication !== undefined && !hasDeduplicationPlugin, 'deduplication (x-message-deduplication)'],
-    [settings.retention !== undefined, 'retention of dropped messages (x-retain-dropped)'],
+    [settings.keepDropped !== undefined, 'retention of dropped messages (x-retain-dropped)'],
     [settings.deliveryLimit !== undefined && !isQuorum, 'a delivery limit on a classic queue (x-delivery-limit)'],
     [settings.traceSamplingRate !== undefined, 'message tracing (x-trace-sampling-rate)'],
     [(former?.names.length ?? 0) > 0, `former names (${former?.names.join(', ')})`],

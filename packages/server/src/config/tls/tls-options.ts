@@ -200,8 +200,8 @@ interface Around {
 }
 
 /** Of a port that is to be opened. Undefined, with a problem, when it cannot be. */
-export function tlsOf(group: TlsGroup, values: SettingValues, around: Around): TlsConfig | undefined {
-  const { absolute, problems } = around
+export function tlsOf(group: TlsGroup, values: SettingValues, dependencies: Around): TlsConfig | undefined {
+  const { absolute, problems } = dependencies
   const { key, asked } = GROUPS[group]
   const certFile = values[`${group}CertFile`]
   const caCertFile = values[`${group}CaCertFile`]
@@ -222,11 +222,11 @@ export function tlsOf(group: TlsGroup, values: SettingValues, around: Around): T
     asksCertificate,
     needsCertificate: asksCertificate && values[`${group}NeedsCertificate`],
     depth: values[`${group}Depth`],
-    ...versionsOf(key, [...(values[`${group}Versions`]?.values() ?? [])], around),
-    ciphers: ciphersOf(key, [...(values[`${group}Ciphers`]?.values() ?? [])], around),
+    ...versionsOf(key, [...(values[`${group}Versions`]?.values() ?? [])], dependencies),
+    ciphers: ciphersOf(key, [...(values[`${group}Ciphers`]?.values() ?? [])], dependencies),
     honorsCipherOrder: values[`${group}HonorsCipherOrder`],
-    revocationLists: revocationListsOf(group, values, around),
-    hosts: hostsOf(key, values[`${group}Hosts`] ?? new Map(), around),
+    revocationLists: revocationListsOf(group, values, dependencies),
+    hosts: hostsOf(key, values[`${group}Hosts`] ?? new Map(), dependencies),
   })
 }
 

@@ -85,23 +85,27 @@ interface Around {
   readonly warnings: string[]
 }
 
-export function tlsPortsOf(values: SettingValues, around: Around): TlsPorts {
+export function tlsPortsOf(values: SettingValues, dependencies: Around): TlsPorts {
   const named = [...(values.tlsListeners?.values() ?? [])]
-  const isAsked = values.tlsListeners === undefined && around.fromVariables.clients !== undefined
-  const tlsListeners = isAsked ? [{ host: values.amqpHost, port: around.fromVariables.clients ?? AMQPS_PORT }] : named
+  const isAsked = values.tlsListeners === undefined && dependencies.fromVariables.clients !== undefined
+  const tlsListeners = isAsked
+    ? [{ host: values.amqpHost, port: dependencies.fromVariables.clients ?? AMQPS_PORT }]
+    : named
   if (values.tlsListeners === undefined && !isAsked && values.clientTlsCertFile !== undefined) {
-    around.warnings.push('ssl_options are set, but there is no TLS listener: listeners.ssl.default = 5671 opens one')
+    dependencies.warnings.push(
+      'ssl_options are set, but there is no TLS listener: listeners.ssl.default = 5671 opens one',
+    )
   }
   const port = (group: TlsGroup, address: Wished): TlsPort | undefined => {
     if (address.port === undefined) return undefined
-    const tls = tlsOf(group, values, around)
+    const tls = tlsOf(group, values, dependencies)
     return tls && Object.freeze({ host: address.host, port: address.port, tls })
   }
   const old = values.isHttpsOnly
     ? { host: values.httpHost, port: plainPort(values.httpPort) ?? HTTPS_PORT }
-    : { host: values.httpHost, port: around.fromVariables.http }
+    : { host: values.httpHost, port: dependencies.fromVariables.http }
   return {
-    clientTls: tlsListeners.length === 0 ? undefined : tlsOf('clientTls', values, around),
+    clientTls: tlsListeners.length === 0 ? undefined : tlsOf('clientTls', values, dependencies),
     tlsListeners: Object.freeze(tlsListeners.map((address) => Object.freeze(address))),
     https: port('https', values.httpsPort === undefined ? old : { host: values.httpsHost, port: values.httpsPort }),
     metricsTls: port('metricsTls', { host: values.metricsTlsHost, port: values.metricsTlsPort }),

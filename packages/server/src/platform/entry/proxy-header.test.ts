@@ -28,17 +28,17 @@ test.each([
     '192.0.2.7:4000 -> 198.51.100.1:5672, 32',
   ],
   ['a look at the port', `${SIGNATURE}20000000`, 'itself, 16'],
-])('a header of version 2 with %s', (_, octets, expected) => {
-  expect(shown(Buffer.from(`${octets}414d5150`, 'hex'))).toBe(expected)
+])('a header of version 2 with %s', (_, bytes, expected) => {
+  expect(shown(Buffer.from(`${bytes}414d5150`, 'hex'))).toBe(expected)
 })
 
 test('a header that is cut anywhere is waited for', () => {
-  for (const octets of [
+  for (const bytes of [
     Buffer.from('PROXY TCP4 1.1.1.1 2.2.2.2 1 2\r\n'),
     Buffer.from(`${SIGNATURE}2111000cc0000207c63364010fa01628`, 'hex'),
   ]) {
-    for (let length = 0; length < octets.length; length += 1)
-      expect(readProxyHeader(octets.subarray(0, length))).toBeUndefined()
+    for (let length = 0; length < bytes.length; length += 1)
+      expect(readProxyHeader(bytes.subarray(0, length))).toBeUndefined()
   }
 })
 
@@ -51,8 +51,8 @@ test.each([
   ['version 3', Buffer.from(`${SIGNATURE}31110000`, 'hex').toString('latin1')],
   ['addresses that are missing', Buffer.from(`${SIGNATURE}21110004c0000207`, 'hex').toString('latin1')],
   ['a header of 60 KB', Buffer.from(`${SIGNATURE}2111f000`, 'hex').toString('latin1')],
-])('%s is refused at once', (_, octets) => {
-  expect(readProxyHeader(Buffer.from(octets, 'latin1'))).toMatchObject({ ok: false })
+])('%s is refused at once', (_, bytes) => {
+  expect(readProxyHeader(Buffer.from(bytes, 'latin1'))).toMatchObject({ ok: false })
 })
 
 test('a mutated header is refused, incomplete, or has valid addresses, however it is split', () => {
@@ -80,8 +80,8 @@ test('a mutated header is refused, incomplete, or has valid addresses, however i
   expect(outcomes.size).toBe(3)
 })
 
-function shown(octets: Buffer): string {
-  const header = readProxyHeader(octets)
+function shown(bytes: Buffer): string {
+  const header = readProxyHeader(bytes)
   if (header === undefined || !header.ok) return String(header?.error)
   const { endpoints, length } = header.value
   if (endpoints === undefined) return `itself, ${length}`

@@ -14,7 +14,7 @@ export function takeProxyHeader(
     readonly refused: (reason: string) => void
   },
 ): void {
-  let octets: Buffer = Buffer.alloc(0)
+  let bytes: Buffer = Buffer.alloc(0)
   const stop = (): void => {
     clearTimeout(timer)
     socket.off('data', read).off('error', ignore).pause()
@@ -27,12 +27,12 @@ export function takeProxyHeader(
   const ignore = (): void => undefined // 'close' follows.
   const timer = setTimeout(() => refuse('PROXY protocol: timed out waiting for the header'), timeoutMs)
   const read = (chunk: Buffer): void => {
-    octets = octets.length === 0 ? chunk : Buffer.concat([octets, chunk])
-    const header = readProxyHeader(octets)
+    bytes = bytes.length === 0 ? chunk : Buffer.concat([bytes, chunk])
+    const header = readProxyHeader(bytes)
     if (header === undefined) return
     if (header.ok) {
       stop()
-      taken(header.value.endpoints, octets.subarray(header.value.length))
+      taken(header.value.endpoints, bytes.subarray(header.value.length))
     } else refuse(header.error)
   }
   socket.once('close', () => clearTimeout(timer))

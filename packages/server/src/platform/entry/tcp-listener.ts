@@ -11,11 +11,11 @@ import type { Log } from '@warren/kernel'
 import type { Fence } from '../fence.ts'
 import type { CertificateKeeper } from '../tls/certificate-keeper.ts'
 import { RepeatedLines } from '../tls/repeated-lines.ts'
-import { type ListenerTls, TlsDoor } from '../tls/tls-door.ts'
+import { type ListenerTls, TlsAcceptor } from '../tls/tls-acceptor.ts'
+import type { PreLoginLimiter } from './pre-login-limiter.ts'
 import type { Endpoints } from './proxy-header.ts'
 import { takeProxyHeader } from './proxy-reader.ts'
 import { SocketTransport } from './socket-transport.ts'
-import type { Strangers } from './strangers.ts'
 
 const READ_BYTES = 262_144
 /** Clients that wait to be accepted: as many as the system allows (`net.core.somaxconn`). */
@@ -27,7 +27,7 @@ export interface Reception {
   readonly broker: Broker
   readonly log: Log
   readonly fence: Fence
-  readonly strangers: Strangers
+  readonly preLoginLimiter: PreLoginLimiter
   /** How long a load balancer may take to say whom it speaks for; undefined: clients come by themselves. */
   readonly proxyTimeoutMs: number | undefined
 }
@@ -57,7 +57,7 @@ export class TcpListener {
   readonly #reception: Reception
   readonly #refusals: RepeatedLines
   readonly #readBuffer = Buffer.allocUnsafeSlow(READ_BYTES)
-  readonly #tls: TlsDoor | undefined
+  readonly #tls: TlsAcceptor | undefined
 
   private constructor({ host, tls, ...reception }: ListenerOptions) {
     const { log } = reception
@@ -68,7 +68,7 @@ export class TcpListener {
     this.#server = createServer({ pauseOnConnect: true, noDelay: true, allowHalfOpen: false })
     this.#server.on('connection', (accepted) => this.#arrive(accepted))
     this.#server.on('drop', (facts) => log.warn('connection dropped at the listener', { peer: facts?.remoteAddress }))
-    this.#tls = tls && new TlsDoor(tls, log, (socket, newcomer, facts) => this.#begin(socket, newcomer, facts))
+    this.#tls = tls && new TlsAcceptor(tls, log, (socket, newcomer, facts) => this.#begin(socket, newcomer, facts))
   }
 
   /** Resolves once the port accepts; rejects with the system's error (EADDRINUSE, EACCES, ...). */
@@ -99,7 +99,7 @@ export class TcpListener {
   }
 
   #arrive(accepted: Socket): void {
-    const { proxyTimeoutMs, strangers } = this.#reception
+    const { proxyTimeoutMs, preLoginLimiter } = this.#reception
     const own = endpointsOf(accepted)
     if (own === undefined) {
       accepted.destroy() // The client was gone before it could be looked at.
@@ -109,7 +109,7 @@ export class TcpListener {
       this.#enter(accepted, own, NO_BYTES)
       return
     }
-    const settled = strangers.admit(undefined)
+    const settled = preLoginLimiter.admit(undefined)
     if (settled === undefined) {
       this.#turnAway(accepted, own)
       return
@@ -126,7 +126,7 @@ export class TcpListener {
 
   /** `rest`: what the client has said already. */
   #enter(accepted: Socket, endpoints: Endpoints, rest: Buffer): void {
-    const settled = this.#reception.strangers.admit(endpoints.peerHost)
+    const settled = this.#reception.preLoginLimiter.admit(endpoints.peerHost)
     if (settled === undefined) {
       this.#turnAway(accepted, endpoints)
       return

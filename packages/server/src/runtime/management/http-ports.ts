@@ -39,7 +39,7 @@ interface Wish {
   readonly listen: (place: Place) => Promise<HttpServer>
 }
 
-interface HttpSurroundings {
+interface HttpDependencies {
   readonly node: NodeControl
   readonly log: Log
   readonly listeners: ListenerSnapshot[]
@@ -59,7 +59,7 @@ interface Place {
 /** Adds what it opens to `listeners`. Rejects with a text for the operator when a port that was asked for cannot be opened. */
 export async function openHttpPorts(
   config: Config,
-  { node, log, listeners, secret, audited, invitation }: HttpSurroundings,
+  { node, log, listeners, secret, audited, invitation }: HttpDependencies,
 ): Promise<HttpPorts> {
   const { httpLogDirectory, httpIdleMs: idleMs, https, metricsTls } = config
   const noted = httpLogDirectory === undefined ? undefined : accessLog(httpLogDirectory, log)

@@ -4,7 +4,7 @@ import type { MetadataService, Superseded } from '@warren/cluster'
 import { type Disk, DiskFullError, type Incarnation, type QueueUid } from '@warren/kernel'
 import { FOUNDING_LINEAGE, type Metadata } from '@warren/model'
 import { whenRoom } from '../../platform/disk-trouble.ts'
-import { rememberDefinitions } from '../reunion/lost-definitions.ts'
+import { rememberDefinitions } from '../partitions/lost-definitions.ts'
 import { isOnlyDiscNode, sameContacts } from './contacts.ts'
 import { type Identity, writeIdentity } from './identity.ts'
 

@@ -4,7 +4,7 @@
  */
 import { type Disk, type Log, type NodeName, nodeHost, type Result } from '@warren/kernel'
 import type { Invitation } from '@warren/management'
-import { type ListenerSnapshot, MigrationAttendant, type StartRefusal } from '@warren/operations'
+import { type ListenerSnapshot, MigrationSupervisor, type StartRefusal } from '@warren/operations'
 import { type ControlHandler, Cookie, type Json, PeerEndpoint, type TlsIdentity } from '@warren/rpc'
 import { describeConfig } from '../../config/describe-config.ts'
 import type { Config } from '../../config/load-config.ts'
@@ -27,7 +27,7 @@ import { RunningSettings } from '../settings/running-settings.ts'
 import { invite } from './invite.ts'
 import { EXIT_UNAVAILABLE, StartError } from './start-error.ts'
 
-export interface NodeSurroundings extends Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
+export interface NodeDependencies extends Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
   readonly config: Config
   readonly disk: Disk
   readonly cookie: Uint8Array
@@ -50,9 +50,9 @@ export interface OpenNode {
 }
 
 /** Throws a StartError when a port cannot be had. */
-export async function openNode(around: NodeSurroundings): Promise<OpenNode> {
-  const { config, disk, tls, log, names, loopMonitor, wipe, forgetRaft, onEnd } = around
-  const cookie = new Cookie(around.cookie)
+export async function openNode(dependencies: NodeDependencies): Promise<OpenNode> {
+  const { config, disk, tls, log, names, loopMonitor, wipe, forgetRaft, onEnd } = dependencies
+  const cookie = new Cookie(dependencies.cookie)
   const keeper = { file: config.cookieFile, isGiven: config.cookie !== undefined }
   const identity = await ownIdentity(disk, config)
   names.learn([identity, ...identity.contacts])
@@ -69,7 +69,7 @@ export async function openNode(around: NodeSurroundings): Promise<OpenNode> {
         text: 'the node is starting',
       },
   }
-  const endpoint = await openEndpoint({ ...around, cookie }, identity, controlHandler)
+  const endpoint = await openEndpoint({ ...dependencies, cookie }, identity, controlHandler)
   const otherListeners: ListenerSnapshot[] = []
   const { auditDirectory } = config
   const audit = auditDirectory === undefined ? undefined : new AuditLog(auditDirectory, config.nodeName, log)
@@ -88,14 +88,14 @@ export async function openNode(around: NodeSurroundings): Promise<OpenNode> {
     wipe,
     forgetRaft,
     onEnd,
-    settings: new RunningSettings(config, around.logControl),
+    settings: new RunningSettings(config, dependencies.logControl),
     probePeer: (peer) => probePeer({ cookie: cookie.secret, tls, self: config.nodeName }, peer),
     interNode: interNodeOf(endpoint, config.nodeName, names),
     onMembers: (members) => names.learn(members),
     answerPeer: (query: Json) => parts.commands?.answerPeer(query) ?? Promise.reject(new Error('the node is starting')),
   })
   parts.commands = new ControlCommands({ node: runtime, log, audited: audit?.command })
-  const migration = new MigrationAttendant(runtime, log)
+  const migration = new MigrationSupervisor(runtime, log)
   const http = await openHttpPorts(config, {
     node: runtime,
     log: log.scope('http'),
@@ -146,7 +146,7 @@ function interNodeOf(endpoint: PeerEndpoint, self: NodeName, names: NodeNames): 
 }
 
 async function openEndpoint(
-  { config, cookie, tls, log }: Pick<NodeSurroundings, 'config' | 'tls' | 'log'> & { readonly cookie: Cookie },
+  { config, cookie, tls, log }: Pick<NodeDependencies, 'config' | 'tls' | 'log'> & { readonly cookie: Cookie },
   { id, name, incarnation }: Identity,
   controlHandler: ControlHandler,
 ): Promise<PeerEndpoint> {

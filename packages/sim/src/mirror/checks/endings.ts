@@ -12,7 +12,7 @@
  */
 import type { PumpedQueue } from '@warren/broker'
 import type { ExchangeName, LogIndex, Position, QueueUid } from '@warren/kernel'
-import { isRetaining, type Metadata, type QueueRecord, retentionQueueName } from '@warren/model'
+import { droppedQueueName, isRetaining, type Metadata, type QueueRecord } from '@warren/model'
 import type { DeadEnding, Ending } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { World } from '../../world.ts'
@@ -159,7 +159,7 @@ export class Endings {
     const letter = letterOf(entry.copy, { queue: name, ending })
     const targets: QueueRecord[] = []
     const exchange = settings.deadLetterExchange ?? ('' as ExchangeName)
-    const key = isRetaining(record) ? retentionQueueName(name) : (settings.deadLetterRoutingKey ?? '')
+    const key = isRetaining(record) ? droppedQueueName(name) : (settings.deadLetterRoutingKey ?? '')
     this.#truth().router.routeInternally(vhost, exchange, key, () => [], targets)
     this.#checker.scan()
     for (const { uid } of targets) {

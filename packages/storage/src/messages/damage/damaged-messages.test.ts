@@ -13,7 +13,7 @@ const ENTRY_BYTES = 12 + 20 + 14 + BODY_BYTES
 
 async function open(disk: MemoryDisk, memoryBytes = Number.POSITIVE_INFINITY, log: Log = SILENT_LOG) {
   const onFailure = vi.fn<(error: Error) => void>()
-  const sizes = { segmentBytes: 8192, chunkBytes: 2048, memoryBytes }
+  const sizes = { segmentBytes: 8192, pageBytes: 2048, memoryBytes }
   return { ...(await MessageLog.open({ disk, crc32, log, onFailure, ...sizes })), onFailure }
 }
 

@@ -7,7 +7,7 @@
  */
 import type { Position } from '@warren/kernel'
 import type { MessageMemory } from '../memory/message-memory.ts'
-import type { AwayChunk } from '../paging/away-chunk.ts'
+import type { EvictedPage } from '../paging/evicted-page.ts'
 import type { DamagedTarget } from './damaged-target.ts'
 
 export interface DamagedMessage {
@@ -28,35 +28,35 @@ export class DamagedMessages {
   /** Set by the owner. */
   onFound: (messages: readonly DamagedMessage[], occasion: DamageOccasion) => void = () => {}
   readonly #memory: MessageMemory
-  readonly #chunks: Map<AwayChunk, DamagedOffsets>
+  readonly #pages: Map<EvictedPage, DamagedOffsets>
   #waiting: (() => void)[] = []
 
-  /** `chunks`: what a start has found, as `setApart` returns it. */
-  constructor(memory: MessageMemory, chunks: ReadonlyMap<AwayChunk, DamagedOffsets>) {
+  /** `pages`: what a start has found, as `setApart` returns it. */
+  constructor(memory: MessageMemory, pages: ReadonlyMap<EvictedPage, DamagedOffsets>) {
     this.#memory = memory
-    this.#chunks = new Map(chunks)
+    this.#pages = new Map(pages)
   }
 
   get hasAny(): boolean {
-    return this.#chunks.size > 0
+    return this.#pages.size > 0
   }
 
   /** Hot where it is false for all. Of a message that has a reference. */
   has(position: Position): boolean {
-    return this.#chunks.size > 0 && this.#memory.awayChunkOf(position)?.isDamaged === true
+    return this.#pages.size > 0 && this.#memory.evictedPageOf(position)?.isDamaged === true
   }
 
   /** They stay away when the others of the chunk come back. Returns where they are now. */
-  setApart(away: AwayChunk, damaged: DamagedOffsets): AwayChunk {
+  setApart(away: EvictedPage, damaged: DamagedOffsets): EvictedPage {
     const apart = this.#memory.setApart(away, [...damaged.keys()])
-    this.#chunks.set(apart, damaged)
+    this.#pages.set(apart, damaged)
     return apart
   }
 
   /** Somebody wants one of them. `act` when its owner has let go of it, or later: he may have other ways to get it. Not at once. */
   await(position: Position, act: () => void): void {
     void Promise.resolve().then(() => {
-      const away = this.has(position) ? this.#memory.awayChunkOf(position) : undefined
+      const away = this.has(position) ? this.#memory.evictedPageOf(position) : undefined
       if (away !== undefined) this.tell(away, 'wanted')
       if (this.has(position)) this.#waiting.push(act)
       else act()
@@ -65,14 +65,14 @@ export class DamagedMessages {
 
   /** To be called each second or so. */
   tellAll(occasion: DamageOccasion = 'still'): void {
-    if (this.#chunks.size === 0 && this.#waiting.length === 0) return
-    for (const away of [...this.#chunks.keys()]) this.tell(away, occasion)
+    if (this.#pages.size === 0 && this.#waiting.length === 0) return
+    for (const away of [...this.#pages.keys()]) this.tell(away, occasion)
     for (const act of this.#waiting.splice(0)) act()
   }
 
-  tell(away: AwayChunk, occasion: DamageOccasion): void {
+  tell(away: EvictedPage, occasion: DamageOccasion): void {
     const { file } = away.passing ?? away.segment ?? {}
-    const targets = this.#chunks.get(away)
+    const targets = this.#pages.get(away)
     const found: DamagedMessage[] = []
     away.forEachLive((offset) => {
       found.push({
@@ -83,6 +83,6 @@ export class DamagedMessages {
       })
     })
     if (found.length > 0) this.onFound(found, occasion)
-    if (away.liveMessages === 0) this.#chunks.delete(away)
+    if (away.liveMessages === 0) this.#pages.delete(away)
   }
 }

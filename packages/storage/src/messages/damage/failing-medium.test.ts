@@ -20,7 +20,7 @@ async function open(disk: MemoryDisk, memoryBytes: number) {
   const tell = (text: string, fields: unknown) => lines.push(text + JSON.stringify(fields))
   const log: Log = { ...SILENT_LOG, error: tell, warn: tell }
   const onFailure = vi.fn<(error: Error) => void>()
-  const sizes = { segmentBytes: 32_768, chunkBytes: 4096, memoryBytes }
+  const sizes = { segmentBytes: 32_768, pageBytes: 4096, memoryBytes }
   return { ...(await MessageLog.open({ disk, crc32, log, onFailure, ...sizes })), onFailure, lines }
 }
 

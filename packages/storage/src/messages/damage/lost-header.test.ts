@@ -10,7 +10,7 @@ import { MessageLog } from '../message-log.ts'
 
 const QUEUE = 7 as QueueUid
 const COUNT = 120
-const SIZES = { segmentBytes: 32_768, chunkBytes: 4096, memoryBytes: Number.MAX_SAFE_INTEGER }
+const SIZES = { segmentBytes: 32_768, pageBytes: 4096, memoryBytes: Number.MAX_SAFE_INTEGER }
 
 async function open(disk: MemoryDisk, salt: number) {
   const lines: string[] = []

@@ -1,8 +1,8 @@
 /** Appends what the log is told of queues beside their messages: which are gone, how far the indexes have come, notes. */
 import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
 import type { BlockQueue } from '../block-queue.ts'
-import type { Chunk } from '../memory/chunk.ts'
 import type { MessageMemory } from '../memory/message-memory.ts'
+import type { Page } from '../memory/page.ts'
 import type { NoteTable } from '../note-table.ts'
 import type { QueueTable } from '../queue-table.ts'
 import {
@@ -59,12 +59,12 @@ export class QueueEntries {
   note(uid: QueueUid, epoch: Epoch, operationIndex: LogIndex, key: string, value: string): number {
     const keyBytes = Buffer.byteLength(key)
     const entryBytes = QUEUE_ENTRY_BYTES + keyBytes + Buffer.byteLength(value)
-    const chunk = this.#begin(KIND_NOTE, entryBytes, keyBytes, uid, epoch, operationIndex)
-    const at = chunk.used + QUEUE_ENTRY_BYTES
-    chunk.buffer.write(key, at)
-    chunk.buffer.write(value, at + keyBytes)
+    const page = this.#begin(KIND_NOTE, entryBytes, keyBytes, uid, epoch, operationIndex)
+    const at = page.used + QUEUE_ENTRY_BYTES
+    page.buffer.write(key, at)
+    page.buffer.write(value, at + keyBytes)
     this.#options.notes.set(uid, key, value, this.#options.blocks.segment.id)
-    return this.#end(chunk, entryBytes)
+    return this.#end(page, entryBytes)
   }
 
   /** What no segment after that one tells. */
@@ -86,42 +86,35 @@ export class QueueEntries {
     to: number,
   ): number {
     const entryBytes = QUEUE_ENTRY_BYTES + (to - from) * RANGE_BYTES
-    const chunk = this.#begin(KIND_SETTLE, entryBytes, to - from, uid, epoch, operationIndex)
-    const view = chunk.view
-    let at = chunk.used + QUEUE_ENTRY_BYTES
+    const page = this.#begin(KIND_SETTLE, entryBytes, to - from, uid, epoch, operationIndex)
+    const view = page.view
+    let at = page.used + QUEUE_ENTRY_BYTES
     for (let i = from; i < to; i += 1) {
       setNumber(view, at, firsts[i] as number) // In bounds: the caller filled them.
       view.setUint32(at + 8, counts[i] as number)
       at += RANGE_BYTES
     }
-    return this.#end(chunk, entryBytes)
+    return this.#end(page, entryBytes)
   }
 
   /** A chunk in which the entry begins at `used`. */
-  #begin(
-    kind: number,
-    entryBytes: number,
-    count: number,
-    uid: QueueUid,
-    epoch: Epoch,
-    operationIndex: LogIndex,
-  ): Chunk {
+  #begin(kind: number, entryBytes: number, count: number, uid: QueueUid, epoch: Epoch, operationIndex: LogIndex): Page {
     const { memory, blocks, queues } = this.#options
-    const chunk = memory.chunkFor(blocks.reserve(entryBytes), entryBytes)
-    writePrefix(chunk.view, chunk.used, entryBytes, kind, 0, count)
-    writeQueue(chunk.view, chunk.used, uid, epoch, operationIndex)
+    const page = memory.pageFor(blocks.reserve(entryBytes), entryBytes)
+    writePrefix(page.view, page.used, entryBytes, kind, 0, count)
+    writeQueue(page.view, page.used, uid, epoch, operationIndex)
     if (uid > 0) queues.mention(uid, epoch, operationIndex, blocks.segment.id) // 0: the log itself.
-    return chunk
+    return page
   }
 
-  #end(chunk: Chunk, entryBytes: number): number {
+  #end(page: Page, entryBytes: number): number {
     const { blocks } = this.#options
-    const start = chunk.used
+    const start = page.used
     const end = start + entryBytes
-    chunk.used = end
-    sealEntry(chunk.view, start, end, blocks.segment.owner.seed)
-    blocks.segment.summary?.addEntry(chunk.view, start, end, blocks.nextOffset)
+    page.used = end
+    sealEntry(page.view, start, end, blocks.segment.owner.seed)
+    blocks.segment.summary?.addEntry(page.view, start, end, blocks.nextOffset)
     this.#options.appended(entryBytes)
-    return blocks.append(chunk, start, end)
+    return blocks.append(page, start, end)
   }
 }

@@ -10,12 +10,12 @@ import {
   type Position,
 } from '@warren/kernel'
 import { ENTRY_COUNT, ENTRY_FLAGS, FLAG_NUMBERED, MESSAGE_TARGETS, TARGET_BYTES } from '../entries/entry.ts'
-import type { AwayChunk } from '../paging/away-chunk.ts'
 import type { HeadFacts } from '../paging/away-messages.ts'
+import type { EvictedPage } from '../paging/evicted-page.ts'
 import type { Segment } from '../segments/segment.ts'
 import type { SegmentFile } from '../segments/segment-files.ts'
-import type { Chunk } from './chunk.ts'
-import type { ChunkStore } from './chunk-store.ts'
+import type { Page } from './page.ts'
+import type { PageStore } from './page-store.ts'
 
 const OUTLIVED = 'a position outlived its message'
 
@@ -42,7 +42,7 @@ export interface DiskPlace {
 }
 
 export interface MessageMemoryOptions {
-  readonly chunks: ChunkStore
+  readonly pages: PageStore
   /** Position -> references beyond the first. */
   readonly extraReferences: NumberMap
   readonly liveMessages: number
@@ -53,18 +53,18 @@ export class MessageMemory {
   readonly located: LocatedMessage = { buffer: Buffer.alloc(0), recordStart: 0, contentStart: 0, contentEnd: 0 }
   /** What `readHead` found. */
   readonly head: HeadFacts = { arrivalMs: 0, ttlMs: NO_TTL, priority: 0, flags: 0 }
-  readonly #chunks: ChunkStore
+  readonly #pages: PageStore
   readonly #extraReferences: NumberMap
   /** Of messages that were moved: first position -> present one, and back. */
   readonly #movedTo = new NumberMap()
   readonly #movedFrom = new NumberMap()
-  #diskChunk: Chunk | undefined = undefined
-  #memoryChunk: Chunk | undefined = undefined
+  #diskPage: Page | undefined = undefined
+  #memoryPage: Page | undefined = undefined
   #liveMessages: number
   #liveBytes: number
 
   constructor(options: MessageMemoryOptions) {
-    this.#chunks = options.chunks
+    this.#pages = options.pages
     this.#extraReferences = options.extraReferences
     this.#liveMessages = options.liveMessages
     this.#liveBytes = options.liveBytes
@@ -78,37 +78,37 @@ export class MessageMemory {
     return this.#liveBytes
   }
 
-  get chunks(): ChunkStore {
-    return this.#chunks
+  get pages(): PageStore {
+    return this.#pages
   }
 
   /** A chunk with room for the entry at `used`, for entries of `segment` only, or of none (undefined). */
-  chunkFor(segment: Segment | undefined, entryBytes: number): Chunk {
-    if (entryBytes > this.#chunks.sharedRecordBytesMax) {
-      const chunk = this.#chunks.takeExact(entryBytes, segment, 'single')
-      chunk.sealed = true
-      return chunk
+  pageFor(segment: Segment | undefined, entryBytes: number): Page {
+    if (entryBytes > this.#pages.sharedRecordBytesMax) {
+      const page = this.#pages.takeExact(entryBytes, segment, 'single')
+      page.sealed = true
+      return page
     }
-    const chunk = segment === undefined ? this.#memoryChunk : this.#diskChunk
-    if (chunk !== undefined) {
-      if (chunk.segment === segment && chunk.used + entryBytes <= chunk.buffer.length) return chunk
-      chunk.sealed = true
-      this.#chunks.freeIfDone(chunk)
+    const page = segment === undefined ? this.#memoryPage : this.#diskPage
+    if (page !== undefined) {
+      if (page.segment === segment && page.used + entryBytes <= page.buffer.length) return page
+      page.sealed = true
+      this.#pages.freeIfDone(page)
     }
-    const fresh = this.#chunks.take(segment)
-    if (segment === undefined) this.#memoryChunk = fresh
-    else this.#diskChunk = fresh
+    const fresh = this.#pages.take(segment)
+    if (segment === undefined) this.#memoryPage = fresh
+    else this.#diskPage = fresh
     return fresh
   }
 
-  positionOf(chunk: Chunk, start: number): Position {
-    return this.#chunks.positionOf(chunk, start)
+  positionOf(page: Page, start: number): Position {
+    return this.#pages.positionOf(page, start)
   }
 
   /** The message at `start` to `end` is complete and has one reference. */
-  add(chunk: Chunk, start: number, end: number): void {
-    chunk.used = end
-    this.#markLive(chunk, start, end - start)
+  add(page: Page, start: number, end: number): void {
+    page.used = end
+    this.#markLive(page, start, end - start)
     this.#liveMessages += 1
     this.#liveBytes += end - start
   }
@@ -116,97 +116,97 @@ export class MessageMemory {
   retain(position: Position, extraReferences: number): void {
     if (extraReferences <= 0) return
     const now = this.#resolve(position)
-    const chunk = this.#chunks.find(now) ?? this.#awayAt(now)
-    chunk.markShared(this.#chunks.offsetIn(chunk, now))
+    const page = this.#pages.find(now) ?? this.#awayAt(now)
+    page.markShared(this.#pages.offsetIn(page, now))
     this.#extraReferences.set(now, (this.#extraReferences.get(now) ?? 0) + extraReferences)
   }
 
   release(position: Position): void {
     let now = position
-    let chunk = this.#chunks.find(position)
-    if (chunk === undefined || !chunk.isLive(this.#chunks.offsetIn(chunk, position))) {
+    let page = this.#pages.find(position)
+    if (page === undefined || !page.isLive(this.#pages.offsetIn(page, position))) {
       now = this.#resolve(position)
-      chunk = this.#chunks.find(now)
-      if (chunk === undefined) {
+      page = this.#pages.find(now)
+      if (page === undefined) {
         this.#releaseAway(this.#awayAt(now), position, now)
         return
       }
     }
-    const start = this.#chunks.offsetIn(chunk, now)
-    if (chunk.isShared(start) && this.#releaseExtra(now)) return
-    const bytes = chunk.view.getUint32(start)
-    this.#markDead(chunk, start, bytes)
+    const start = this.#pages.offsetIn(page, now)
+    if (page.isShared(start) && this.#releaseExtra(now)) return
+    const bytes = page.view.getUint32(start)
+    this.#markDead(page, start, bytes)
     this.#ended(position, now, bytes)
-    if (chunk.liveMessages === 0) this.#chunks.freeIfDone(chunk)
+    if (page.liveMessages === 0) this.#pages.freeIfDone(page)
   }
 
   /** Whether `locate` finds the message: not while its contents are only on disk. */
   isHere(position: Position): boolean {
-    if (!this.#chunks.hasAway) return true
-    const chunk = this.#chunks.find(position)
-    if (chunk?.isLive(this.#chunks.offsetIn(chunk, position))) return true
-    return this.#chunks.find(this.#resolve(position)) !== undefined
+    if (!this.#pages.hasAway) return true
+    const page = this.#pages.find(position)
+    if (page?.isLive(this.#pages.offsetIn(page, position))) return true
+    return this.#pages.find(this.#resolve(position)) !== undefined
   }
 
   /** Its chunk does not count as looked at. */
   isAway(position: Position): boolean {
-    return this.#chunks.findAway(this.#resolve(position)) !== undefined
+    return this.#pages.findAway(this.#resolve(position)) !== undefined
   }
 
   /** Where its contents are that are not here; undefined when they are, or nobody has the message any more. */
-  awayChunkOf(position: Position): AwayChunk | undefined {
+  evictedPageOf(position: Position): EvictedPage | undefined {
     const now = this.#resolve(position)
-    return this.#chunks.find(now) === undefined ? this.#chunks.findAway(now) : undefined
+    return this.#pages.find(now) === undefined ? this.#pages.findAway(now) : undefined
   }
 
   locate(position: Position): void {
     let now = position
-    let chunk = this.#chunks.find(position)
-    if (chunk === undefined || !chunk.isLive(this.#chunks.offsetIn(chunk, position))) {
+    let page = this.#pages.find(position)
+    if (page === undefined || !page.isLive(this.#pages.offsetIn(page, position))) {
       now = this.#resolve(position)
-      chunk = this.#chunkAt(now)
+      page = this.#pageAt(now)
     }
-    const start = this.#chunks.offsetIn(chunk, now)
-    assert(chunk.isLive(start), OUTLIVED)
-    const view = chunk.view
+    const start = this.#pages.offsetIn(page, now)
+    assert(page.isLive(start), OUTLIVED)
+    const view = page.view
     const located = this.located
     const recordStart = start + MESSAGE_TARGETS + view.getUint16(start + ENTRY_COUNT) * TARGET_BYTES
-    located.buffer = chunk.buffer
+    located.buffer = page.buffer
     located.recordStart = recordStart
-    located.contentStart = contentStartOf(chunk.buffer, recordStart)
+    located.contentStart = contentStartOf(page.buffer, recordStart)
     located.contentEnd = start + view.getUint32(start)
   }
 
   placeOnDisk(position: Position): DiskPlace | undefined {
-    const away = this.awayChunkOf(position)
+    const away = this.evictedPageOf(position)
     const file = (away?.passing ?? away?.segment)?.file
     if (away === undefined || file === undefined) return undefined
-    const start = this.#chunks.offsetIn(away, this.#resolve(position))
+    const start = this.#pages.offsetIn(away, this.#resolve(position))
     return { file: file.name, offset: away.place.offsetOf(start) }
   }
 
   /** As `placeOnDisk`, for who reads that one message. Undefined for a damaged one, too. */
   spotOf(position: Position): DiskSpot | undefined {
-    const away = this.awayChunkOf(position)
+    const away = this.evictedPageOf(position)
     const { file, owner } = away?.passing ?? away?.segment ?? {}
     if (away === undefined || away.isDamaged || file === undefined || owner === undefined) return undefined
-    const start = this.#chunks.offsetIn(away, this.#resolve(position))
+    const start = this.#pages.offsetIn(away, this.#resolve(position))
     return { file, offset: away.place.offsetOf(start), bytesMax: away.endOf(start) - start, seed: owner.seed }
   }
 
   /** Fills `head`, of a live message wherever it is. */
   readHead(position: Position): void {
     const now = this.#resolve(position)
-    const chunk = this.#chunks.find(now)
+    const page = this.#pages.find(now)
     const { head } = this
-    if (chunk === undefined) {
+    if (page === undefined) {
       const away = this.#awayAt(now)
-      away.readHead(this.#chunks.offsetIn(away, now), head)
+      away.readHead(this.#pages.offsetIn(away, now), head)
       return
     }
-    const start = this.#chunks.offsetIn(chunk, now)
-    assert(chunk.isLive(start), OUTLIVED)
-    const { buffer, view } = chunk
+    const start = this.#pages.offsetIn(page, now)
+    assert(page.isLive(start), OUTLIVED)
+    const { buffer, view } = page
     const at = start + MESSAGE_TARGETS + view.getUint16(start + ENTRY_COUNT) * TARGET_BYTES
     head.arrivalMs = headArrival(buffer, at)
     head.ttlMs = headTtlMs(buffer, at)
@@ -220,57 +220,57 @@ export class MessageMemory {
     return (this.head.flags & FLAG_NUMBERED) !== 0
   }
 
-  /** The contents of `away` are in `chunk`. */
-  comeBack(away: AwayChunk, chunk: Chunk): void {
+  /** The contents of `away` are in `page`. */
+  comeBack(away: EvictedPage, page: Page): void {
     const { segment, liveBytes } = away
-    this.#chunks.comeBack(away, chunk)
+    this.#pages.comeBack(away, page)
     away.forEachLive((offset, isShared) => {
-      chunk.markLive(offset, chunk.view.getUint32(offset))
-      if (isShared) chunk.markShared(offset)
+      page.markLive(offset, page.view.getUint32(offset))
+      if (isShared) page.markShared(offset)
     })
     // What was released while it was away counted by the average.
-    this.#liveBytes += chunk.liveBytes - liveBytes
-    if (segment !== undefined) segment.liveBytes += chunk.liveBytes - liveBytes
+    this.#liveBytes += page.liveBytes - liveBytes
+    if (segment !== undefined) segment.liveBytes += page.liveBytes - liveBytes
   }
 
   /**
    * The live message at `start` of `from` now is the entry at `toStart` of `to`, complete there. Its position remains
    * valid: it is looked up from now on.
    */
-  move(from: Chunk, start: number, to: Chunk, toStart: number, toBytes: number): void {
+  move(from: Page, start: number, to: Page, toStart: number, toBytes: number): void {
     const fromBytes = from.view.getUint32(start)
     const isShared = from.isShared(start)
     this.#markLive(to, toStart, toBytes)
     this.#markDead(from, start, fromBytes)
     this.#liveBytes += toBytes - fromBytes
     if (isShared) to.markShared(toStart)
-    this.#moved(this.#chunks.positionOf(from, start), this.#chunks.positionOf(to, toStart), isShared)
+    this.#moved(this.#pages.positionOf(from, start), this.#pages.positionOf(to, toStart), isShared)
   }
 
   /** These messages of a chunk are damaged: they do not come back with the others. Their positions remain valid. */
-  setApart(away: AwayChunk, offsets: readonly number[]): AwayChunk {
-    const apart = this.#chunks.setApart(away, offsets)
+  setApart(away: EvictedPage, offsets: readonly number[]): EvictedPage {
+    const apart = this.#pages.setApart(away, offsets)
     for (const offset of offsets) {
-      const { chunks } = this
-      this.#moved(chunks.positionOf(away, offset), chunks.positionOf(apart, offset), apart.isShared(offset))
+      const { pages } = this
+      this.#moved(pages.positionOf(away, offset), pages.positionOf(apart, offset), apart.isShared(offset))
     }
     return apart
   }
 
   /** The position that was given out for the message that lies there now. */
-  firstPositionOf(chunk: { readonly number: number }, offset: number): Position {
-    const now = this.#chunks.positionOf(chunk, offset)
+  firstPositionOf(page: { readonly number: number }, offset: number): Position {
+    const now = this.#pages.positionOf(page, offset)
     return (this.#movedFrom.get(now) ?? now) as Position
   }
 
   /** A write that read from this chunk has ended. */
-  written(chunk: Chunk): void {
-    chunk.unsyncedExtents -= 1
-    this.#chunks.freeIfDone(chunk)
+  written(page: Page): void {
+    page.unsyncedExtents -= 1
+    this.#pages.freeIfDone(page)
   }
 
-  #releaseAway(away: AwayChunk, position: Position, now: Position): void {
-    const start = this.#chunks.offsetIn(away, now)
+  #releaseAway(away: EvictedPage, position: Position, now: Position): void {
+    const start = this.#pages.offsetIn(away, now)
     if (away.isShared(start) && this.#releaseExtra(now)) return
     const bytes = away.markDead(start)
     if (away.segment !== undefined) {
@@ -278,7 +278,7 @@ export class MessageMemory {
       away.segment.liveBytes -= bytes
     }
     this.#ended(position, now, bytes)
-    this.#chunks.releasedAway(away, bytes)
+    this.#pages.releasedAway(away, bytes)
   }
 
   /** False when there is only one reference left. */
@@ -310,17 +310,17 @@ export class MessageMemory {
     this.#movedTo.set(original, now)
   }
 
-  #markLive(chunk: Chunk, start: number, bytes: number): void {
-    chunk.markLive(start, bytes)
-    const segment = chunk.segment
+  #markLive(page: Page, start: number, bytes: number): void {
+    page.markLive(start, bytes)
+    const segment = page.segment
     if (segment === undefined) return
     segment.liveMessages += 1
     segment.liveBytes += bytes
   }
 
-  #markDead(chunk: Chunk, start: number, bytes: number): void {
-    chunk.markDead(start, bytes)
-    const segment = chunk.segment
+  #markDead(page: Page, start: number, bytes: number): void {
+    page.markDead(start, bytes)
+    const segment = page.segment
     if (segment === undefined) return
     segment.liveMessages -= 1
     segment.liveBytes -= bytes
@@ -331,15 +331,15 @@ export class MessageMemory {
     return (this.#movedTo.get(position) ?? position) as Position
   }
 
-  #chunkAt(position: Position): Chunk {
-    const chunk = this.#chunks.find(position)
-    if (chunk !== undefined) return chunk
-    assert(this.#chunks.findAway(position) === undefined, 'the message is not here yet')
+  #pageAt(position: Position): Page {
+    const page = this.#pages.find(position)
+    if (page !== undefined) return page
+    assert(this.#pages.findAway(position) === undefined, 'the message is not here yet')
     assert(false, OUTLIVED)
   }
 
-  #awayAt(position: Position): AwayChunk {
-    const away = this.#chunks.findAway(position)
+  #awayAt(position: Position): EvictedPage {
+    const away = this.#pages.findAway(position)
     assert(away !== undefined, OUTLIVED)
     return away
   }

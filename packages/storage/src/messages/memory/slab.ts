@@ -4,46 +4,46 @@
  * mallopt(3), M_MMAP_THRESHOLD). Of what was never cut the system gives no page.
  */
 import { assert } from '@warren/kernel'
-import { Chunk } from './chunk.ts'
+import { Page } from './page.ts'
 
-export const SLAB_CHUNKS = 33
+export const SLAB_PAGES = 33
 
 export class Slab {
-  readonly #chunkBytes: number
+  readonly #pageBytes: number
   readonly #memory: ArrayBuffer
-  readonly #free: Chunk[] = []
-  #cutChunks = 0
+  readonly #free: Page[] = []
+  #cutPages = 0
 
-  constructor(chunkBytes: number) {
-    this.#chunkBytes = chunkBytes
-    this.#memory = Buffer.allocUnsafeSlow(chunkBytes * SLAB_CHUNKS).buffer
+  constructor(pageBytes: number) {
+    this.#pageBytes = pageBytes
+    this.#memory = Buffer.allocUnsafeSlow(pageBytes * SLAB_PAGES).buffer
   }
 
   /** Those that were ever taken: as much as the system has given. */
-  get cutChunks(): number {
-    return this.#cutChunks
+  get cutPages(): number {
+    return this.#cutPages
   }
 
   /** Of those. */
-  get freeChunks(): number {
+  get freePages(): number {
     return this.#free.length
   }
 
   get hasRoom(): boolean {
-    return this.#free.length > 0 || this.#cutChunks < SLAB_CHUNKS
+    return this.#free.length > 0 || this.#cutPages < SLAB_PAGES
   }
 
-  take(): Chunk {
+  take(): Page {
     const free = this.#free.pop()
     if (free !== undefined) return free
-    assert(this.#cutChunks < SLAB_CHUNKS, 'a slab has room when a chunk is taken')
-    const buffer = Buffer.from(this.#memory, this.#cutChunks * this.#chunkBytes, this.#chunkBytes)
-    this.#cutChunks += 1
-    return new Chunk(buffer, this)
+    assert(this.#cutPages < SLAB_PAGES, 'a slab has room when a chunk is taken')
+    const buffer = Buffer.from(this.#memory, this.#cutPages * this.#pageBytes, this.#pageBytes)
+    this.#cutPages += 1
+    return new Page(buffer, this)
   }
 
-  putBack(chunk: Chunk): void {
-    this.#free.push(chunk)
+  putBack(page: Page): void {
+    this.#free.push(page)
   }
 
   /** At once: a quiet process would not collect it. Nobody may look at its chunks any more. */

@@ -6,14 +6,14 @@
  */
 
 import { ENTRY_LAYOUT } from '../entries/entry.ts'
-import type { Chunk } from '../memory/chunk.ts'
-import type { ChunkStore } from '../memory/chunk-store.ts'
+import type { Page } from '../memory/page.ts'
+import type { PageStore } from '../memory/page-store.ts'
 import type { PassingFiles } from './passing-files.ts'
 
 /** In one step: some 50 µs each. A block that is written has no more. */
 const LEAVING_MAX = 16
 /** The same once a second, where there is no hurry: so of small messages, each of which is looked at, no more than of large ones. */
-const RESTING = { chunks: 64, messages: 65_536 }
+const RESTING = { pages: 64, messages: 65_536 }
 const LOOKS_MAX = 1024
 /** Whoever waits for a chunk looks at it in the turn in which it has come, if at all. */
 export const AWAITED_CALLS = 2
@@ -23,13 +23,13 @@ const REST_SHARE = 1 / 8
 const PASSING_MAX = 8
 
 export class MemoryBudget {
-  readonly #chunks: ChunkStore
+  readonly #pages: PageStore
   readonly #passing: PassingFiles
   readonly #bytes: number
-  #hand: MapIterator<Chunk> | undefined = undefined
+  #hand: MapIterator<Page> | undefined = undefined
 
-  constructor(chunks: ChunkStore, passing: PassingFiles, bytes: number) {
-    this.#chunks = chunks
+  constructor(pages: PageStore, passing: PassingFiles, bytes: number) {
+    this.#pages = pages
     this.#passing = passing
     this.#bytes = bytes
   }
@@ -40,31 +40,31 @@ export class MemoryBudget {
 
   /** To be called each second or so. What nobody looks at leaves little by little, so that a node at rest is small. */
   rest(): void {
-    for (const chunk of this.#chunks.all()) if (chunk.awaited > 0) chunk.awaited -= 1
+    for (const page of this.#pages.all()) if (page.awaited > 0) page.awaited -= 1
     // What is left of a backlog lies all over the slabs that it took, and would keep them all.
     const restBytes = this.#bytes * REST_SHARE
-    const isScattered = this.#chunks.bytes > restBytes + this.#chunks.slabBytes
-    this.step(isScattered ? 0 : restBytes, RESTING.chunks, RESTING.messages)
+    const isScattered = this.#pages.bytes > restBytes + this.#pages.slabBytes
+    this.step(isScattered ? 0 : restBytes, RESTING.pages, RESTING.messages)
   }
 
   /** Cheap while there is enough. */
   step(bytes = this.#bytes, leavingMax = LEAVING_MAX, messagesMax = Number.POSITIVE_INFINITY): void {
-    const chunks = this.#chunks
-    const passing: Chunk[] = []
+    const pages = this.#pages
+    const passing: Page[] = []
     let left = leavingMax
     let messages = 0
-    for (let looks = Math.min(LOOKS_MAX, 2 * chunks.size); looks > 0 && left > 0; looks -= 1) {
+    for (let looks = Math.min(LOOKS_MAX, 2 * pages.size); looks > 0 && left > 0; looks -= 1) {
       if (messages >= messagesMax) break
-      if (chunks.usedBytes - passing.length * chunks.chunkBytes <= bytes) break
-      const chunk = this.#next()
-      if (chunk === undefined || !mayLeave(chunk)) continue
-      if (chunk.isTouched) {
-        chunk.isTouched = false
+      if (pages.usedBytes - passing.length * pages.pageBytes <= bytes) break
+      const page = this.#next()
+      if (page === undefined || !mayLeave(page)) continue
+      if (page.isTouched) {
+        page.isTouched = false
         continue
       }
-      messages += isOnDisk(chunk) ? chunk.liveMessages : 0
-      if (isOnDisk(chunk)) chunks.leave(chunk)
-      else if (!this.#passing.isBusy && passing.length < PASSING_MAX && !passing.includes(chunk)) passing.push(chunk)
+      messages += isOnDisk(page) ? page.liveMessages : 0
+      if (isOnDisk(page)) pages.leave(page)
+      else if (!this.#passing.isBusy && passing.length < PASSING_MAX && !passing.includes(page)) passing.push(page)
       else continue
       left -= 1
     }
@@ -72,8 +72,8 @@ export class MemoryBudget {
   }
 
   /** Undefined where the hand begins anew. */
-  #next(): Chunk | undefined {
-    this.#hand ??= this.#chunks.all()
+  #next(): Page | undefined {
+    this.#hand ??= this.#pages.all()
     const next = this.#hand.next()
     if (next.done !== true) return next.value
     this.#hand = undefined
@@ -81,11 +81,11 @@ export class MemoryBudget {
   }
 }
 
-function mayLeave(chunk: Chunk): boolean {
-  return chunk.sealed && chunk.unsyncedExtents === 0 && chunk.liveMessages > 0 && chunk.awaited === 0
+function mayLeave(page: Page): boolean {
+  return page.sealed && page.unsyncedExtents === 0 && page.liveMessages > 0 && page.awaited === 0
 }
 
 /** All of it, as it is in memory. */
-function isOnDisk(chunk: Chunk): boolean {
-  return chunk.passing !== undefined || (chunk.segment?.layout === ENTRY_LAYOUT && !chunk.place.isEmpty)
+function isOnDisk(page: Page): boolean {
+  return page.passing !== undefined || (page.segment?.layout === ENTRY_LAYOUT && !page.place.isEmpty)
 }

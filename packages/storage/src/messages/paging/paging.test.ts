@@ -6,14 +6,14 @@ import { writeMessage } from '../../testing/write-message.ts'
 import { MessageLog } from '../message-log.ts'
 
 const QUEUE = 7 as QueueUid
-const CHUNK_BYTES = 2048
+const PAGE_BYTES = 2048
 const BODY_BYTES = 100
 /** A busy machine takes its time. */
 const PATIENCE = { interval: 1, timeout: 20_000 }
 
 async function open(disk: MemoryDisk, memoryBytes: number) {
   const onFailure = vi.fn<(error: Error) => void>()
-  const sizes = { segmentBytes: 65_536, chunkBytes: CHUNK_BYTES, memoryBytes }
+  const sizes = { segmentBytes: 65_536, pageBytes: PAGE_BYTES, memoryBytes }
   return { ...(await MessageLog.open({ disk, crc32, log: SILENT_LOG, onFailure, ...sizes })), onFailure }
 }
 
@@ -54,9 +54,9 @@ async function settled(log: MessageLog, bytes: number): Promise<void> {
 test.each([true, false])(
   'contents beyond the budget leave memory, and come back as they were (durable: %s)',
   async (isDurable) => {
-    const { log, onFailure } = await open(new MemoryDisk(), 4 * CHUNK_BYTES)
+    const { log, onFailure } = await open(new MemoryDisk(), 4 * PAGE_BYTES)
     const positions = await fill(log, 1, 500, isDurable)
-    await settled(log, 5 * CHUNK_BYTES)
+    await settled(log, 5 * PAGE_BYTES)
     const away = positions.filter((position) => !log.isHere(position))
     expect(away.length).toBeGreaterThan(400)
     expect(() => log.locate(away[0] as Position)).toThrow('not here yet')
@@ -70,23 +70,23 @@ test.each([true, false])(
 )
 
 test('at rest a backlog keeps no more memory than an eighth of the budget and a slab, wherever its rest lay', async () => {
-  const { log } = await open(new MemoryDisk(), 512 * CHUNK_BYTES)
+  const { log } = await open(new MemoryDisk(), 512 * PAGE_BYTES)
   const positions = await fill(log, 1, 4000)
-  expect(log.memoryBytes).toBeGreaterThan(250 * CHUNK_BYTES)
+  expect(log.memoryBytes).toBeGreaterThan(250 * PAGE_BYTES)
   log.maintain()
   // Those that are looked at stay longest: some of each slab.
   for (const [i, position] of positions.entries()) if (i % 100 === 0) log.isHere(position)
   await vi.waitFor(() => {
     log.maintain()
-    expect(log.memoryBytes).toBeLessThanOrEqual((64 + 33) * CHUNK_BYTES)
+    expect(log.memoryBytes).toBeLessThanOrEqual((64 + 33) * PAGE_BYTES)
   }, PATIENCE)
   await log.close()
 })
 
 test('who asks for one after the other finds the next ones here, and no more of them than the budget allows', async () => {
-  const { log } = await open(new MemoryDisk(), 16 * CHUNK_BYTES)
+  const { log } = await open(new MemoryDisk(), 16 * PAGE_BYTES)
   const positions = await fill(log, 1, 1000)
-  await settled(log, 3 * CHUNK_BYTES)
+  await settled(log, 3 * PAGE_BYTES)
   let asked = 0
   let highest = 0
   for (const position of positions) {
@@ -98,16 +98,16 @@ test('who asks for one after the other finds the next ones here, and no more of 
     log.locate(position)
     highest = Math.max(highest, log.contentBytes)
   }
-  const chunks = (log.liveBytes / CHUNK_BYTES) | 0
-  expect(asked).toBeLessThan(chunks / 3)
-  expect(highest).toBeLessThanOrEqual(18 * CHUNK_BYTES)
+  const pages = (log.liveBytes / PAGE_BYTES) | 0
+  expect(asked).toBeLessThan(pages / 3)
+  expect(highest).toBeLessThanOrEqual(18 * PAGE_BYTES)
   await log.close()
 })
 
 test('a message is let go without being read back, and its head can be read all the while', async () => {
   const { log } = await open(new MemoryDisk(), 0)
   const positions = await fill(log, 1, 300)
-  await settled(log, 2 * CHUNK_BYTES)
+  await settled(log, 2 * PAGE_BYTES)
   const [first, second] = positions as [Position, Position]
   log.retain(second, 1)
   log.readHead(first)
@@ -117,7 +117,7 @@ test('a message is let go without being read back, and its head can be read all 
   expect(() => log.readHead(first)).toThrow('outlived')
   expect(await read(log, second)).toBe(bodyOf(2).toString())
   for (const position of positions.slice(1)) log.release(position)
-  expect([log.liveMessages, log.liveBytes, log.contentBytes]).toEqual([0, 0, CHUNK_BYTES])
+  expect([log.liveMessages, log.liveBytes, log.contentBytes]).toEqual([0, 0, PAGE_BYTES])
   await log.close()
 })
 
@@ -127,7 +127,7 @@ test.each([true, false])(
     const disk = new MemoryDisk()
     const { log, onFailure } = await open(disk, 0)
     const positions = await fill(log, 1, 300, isDurable)
-    await settled(log, 2 * CHUNK_BYTES)
+    await settled(log, 2 * PAGE_BYTES)
     vi.spyOn(disk, 'open').mockImplementationOnce(async (name) => {
       for (const position of positions) log.release(position)
       throw new Error(`${name}: no such file`)
@@ -148,8 +148,8 @@ test('a start keeps no more in memory than the budget, and everything can be rea
   await log.close()
   expect(disk.openFiles).toBe(0)
 
-  const again = await open(disk, 3 * CHUNK_BYTES)
-  expect(again.log.contentBytes).toBeLessThanOrEqual(4 * CHUNK_BYTES)
+  const again = await open(disk, 3 * PAGE_BYTES)
+  expect(again.log.contentBytes).toBeLessThanOrEqual(4 * PAGE_BYTES)
   const found = again.recovered.get(QUEUE)
   expect(found?.indexes.length).toBe(449)
   for (const [i, position] of [...(found?.positions ?? [])].entries()) {
@@ -165,7 +165,7 @@ test('what transient messages take of the disk goes with them, and with the proc
   const { log } = await open(disk, 0)
   const before = disk.files.size
   const positions = await fill(log, 1, 3000, false)
-  await settled(log, 2 * CHUNK_BYTES)
+  await settled(log, 2 * PAGE_BYTES)
   expect(disk.files.size).toBeGreaterThan(before + 3)
   const left = positions.splice(-100)
   for (const position of positions) log.release(position)

@@ -10,9 +10,9 @@ import type { Log, Position } from '@warren/kernel'
 import type { DamagedMessages } from '../damage/damaged-messages.ts'
 import type { DiskPlace, LocatedMessage, MessageMemory } from '../memory/message-memory.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
-import type { AwayChunk } from './away-chunk.ts'
-import { ChunkReader } from './chunk-reader.ts'
+import type { EvictedPage } from './evicted-page.ts'
 import { MemoryBudget } from './memory-budget.ts'
+import { PageReader } from './page-reader.ts'
 import { Passages } from './passages.ts'
 import { PassingFiles } from './passing-files.ts'
 import { SpotReader } from './spot-reader.ts'
@@ -20,10 +20,10 @@ import { SpotReader } from './spot-reader.ts'
 /** Of the budget, for what is read ahead of consumers. */
 const AHEAD_SHARE = 0.25
 /** For all queues together. */
-const AHEAD_CHUNKS_MAX = 16
-const STEPS_PER_CHUNK = 8
+const READ_AHEAD_PAGES_MAX = 16
+const STEPS_PER_PAGE = 8
 /** Looked for among so many numbers, for each chunk that may be read ahead: others are in memory, or gone. */
-const NUMBERS_PER_CHUNK = 4
+const NUMBERS_PER_PAGE = 4
 /** What a message takes beside its body, at least. */
 const ENTRY_BYTES = 96
 
@@ -39,7 +39,7 @@ export interface PagingOptions {
 export class Paging {
   readonly #memory: MessageMemory
   readonly #damage: DamagedMessages
-  readonly #reader: ChunkReader
+  readonly #reader: PageReader
   readonly #spots: SpotReader
   readonly #passing: PassingFiles
   readonly #budget: MemoryBudget
@@ -52,11 +52,11 @@ export class Paging {
   constructor({ files, memory, damage, memoryBytes, log, onFailure }: PagingOptions) {
     this.#memory = memory
     this.#damage = damage
-    this.#reader = new ChunkReader({ files, memory, damage, log, onBack: () => this.#budget.step(), onFailure })
+    this.#reader = new PageReader({ files, memory, damage, log, onBack: () => this.#budget.step(), onFailure })
     this.#spots = new SpotReader(memory, this.#reader)
-    this.#passing = new PassingFiles({ files, written: (chunk) => memory.written(chunk), onFailure })
-    this.#budget = new MemoryBudget(memory.chunks, this.#passing, memoryBytes)
-    this.#aheadMax = Math.min(AHEAD_CHUNKS_MAX, Math.floor((memoryBytes * AHEAD_SHARE) / memory.chunks.chunkBytes))
+    this.#passing = new PassingFiles({ files, written: (page) => memory.written(page), onFailure })
+    this.#budget = new MemoryBudget(memory.pages, this.#passing, memoryBytes)
+    this.#aheadMax = Math.min(READ_AHEAD_PAGES_MAX, Math.floor((memoryBytes * AHEAD_SHARE) / memory.pages.pageBytes))
   }
 
   /** Whether anything is being read back, or waits for that. */
@@ -71,7 +71,7 @@ export class Paging {
 
   /** Live messages whose contents are only on disk. O(chunks), a thousand for a gibibyte. */
   get awayMessages(): number {
-    return this.#memory.chunks.countAwayMessages()
+    return this.#memory.pages.countAwayMessages()
   }
 
   /** For statistics: unlike `MessageLog.isHere` it is no reason for the contents to stay in memory. */
@@ -81,7 +81,7 @@ export class Paging {
 
   /** As `MessageLog.fetch`. */
   fetch(position: Position, arrived: () => void): void {
-    const away = this.#memory.awayChunkOf(position)
+    const away = this.#memory.evictedPageOf(position)
     if (away === undefined) {
       void Promise.resolve().then(arrived)
       return
@@ -107,7 +107,7 @@ export class Paging {
   }
 
   /** For the log itself; asked again while it is under way, it says nothing more. */
-  bringBack(away: AwayChunk, arrived: () => void): void {
+  bringBack(away: EvictedPage, arrived: () => void): void {
     if (away.awaited === undefined) this.#reader.await(away, arrived)
   }
 
@@ -117,18 +117,18 @@ export class Paging {
    */
   fetchAhead(reader: object, bodyBytes: number, positionAhead: (places: number) => Position | undefined): number {
     // Some to a chunk, so that none is left out where other queues' messages lie between.
-    const chunkMessages = this.#memory.chunks.chunkBytes / (bodyBytes + ENTRY_BYTES)
-    const step = Math.max(1, Math.floor(chunkMessages / STEPS_PER_CHUNK))
-    const chunksMax = this.#share(reader)
-    let chunks = 0
-    let latest: AwayChunk | undefined
-    for (let places = 0; places < chunksMax * STEPS_PER_CHUNK * step && chunks < chunksMax; places += step) {
+    const pageMessages = this.#memory.pages.pageBytes / (bodyBytes + ENTRY_BYTES)
+    const step = Math.max(1, Math.floor(pageMessages / STEPS_PER_PAGE))
+    const pagesMax = this.#share(reader)
+    let pages = 0
+    let latest: EvictedPage | undefined
+    for (let places = 0; places < pagesMax * STEPS_PER_PAGE * step && pages < pagesMax; places += step) {
       const position = positionAhead(places)
       if (position === undefined) break
-      const away = this.#memory.awayChunkOf(position)
+      const away = this.#memory.evictedPageOf(position)
       if (away === undefined || away === latest) continue
       latest = away
-      chunks += 1
+      pages += 1
       this.#reader.readAhead(away)
     }
     return step
@@ -156,11 +156,11 @@ export class Paging {
     return Math.floor(this.#aheadMax / Math.max(this.#readers.size, this.#readersBefore))
   }
 
-  #readBehind(chunk: number, chunksMax: number): void {
-    const { chunks } = this.#memory
-    let left = chunksMax
-    for (let number = chunk + 1; left > 0 && number <= chunk + chunksMax * NUMBERS_PER_CHUNK; number += 1) {
-      const away = chunks.findAway(chunks.positionOf({ number }, 0))
+  #readBehind(page: number, pagesMax: number): void {
+    const { pages } = this.#memory
+    let left = pagesMax
+    for (let number = page + 1; left > 0 && number <= page + pagesMax * NUMBERS_PER_PAGE; number += 1) {
+      const away = pages.findAway(pages.positionOf({ number }, 0))
       if (away === undefined) continue
       this.#reader.readAhead(away)
       left -= 1

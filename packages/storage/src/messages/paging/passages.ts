@@ -19,13 +19,13 @@ export class Passages {
   readonly #passages: Passage[] = []
 
   /** The passage that goes on with this chunk; undefined where none does: it may begin here. */
-  asked(chunk: number): Passage | undefined {
+  asked(page: number): Passage | undefined {
     const passages = this.#passages
-    const at = passages.findLastIndex(({ latest }) => chunk >= latest && chunk - latest <= STRIDE_MAX)
+    const at = passages.findLastIndex(({ latest }) => page >= latest && page - latest <= STRIDE_MAX)
     const [known] = at < 0 ? [] : passages.splice(at, 1)
-    const passage = known ?? { latest: chunk }
-    const goesOn = chunk > passage.latest
-    passage.latest = chunk
+    const passage = known ?? { latest: page }
+    const goesOn = page > passage.latest
+    passage.latest = page
     passages.push(passage)
     if (passages.length > PASSAGES_MAX) passages.shift()
     return goesOn ? passage : undefined

@@ -6,14 +6,14 @@
 import { DiskFullError } from '@warren/kernel'
 import type { BlockOwner } from '../../block.ts'
 import { ENTRY_KIND, KIND_MESSAGE, sealEntry } from '../entries/entry.ts'
-import type { Chunk } from '../memory/chunk.ts'
+import type { Page } from '../memory/page.ts'
 import type { PassingSegment, SegmentFile, SegmentFiles } from '../segments/segment-files.ts'
-import { ChunkPlace } from './chunk-place.ts'
+import { PageLocation } from './page-location.ts'
 
 export interface PassingFilesOptions {
   readonly files: SegmentFiles
   /** The chunk may leave memory from now on, unless it has become useless. */
-  written(chunk: Chunk): void
+  written(page: Page): void
   onFailure(error: Error): void
 }
 
@@ -21,7 +21,7 @@ export class PassingFile {
   readonly file: SegmentFile
   readonly owner: BlockOwner
   /** Chunks in it that are needed. */
-  chunks = 0
+  pages = 0
   isFull = false
   readonly #remove: (file: PassingFile) => void
 
@@ -33,12 +33,12 @@ export class PassingFile {
 
   /** A chunk in it is not needed any more. */
   release(): void {
-    this.chunks -= 1
+    this.pages -= 1
     this.removeIfDone()
   }
 
   removeIfDone(): void {
-    if (this.isFull && this.chunks === 0) this.#remove(this)
+    if (this.isFull && this.pages === 0) this.#remove(this)
   }
 }
 
@@ -61,11 +61,11 @@ export class PassingFiles {
   }
 
   /** They may leave memory once `written` says so. They must be sealed, and not wait for a write. */
-  write(chunks: readonly Chunk[]): void {
-    for (const chunk of chunks) chunk.unsyncedExtents += 1
-    this.#writing = this.#write(chunks).finally(() => {
+  write(pages: readonly Page[]): void {
+    for (const page of pages) page.unsyncedExtents += 1
+    this.#writing = this.#write(pages).finally(() => {
       this.#writing = undefined
-      for (const chunk of chunks) this.#options.written(chunk)
+      for (const page of pages) this.#options.written(page)
     })
   }
 
@@ -77,17 +77,17 @@ export class PassingFiles {
     for (const { file } of this.#open) await this.#options.files.remove(file).catch(() => undefined)
   }
 
-  async #write(chunks: readonly Chunk[]): Promise<void> {
+  async #write(pages: readonly Page[]): Promise<void> {
     const { files, onFailure } = this.#options
     try {
       const target = await this.#target()
       let offset = target.file.bytes
       const parts: Buffer[] = []
-      const places = chunks.map((chunk) => {
-        const place = new ChunkPlace()
-        forEachLiveRun(chunk, target.owner.seed, (start, end) => {
+      const places = pages.map((page) => {
+        const place = new PageLocation()
+        forEachLiveRun(page, target.owner.seed, (start, end) => {
           place.add(start, offset)
-          parts.push(chunk.buffer.subarray(start, end))
+          parts.push(page.buffer.subarray(start, end))
           offset += end - start
         })
         return place
@@ -98,10 +98,10 @@ export class PassingFiles {
         else target.file.handle?.write(parts, target.file.bytes, done)
       })
       files.grown(target.file, offset)
-      for (const [i, chunk] of chunks.entries()) {
-        chunk.place = places[i] as ChunkPlace // There is one for each.
-        chunk.passing = target
-        target.chunks += 1
+      for (const [i, page] of pages.entries()) {
+        page.place = places[i] as PageLocation // There is one for each.
+        page.passing = target
+        target.pages += 1
       }
       if (target.file.bytes >= files.segmentBytes) this.#fill(target)
     } catch (error) {
@@ -139,13 +139,13 @@ export class PassingFiles {
 }
 
 /** Seals the live entries, and tells of each stretch of them. */
-function forEachLiveRun(chunk: Chunk, seed: number, take: (start: number, end: number) => void): void {
-  const { view } = chunk
+function forEachLiveRun(page: Page, seed: number, take: (start: number, end: number) => void): void {
+  const { view } = page
   let start = -1
   let at = 0
-  for (let left = chunk.liveMessages; left > 0; ) {
+  for (let left = page.liveMessages; left > 0; ) {
     const end = at + view.getUint32(at)
-    if (view.getUint8(at + ENTRY_KIND) === KIND_MESSAGE && chunk.isLive(at)) {
+    if (view.getUint8(at + ENTRY_KIND) === KIND_MESSAGE && page.isLive(at)) {
       sealEntry(view, at, end, seed)
       if (start < 0) start = at
       left -= 1

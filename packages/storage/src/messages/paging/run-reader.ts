@@ -1,6 +1,6 @@
 /** Puts a chunk together from the runs in which it lies in its file, with as few reads as the gaps between them allow. */
-import type { Chunk } from '../memory/chunk.ts'
-import type { AwayChunk } from './away-chunk.ts'
+import type { Page } from '../memory/page.ts'
+import type { EvictedPage } from './evicted-page.ts'
 
 /** Read over, rather than begun anew behind it. */
 const GAP_BYTES_MAX = 65536
@@ -17,11 +17,11 @@ export class RunReader {
   #spares: Buffer[] = []
 
   /** What is missing between the runs in the file is so in the chunk, too. */
-  async read(read: Read, away: AwayChunk, chunk: Chunk): Promise<void> {
+  async read(read: Read, away: EvictedPage, page: Page): Promise<void> {
     const { starts } = away.place
     for (let from = 0; from < starts.length && (starts[from] as number) < away.used; ) {
       const to = stretchFrom(away, from)
-      await this.#readStretch(read, away, chunk, from, to)
+      await this.#readStretch(read, away, page, from, to)
       from = to
     }
   }
@@ -32,13 +32,13 @@ export class RunReader {
   }
 
   /** The runs from `from` to `to`, in one go. */
-  async #readStretch(read: Read, away: AwayChunk, chunk: Chunk, from: number, to: number): Promise<void> {
+  async #readStretch(read: Read, away: EvictedPage, page: Page, from: number, to: number): Promise<void> {
     const { starts, offsets } = away.place
     const endOf = (run: number): number => Math.min(starts[run + 1] ?? away.used, away.used)
     const start = starts[from] as number // from < to <= length, as below.
     const offset = offsets[from] as number
     if (to === from + 1) {
-      await read(chunk.buffer.subarray(start, endOf(from)), offset)
+      await read(page.buffer.subarray(start, endOf(from)), offset)
       return
     }
     const last = to - 1
@@ -47,7 +47,7 @@ export class RunReader {
     await read(stretch.subarray(0, bytes), offset)
     for (let run = from; run < to; run += 1) {
       const at = (offsets[run] as number) - offset
-      stretch.copy(chunk.buffer, starts[run] as number, at, at + endOf(run) - (starts[run] as number))
+      stretch.copy(page.buffer, starts[run] as number, at, at + endOf(run) - (starts[run] as number))
     }
     if (stretch.length <= SPARE_BYTES_MAX) this.#spares.push(stretch)
   }
@@ -59,7 +59,7 @@ export class RunReader {
 }
 
 /** Behind the last run that is read together with the one at `from`. */
-function stretchFrom({ place: { starts, offsets }, used }: AwayChunk, from: number): number {
+function stretchFrom({ place: { starts, offsets }, used }: EvictedPage, from: number): number {
   let to = from + 1
   for (; to < starts.length && (starts[to] as number) < used; to += 1) {
     const before = offsets[to - 1] as number // Within bounds, as all here.

@@ -1,6 +1,6 @@
 /**
  * Reads single messages whose chunk is only on disk, and leaves it there: for whoever wants few of each chunk. What cannot be read so, or is
- * not as it was written, is for `ChunkReader` to judge.
+ * not as it was written, is for `PageReader` to judge.
  */
 import { contentStartOf, type Position, UnreadableError } from '@warren/kernel'
 import {
@@ -13,16 +13,16 @@ import {
   viewOf,
 } from '../entries/entry.ts'
 import type { LocatedMessage, MessageMemory } from '../memory/message-memory.ts'
-import type { ChunkReader } from './chunk-reader.ts'
+import type { PageReader } from './page-reader.ts'
 
 /** Most messages are smaller; the rest of a larger one takes a second read. */
 const FIRST_BYTES = 4096
 
 export class SpotReader {
   readonly #memory: MessageMemory
-  readonly #reader: ChunkReader
+  readonly #reader: PageReader
 
-  constructor(memory: MessageMemory, reader: ChunkReader) {
+  constructor(memory: MessageMemory, reader: PageReader) {
     this.#memory = memory
     this.#reader = reader
   }

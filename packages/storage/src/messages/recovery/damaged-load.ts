@@ -2,11 +2,11 @@
 import { HEAD_ARRIVED, HEAD_PERSISTENT, MESSAGE_HEAD_BYTES_MIN, NO_TTL, writeHead } from '@warren/kernel'
 import type { DamagedOffsets } from '../damage/damaged-messages.ts'
 import type { DamagedTarget } from '../damage/damaged-target.ts'
-import { MESSAGE_BYTES_MIN } from '../memory/chunk.ts'
-import type { ChunkStore } from '../memory/chunk-store.ts'
-import { AwayChunk } from '../paging/away-chunk.ts'
+import { MESSAGE_BYTES_MIN } from '../memory/page.ts'
+import type { PageStore } from '../memory/page-store.ts'
 import { AwayMessages } from '../paging/away-messages.ts'
-import { ChunkPlace } from '../paging/chunk-place.ts'
+import { EvictedPage } from '../paging/evicted-page.ts'
+import { PageLocation } from '../paging/page-location.ts'
 import type { Segment } from '../segments/segment.ts'
 import type { LoadedPart } from './loaded-part.ts'
 import { locationOffset } from './recovery-scan.ts'
@@ -24,10 +24,10 @@ export function addDamaged(
   which: readonly number[],
   damaged: DamagedLocations,
   segment: Segment,
-  chunks: ChunkStore,
-): readonly [AwayChunk, DamagedOffsets] {
-  const number = chunks.newNumber()
-  const place = new ChunkPlace()
+  pages: PageStore,
+): readonly [EvictedPage, DamagedOffsets] {
+  const number = pages.newNumber()
+  const place = new PageLocation()
   const messages = new AwayMessages(which.length)
   const offsets = new Map<number, readonly DamagedTarget[]>()
   for (const [i, each] of which.entries()) {
@@ -36,12 +36,12 @@ export function addDamaged(
     place.add(at, locationOffset(location))
     messages.add(at, true, 0, NO_HEAD, 0)
     offsets.set(at, damaged.get(location) ?? [])
-    positions[each] = chunks.positionOf({ number }, at)
+    positions[each] = pages.positionOf({ number }, at)
   }
   const bytes = which.length * MESSAGE_BYTES_MIN
   const facts = { number, segment, passing: undefined, place, used: bytes, isSingle: false, isSummarized: true }
-  const away = new AwayChunk({ ...facts, liveBytes: bytes, isDamaged: true }, messages.end())
-  chunks.addAway(away)
+  const away = new EvictedPage({ ...facts, liveBytes: bytes, isDamaged: true }, messages.end())
+  pages.addAway(away)
   segment.liveBytes += bytes
   return [away, offsets]
 }

@@ -2,14 +2,14 @@
  * Messages of segments of format 1 in today's form: they had no head. What it says of the content is read from there; that they arrived
  * when this version came upon them first is the best that can be said.
  */
-import { assert, MessageInHand } from '@warren/kernel'
+import { assert, MessageRef } from '@warren/kernel'
 import { KIND_MESSAGE, MESSAGE_TARGETS, TARGET_BYTES, writePrefix } from '../entries/entry.ts'
 import { LAYOUT_1 } from '../entries/entry-format-1.ts'
-import type { Chunk } from '../memory/chunk.ts'
+import type { Page } from '../memory/page.ts'
 import type { TakeContent } from '../message-log-options.ts'
 
 export class Format1Messages {
-  readonly #message = new MessageInHand()
+  readonly #message = new MessageRef()
   readonly #takeContent: TakeContent | undefined
   readonly #arrivalMs: number
 
@@ -23,15 +23,15 @@ export class Format1Messages {
     return this.#take(bytes, view, offset) + this.#message.recordBytes
   }
 
-  /** Writes the entry at `offset` to `chunk`, behind what is there. */
-  copy(bytes: Buffer, view: DataView, offset: number, chunk: Chunk): void {
+  /** Writes the entry at `offset` to `page`, behind what is there. */
+  copy(bytes: Buffer, view: DataView, offset: number, page: Page): void {
     const recordStart = this.#take(bytes, view, offset)
     const targets = view.getUint16(offset + LAYOUT_1.count)
-    const start = chunk.used
-    writePrefix(chunk.view, start, recordStart + this.#message.recordBytes, KIND_MESSAGE, 0, targets)
+    const start = page.used
+    writePrefix(page.view, start, recordStart + this.#message.recordBytes, KIND_MESSAGE, 0, targets)
     const from = offset + LAYOUT_1.targets
-    bytes.copy(chunk.buffer, start + MESSAGE_TARGETS, from, from + targets * TARGET_BYTES)
-    this.#message.writeArrived(chunk.buffer, start + recordStart, this.#arrivalMs)
+    bytes.copy(page.buffer, start + MESSAGE_TARGETS, from, from + targets * TARGET_BYTES)
+    this.#message.writeArrived(page.buffer, start + recordStart, this.#arrivalMs)
   }
 
   /** Takes the message in hand; where its record begins in an entry. */

@@ -7,10 +7,10 @@ import { NO_PAUSE, type Pause } from '../../pause.ts'
 import type { DamagedOffsets } from '../damage/damaged-messages.ts'
 import { readAround } from '../damage/failing-medium.ts'
 import { ENTRY_LAYOUT } from '../entries/entry.ts'
-import { ChunkStore } from '../memory/chunk-store.ts'
+import { PageStore } from '../memory/page-store.ts'
 import type { MessageLogOptions } from '../message-log-options.ts'
 import type { NoteTable } from '../note-table.ts'
-import type { AwayChunk } from '../paging/away-chunk.ts'
+import type { EvictedPage } from '../paging/evicted-page.ts'
 import type { QueueTable } from '../queue-table.ts'
 import { findSegments } from '../segments/found-segments.ts'
 import type { Segment } from '../segments/segment.ts'
@@ -24,14 +24,14 @@ import { SummaryReader } from './summary-reader.ts'
 
 /** What the log takes of the disk at a time. */
 export const SEGMENT_BYTES = 64 * 1024 * 1024
-const CHUNK_BYTES = 1024 * 1024
+const PAGE_BYTES = 1024 * 1024
 /** Stands for the log itself in notes: no queue has it. */
 export const LOG_UID = 0 as QueueUid
 const READ_FORMAT_1 = 'format 1 was read at'
 
 export interface OpenedLog {
   readonly files: SegmentFiles
-  readonly chunks: ChunkStore
+  readonly pages: PageStore
   readonly queues: QueueTable
   readonly notes: NoteTable
   readonly recovered: RecoveredQueues
@@ -42,7 +42,7 @@ export interface OpenedLog {
   readonly extraReferences: NumberMap
   readonly liveMessages: number
   readonly liveBytes: number
-  readonly damaged: ReadonlyMap<AwayChunk, DamagedOffsets>
+  readonly damaged: ReadonlyMap<EvictedPage, DamagedOffsets>
   /** Of the log itself: they are to be appended. */
   readonly newNotes: readonly (readonly [key: string, value: string])[]
 }
@@ -57,9 +57,9 @@ export async function openLog(options: MessageLogOptions): Promise<OpenedLog> {
     segmentBytes: options.segmentBytes ?? SEGMENT_BYTES,
     hasSummaries: Number.isFinite(options.memoryBytes ?? Number.POSITIVE_INFINITY),
   })
-  const chunks = new ChunkStore(options.chunkBytes ?? CHUNK_BYTES)
+  const pages = new PageStore(options.pageBytes ?? PAGE_BYTES)
   try {
-    return await new LogRecovery(files, chunks, options.log, options).run()
+    return await new LogRecovery(files, pages, options.log, options).run()
   } catch (error) {
     if (error instanceof CorruptLogError) {
       options.log.error('message log is corrupt', { file: error.file, offset: error.offset, reason: error.message })
@@ -70,7 +70,7 @@ export async function openLog(options: MessageLogOptions): Promise<OpenedLog> {
 
 class LogRecovery {
   readonly #files: SegmentFiles
-  readonly #chunks: ChunkStore
+  readonly #pages: PageStore
   readonly #log: Log
   readonly #pause: Pause
   readonly #options: MessageLogOptions
@@ -80,9 +80,9 @@ class LogRecovery {
   /** Of the newest segment that has any. */
   #lastBlockAt = 0
 
-  constructor(files: SegmentFiles, chunks: ChunkStore, log: Log, options: MessageLogOptions) {
+  constructor(files: SegmentFiles, pages: PageStore, log: Log, options: MessageLogOptions) {
     this.#files = files
-    this.#chunks = chunks
+    this.#pages = pages
     this.#log = log
     this.#reader = new SegmentReader(log)
     this.#summaries = new SummaryReader(files)
@@ -104,7 +104,7 @@ class LogRecovery {
     const { readFormat1AtMs, isNew } = this.#readFormat1At(used)
     const loaded = await loadMessages({
       scan: this.#scan,
-      chunks: this.#chunks,
+      pages: this.#pages,
       memoryBytes: this.#options.memoryBytes ?? Number.POSITIVE_INFINITY,
       segments,
       read: async (segment) => (await this.#reader.read(segment)).bytes,
@@ -122,9 +122,9 @@ class LogRecovery {
       messages: loaded.liveMessages,
       bytes: loaded.liveBytes,
     })
-    const { files, chunks } = { files: this.#files, chunks: this.#chunks }
+    const { files, pages } = { files: this.#files, pages: this.#pages }
     const { queues, notes, blockSequence } = this.#scan
-    const opened = { files, chunks, queues, notes, blockSequence, segments: used, appendSegment }
+    const opened = { files, pages, queues, notes, blockSequence, segments: used, appendSegment }
     return { ...loaded, ...opened, newNotes: isNew ? [[READ_FORMAT_1, String(readFormat1AtMs)]] : [] }
   }
 

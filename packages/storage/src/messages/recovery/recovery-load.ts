@@ -6,9 +6,9 @@ import { NumberMap } from '@warren/kernel'
 import { type Pause, STEP_BYTES } from '../../pause.ts'
 import type { DamagedOffsets } from '../damage/damaged-messages.ts'
 import { ENTRY_LAYOUT, viewOf } from '../entries/entry.ts'
-import type { Chunk } from '../memory/chunk.ts'
-import type { ChunkStore } from '../memory/chunk-store.ts'
-import type { AwayChunk } from '../paging/away-chunk.ts'
+import type { Page } from '../memory/page.ts'
+import type { PageStore } from '../memory/page-store.ts'
+import type { EvictedPage } from '../paging/evicted-page.ts'
 import type { Segment } from '../segments/segment.ts'
 import { headAt } from '../summaries/segment-summary.ts'
 import { addDamaged, type DamagedLocations } from './damaged-load.ts'
@@ -25,12 +25,12 @@ export interface LoadedMessages {
   readonly extraReferences: NumberMap
   readonly liveMessages: number
   readonly liveBytes: number
-  readonly damaged: ReadonlyMap<AwayChunk, DamagedOffsets>
+  readonly damaged: ReadonlyMap<EvictedPage, DamagedOffsets>
 }
 
 export async function loadMessages(options: {
   readonly scan: RecoveryScan
-  readonly chunks: ChunkStore
+  readonly pages: PageStore
   /** What is beyond it does not stay in memory. */
   readonly memoryBytes: number
   /** In the order of the scan. */
@@ -42,25 +42,25 @@ export async function loadMessages(options: {
   readonly old: Format1Messages
   readonly pause: Pause
 }): Promise<LoadedMessages> {
-  const { scan, chunks, segments, pause, memoryBytes } = options
+  const { scan, pages, segments, pause, memoryBytes } = options
   const runs = await LiveRuns.of(scan, pause)
   const ordinals = runs.segments()
   const extraReferences = new NumberMap()
-  const damaged = new Map<AwayChunk, DamagedOffsets>()
+  const damaged = new Map<EvictedPage, DamagedOffsets>()
   let liveMessages = 0
   let liveBytes = 0
   for (const [i, ordinal] of ordinals.entries()) {
     const segment = segments[ordinal] as Segment // The scan saw it.
     const part = runs.partOf(ordinal)
     const summary = await options.readSummary(segment, segments[ordinals[i + 1] ?? -1])
-    if (summary !== undefined) liveBytes += await loadSummarized(summary, segment, part, chunks, pause)
+    if (summary !== undefined) liveBytes += await loadSummarized(summary, segment, part, pages, pause)
     else {
       const bytes = await options.read(segment)
       const { damaged: lost } = scan
-      liveBytes += await loadSegment(bytes, segment, { ...part, chunks, memoryBytes, lost, old: options.old, pause })
+      liveBytes += await loadSegment(bytes, segment, { ...part, pages, memoryBytes, lost, old: options.old, pause })
       const which =
         lost.size === 0 ? [] : Array.from(part.locations.keys()).filter((i) => lost.has(part.locations[i] as number)) // In bounds.
-      if (which.length > 0) damaged.set(...addDamaged(part, which, lost, segment, chunks))
+      if (which.length > 0) damaged.set(...addDamaged(part, which, lost, segment, pages))
     }
     runs.place(ordinal, part, extraReferences)
     liveMessages += part.locations.length
@@ -74,7 +74,7 @@ async function loadSegment(
   bytes: Buffer,
   segment: Segment,
   options: LoadedPart & {
-    readonly chunks: ChunkStore
+    readonly pages: PageStore
     readonly memoryBytes: number
     /** They are left out. */
     readonly lost: DamagedLocations
@@ -82,7 +82,7 @@ async function loadSegment(
     readonly pause: Pause
   },
 ): Promise<number> {
-  const { locations, positions, bodies, chunks, memoryBytes, lost, pause } = options
+  const { locations, positions, bodies, pages, memoryBytes, lost, pause } = options
   const view = viewOf(bytes)
   const { layout } = segment
   const old = layout === ENTRY_LAYOUT ? undefined : options.old
@@ -91,44 +91,43 @@ async function loadSegment(
   for (const location of locations) {
     if (lost.size > 0 && lost.has(location)) continue
     const entryBytes = bytesAt(locationOffset(location))
-    if (entryBytes <= chunks.sharedRecordBytesMax) sharedBytes += entryBytes
+    if (entryBytes <= pages.sharedRecordBytesMax) sharedBytes += entryBytes
   }
   let liveBytes = 0
   let pausesAt = STEP_BYTES
-  let shared: Chunk | undefined
-  const filled = (chunk: Chunk | undefined): void => {
-    if (chunk !== undefined && !chunk.place.isEmpty && chunks.usedBytes > memoryBytes) chunks.leave(chunk)
+  let shared: Page | undefined
+  const filled = (page: Page | undefined): void => {
+    if (page !== undefined && !page.place.isEmpty && pages.usedBytes > memoryBytes) pages.leave(page)
   }
   for (let i = 0; i < locations.length; i += 1) {
     const location = locations[i] as number // i < length.
     if (lost.size > 0 && lost.has(location)) continue
     const offset = locationOffset(location)
     const entryBytes = bytesAt(offset)
-    let chunk: Chunk
-    if (entryBytes > chunks.sharedRecordBytesMax) {
-      chunk = chunks.takeExact(entryBytes, segment, 'single')
+    let page: Page
+    if (entryBytes > pages.sharedRecordBytesMax) {
+      page = pages.takeExact(entryBytes, segment, 'single')
     } else {
       if (shared === undefined || shared.used + entryBytes > shared.buffer.length) {
         filled(shared)
-        shared =
-          sharedBytes >= chunks.chunkBytes ? chunks.take(segment) : chunks.takeExact(sharedBytes, segment, 'exact')
+        shared = sharedBytes >= pages.pageBytes ? pages.take(segment) : pages.takeExact(sharedBytes, segment, 'exact')
       }
-      chunk = shared
+      page = shared
       sharedBytes -= entryBytes
     }
-    chunk.sealed = true
+    page.sealed = true
     if (old === undefined) {
-      bytes.copy(chunk.buffer, chunk.used, offset, offset + entryBytes)
-      chunk.place.add(chunk.used, offset)
-    } else old.copy(bytes, view, offset, chunk)
-    chunk.markLive(chunk.used, entryBytes)
+      bytes.copy(page.buffer, page.used, offset, offset + entryBytes)
+      page.place.add(page.used, offset)
+    } else old.copy(bytes, view, offset, page)
+    page.markLive(page.used, entryBytes)
     // Who of several targets still holds it is not to be seen from the references.
-    if (view.getUint16(offset + layout.count) > 1) chunk.markShared(chunk.used)
-    positions[i] = chunks.positionOf(chunk, chunk.used)
-    bodies[i] = bodyOf(chunk.buffer, headAt(chunk.view, chunk.used))
-    chunk.used += entryBytes
+    if (view.getUint16(offset + layout.count) > 1) page.markShared(page.used)
+    positions[i] = pages.positionOf(page, page.used)
+    bodies[i] = bodyOf(page.buffer, headAt(page.view, page.used))
+    page.used += entryBytes
     liveBytes += entryBytes
-    if (chunk !== shared) filled(chunk)
+    if (page !== shared) filled(page)
     if (liveBytes < pausesAt) continue
     pausesAt = liveBytes + STEP_BYTES
     await pause()

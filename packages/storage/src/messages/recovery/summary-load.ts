@@ -2,10 +2,10 @@
 import { assert } from '@warren/kernel'
 import type { Pause } from '../../pause.ts'
 import { ENTRY_COUNT, ENTRY_FLAGS, viewOf } from '../entries/entry.ts'
-import type { ChunkStore } from '../memory/chunk-store.ts'
-import { AwayChunk } from '../paging/away-chunk.ts'
+import type { PageStore } from '../memory/page-store.ts'
 import { AwayMessages } from '../paging/away-messages.ts'
-import { ChunkPlace } from '../paging/chunk-place.ts'
+import { EvictedPage } from '../paging/evicted-page.ts'
+import { PageLocation } from '../paging/page-location.ts'
 import type { Segment } from '../segments/segment.ts'
 import { forEachRecord, headAt } from '../summaries/segment-summary.ts'
 import { bodyOf, type LoadedPart } from './loaded-part.ts'
@@ -23,7 +23,7 @@ export async function loadSummarized(
   summary: Buffer,
   segment: Segment,
   part: LoadedPart,
-  chunks: ChunkStore,
+  pages: PageStore,
   pause: Pause,
 ): Promise<number> {
   const view = viewOf(summary)
@@ -32,8 +32,8 @@ export async function loadSummarized(
   await pause()
   let liveBytes = 0
   for (let from = 0; from < records.length; ) {
-    const group = groupFrom(from, view, records, chunks)
-    addChunk(summary, view, segment, { ...part, records }, chunks, group)
+    const group = groupFrom(from, view, records, pages)
+    addPage(summary, view, segment, { ...part, records }, pages, group)
     liveBytes += group.bytes
     from = group.to
   }
@@ -55,30 +55,30 @@ function recordsOf(summary: Buffer, locations: Float64Array): Uint32Array {
   return records
 }
 
-function groupFrom(from: number, view: DataView, records: Uint32Array, chunks: ChunkStore): Group {
-  const { sharedRecordBytesMax, chunkBytes } = chunks
+function groupFrom(from: number, view: DataView, records: Uint32Array, pages: PageStore): Group {
+  const { sharedRecordBytesMax, pageBytes } = pages
   let bytes = view.getUint32(records[from] as number) // Within bounds, as below.
   let to = from + 1
   if (bytes > sharedRecordBytesMax) return { from, to, bytes }
   for (; to < records.length; to += 1) {
     const next = view.getUint32(records[to] as number)
-    if (next > sharedRecordBytesMax || bytes + next > chunkBytes) break
+    if (next > sharedRecordBytesMax || bytes + next > pageBytes) break
     bytes += next
   }
   return { from, to, bytes }
 }
 
-function addChunk(
+function addPage(
   summary: Buffer,
   view: DataView,
   segment: Segment,
   { locations, positions, bodies, records }: LoadedPart & { readonly records: Uint32Array },
-  chunks: ChunkStore,
+  pages: PageStore,
   { from, to, bytes }: Group,
 ): void {
-  const number = chunks.newNumber()
-  const firstPosition = chunks.positionOf({ number }, 0)
-  const place = new ChunkPlace()
+  const number = pages.newNumber()
+  const firstPosition = pages.positionOf({ number }, 0)
+  const place = new PageLocation()
   const messages = new AwayMessages(to - from)
   let used = 0
   for (let i = from; i < to; i += 1) {
@@ -90,7 +90,7 @@ function addChunk(
     bodies[i] = bodyOf(summary, head)
     used += view.getUint32(at)
   }
-  const isSingle = to - from === 1 && bytes > chunks.sharedRecordBytesMax
+  const isSingle = to - from === 1 && bytes > pages.sharedRecordBytesMax
   const facts = { number, segment, passing: undefined, place, used, isSingle, liveBytes: bytes, isSummarized: true }
-  chunks.addAway(new AwayChunk(facts, messages.end()))
+  pages.addAway(new EvictedPage(facts, messages.end()))
 }

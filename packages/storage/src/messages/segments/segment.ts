@@ -5,8 +5,8 @@ import { FILE_HEADER_BYTES, type FileHeader, ownerOf } from '../../file-header.t
 import { ENTRY_LAYOUT, type EntryLayout } from '../entries/entry.ts'
 import { isEntryBlockIntact } from '../entries/entry-block.ts'
 import { LAYOUT_1 } from '../entries/entry-format-1.ts'
-import type { Chunk } from '../memory/chunk.ts'
-import type { AwayChunk } from '../paging/away-chunk.ts'
+import type { Page } from '../memory/page.ts'
+import type { EvictedPage } from '../paging/evicted-page.ts'
 import type { SegmentSummary } from '../summaries/segment-summary.ts'
 import type { SegmentFile } from './segment-files.ts'
 
@@ -21,9 +21,9 @@ export class Segment {
   liveMessages = 0
   liveBytes = 0
   /** Those whose entries lie here. */
-  readonly chunks = new Set<Chunk>()
+  readonly pages = new Set<Page>()
   /** The same of those that are not in memory. */
-  readonly awayChunks = new Set<AwayChunk>()
+  readonly evictedPages = new Set<EvictedPage>()
   /** Blocks opened and not yet durable. */
   pendingBlocks = 0
   /** Blocks that are durable. */

@@ -24,8 +24,8 @@ import {
   writePrefix,
   writeQueue,
 } from '../entries/entry.ts'
-import type { Chunk } from '../memory/chunk.ts'
-import { forEachLive } from '../paging/away-chunk.ts'
+import type { Page } from '../memory/page.ts'
+import { forEachLive } from '../paging/evicted-page.ts'
 
 const MAGIC = 0x5753554d
 const VERSION = 1
@@ -68,10 +68,10 @@ export class SegmentSummary {
   }
 
   /** Its live messages. All of the chunk is on disk. Whether they were taken. O(live messages), some 0.1 µs each. */
-  addChunk(chunk: Chunk): boolean {
-    if (this.isClosed || chunk.passing !== undefined) return false
-    const { buffer, view, place } = chunk
-    forEachLive(chunk, (at, head) => this.#add(view, at, contentStartOf(buffer, head), place.offsetOf(at)))
+  addPage(page: Page): boolean {
+    if (this.isClosed || page.passing !== undefined) return false
+    const { buffer, view, place } = page
+    forEachLive(page, (at, head) => this.#add(view, at, contentStartOf(buffer, head), place.offsetOf(at)))
     return true
   }
 

@@ -13,7 +13,7 @@ import type { SegmentFiles } from '../segments/segment-files.ts'
 /** Most messages are gone by then: a summary is for those that wait. */
 const CALM_CALLS = 2
 /** Looked at in one step: about a millisecond. */
-const CHUNKS_PER_STEP = 8
+const PAGES_PER_STEP = 8
 
 export interface SummariesOptions {
   readonly files: SegmentFiles
@@ -71,12 +71,12 @@ export class Summaries {
   #gather(segment: Segment): void {
     const { summary } = segment
     if (summary === undefined) return
-    let left = CHUNKS_PER_STEP
-    for (const chunk of segment.chunks) {
-      if (chunk.isSummarized || chunk.liveMessages === 0) continue
+    let left = PAGES_PER_STEP
+    for (const page of segment.pages) {
+      if (page.isSummarized || page.liveMessages === 0) continue
       if (left === 0) return
       left -= 1
-      chunk.isSummarized = summary.addChunk(chunk)
+      page.isSummarized = summary.addPage(page)
     }
     this.#full.delete(segment)
     const { queues, appendedSequence } = this.#options

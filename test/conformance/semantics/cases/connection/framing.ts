@@ -10,9 +10,9 @@ const NOTHING = Buffer.alloc(0)
 const EXCLUSIVE = { exclusive: true } as const
 
 /** One frame, and what comes of it on channel 1 or on the connection. */
-function frame(name: string, octets: Buffer): Case {
+function frame(name: string, bytes: Buffer): Case {
   return acts(name, async (a) => {
-    a.bytes(name, octets)
+    a.bytes(name, bytes)
     await a.next(1)
   })
 }
@@ -117,10 +117,10 @@ const methods: readonly Case[] = [
   frame('a table longer than its frame', method(1, 50, 10, 0, 0, 1, 97, 0, 0, 0, 0, 40, 1, 97, 116, 1)),
   frame('a table with a cut value', method(1, 50, 10, 0, 0, 1, 97, 0, 0, 0, 0, 5, 1, 97, 73, 0, 0)),
   acts('methods octet by octet', async (a) => {
-    const octets = methodFrames(1, declareQueue('q', EXCLUSIVE), get('q'))
+    const bytes = methodFrames(1, declareQueue('q', EXCLUSIVE), get('q'))
     a.bytes('queue.declare and basic.get in single octets', NOTHING)
-    for (const octet of octets) {
-      a.client.bytes(Buffer.from([octet]))
+    for (const byte of bytes) {
+      a.client.bytes(Buffer.from([byte]))
       await new Promise((turn) => setImmediate(turn))
     }
     await a.take(1, 2)
@@ -234,7 +234,7 @@ const sizes: readonly Case[] = [
 ]
 
 /** A short string of any octets. */
-const name = (...octets: readonly number[]): Buffer => Buffer.from([octets.length, ...octets])
+const name = (...bytes: readonly number[]): Buffer => Buffer.from([bytes.length, ...bytes])
 const NO_ARGUMENTS = Buffer.alloc(4)
 const EXCLUSIVE_BIT = Buffer.from([4])
 
@@ -242,15 +242,15 @@ function rawMethod(classId: number, methodId: number, ...parts: readonly Buffer[
   return method(1, classId, methodId, ...Buffer.concat([Buffer.alloc(2), ...parts]))
 }
 
-const declareOctets = (queue: Buffer): Buffer => rawMethod(50, 10, queue, EXCLUSIVE_BIT, NO_ARGUMENTS)
-const getOctets = (queue: Buffer): Buffer => rawMethod(60, 70, queue, Buffer.from([1]))
-const bindOctets = (queue: Buffer, exchange: Buffer, key: Buffer): Buffer =>
+const declareBytes = (queue: Buffer): Buffer => rawMethod(50, 10, queue, EXCLUSIVE_BIT, NO_ARGUMENTS)
+const getBytes = (queue: Buffer): Buffer => rawMethod(60, 70, queue, Buffer.from([1]))
+const bindBytes = (queue: Buffer, exchange: Buffer, key: Buffer): Buffer =>
   rawMethod(50, 20, queue, exchange, key, Buffer.from([0]), NO_ARGUMENTS)
-const publishOctets = (exchange: Buffer, key: Buffer, text: string): Buffer =>
+const publishBytes = (exchange: Buffer, key: Buffer, text: string): Buffer =>
   Buffer.concat([rawMethod(60, 40, exchange, key, Buffer.from([1])), header(text.length), body(text)])
 
 /** Method frames of any octets, and as many answers. The queues are exclusive, so that none stays. */
-function octets(title: string, answers: number, ...frames: readonly Buffer[]): Case {
+function bytes(title: string, answers: number, ...frames: readonly Buffer[]): Case {
   return acts(`octets that are no UTF-8: ${title}`, async (a) => {
     a.bytes(title, Buffer.concat(frames))
     await a.take(1, answers)
@@ -261,17 +261,17 @@ const DIRECT = name(...Buffer.from('amq.direct'))
 const Q = name(113)
 const WRONG = name(0xff)
 const texts: readonly Case[] = [
-  octets('a queue to declare', 1, declareOctets(WRONG)),
-  octets('a queue to get from', 1, getOctets(name(0x80, 0x81))),
-  octets('a routing key to bind', 2, declareOctets(Q), bindOctets(Q, DIRECT, WRONG)),
-  octets('a consumer tag', 2, declareOctets(Q), rawMethod(60, 20, Q, WRONG, Buffer.from([0]), NO_ARGUMENTS)),
-  octets('an unfinished character', 1, declareOctets(name(97, 0xe2, 0x82))),
-  octets('a character that is too long', 1, declareOctets(name(0xc0, 0x80))),
-  octets('zero is a character', 1, declareOctets(name(97, 0, 98))),
-  octets('an exchange to publish to', 1, publishOctets(WRONG, name(97), 'x')),
-  octets('a routing key to publish with', 2, publishOctets(name(), WRONG, 'x'), methodFrames(1, FLOW)),
-  octets('the name of an argument', 1, rawMethod(50, 10, Q, EXCLUSIVE_BIT, Buffer.from([0, 0, 0, 4, 1, 0xff, 116, 1]))),
-  octets(
+  bytes('a queue to declare', 1, declareBytes(WRONG)),
+  bytes('a queue to get from', 1, getBytes(name(0x80, 0x81))),
+  bytes('a routing key to bind', 2, declareBytes(Q), bindBytes(Q, DIRECT, WRONG)),
+  bytes('a consumer tag', 2, declareBytes(Q), rawMethod(60, 20, Q, WRONG, Buffer.from([0]), NO_ARGUMENTS)),
+  bytes('an unfinished character', 1, declareBytes(name(97, 0xe2, 0x82))),
+  bytes('a character that is too long', 1, declareBytes(name(0xc0, 0x80))),
+  bytes('zero is a character', 1, declareBytes(name(97, 0, 98))),
+  bytes('an exchange to publish to', 1, publishBytes(WRONG, name(97), 'x')),
+  bytes('a routing key to publish with', 2, publishBytes(name(), WRONG, 'x'), methodFrames(1, FLOW)),
+  bytes('the name of an argument', 1, rawMethod(50, 10, Q, EXCLUSIVE_BIT, Buffer.from([0, 0, 0, 4, 1, 0xff, 116, 1]))),
+  bytes(
     'the value of an argument',
     1,
     rawMethod(50, 10, Q, EXCLUSIVE_BIT, Buffer.from([0, 0, 0, 9, 2, 120, 45, 83, 0, 0, 0, 1, 0xff])),

@@ -4,17 +4,17 @@ import { clientProperties, greet, type Login, openVhost, PROTOCOL_HEADER, startO
 import { CHANNEL_OPEN, CONNECTION_CLOSE, declareQueue, table } from '../../methods.ts'
 import type { Case } from '../../script.ts'
 
-function header(...octets: readonly number[]): Buffer {
-  return Buffer.concat([Buffer.from('AMQP'), Buffer.from(octets)])
+function header(...bytes: readonly number[]): Buffer {
+  return Buffer.concat([Buffer.from('AMQP'), Buffer.from(bytes)])
 }
 
 /** The broker's answer to a header that it does not speak, and the end of the connection. */
-function refusedHeader(name: string, octets: Buffer): Case {
+function refusedHeader(name: string, bytes: Buffer): Case {
   return {
     name: `header ${name}`,
     async run(script) {
       const a = await script.connect()
-      a.bytes(`header ${octets.toString('hex')}`, octets)
+      a.bytes(`header ${bytes.toString('hex')}`, bytes)
       await a.next(0)
       await a.closed()
     },
@@ -86,16 +86,16 @@ const headers: readonly Case[] = [
     name: 'header octet by octet',
     async run(script) {
       const a = await script.connect()
-      for (const octet of PROTOCOL_HEADER) a.bytes(`octet ${octet}`, Buffer.from([octet]))
+      for (const byte of PROTOCOL_HEADER) a.bytes(`octet ${byte}`, Buffer.from([byte]))
       await a.next(0)
     },
   },
   ...[header(1, 1, 8, 0), header(1, 1, 9, 1)].map(
-    (octets): Case => ({
-      name: `header of 0-8 as ${octets.toString('hex')}`,
+    (bytes): Case => ({
+      name: `header of 0-8 as ${bytes.toString('hex')}`,
       async run(script) {
         const a = await script.connect()
-        a.bytes(`header ${octets.toString('hex')}`, octets)
+        a.bytes(`header ${bytes.toString('hex')}`, bytes)
         await a.next(0)
       },
     }),
@@ -249,10 +249,10 @@ const orders: readonly Case[] = [
   },
 ]
 
-function bigLogin(name: string, octets: number): Case {
+function bigLogin(name: string, bytes: number): Case {
   return droppedAfter(name, {
     kind: 'connection.start-ok',
-    clientProperties: table({ product: 'x'.repeat(octets) }),
+    clientProperties: table({ product: 'x'.repeat(bytes) }),
     mechanism: 'PLAIN',
     response: Buffer.from('\0guest\0guest'),
     locale: 'en_US',

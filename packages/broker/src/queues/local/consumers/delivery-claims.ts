@@ -16,9 +16,9 @@
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, NodeId, QueueUid, Timers } from '@warren/kernel'
 import type { QueueRecord, QueueSettings } from '@warren/model'
-import { readClaims } from '../../link/link-codec.ts'
-import type { PeerLink } from '../../link/peer-link.ts'
-import { AnsweredRequest } from '../../link/requests/link-requests.ts'
+import { readClaims } from '../../peers/peer-codec.ts'
+import type { PeerConnection } from '../../peers/peer-connection.ts'
+import { AnsweredRequest } from '../../peers/requests/peer-requests.ts'
 import type { QueueHandle } from '../../queue-handle.ts'
 import type { LocalQueue } from '../local-queue.ts'
 import type { Claim } from './claimed-messages.ts'
@@ -41,7 +41,7 @@ export interface DeliveryClaimsOptions {
   readonly timers: Timers
   readonly log: Log
   readonly handleOf: (queue: QueueRecord) => QueueHandle
-  readonly openLane: (node: NodeId) => PeerLink | undefined
+  readonly openLane: (node: NodeId) => PeerConnection | undefined
 }
 
 export class DeliveryClaims {

@@ -6,7 +6,7 @@ import type { QueueHandle } from '../../queue-handle.ts'
 
 const COUNT = 200
 /** Of `QueueCluster.paging`. */
-const CHUNK_BYTES = 1024
+const PAGE_BYTES = 1024
 const names = Array.from({ length: COUNT }, (_, i) => `m${i}`)
 
 /** Most of them are only on disk then. */
@@ -52,8 +52,8 @@ test('what a consumer without a prefetch limit holds of a backlog is on disk onl
   await rest(cluster)
   const { messageLog } = cluster.node('a')
   expect(sink.seen.length).toBe(COUNT)
-  expect(messageLog.liveBytes).toBeGreaterThan(16 * CHUNK_BYTES)
-  expect(messageLog.contentBytes).toBeLessThanOrEqual(2 * CHUNK_BYTES)
+  expect(messageLog.liveBytes).toBeGreaterThan(16 * PAGE_BYTES)
+  expect(messageLog.contentBytes).toBeLessThanOrEqual(2 * PAGE_BYTES)
 
   await new Promise<void>((resolve) => sink.handle?.cancel(resolve))
   queue.takeBack(Float64Array.from(sink.indexes))

@@ -20,7 +20,7 @@ export interface QueueWaits {
   readonly messagesPagedOut?: number
 }
 
-export interface WaitSurroundings {
+export interface WaitDependencies {
   readonly messageLog: MessageLog
   readonly time: TurnTime
   readonly counts: NodeCounts
@@ -28,13 +28,13 @@ export interface WaitSurroundings {
 
 export class MessageWaits {
   readonly #machine: QueueMachine<LocalRequest>
-  readonly #around: WaitSurroundings
+  readonly #dependencies: WaitDependencies
   #waitedCount = 0
   #waitedMs = 0
 
-  constructor(machine: QueueMachine<LocalRequest>, around: WaitSurroundings) {
+  constructor(machine: QueueMachine<LocalRequest>, dependencies: WaitDependencies) {
     this.#machine = machine
-    this.#around = around
+    this.#dependencies = dependencies
   }
 
   /** Hot. The message is handed out for the first time. */
@@ -42,7 +42,7 @@ export class MessageWaits {
     const waitedMs = this.#since(headArrival(buffer, recordStart))
     this.#waitedCount += 1
     this.#waitedMs += waitedMs
-    this.#around.counts.waits.add(waitedMs)
+    this.#dependencies.counts.waits.add(waitedMs)
   }
 
   /** Asked of ten thousand queues for one list: spreads would cost more than all the rest. */
@@ -62,14 +62,14 @@ export class MessageWaits {
   oldestMs(): number | undefined {
     const first = this.#machine.held.firstReady()
     if (first === undefined) return undefined
-    const { messageLog } = this.#around
+    const { messageLog } = this.#dependencies
     messageLog.readHead(first)
     return this.#since(messageLog.head.arrivalMs)
   }
 
   #pagedOut(): number {
     const { readyCount, held } = this.#machine
-    const { messageLog } = this.#around
+    const { messageLog } = this.#dependencies
     const samples = messageLog.hasAway ? Math.min(SAMPLES_MAX, readyCount) : 0
     let away = 0
     for (let i = 0; i < samples; i += 1) {
@@ -81,6 +81,6 @@ export class MessageWaits {
   }
 
   #since(arrivalMs: number): number {
-    return Math.max(0, this.#around.time.wallMs - arrivalMs)
+    return Math.max(0, this.#dependencies.time.wallMs - arrivalMs)
   }
 }

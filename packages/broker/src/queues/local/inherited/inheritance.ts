@@ -37,11 +37,11 @@ export class Inheritance {
    */
   adopt(
     machine: QueueMachine<LocalRequest>,
-    around: { readonly messageLog: MessageLog; readonly time: TurnTime },
+    dependencies: { readonly messageLog: MessageLog; readonly time: TurnTime },
     recovered: RecoveredQueue | undefined,
     replica: Replica | undefined,
   ): string | undefined {
-    const { messageLog, time } = around
+    const { messageLog, time } = dependencies
     const { record, notes } = this.#queue
     const hasPriorities = record.settings.priorityMax !== undefined || notes.get(PRIORITIES_NOTE) !== undefined
     const told = recovered === undefined ? replica?.deliveredWord : ownWord(notes.get(DELIVERED_NOTE), record)

@@ -42,11 +42,11 @@ export function memberColumns({ metadata_leader: leader }: ClusterFacts): readon
       title: 'Mirrors in step',
       fields: [],
       isNumber: true,
-      cell: ({ mirrors, mirrors_in_step: inStep }) =>
-        inStep === mirrors ? (
+      cell: ({ mirrors, mirrors_in_step: inSync }) =>
+        inSync === mirrors ? (
           <Count of={mirrors} />
         ) : (
-          <Tag text={`${countText(inStep)} of ${countText(mirrors)}`} tone="fair" />
+          <Tag text={`${countText(inSync)} of ${countText(mirrors)}`} tone="fair" />
         ),
     },
     {

@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Notice } from '../../parts/notice.tsx'
 import { go } from '../../state/address-bar.ts'
-import { ApiError, askOctets, withQuery } from '../../state/api.ts'
+import { ApiError, askBytes, withQuery } from '../../state/api.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { bytesText } from '../../text/amounts.ts'
 import { exactText, indentedJson } from '../../text/exact-json.ts'
@@ -141,7 +141,7 @@ function wholeText({ properties, routing_key, payload }: MessageItem, text: stri
 const UNPACKED_BYTES_MAX = 5_000_000
 
 async function unpack(bytes: Uint8Array<ArrayBuffer>, packing: Packing, rawPath: string): Promise<Uint8Array> {
-  if (packing === 'br' || packing === 'zstd') return askOctets(withQuery(rawPath, { unpack: packing }))
+  if (packing === 'br' || packing === 'zstd') return askBytes(withQuery(rawPath, { unpack: packing }))
   const reader = new Blob([bytes]).stream().pipeThrough(new DecompressionStream(packing)).getReader()
   const parts: Uint8Array[] = []
   let length = 0

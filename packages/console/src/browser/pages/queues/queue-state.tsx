@@ -113,7 +113,7 @@ function limitFact(
 
 function Places({ queue }: { readonly queue: Queue }): JSX.Element {
   const others = queue.members?.filter((node) => node !== queue.node) ?? queue.slave_nodes
-  const inStep = new Set(queue.online ?? queue.synchronised_slave_nodes)
+  const inSync = new Set(queue.online ?? queue.synchronised_slave_nodes)
   return (
     <Facts
       facts={[
@@ -131,8 +131,8 @@ function Places({ queue }: { readonly queue: Queue }): JSX.Element {
                 {others.map((node) => (
                   <li key={node}>
                     {node}{' '}
-                    <span class={`state ${inStep.has(node) ? 'good' : 'bad'}`}>
-                      {inStep.has(node) ? 'in step' : 'behind'}
+                    <span class={`state ${inSync.has(node) ? 'good' : 'bad'}`}>
+                      {inSync.has(node) ? 'in step' : 'behind'}
                     </span>
                   </li>
                 ))}
@@ -153,8 +153,8 @@ function Places({ queue }: { readonly queue: Queue }): JSX.Element {
 /** Of a mirrored queue with a mirror that lags. */
 function Synchronise({ queue }: { readonly queue: Queue }): JSX.Element | null {
   const [error, setError] = useState('')
-  const { vhost, name, slave_nodes: mirrors = [], synchronised_slave_nodes: inStep = [] } = queue
-  if (!isAdministrator.value || mirrors.length === inStep.length) return null
+  const { vhost, name, slave_nodes: mirrors = [], synchronised_slave_nodes: inSync = [] } = queue
+  if (!isAdministrator.value || mirrors.length === inSync.length) return null
   const run = (): void => {
     const path = apiPath('queues', vhost, name, 'actions')
     ask(path, { method: 'POST', body: { action: 'sync' } }).then(lookAgain, (failure: unknown) =>

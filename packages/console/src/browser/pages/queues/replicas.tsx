@@ -4,15 +4,15 @@ import { Tag } from '../../parts/name.tsx'
 import type { Queue } from '../../state/shapes.ts'
 
 interface ReplicaCount {
-  readonly inStep: number
+  readonly inSync: number
   readonly all: number
 }
 
 /** Without the leader; undefined for a queue that has no replicas. */
 export function replicasOf(queue: Queue): ReplicaCount | undefined {
-  const { members, online, slave_nodes: mirrors, synchronised_slave_nodes: inStep } = queue
-  if (members !== undefined) return { all: members.length - 1, inStep: Math.max(0, (online?.length ?? 0) - 1) }
-  return mirrors === undefined ? undefined : { all: mirrors.length, inStep: inStep?.length ?? 0 }
+  const { members, online, slave_nodes: mirrors, synchronised_slave_nodes: inSync } = queue
+  if (members !== undefined) return { all: members.length - 1, inSync: Math.max(0, (online?.length ?? 0) - 1) }
+  return mirrors === undefined ? undefined : { all: mirrors.length, inSync: inSync?.length ?? 0 }
 }
 
 export function Replicas({ queue }: { readonly queue: Queue }): JSX.Element {
@@ -22,9 +22,9 @@ export function Replicas({ queue }: { readonly queue: Queue }): JSX.Element {
       {queue.node}
       {count === undefined ? null : (
         <Tag
-          text={count.inStep === count.all ? `+${count.all}` : `+${count.inStep} of ${count.all}`}
-          tone={count.inStep === count.all ? 'good' : 'bad'}
-          title={`${count.inStep} of ${count.all} other replicas have all messages`}
+          text={count.inSync === count.all ? `+${count.all}` : `+${count.inSync} of ${count.all}`}
+          tone={count.inSync === count.all ? 'good' : 'bad'}
+          title={`${count.inSync} of ${count.all} other replicas have all messages`}
         />
       )}
     </span>

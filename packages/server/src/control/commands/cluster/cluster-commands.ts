@@ -18,7 +18,7 @@ import {
 } from '../../command.ts'
 import { changeRefused, type Failure, notClusterNode, onlyDiscNode, refused, wrongState } from '../../failures.ts'
 import { featureFlagRows } from '../../lists/list-feature-flags.ts'
-import { alarmFact, listenerFact, wayOutWarnings } from '../../status-facts.ts'
+import { alarmFact, listenerFact, quorumLossWarnings } from '../../status-facts.ts'
 import { forgetFromOffline, onlineWithOfflineFlag } from './recovery-commands.ts'
 
 export const CLUSTER_COMMANDS: ControlCommandTable = {
@@ -41,7 +41,7 @@ async function clusterStatus(context: AppContext): Promise<ControlReply> {
   const members = [...app.metadata.members()]
   const running = members.filter((member) => member.running)
   const warnings: string[] = barrier.ok ? [] : [`this may be out of date: ${barrier.error.text}`]
-  warnings.push(...wayOutWarnings(app.wayOut))
+  warnings.push(...quorumLossWarnings(app.wayOut))
   const snapshots = await snapshotsOf(context, running, warnings)
   return done({
     alarms: snapshots.flatMap((node) => node.alarms.map((alarm) => alarmFact(alarm, node.name))),

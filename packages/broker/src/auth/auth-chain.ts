@@ -1,0 +1,128 @@
+/** Lets users in by one backend after the other, as configured: the first that knows who it is decides (RabbitMQ, Access Control). */
+import { fail, ok, type Result, type UserName } from '@warren/kernel'
+import type { Metadata } from '@warren/model'
+import type { Authenticator, LoginError } from './authenticator.ts'
+import type { Attempt, AuthBackend, BackendAnswer, BackendStep } from './backend.ts'
+import { joinedRights, metadataRights } from './joined-rights.ts'
+import type { Principal } from './principal.ts'
+
+export interface LoginSource {
+  readonly metadata: Metadata
+  barrier(done: () => void): void
+}
+
+type Outcome = Result<Principal, LoginError>
+
+export class AuthChain {
+  readonly #authenticator: Authenticator
+  readonly #source: LoginSource
+  readonly #steps: readonly BackendStep[]
+
+  constructor(authenticator: Authenticator, source: LoginSource, steps: readonly BackendStep[]) {
+    this.#authenticator = authenticator
+    this.#source = source
+    this.#steps = steps
+  }
+
+  /** `done` is called exactly once, perhaps before this returns. */
+  logIn(attempt: Attempt, done: (outcome: Outcome) => void): void {
+    this.#try(0, attempt, [], done)
+  }
+
+  /** `reasons`: why the backends before that one have refused, so that the log can say it. */
+  #try(at: number, attempt: Attempt, reasons: readonly string[], done: (outcome: Outcome) => void): void {
+    const step = this.#steps[at]
+    if (step === undefined) {
+      done(refusal(attempt, reasons.join('; ')))
+      return
+    }
+    this.#take(step, attempt, (outcome) => {
+      if (outcome.ok || outcome.error.kind === 'loopbackOnly') {
+        done(outcome)
+        return
+      }
+      const { error } = outcome
+      const reason = error.kind === 'refusedOutside' ? error.reason : 'invalid credentials'
+      this.#try(at + 1, attempt, [...reasons, reason], done)
+    })
+  }
+
+  #take({ authn, authz }: BackendStep, attempt: Attempt, done: (outcome: Outcome) => void): void {
+    if (authn === 'internal') {
+      this.#internal(attempt, (outcome) => {
+        if (outcome.ok && authz.length > 0) this.#authorize(outcome.value, authz, attempt, done)
+        else done(outcome)
+      })
+      return
+    }
+    authn.logIn(attempt, (answer) => {
+      if (answer.kind === 'refused') {
+        done(refusal(attempt, answer.reason))
+        return
+      }
+      const principal = principalOf(answer)
+      const isKeptOut = this.#authenticator.keepsOut(answer.name, attempt.peerHost)
+      if (isKeptOut) done(fail({ kind: 'loopbackOnly', user: answer.name }))
+      else if (authz.length > 0) this.#authorize(principal, authz, attempt, done)
+      else done(ok(principal))
+    })
+  }
+
+  /** Once more behind a barrier: the user or its password may be new. */
+  #internal({ user, password, peerHost }: Attempt, done: (outcome: Outcome) => void): void {
+    const look = (): Outcome =>
+      password === undefined
+        ? this.#authenticator.admit(this.#source.metadata, user, peerHost)
+        : this.#authenticator.login(this.#source.metadata, { user, password }, peerHost)
+    const outcome = look()
+    const isPerhapsStale = !outcome.ok && ['unknownUser', 'wrongPassword'].includes(outcome.error.kind)
+    if (isPerhapsStale) this.#source.barrier(() => done(look()))
+    else done(outcome)
+  }
+
+  /** Who it is, is known: the others say what it may do. */
+  #authorize(
+    principal: Principal,
+    backends: readonly (AuthBackend | 'internal')[],
+    { peerHost }: Attempt,
+    done: (outcome: Outcome) => void,
+  ): void {
+    const { name } = principal
+    const answers: BackendAnswer[] = []
+    const next = (): void => {
+      const refused = answers.find((answer) => answer.kind === 'refused')
+      if (refused?.kind === 'refused') {
+        done(refusal({ user: name }, refused.reason))
+        return
+      }
+      const backend = backends[answers.length]
+      if (backend === undefined) {
+        const accepted = answers.filter((answer) => answer.kind === 'accepted')
+        const tags = [...new Set([...principal.tags, ...accepted.flatMap((answer) => answer.tags)])]
+        done(ok({ name, tags, rights: joinedRights(accepted.map((answer) => answer.rights)) }))
+        return
+      }
+      const take = (answer: BackendAnswer): void => {
+        answers.push(answer)
+        next()
+      }
+      if (backend === 'internal') take(this.#internalRights(name))
+      else backend.logIn({ user: name, password: undefined, peerHost }, take)
+    }
+    next()
+  }
+
+  #internalRights(name: UserName): BackendAnswer {
+    const user = this.#source.metadata.user(name)
+    if (user === undefined) return { kind: 'refused', reason: 'no such user in the internal database' }
+    return { kind: 'accepted', name, tags: user.tags, rights: metadataRights(this.#source, name) }
+  }
+}
+
+function principalOf({ name, tags, rights }: BackendAnswer & { readonly kind: 'accepted' }): Principal {
+  return { name: name as UserName, tags, rights } // Whatever a backend calls it.
+}
+
+function refusal({ user }: Pick<Attempt, 'user'>, reason: string): Outcome {
+  return fail({ kind: 'refusedOutside', user, reason })
+}

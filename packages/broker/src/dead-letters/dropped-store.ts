@@ -1,0 +1,105 @@
+/** The queue that keeps what another queue would drop (`retain-dropped`). It is declared when it is first needed. */
+import type { MetadataAccess } from '@warren/cluster'
+import type { Log, Timers } from '@warren/kernel'
+import {
+  declareDroppedQueue,
+  droppedQueueName,
+  isDelayQueue,
+  isOwnQueue,
+  DROPPED_RETENTION,
+  type KeepDroppedSettings,
+  type Metadata,
+  type PolicyDefinition,
+  type QueueRecord,
+} from '@warren/model'
+import type { LetterSource } from './letter-writer.ts'
+
+const RETRY_MS = 1_000
+/** Ten years, the limit of a message TTL. Policies are not checked against it. */
+const KEPT_MS_MAX = 315_360_000_000
+
+export interface DroppedStoreDependencies {
+  readonly metadata: MetadataAccess
+  readonly timers: Timers
+  readonly log: Log
+}
+
+export class DroppedStore {
+  readonly #source: LetterSource
+  readonly #dependencies: DroppedStoreDependencies
+  #isDeclaring = false
+
+  constructor(source: LetterSource, dependencies: DroppedStoreDependencies) {
+    this.#source = source
+    this.#dependencies = dependencies
+  }
+
+  /** Undefined if the source keeps nothing, or has been deleted. Older members would not know what such a queue is. */
+  get settings(): KeepDroppedSettings | undefined {
+    const { metadata } = this.#dependencies.metadata
+    const { record } = this.#source
+    const isOn = metadata.featureFlags.has(DROPPED_RETENTION.name) && metadata.queueByUid(record.uid) !== undefined
+    return isOn ? keepDroppedOf(metadata, record) : undefined
+  }
+
+  /** False while the queue is being declared; the source is marked when it exists. */
+  isReady(): boolean {
+    const { record } = this.#source
+    const { metadata } = this.#dependencies.metadata
+    if (metadata.queue(record.vhost, droppedQueueName(record.name)) !== undefined) return true
+    const { settings } = this
+    if (settings !== undefined && !this.#isDeclaring) this.#declare(withSizeLimit(record, metadata))
+    return settings === undefined
+  }
+
+  #declare(record: QueueRecord): void {
+    const { metadata, timers, log } = this.#dependencies
+    this.#isDeclaring = true
+    const goOn = (): void => {
+      this.#isDeclaring = false
+      this.#source.mark()
+    }
+    metadata.propose(declareDroppedQueue(record), (outcome) => {
+      if (outcome.ok) {
+        goOn()
+        return
+      }
+      const { vhost, name: queue } = record
+      log.warn('cannot declare the queue for dropped messages: retrying', { vhost, queue, reason: outcome.error.kind })
+      timers.after(RETRY_MS, goOn)
+    })
+  }
+}
+
+/**
+ * Policies do not apply to the queue of a delayed exchange. It takes the retention keys from the exchange's policy, or
+ * else from the queue policy that matches its own name.
+ */
+function keepDroppedOf(metadata: Metadata, record: QueueRecord): KeepDroppedSettings | undefined {
+  const { vhost, name, durable, settings } = record
+  if (!isDelayQueue(name)) return durable && !isOwnQueue(name) ? settings.keepDropped : undefined
+  return (
+    keepDroppedIn(exchangePolicy(metadata, record)) ??
+    keepDroppedIn(metadata.matchPolicy(vhost, 'quorum', droppedQueueName(name))?.definition)
+  )
+}
+
+function keepDroppedIn(definition: PolicyDefinition | undefined): KeepDroppedSettings | undefined {
+  const { 'retain-dropped': ms, 'retain-dropped-bytes': bytesMax } = definition ?? {}
+  if (ms === undefined && bytesMax === undefined) return undefined
+  return { ms: ms === undefined ? undefined : Math.min(ms, KEPT_MS_MAX), bytesMax }
+}
+
+/** The queue of a delayed exchange has that exchange as its dead-letter exchange. */
+function exchangePolicy(metadata: Metadata, { vhost, name, settings }: QueueRecord): PolicyDefinition | undefined {
+  const exchange = isDelayQueue(name) ? settings.deadLetterExchange : undefined
+  return exchange === undefined ? undefined : metadata.matchPolicy(vhost, 'exchange', exchange)?.definition
+}
+
+/** An exchange's policy does not reach any queue, so its size limit becomes an argument of the new queue. */
+function withSizeLimit(record: QueueRecord, metadata: Metadata): QueueRecord {
+  const bytesMax = exchangePolicy(metadata, record)?.['retain-dropped-bytes']
+  if (bytesMax === undefined) return record
+  const limit = { name: 'x-retain-dropped-bytes', value: { type: 'long', value: bytesMax } } as const
+  return { ...record, arguments: [...record.arguments, limit] }
+}

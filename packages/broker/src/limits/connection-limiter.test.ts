@@ -1,0 +1,89 @@
+import { type NodeId, type NodeName, SeededRandom } from '@warren/kernel'
+import { FEATURE_FLAG_NAMES as featureFlags, LIMITS_NAME, VHOST_LIMITS } from '@warren/model'
+import { expect, test } from 'vitest'
+import { ManualTime } from '../../test-support/manual-time.ts'
+import { type NodeMetadata, SharedMetadata } from '../../test-support/shared-metadata.ts'
+import { ConnectionLimiter } from './connection-limiter.ts'
+import type { LimitSlot } from './limit-slot.ts'
+import { LimitTable } from './limit-table.ts'
+
+const NODES = ['a', 'b', 'c']
+const PLACE = { what: 'connections', kind: 'vhost', name: '/' } as const
+const MAX = 4
+
+function open() {
+  const time = new ManualTime()
+  const shared = new SharedMetadata()
+  shared.commit({ kind: 'bootstrap', clusterName: 'test', guestPasswordHash: '', featureFlags })
+  for (const name of NODES) {
+    const id = name as NodeId
+    const host = { host: name, clusterPort: 1 }
+    shared.commit({ kind: 'addMember', id, name: `rabbit@${name}` as NodeName, role: 'disc', ...host })
+    const facts = { amqpPort: 2, version: '0', hears: [], featureFlags, ...host }
+    shared.commit({ kind: 'nodeUp', node: id, incarnation: 1 as never, ...facts })
+  }
+  const place = { component: VHOST_LIMITS, vhost: '/' as never, name: LIMITS_NAME }
+  shared.commit({ kind: 'setParameter', ...place, value: `{"max-connections":${MAX}}` })
+  const replicas = NODES.map((name) => shared.join(name as NodeId))
+  const limiters = NODES.map((name, i) => {
+    const metadata = replicas[i] as NodeMetadata // As many as names.
+    metadata.catchUp()
+    return new ConnectionLimiter({ nodeId: name as NodeId, metadata, limits: new LimitTable(metadata), timers: time })
+  })
+  return { time, shared, replicas, limiters }
+}
+
+test.each(Array.from({ length: 50 }, (_, seed) => seed + 1))(
+  'whoever comes and goes where and when, there are never more than may be, nor is anybody refused without need (seed %i)',
+  (seed) => {
+    const random = new SeededRandom(seed)
+    const { time, shared, replicas, limiters } = open()
+    const inside = new Set<LimitSlot>()
+    const asking = new Set<LimitSlot>()
+    let refused = 0
+    const arrive = (): void => {
+      const stay = limiters[random.below(3)]?.arrive([PLACE])
+      if (stay === undefined || stay.enterFreely()) throw new Error('there is a limit')
+      asking.add(stay)
+      stay.enter((full) => {
+        asking.delete(stay)
+        if (full === undefined) inside.add(stay)
+        else refused += 1
+        expect(inside.size).toBeLessThanOrEqual(MAX)
+      })
+    }
+    const leave = (from: Set<LimitSlot>): void => {
+      const stay = [...from][random.below(from.size)]
+      if (stay === undefined) return
+      from.delete(stay)
+      stay.leave()
+    }
+    for (let i = 0; i < 400; i += 1) {
+      const what = random.below(10)
+      if (what < 2) arrive()
+      else if (what === 2 && inside.size > 0) leave(inside)
+      else if (what === 3 && asking.size > 0) leave(asking)
+      else if (what === 4) time.advance(random.below(20))
+      else {
+        replicas[random.below(3)]?.catchUp() // One answers sooner, another later.
+        time.step()
+      }
+    }
+    for (let i = 0; i < 2_000 && asking.size > 0; i += 1) {
+      time.advance(5)
+      shared.step()
+      time.step()
+    }
+    expect(asking.size).toBe(0)
+    // Everybody who is left is inside: there has to be room for as many as there may be.
+    while (inside.size > 0) leave(inside)
+    refused = 0
+    for (let i = 0; i < MAX; i += 1) arrive()
+    for (let i = 0; i < 2_000 && asking.size > 0; i += 1) {
+      time.advance(5)
+      shared.step()
+      time.step()
+    }
+    expect([inside.size, refused]).toEqual([MAX, 0])
+  },
+)

@@ -1,0 +1,163 @@
+/** Both directions of one peer: our use of its queues (`PeerClient`), its use of ours (`PeerServer`), and the lane they share. */
+import type { DataLanes } from '@warren/cluster'
+import type { Clock, Lineage, Log, NodeId, QueueUid, Random, Timers } from '@warren/kernel'
+import type { Turn, TurnMember } from '../../turn.ts'
+import type { LocalPublisher } from '../local/local-publisher.ts'
+import { isMirrorKind } from '../mirror/mirror-codec.ts'
+import { type LedQueues, ProducedQueues } from '../resend/produced-queues.ts'
+import { KIND_PRODUCE, KIND_PRODUCED } from '../resend/resend-codec.ts'
+import type { BatchSlabs } from './batches/batch-slabs.ts'
+import type { BatchWriter } from './batches/batch-writer.ts'
+import { isWellFormed } from './batches/record-layout.ts'
+import { PeerClient } from './peer-client.ts'
+import { isForOwner } from './peer-codec.ts'
+import { PeerLane, type PeerLaneListener } from './peer-lane.ts'
+import { type OwnedQueues, PeerServer } from './peer-server.ts'
+import type { LocatesReplicated } from './remote-consumer.ts'
+
+export interface PeerConnectionOptions {
+  readonly peer: NodeId
+  readonly lanes: DataLanes
+  readonly slabs: BatchSlabs
+  /** Of this node's metadata, now. */
+  readonly lineage: () => Lineage
+  readonly owned: OwnedQueues & LedQueues
+  readonly publisher: LocalPublisher
+  readonly turn: Turn
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly random: Random
+  readonly log: Log
+  /** The session has opened or closed: what was said of the peer's queues may have changed. */
+  readonly onChange: () => void
+  readonly mirrors: MirrorRecords
+  readonly streams: KeptStreams
+}
+
+/** Publishes that are kept until they are answered. */
+export interface KeptStreams {
+  behindPublishes(uid: QueueUid, action: () => void): void
+  /** The session with the node has begun or ended. */
+  laneChanged(peer: NodeId): void
+  writable(): void
+  produced(buffer: Buffer, start: number): void
+}
+
+/** Who takes the records between leaders and mirrors. */
+export interface MirrorRecords extends LocatesReplicated {
+  opened(peer: NodeId): void
+  closed(peer: NodeId): void
+  /** A lane has room again. */
+  writable(peer: NodeId): void
+  /** False: the queue is yet to come. */
+  record(peer: NodeId, kind: number, buffer: Buffer, start: number, end: number): boolean
+}
+
+export class PeerConnection implements PeerLaneListener, TurnMember {
+  marked = false
+  readonly lane: PeerLane
+  readonly link: PeerClient
+  readonly #options: PeerConnectionOptions
+  readonly #mark: () => void
+  #handler: PeerServer | undefined = undefined
+  #produced: ProducedQueues | undefined = undefined
+
+  constructor(options: PeerConnectionOptions) {
+    this.#options = options
+    this.#mark = () => options.turn.linkDirty(this)
+    const { peer, lanes, slabs, lineage, random, timers, log, clock } = options
+    this.lane = new PeerLane({ peer, lanes, slabs, lineage, random, timers, log, listener: this })
+    const behindPublishes = options.streams.behindPublishes.bind(options.streams)
+    this.link = new PeerClient({
+      lane: this.lane,
+      clock,
+      timers,
+      replicas: options.mirrors,
+      behindPublishes,
+      mark: this.#mark,
+    })
+  }
+
+  get writer(): BatchWriter {
+    return this.lane.writer
+  }
+  get isCongested(): boolean {
+    return this.lane.isCongested
+  }
+  mark(): void {
+    this.#mark()
+  }
+  markLater(): void {
+    this.#options.turn.linkLater(this)
+  }
+
+  /** Of the session now open. */
+  get handler(): PeerServer | undefined {
+    return this.#handler
+  }
+
+  opened(): void {
+    const { owned, publisher, onChange, log } = this.#options
+    this.#handler = new PeerServer({ lane: this.lane, owned, publisher, mark: this.#mark })
+    this.#produced = new ProducedQueues({ lane: this.lane, owned, publisher, mark: this.#mark })
+    log.info('queue link to a peer is open', { peer: this.lane.peer })
+    onChange()
+    this.#options.mirrors.opened(this.lane.peer)
+    this.#options.streams.laneChanged(this.lane.peer)
+  }
+
+  closed(): void {
+    const handler = this.#handler
+    this.#handler = undefined
+    this.#produced?.close()
+    this.#produced = undefined
+    this.#options.log.info('queue link to a peer is closed', { peer: this.lane.peer })
+    // Handles are replaced before anybody is told, so that who asks again gets a new one.
+    this.link.closed(this.#options.onChange)
+    handler?.close()
+    this.#options.mirrors.closed(this.lane.peer)
+    this.#options.streams.laneChanged(this.lane.peer)
+  }
+
+  record(kind: number, buffer: Buffer, start: number, end: number, isOwned: boolean): boolean {
+    if (!isWellFormed(kind, buffer, start, end)) {
+      this.lane.reset(`received a malformed record of kind ${kind}`)
+      return true
+    }
+    if (isMirrorKind(kind)) return this.#options.mirrors.record(this.lane.peer, kind, buffer, start, end)
+    if (kind === KIND_PRODUCE) return this.#takeProduced(buffer, start, end)
+    if (kind === KIND_PRODUCED) {
+      this.#options.streams.produced(buffer, start)
+      return true
+    }
+    if (isForOwner(kind)) return this.#handler === undefined || this.#handler.record(kind, buffer, start, end)
+    this.link.record(kind, buffer, start, end, isOwned)
+    return true
+  }
+
+  writable(): void {
+    this.#options.mirrors.writable(this.lane.peer)
+    this.link.writable()
+    this.#handler?.writable()
+    this.#options.streams.writable()
+  }
+
+  queueClosed(uid: QueueUid): void {
+    this.#handler?.queueClosed(uid)
+    this.#produced?.queueClosed(uid)
+  }
+
+  flush(): void {
+    if (!this.lane.isOpen) return
+    this.link.flush()
+    this.#handler?.flush()
+    this.#produced?.flush()
+    this.lane.flush()
+  }
+
+  #takeProduced(buffer: Buffer, start: number, end: number): boolean {
+    if (this.#produced?.record(buffer, start, end) === false) return false
+    this.#handler?.considerFlow()
+    return true
+  }
+}
