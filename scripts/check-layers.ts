@@ -20,7 +20,11 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   rpc: ['kernel', 'cluster', 'broker'],
   ctl: ['kernel', 'rpc/client'],
   perf: ['kernel', 'codec'],
+  config: ['kernel', 'codec', 'model', 'cluster', 'broker', 'shovel', 'rpc'],
+  control: ['kernel', 'codec', 'model', 'cluster', 'broker', 'shovel', 'operations', 'rpc', 'config'],
   server: [
+    'config',
+    'control',
     'kernel',
     'codec',
     'raft',
@@ -38,7 +42,17 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   sim: ['kernel', 'codec', 'raft', 'model', 'queue', 'storage', 'cluster', 'broker', 'amqp'],
 }
 /** Packages that may touch Node's own modules. */
-const WITH_NODE_MODULES = new Set(['rpc', 'ctl', 'console', 'perf', 'server', 'operations', 'management'])
+const WITH_NODE_MODULES = new Set([
+  'rpc',
+  'ctl',
+  'console',
+  'perf',
+  'server',
+  'config',
+  'control',
+  'operations',
+  'management',
+])
 /** Only the simulator's command line and its tests touch the operating system. */
 const NODE_MODULE_FILES = new Set(['packages/sim/src/main.ts'])
 /** `.arbitrary.ts`: generators of random values for property tests. */

@@ -10,8 +10,8 @@ const UNIT = ['packages/*/src/**/*.test.ts', 'scripts/**/*.test.ts']
 /** These replace modules or the global clock, so they cannot share a process with other test files. */
 const MOCKING = [
   'packages/rpc/src/registry/node-registry.test.ts',
-  'packages/server/src/control/commands/links/migrate-command.test.ts',
-  'packages/server/src/control/control-commands.test.ts',
+  'packages/control/src/commands/links/migrate-command.test.ts',
+  'packages/control/src/control-commands.test.ts',
   'packages/server/src/platform/fence.test.ts',
 ]
 /** Exhaustive searches that take ten seconds or more each. */

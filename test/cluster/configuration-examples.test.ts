@@ -12,7 +12,7 @@ import { freePort, LocalNode } from '../../scripts/local-node.ts'
 const ROOT = resolve(import.meta.dirname, '../..')
 const PAGES = [
   'README.md',
-  'packages/server/CONFIG.md',
+  'packages/config/CONFIG.md',
   ...readdirSync(join(ROOT, 'packages/docs')).flatMap((name) =>
     name.endsWith('.md') ? [`packages/docs/${name}`] : [],
   ),

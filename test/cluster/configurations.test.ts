@@ -6,7 +6,7 @@ import { connect } from 'amqplib'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { freePort, LocalNode } from '../../scripts/local-node.ts'
 
-const SAMPLES = resolve(import.meta.dirname, '../../packages/server/testdata')
+const SAMPLES = resolve(import.meta.dirname, '../../packages/config/testdata')
 let folder = ''
 
 beforeEach(() => {

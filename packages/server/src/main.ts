@@ -1,13 +1,11 @@
 /** `warren`: one broker in the foreground. Configuration, data directory, inter-node port, application, signals. */
 import { hostname } from 'node:os'
+import { FILES, loadConfig, VERSION } from '@warren/config'
 import { redact } from '@warren/kernel'
 import { homeDirectory } from '@warren/rpc'
-import { FILES } from './config/file/file-system.ts'
-import { loadConfig } from './config/load-config.ts'
 import { memoryBytes } from './runtime/resource-monitor.ts'
 import { runNode } from './runtime/run-node.ts'
 import { DETACHED_FLAGS, startDetached } from './runtime/service/detach.ts'
-import { VERSION } from './version.ts'
 
 const EXIT_SOFTWARE = 70
 

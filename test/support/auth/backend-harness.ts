@@ -3,9 +3,9 @@ import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { onTestFinished } from 'vitest'
 import type { AuthBackend, BackendAnswer, OutsideRights } from '../../../packages/broker/src/index.ts'
+import { type Config, loadConfig } from '../../../packages/config/src/load-config.ts'
 import { fail, type Log, ok, SILENT_LOG } from '../../../packages/kernel/src/index.ts'
 import { openBackends } from '../../../packages/server/src/backends/backend-chain.ts'
-import { type Config, loadConfig } from '../../../packages/server/src/config/load-config.ts'
 
 /** Throws the problems of an invalid configuration. */
 export function configOf(lines: readonly string[]): Config {

@@ -2,11 +2,11 @@
 import type { MetadataAccess } from '@warren/cluster'
 import type { Log, Timers } from '@warren/kernel'
 import {
+  DROPPED_RETENTION,
   declareDroppedQueue,
   droppedQueueName,
   isDelayQueue,
   isOwnQueue,
-  DROPPED_RETENTION,
   type KeepDroppedSettings,
   type Metadata,
   type PolicyDefinition,

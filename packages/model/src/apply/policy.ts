@@ -12,8 +12,8 @@ import { change, type Decision, keep, refuse } from '../decision/decision.ts'
 import type { DomainError } from '../domain-error.ts'
 import {
   DELAYED_RETRY,
-  FEDERATION,
   DROPPED_RETENTION,
+  FEDERATION,
   LOOK_AROUND,
   MESSAGE_GROUP_POLICY,
   MESSAGE_TRACES,

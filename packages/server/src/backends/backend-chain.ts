@@ -1,8 +1,7 @@
 /** Opens the authentication backends that the configuration names, in their order. */
 import type { AuthBackend, BackendStep } from '@warren/broker'
+import type { BackendKind, Config, NamedBackend } from '@warren/config'
 import { assertNever } from '@warren/kernel'
-import type { Config } from '../config/load-config.ts'
-import type { BackendKind, NamedBackend } from '../config/login/backend-settings.ts'
 import type { BackendDependencies } from './backend-dependencies.ts'
 import { CachedBackend } from './cached-backend.ts'
 import { HttpBackend } from './http-backend.ts'

@@ -1,6 +1,6 @@
 /** Authenticates and authorizes users with an HTTP service, like RabbitMQ's rabbitmq_auth_backend_http. */
 import { AskedRights, type Attempt, type AuthBackend, type BackendAnswer, type Question } from '@warren/broker'
-import type { HttpBackendConfig } from '../config/login/http-settings.ts'
+import type { HttpBackendConfig } from '@warren/config'
 import { type BackendDependencies, reasonOf } from './backend-dependencies.ts'
 import { HttpClient, loggableUrl } from './http-client.ts'
 

@@ -1,7 +1,7 @@
 /** The HTTP client of the authentication backends: configurable TLS, keep-alive, redirects, a deadline and a size limit. */
 import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
-import type { OutgoingTls } from '../config/tls/outgoing-tls.ts'
+import type { OutgoingTls } from '@warren/config'
 import { outgoingContext } from './outgoing-context.ts'
 
 const SOCKETS_MAX = 64

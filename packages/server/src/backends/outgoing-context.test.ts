@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { configOf } from '../../../../test/support/auth/backend-harness.ts'
 import { Authority } from '../../../../test/support/tls/authority.ts'
-import type { OutgoingTls } from '../config/tls/outgoing-tls.ts'
+import type { OutgoingTls } from '../../../config/src/tls/outgoing-tls.ts'
 import { HttpClient } from './http-client.ts'
 
 const LIMITS = { timeoutMs: 20_000, bodyBytesMax: 100 }

@@ -6,10 +6,10 @@ import {
   type DetailedPeerCertificate,
   type SecureContext,
 } from 'node:tls'
+import type { OutgoingTls } from '@warren/config'
 import type { Result } from '@warren/kernel'
 import { readCertificates, readPrivateKey } from '@warren/rpc'
 import { LRUCache } from 'lru-cache'
-import type { OutgoingTls } from '../config/tls/outgoing-tls.ts'
 import { intermediateCount, systemAuthorities } from '../platform/tls/trust.ts'
 
 export type OutgoingContext = Pick<

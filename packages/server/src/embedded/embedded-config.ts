@@ -1,6 +1,7 @@
 /** The configuration of a node that runs in somebody else's process: nothing comes from the machine's files or variables. */
+
+import { type Config, loadConfig } from '@warren/config'
 import { fail, ok } from '@warren/kernel'
-import { type Config, loadConfig } from '../config/load-config.ts'
 import { memoryBytes } from '../runtime/resource-monitor.ts'
 import type { BrokerOptions } from './api.ts'
 

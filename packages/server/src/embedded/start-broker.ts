@@ -4,8 +4,8 @@
  */
 import { randomBytes } from 'node:crypto'
 import { join, resolve } from 'node:path'
+import type { Config } from '@warren/config'
 import type { Disk, Log } from '@warren/kernel'
-import type { Config } from '../config/load-config.ts'
 import { LogControl, type LogSink, NodeNames, openLog } from '../logging.ts'
 import { LoopMonitor } from '../platform/loop-monitor.ts'
 import { NodeDisk } from '../platform/node-disk.ts'

@@ -17,12 +17,12 @@ import {
   type Peer,
   type Superseded,
 } from '@warren/cluster'
+import type { Config } from '@warren/config'
 import { type Disk, fail, type Lineage, type Log, type NodeId, ok, type Result } from '@warren/kernel'
 import type { MemberRecord, Metadata } from '@warren/model'
 import type { StartRefusal } from '@warren/operations'
 import { MessageLog } from '@warren/storage'
 import { openBackends } from '../backends/backend-chain.ts'
-import type { Config } from '../config/load-config.ts'
 import { troubleText } from '../platform/disk-trouble.ts'
 import type { TcpListener } from '../platform/entry/tcp-listener.ts'
 import { NODE_CLOCK, NODE_RANDOM, NODE_SECRETS, NODE_TIMERS } from '../platform/node-clock.ts'

@@ -1,5 +1,5 @@
 /** The AMQP listeners: closed while the node may not serve, and opened again on the same ports. */
-import type { Address } from '../config/values/address.ts'
+import type { Address } from '@warren/config'
 import { type ListenerOptions, type Reception, TcpListener } from '../platform/entry/tcp-listener.ts'
 import { openWhenFree } from '../platform/ports/free-port.ts'
 import type { ListenerTls } from '../platform/tls/tls-acceptor.ts'

@@ -1,6 +1,6 @@
 import { type Command, Metadata } from '@warren/model'
 import { expect, test } from 'vitest'
-import { config } from '../../test-support/config-fixture.ts'
+import { config } from '../../../config/test-support/config-fixture.ts'
 import { type FirstBootDefaults, firstBootCommands } from './first-boot.ts'
 
 const DEFAULTS: FirstBootDefaults = config('')

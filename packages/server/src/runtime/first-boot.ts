@@ -3,10 +3,11 @@
  * that the `default_*` keys describe. They are written in one sync with the bootstrap, so a first start that fails
  * later never leaves guest behind.
  */
+
+import type { Config } from '@warren/config'
+import { type PasswordRules, passwordProblem } from '@warren/config'
 import type { UserName, VhostName } from '@warren/kernel'
 import type { Command } from '@warren/model'
-import type { Config } from '../config/load-config.ts'
-import { type PasswordRules, passwordProblem } from '../config/settings/password-settings.ts'
 import { restrictionCommands, userCommands } from './settings/vhost-defaults.ts'
 
 export type FirstBootDefaults = PasswordRules &

@@ -1,7 +1,7 @@
 /** The inter-node port as the runtime sees it: lanes to the peers, and who this node says it is. */
 import type { ControlLanes, DataLanes, LocalMember, PeerIdentity } from '@warren/cluster'
-import type { Config } from '../config/load-config.ts'
-import { VERSION } from '../version.ts'
+import type { Config } from '@warren/config'
+import { VERSION } from '@warren/config'
 import type { Identity } from './membership/identity.ts'
 
 export interface InterNode {

@@ -7,6 +7,8 @@
 import { EventEmitter, once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { MetadataService, PartitionEvent, Peer } from '@warren/cluster'
+import type { Config } from '@warren/config'
+import { CommandRefusal, wrongState } from '@warren/control'
 import { fail, type Log, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import type { MemberRole } from '@warren/model'
 import type {
@@ -24,9 +26,6 @@ import type {
   UpdateContactsRefusal,
 } from '@warren/operations'
 import type { Json } from '@warren/rpc/client'
-import type { Config } from '../config/load-config.ts'
-import { CommandRefusal } from '../control/command.ts'
-import { wrongState } from '../control/failures.ts'
 import { noRoomToStart, troubleText, whenRoom } from '../platform/disk-trouble.ts'
 import type { LoopMonitor } from '../platform/loop-monitor.ts'
 import { hashPassword, NODE_PASSWORD_HASH } from '../platform/node-password-hash.ts'

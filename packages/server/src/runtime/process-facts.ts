@@ -1,14 +1,14 @@
 /** What `status` shows of this process and its machine. Read on demand; what a system does not tell is 0. */
 
 import { availableParallelism, release, type } from 'node:os'
+import type { Config } from '@warren/config'
+import { RABBITMQ_VERSION, VERSION } from '@warren/config'
 import type { Disk } from '@warren/kernel'
 import type { ListenerSnapshot, NodeSnapshot } from '@warren/operations'
-import type { Config } from '../config/load-config.ts'
 import { clientSocketsMax, descriptorLimit, openDescriptors } from '../platform/file-descriptors.ts'
 import type { LoopMonitor } from '../platform/loop-monitor.ts'
 import { NodeDisk } from '../platform/node-disk.ts'
 import { memoryUsage } from '../platform/resources/process-memory.ts'
-import { RABBITMQ_VERSION, VERSION } from '../version.ts'
 import type { Application } from './application.ts'
 import { shownKeptAside } from './partitions/kept-aside.ts'
 import { diskFreeLimitBytes, memoryLimitBytes, type ResourceLimits } from './resource-monitor.ts'

@@ -1,6 +1,8 @@
 /** From a configuration to a running node, and from a signal to exit 0. */
 import { mkdirSync } from 'node:fs'
 import { isIP } from 'node:net'
+import type { Config } from '@warren/config'
+import { readOrCreateCookie, useCookie, VERSION } from '@warren/config'
 import { type Log, nodeHost, type Result } from '@warren/kernel'
 import {
   findRegisteredNode,
@@ -12,8 +14,6 @@ import {
   type TlsFiles,
   type TlsIdentity,
 } from '@warren/rpc'
-import { readOrCreateCookie, useCookie } from '../config/cookie.ts'
-import type { Config } from '../config/load-config.ts'
 import { LogControl, NodeNames, openLog } from '../logging.ts'
 import { type DirectoryLock, directoryLockErrorText, lockDirectory } from '../platform/directory-lock.ts'
 import { diskAdvice, troubleText, withPath } from '../platform/disk-trouble.ts'
@@ -23,7 +23,6 @@ import { keepYoungGenerationSmall } from '../platform/heap/young-generation.ts'
 import { inlineMore } from '../platform/inlining.ts'
 import { LoopMonitor } from '../platform/loop-monitor.ts'
 import { NodeDisk } from '../platform/node-disk.ts'
-import { VERSION } from '../version.ts'
 import { applyRename, renameWithMachine } from './membership/rename.ts'
 import { removals } from './opening/data-removal.ts'
 import { openNode } from './opening/open-node.ts'

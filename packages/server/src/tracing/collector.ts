@@ -3,8 +3,8 @@
 import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
 import { finished } from 'node:stream/promises'
+import type { TracingConfig } from '@warren/config'
 import { outgoingContext } from '../backends/outgoing-context.ts'
-import type { TracingConfig } from '../config/settings/tracing-settings.ts'
 import { type PartialSuccess, readPartialSuccess } from './partial-success.ts'
 
 /** `again`: later it may take the same spans. */

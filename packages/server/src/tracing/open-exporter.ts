@@ -1,8 +1,8 @@
 /** Who takes the spans of a node: its exporter, or nobody, who says so. */
 import type { SpanSink } from '@warren/broker'
+import type { TracingConfig } from '@warren/config'
+import { VERSION } from '@warren/config'
 import type { Log, NodeName } from '@warren/kernel'
-import type { TracingConfig } from '../config/settings/tracing-settings.ts'
-import { VERSION } from '../version.ts'
 import { type SpanCounts, SpanExporter } from './span-exporter.ts'
 
 export interface SpanOutlet extends SpanSink {

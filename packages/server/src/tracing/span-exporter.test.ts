@@ -3,7 +3,7 @@ import type { Log, LogFields, NodeName } from '@warren/kernel'
 import { expect, onTestFinished, test } from 'vitest'
 import { until } from '../../../../test/support/process-cluster.ts'
 import { SpanReceiver } from '../../../../test/support/tracing/span-receiver.ts'
-import type { TracingConfig } from '../config/settings/tracing-settings.ts'
+import type { TracingConfig } from '../../../config/src/settings/tracing-settings.ts'
 import { openExporter } from './open-exporter.ts'
 import { SpanExporter } from './span-exporter.ts'
 

@@ -3,8 +3,8 @@
  * as there is room for, the others are lost and counted, and the log says so once until it is over. Nothing here ever holds up a message.
  */
 import type { Span, SpanSink } from '@warren/broker'
+import type { TracingConfig } from '@warren/config'
 import type { Log } from '@warren/kernel'
-import type { TracingConfig } from '../config/settings/tracing-settings.ts'
 import { Collector, type CollectorAnswer } from './collector.ts'
 import { encodeJson } from './otlp-json.ts'
 import { encodeProtobuf } from './otlp-protobuf.ts'

@@ -2,8 +2,9 @@
  * Evaluates the queries of one logged-in LDAP user. Queries that arrive together share one connection and one bind,
  * and each batch first checks that the account still exists.
  */
+
+import type { ErlangTerm } from '@warren/config'
 import { InvalidCredentialsError } from 'ldapts'
-import type { ErlangTerm } from '../../config/rabbitmq/erlang-terms.ts'
 import type { LdapConnection, Login } from './ldap-connection.ts'
 import type { LdapPool } from './ldap-pool.ts'
 import type { Variables } from './pattern.ts'

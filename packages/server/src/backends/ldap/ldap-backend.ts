@@ -1,9 +1,8 @@
 /** Authenticates and authorizes users against an LDAP server, like RabbitMQ's rabbitmq_auth_backend_ldap. */
 import { AskedRights, type Attempt, type AuthBackend, type BackendAnswer, type Question } from '@warren/broker'
+import type { ErlangTerm, LdapBind, LdapConfig } from '@warren/config'
 import { InvalidCredentialsError, InvalidDNSyntaxError } from 'ldapts'
 import { LRUCache } from 'lru-cache'
-import type { LdapBind, LdapConfig } from '../../config/login/ldap-settings.ts'
-import type { ErlangTerm } from '../../config/rabbitmq/erlang-terms.ts'
 import { type BackendDependencies, reasonOf } from '../backend-dependencies.ts'
 import { LdapAccount } from './ldap-account.ts'
 import type { LdapConnection, Login } from './ldap-connection.ts'

@@ -1,6 +1,7 @@
 /** One connection to an LDAP server. It never reconnects: the pool replaces a connection that has been closed. */
 import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
+import type { LdapConfig } from '@warren/config'
 import {
   Client,
   type DN,
@@ -12,7 +13,6 @@ import {
   PresenceFilter,
   type SearchOptions,
 } from 'ldapts'
-import type { LdapConfig } from '../../config/login/ldap-settings.ts'
 import { reasonOf } from '../backend-dependencies.ts'
 import type { OutgoingContext } from '../outgoing-context.ts'
 import type { Directory, SearchScope } from './query.ts'

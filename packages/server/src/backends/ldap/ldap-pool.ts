@@ -1,6 +1,7 @@
 /** A bounded pool of LDAP connections. Each task has a connection to itself, bound as the identity that it asks for. */
+
+import type { LdapConfig } from '@warren/config'
 import { ResultCodeError } from 'ldapts'
-import type { LdapConfig } from '../../config/login/ldap-settings.ts'
 import { outgoingContext } from '../outgoing-context.ts'
 import { LdapConnection, type Login } from './ldap-connection.ts'
 

@@ -1,6 +1,7 @@
 /** Evaluates the queries of RabbitMQ's LDAP plugin, which are Erlang terms: `{in_group, "cn=brokers,..."}`, `{'or', [...]}`. */
+
+import type { ErlangTerm } from '@warren/config'
 import { compilePattern } from '@warren/model'
-import type { ErlangTerm } from '../../config/rabbitmq/erlang-terms.ts'
 import { fill, fillEntry, fillExpression, type Variables } from './pattern.ts'
 
 export type SearchScope = 'sub' | 'one'

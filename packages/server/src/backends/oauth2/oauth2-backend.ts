@@ -1,7 +1,7 @@
 /** Authenticates clients that send a JWT as their password, like RabbitMQ's rabbitmq_auth_backend_oauth2. */
 import type { Attempt, AuthBackend, BackendAnswer } from '@warren/broker'
+import type { Oauth2Config, ResourceServer, TokenProvider } from '@warren/config'
 import { decodeJwt } from 'jose'
-import type { Oauth2Config, ResourceServer, TokenProvider } from '../../config/login/oauth2-settings.ts'
 import { type BackendDependencies, reasonOf } from '../backend-dependencies.ts'
 import { grantedBy, SCOPES_MAX } from './scopes.ts'
 import { TokenIssuer } from './token-issuer.ts'

@@ -1,9 +1,10 @@
 /** The console's OpenID Connect client: the authorization code flow with PKCE (RFC 6749, 7636), and refresh tokens. */
+
+import type { SingleSignOnConfig } from '@warren/config'
 import type { Clock, Log } from '@warren/kernel'
 import type { Grant, IdentityProvider } from '@warren/management'
 import { LRUCache } from 'lru-cache'
 import * as oauth from 'oauth4webapi'
-import type { SingleSignOnConfig } from '../../config/login/single-sign-on-settings.ts'
 import { reasonOf } from '../backend-dependencies.ts'
 import { endpointOf, providerClient, RemoteDocument } from './remote-document.ts'
 

@@ -3,7 +3,7 @@
  * while the provider is down, and no client can cause more than one request per second.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { OutgoingTls } from '../../config/tls/outgoing-tls.ts'
+import type { OutgoingTls } from '@warren/config'
 import { type BackendDependencies, reasonOf } from '../backend-dependencies.ts'
 import { HttpClient, loggableUrl } from '../http-client.ts'
 

@@ -1,5 +1,5 @@
 /** Translates the `authorization_details` claim (Rich Authorization Requests, RFC 9396) into scopes, as RabbitMQ does. Pure. */
-import type { ResourceServer } from '../../config/login/oauth2-settings.ts'
+import type { ResourceServer } from '@warren/config'
 import { type Claims, parseWildcard } from './wildcard.ts'
 
 const PERMISSIONS = ['configure', 'write', 'read']

@@ -2,7 +2,7 @@
  * Translates the scopes of a token into tags and permissions as RabbitMQ does: `read:vhost/name`,
  * `write:vhost/exchange/routing-key`, `tag:monitoring`. Pure.
  */
-import type { ResourceServer } from '../../config/login/oauth2-settings.ts'
+import type { ResourceServer } from '@warren/config'
 import { richAuthorizationScopes } from './rich-authorization.ts'
 import { type Claims, parseWildcard, type Wildcard } from './wildcard.ts'
 

@@ -1,8 +1,8 @@
 /** Verifies that a token comes from one configured OAuth 2 provider: its signature and its `iss` claim. */
 import { createPublicKey, createSecretKey, type JsonWebKey, type KeyObject } from 'node:crypto'
 import { readFileSync } from 'node:fs'
+import { INLINE_KEY, type TokenProvider } from '@warren/config'
 import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTPayload, type JWTVerifyGetKey, jwtVerify } from 'jose'
-import { INLINE_KEY, type TokenProvider } from '../../config/login/oauth2-settings.ts'
 import { type BackendDependencies, reasonOf } from '../backend-dependencies.ts'
 import type { HttpClient } from '../http-client.ts'
 import { type Document, endpointOf, providerClient, RemoteDocument } from './remote-document.ts'

@@ -4,8 +4,8 @@
  * are unusable, the previous certificate and revocation lists stay in use.
  */
 import { statSync } from 'node:fs'
+import type { TlsConfig } from '@warren/config'
 import type { Log } from '@warren/kernel'
-import type { TlsConfig } from '../../config/tls/tls-options.ts'
 import { HostCertificates } from './host-certificates.ts'
 import { filesOf } from './revocation-lists.ts'
 import { readServerCertificate, type ServerCertificate } from './server-certificate.ts'

@@ -1,7 +1,7 @@
 /** Extracts the username from a client certificate, for the EXTERNAL mechanism. */
 import type { X509Certificate } from 'node:crypto'
 import { isIPv6, SocketAddress } from 'node:net'
-import type { CertificateName } from '../../config/login/login-settings.ts'
+import type { CertificateName } from '@warren/config'
 import { commonName, distinguishedName, type Name } from './distinguished-name.ts'
 
 const LABELS: Readonly<Record<CertificateName['type'], string>> = {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import { Authority, type Wanted } from '../../../../../test/support/tls/authority.ts'
-import type { CertificateName } from '../../config/login/login-settings.ts'
+import type { CertificateName } from '../../../../config/src/login/login-settings.ts'
 import { certificateUser } from './certificate-user.ts'
 import { certificateNames, commonName, distinguishedName } from './distinguished-name.ts'
 

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Authority } from '../../../../../test/support/tls/authority.ts'
-import type { TlsConfig } from '../../config/tls/tls-options.ts'
+import type { TlsConfig } from '../../../../config/src/tls/tls-options.ts'
 import { readServerCertificate } from './server-certificate.ts'
 
 let authority: Authority

@@ -1,9 +1,9 @@
 /** Reads and validates the certificate, key, CAs and revocation lists of a TLS listener. */
 import type { KeyObject, X509Certificate } from 'node:crypto'
 import { createSecureContext, type TlsOptions } from 'node:tls'
+import type { TlsConfig } from '@warren/config'
 import { fail, ok, type Result } from '@warren/kernel'
 import { readCertificates, readPrivateKey } from '@warren/rpc'
-import type { TlsConfig } from '../../config/tls/tls-options.ts'
 import { readRevocationLists } from './revocation-lists.ts'
 import { systemAuthorities } from './trust.ts'
 

@@ -2,7 +2,7 @@
 import type { X509Certificate } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
 import type { TlsFacts } from '@warren/broker'
-import type { CertificateName } from '../../config/login/login-settings.ts'
+import type { CertificateName } from '@warren/config'
 import { certificateUser } from './certificate-user.ts'
 import { certificateNames, distinguishedName } from './distinguished-name.ts'
 

@@ -1,16 +1,9 @@
 /** Records logins and changes as JSON lines, in one file per day. Reads are not recorded, and no line contains a secret. */
 import type { LoginFact } from '@warren/broker'
+import type { CommandFact } from '@warren/control'
 import { type Log, REDACTED, redact } from '@warren/kernel'
 import type { RequestFact } from '@warren/management'
-import type { ControlRequest } from '@warren/rpc'
 import { LineFiles } from './line-files.ts'
-
-export interface CommandFact {
-  readonly request: ControlRequest
-  /** The name that the ctl process gave itself. */
-  readonly client: string
-  readonly problem: string | undefined
-}
 
 /** Matches the names of read-only commands. */
 const READING =

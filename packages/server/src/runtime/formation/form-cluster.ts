@@ -1,9 +1,9 @@
 /** The first start of a blank node: asks the nodes of its list, founds the cluster or joins it, or waits until one of the two may be. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { JoinError, Joined, Peer, PeerAddress } from '@warren/cluster'
+import type { FormationConfig } from '@warren/config'
 import { fail, type Lineage, type Log, type NodeName, ok, type Result, withoutPort } from '@warren/kernel'
 import type { StartRefusal } from '@warren/operations'
-import type { FormationConfig } from '../../config/cluster/formation-settings.ts'
 import { nextStep, type PeerState } from './formation-rules.ts'
 
 export interface FormationHost {

@@ -1,8 +1,8 @@
 /** What the formation of a cluster makes of this node. */
 import type { ControlLanes, LocalMember } from '@warren/cluster'
+import type { Config } from '@warren/config'
 import { type Log, type NodeName, ok, type Result } from '@warren/kernel'
 import type { StartRefusal } from '@warren/operations'
-import type { Config } from '../../config/load-config.ts'
 import { type Identity, isBlank } from '../membership/identity.ts'
 import type { IdentityKeeper } from '../membership/identity-keeper.ts'
 import { askToJoin } from '../membership/membership-requests.ts'

@@ -1,6 +1,6 @@
 import type { NodeName } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import type { FormationConfig } from '../../config/cluster/formation-settings.ts'
+import type { FormationConfig } from '../../../../config/src/cluster/formation-settings.ts'
 import { discoverPeers, type NameService } from './peer-discovery.ts'
 
 const DNS: FormationConfig = {

@@ -1,7 +1,7 @@
 /** Which nodes belong to the cluster, by the configuration: the list itself, or what DNS says of a host name. */
 import { promises as dns, type LookupAddress } from 'node:dns'
+import type { FormationConfig } from '@warren/config'
 import { fail, type NodeName, ok, parseNodeName, type Result } from '@warren/kernel'
-import type { FormationConfig } from '../../config/cluster/formation-settings.ts'
 
 export interface NameService {
   /** A and AAAA records. */

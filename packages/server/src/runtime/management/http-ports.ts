@@ -1,10 +1,10 @@
 /** The ports for HTTP. They outlive the application, as the process does: while it is stopped they answer 503. */
+
+import type { Config, TlsPort } from '@warren/config'
 import type { Log } from '@warren/kernel'
 import { HttpServer, type Invitation, type RequestFact, type TlsSide } from '@warren/management'
 import type { ListenerSnapshot, NodeControl } from '@warren/operations'
 import { Oauth2Provider } from '../../backends/oauth2/oauth2-provider.ts'
-import type { Config } from '../../config/load-config.ts'
-import type { TlsPort } from '../../config/tls/tls-ports.ts'
 import { httpSocketsMax } from '../../platform/file-descriptors.ts'
 import { NODE_CLOCK } from '../../platform/node-clock.ts'
 import { openWhenFree } from '../../platform/ports/free-port.ts'

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { Config } from '@warren/config'
 import type { Log, VhostName } from '@warren/kernel'
 import { domainErrorText } from '@warren/model'
 import {
@@ -11,7 +12,6 @@ import {
   type NodeControl,
   parseDefinitions,
 } from '@warren/operations'
-import type { Config } from '../../config/load-config.ts'
 
 /** The internal parameter that holds the hash of the last import. It is neither listed nor exported. */
 const IMPORTED = { component: 'imported-definitions', vhost: '', name: 'sha256' } as const

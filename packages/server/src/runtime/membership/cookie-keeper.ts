@@ -1,9 +1,9 @@
 /** The cookie of a node that runs, and how it gets another one together with the rest of the cluster. */
 import { accessSync, constants, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { newCookie } from '@warren/config'
 import type { CookieControl, CookieStep } from '@warren/operations'
 import type { Cookie } from '@warren/rpc'
-import { newCookie } from '../../config/cookie.ts'
 
 const OWNER_ONLY = 0o400
 

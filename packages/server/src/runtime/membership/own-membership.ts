@@ -3,11 +3,11 @@
  * sees to it that the application does not run meanwhile.
  */
 import type { PeerAddress } from '@warren/cluster'
+import type { Config } from '@warren/config'
 import { fail, type Log, type NodeId, type NodeName, ok, type Result, withoutPort } from '@warren/kernel'
 import type { MemberRole } from '@warren/model'
 import type { ChangeRoleRefusal, JoinRefusal, ResetRefusal, UpdateContactsRefusal } from '@warren/operations'
 import { findNode } from '@warren/rpc/client'
-import type { Config } from '../../config/load-config.ts'
 import { resolves } from '../../platform/host-lookup.ts'
 import { type InterNode, localMember } from '../inter-node.ts'
 import { type Identity, newIdentity } from './identity.ts'

@@ -1,8 +1,9 @@
 /** Tells whoever reads the log of a cluster's first start how an administrator is made from elsewhere. */
+
+import type { Config } from '@warren/config'
 import { type Log, nodeHost } from '@warren/kernel'
 import { INVITATION_PATH, Invitation, isFresh } from '@warren/management'
 import type { ListenerSnapshot, NodeControl } from '@warren/operations'
-import type { Config } from '../../config/load-config.ts'
 
 type Wishes = Pick<Config, 'nodeName' | 'backends' | 'defaultPassword' | 'definitionsFile' | 'httpAnswers'>
 

@@ -1,7 +1,7 @@
 /** The fence of an application: what it asks the cluster when the process did not run for a while. */
 import type { LocalMember, MetadataService } from '@warren/cluster'
+import type { Config } from '@warren/config'
 import type { Log } from '@warren/kernel'
-import type { Config } from '../../config/load-config.ts'
 import { Fence } from '../../platform/fence.ts'
 import { NODE_CLOCK } from '../../platform/node-clock.ts'
 

@@ -2,18 +2,18 @@
  * One node as a part of a process: its inter-node port, its runtime, its ports for HTTP. Locks, signals, exit codes and everything else
  * that a process has once are the caller's: a program has one node, a test may have three.
  */
+
+import type { Config } from '@warren/config'
+import { describeConfig, PATTERN_LIBRARY } from '@warren/config'
+import { ControlCommands } from '@warren/control'
 import { type Disk, type Log, type NodeName, nodeHost, type Result } from '@warren/kernel'
 import type { Invitation } from '@warren/management'
 import { type ListenerSnapshot, MigrationSupervisor, type StartRefusal } from '@warren/operations'
 import { type ControlHandler, Cookie, type Json, PeerEndpoint, type TlsIdentity } from '@warren/rpc'
-import { describeConfig } from '../../config/describe-config.ts'
-import type { Config } from '../../config/load-config.ts'
-import { ControlCommands } from '../../control/control-commands.ts'
 import type { LogControl, NodeNames } from '../../logging.ts'
 import type { LoopMonitor } from '../../platform/loop-monitor.ts'
 import { openWhenFree } from '../../platform/ports/free-port.ts'
 import { CertificateKeeper } from '../../platform/tls/certificate-keeper.ts'
-import { PATTERN_LIBRARY } from '../../version.ts'
 import { AuditLog } from '../auditing/audit-log.ts'
 import { probePeer } from '../formation/peer-probe.ts'
 import type { InterNode } from '../inter-node.ts'

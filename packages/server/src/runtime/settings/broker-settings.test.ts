@@ -1,7 +1,7 @@
 import { ok } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { loadConfig } from '../../config/load-config.ts'
-import { VERSION } from '../../version.ts'
+import { loadConfig } from '../../../../config/src/load-config.ts'
+import { VERSION } from '../../../../config/src/values/version.ts'
 import { brokerConfig } from './broker-settings.ts'
 
 function reported(version: string) {

@@ -1,8 +1,8 @@
 /** The node's configuration as the broker wants it. */
 import { type BrokerConfig, DEFAULT_BROKER_CONFIG } from '@warren/amqp'
-import type { Config } from '../../config/load-config.ts'
+import type { Config } from '@warren/config'
+import { VERSION } from '@warren/config'
 import { clientSocketsMax } from '../../platform/file-descriptors.ts'
-import { VERSION } from '../../version.ts'
 
 export function brokerConfig(config: Config): BrokerConfig {
   return Object.freeze({

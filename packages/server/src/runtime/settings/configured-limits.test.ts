@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect } from 'amqplib'
 import { expect, onTestFinished, test } from 'vitest'
-import { problems } from '../../../test-support/config-fixture.ts'
+import { problems } from '../../../../config/test-support/config-fixture.ts'
 import { type Broker, type BrokerNode, startBroker } from '../../index.ts'
 
 async function start(settings: Readonly<Record<string, string | number | boolean>>, nodes = 1): Promise<Broker> {

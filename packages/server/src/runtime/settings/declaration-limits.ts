@@ -4,9 +4,9 @@
  * exceed it. As in RabbitMQ, simultaneous requests to different nodes can.
  */
 import type { ProposalFilter } from '@warren/cluster'
+import type { DeclarationLimits } from '@warren/config'
 import { fail, type Timers } from '@warren/kernel'
 import { type Command, isOwnQueue, type Metadata, queueTypeOf } from '@warren/model'
-import type { DeclarationLimits } from '../../config/settings/limit-settings.ts'
 
 /** A command that creates one more object of a limited kind. */
 interface Creation {

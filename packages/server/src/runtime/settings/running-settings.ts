@@ -1,7 +1,8 @@
 /** What an operator has changed since the process started, over what its configuration says. */
+
+import type { Config } from '@warren/config'
+import { passwordProblem } from '@warren/config'
 import type { Amount, LogLevelName, NodeSettings } from '@warren/operations'
-import type { Config } from '../../config/load-config.ts'
-import { passwordProblem } from '../../config/settings/password-settings.ts'
 import type { LogControl } from '../../logging.ts'
 import { collectGarbage } from '../../platform/heap/collect-garbage.ts'
 import { memoryBytes, type ResourceLimits } from '../resource-monitor.ts'

@@ -1,8 +1,8 @@
 /** Gives a new virtual host the limits, operator policies and users that the configuration has for it. */
 import type { ProposalFilter, ProposeOutcome } from '@warren/cluster'
+import type { VhostDefaults } from '@warren/config'
 import type { VhostName } from '@warren/kernel'
 import { type Command, compilePattern, LIMITS_NAME, VHOST_LIMITS } from '@warren/model'
-import type { VhostDefaults } from '../../config/settings/vhost-default-settings.ts'
 
 type Hash = (password: string) => string
 

@@ -1,6 +1,6 @@
 /** Explains why the TLS handshake with a client failed, based on the error codes of OpenSSL and Node. */
 import type { TLSSocket } from 'node:tls'
-import type { TlsConfig } from '../../../config/tls/tls-options.ts'
+import type { TlsConfig } from '@warren/config'
 import { nameLine } from '../server-certificate.ts'
 import { intermediateCount } from '../trust.ts'
 

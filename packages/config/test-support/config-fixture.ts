@@ -1,0 +1,58 @@
+/** Loads a configuration from files in memory, for tests. */
+import { basename, dirname } from 'node:path'
+import { fail, ok, type Result } from '@warren/kernel'
+import { type Config, loadConfig } from '../src/load-config.ts'
+
+export interface Given {
+  /** By path. An error stands for a file or directory that cannot be read. */
+  readonly files?: Readonly<Record<string, string | Error>>
+  readonly environment?: Readonly<Record<string, string>>
+  readonly argv?: readonly string[]
+}
+
+export const MAIN = '/etc/rabbitmq/rabbitmq.conf'
+export const ADVANCED = '/etc/rabbitmq/advanced.config'
+
+/** A string is the text of `rabbitmq.conf`. */
+export function load(given: Given | string): ReturnType<typeof loadConfig> {
+  const { files = {}, environment = {}, argv }: Given = typeof given === 'string' ? { files: { [MAIN]: given } } : given
+  const readFile = (path: string): Result<string, string> => {
+    const file = files[path] ?? new Error('ENOENT: no such file')
+    return typeof file === 'string' ? ok(file) : fail(file.message)
+  }
+  return loadConfig({
+    argv: argv ?? (files[MAIN] === undefined ? [] : ['--config', MAIN]),
+    environment,
+    hostName: 'hare.example.org',
+    homeDirectory: '/home/op',
+    workingDirectory: '/srv',
+    memoryBytes: 8e9,
+    readFile,
+    listDirectory(directory) {
+      const names = Object.keys(files).flatMap((path) => (dirname(path) === directory ? [basename(path)] : []))
+      const entry = readFile(directory)
+      return names.length > 0 ? ok(names) : fail(entry.ok ? 'ENOTDIR: not a directory' : entry.error)
+    },
+  })
+}
+
+export function config(given: Given | string): Config {
+  const loaded = load(given)
+  if (!loaded.ok) throw new Error(loaded.error.problems.join('\n'))
+  if (loaded.value.kind !== 'config') throw new Error(loaded.value.kind)
+  return loaded.value.config
+}
+
+export function problems(given: Given | string): readonly string[] {
+  const loaded = load(given)
+  return loaded.ok ? [] : loaded.error.problems
+}
+
+export function warnings(given: Given | string): readonly string[] {
+  return config(given).warnings
+}
+
+/** `advanced.config` with these applications, beside a `rabbitmq.conf` with these lines. */
+export function advanced(applications: string, lines = ''): Given {
+  return { files: { [MAIN]: lines, [ADVANCED]: `[${applications}].` } }
+}

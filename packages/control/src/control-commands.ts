@@ -1,0 +1,159 @@
+/** Carries out what `ctl` asks: looks the command up, checks the state of the application, runs it, words refusals. */
+import { assertNever, type Log } from '@warren/kernel'
+import { type AppState, answerPeer, type NodeControl } from '@warren/operations'
+import type { ControlHandler, ControlReply, ControlRequest, Json } from '@warren/rpc'
+import { type CommandContext, CommandRefusal, type ControlCommand, type ControlCommandTable } from './command.ts'
+import { PERMISSION_COMMANDS } from './commands/access/permission-commands.ts'
+import { USER_COMMANDS } from './commands/access/user-commands.ts'
+import { VHOST_COMMANDS } from './commands/access/vhost-commands.ts'
+import { CLUSTER_COMMANDS } from './commands/cluster/cluster-commands.ts'
+import { COOKIE_COMMANDS } from './commands/cluster/cookie-commands.ts'
+import { DEFINITION_COMMANDS } from './commands/cluster/definition-commands.ts'
+import { FEATURE_FLAG_COMMANDS } from './commands/cluster/feature-flag-commands.ts'
+import { LIFECYCLE_COMMANDS } from './commands/cluster/lifecycle-commands.ts'
+import { RECOVERY_COMMANDS } from './commands/cluster/recovery-commands.ts'
+import { CLUSTER_INSIGHT } from './commands/insight/cluster-insight.ts'
+import { FINDING_COMMANDS } from './commands/insight/finding-commands.ts'
+import { PREVIEW_COMMANDS } from './commands/insight/preview-commands.ts'
+import { FEDERATION_COMMANDS } from './commands/links/federation-commands.ts'
+import { MIGRATE_COMMANDS } from './commands/links/migrate-command.ts'
+import { SHOVEL_COMMANDS } from './commands/links/shovel-commands.ts'
+import { DAMAGE_COMMANDS } from './commands/messages/damage-commands.ts'
+import { MESSAGE_COMMANDS } from './commands/messages/message-commands.ts'
+import { MOVE_COMMANDS } from './commands/messages/move-commands.ts'
+import { CONNECTION_COMMANDS } from './commands/node/connection-commands.ts'
+import { EVAL_COMMANDS } from './commands/node/eval-command.ts'
+import { HEALTH_COMMANDS } from './commands/node/health-commands.ts'
+import { LOG_COMMANDS } from './commands/node/log-commands.ts'
+import { MACHINE_COMMANDS } from './commands/node/machine-commands.ts'
+import { MAINTENANCE_COMMANDS } from './commands/node/maintenance-commands.ts'
+import { NODE_COMMANDS } from './commands/node/node-commands.ts'
+import { PROCESS_COMMANDS } from './commands/node/process-commands.ts'
+import { READINESS_COMMANDS } from './commands/node/readiness-commands.ts'
+import { SETTING_COMMANDS } from './commands/node/setting-commands.ts'
+import { MIRROR_COMMANDS } from './commands/queues/mirror-commands.ts'
+import { PARAMETER_COMMANDS } from './commands/queues/parameter-commands.ts'
+import { POLICY_COMMANDS } from './commands/queues/policy-commands.ts'
+import { QUEUE_COMMANDS } from './commands/queues/queue-commands.ts'
+import { QUORUM_COMMANDS } from './commands/queues/quorum-commands.ts'
+import { internalError, processRuns, unknownCommand, wrongState } from './failures.ts'
+import { LIST_COMMANDS } from './lists/list-commands.ts'
+
+export interface CommandFact {
+  readonly request: ControlRequest
+  /** The name that the ctl process gave itself. */
+  readonly client: string
+  readonly problem: string | undefined
+}
+
+const COMMANDS: ControlCommandTable = {
+  ...NODE_COMMANDS,
+  ...SETTING_COMMANDS,
+  ...PROCESS_COMMANDS,
+  ...MACHINE_COMMANDS,
+  ...EVAL_COMMANDS,
+  ...LOG_COMMANDS,
+  ...LIFECYCLE_COMMANDS,
+  ...CLUSTER_COMMANDS,
+  ...COOKIE_COMMANDS,
+  ...FEATURE_FLAG_COMMANDS,
+  ...DEFINITION_COMMANDS,
+  ...RECOVERY_COMMANDS,
+  ...USER_COMMANDS,
+  ...PERMISSION_COMMANDS,
+  ...VHOST_COMMANDS,
+  ...POLICY_COMMANDS,
+  ...PARAMETER_COMMANDS,
+  ...LIST_COMMANDS,
+  ...QUEUE_COMMANDS,
+  ...QUORUM_COMMANDS,
+  ...MESSAGE_COMMANDS,
+  ...DAMAGE_COMMANDS,
+  ...MOVE_COMMANDS,
+  ...SHOVEL_COMMANDS,
+  ...FEDERATION_COMMANDS,
+  ...MIGRATE_COMMANDS,
+  ...CLUSTER_INSIGHT,
+  ...FINDING_COMMANDS,
+  ...PREVIEW_COMMANDS,
+  ...MIRROR_COMMANDS,
+  ...CONNECTION_COMMANDS,
+  ...HEALTH_COMMANDS,
+  ...READINESS_COMMANDS,
+  ...MAINTENANCE_COMMANDS,
+}
+
+/** With this option the first row is `null`, sent when the preconditions hold: `ctl` prints its banner then. */
+const ANNOUNCE = 'announce'
+
+type Audited = (fact: CommandFact) => void
+
+export class ControlCommands implements ControlHandler {
+  readonly #node: NodeControl
+  readonly #log: Log
+  readonly #audited: Audited | undefined
+
+  constructor(options: { readonly node: NodeControl; readonly log: Log; readonly audited?: Audited | undefined }) {
+    this.#audited = options.audited
+    this.#node = options.node
+    this.#log = options.log.scope('ctl')
+  }
+
+  async execute(request: ControlRequest, emitRow: (row: Json) => void, client = ''): Promise<ControlReply> {
+    const reply = await this.#execute(request, emitRow)
+    this.#audited?.({ request, client, problem: reply.kind === 'ok' ? undefined : reply.text })
+    return reply
+  }
+
+  async #execute(request: ControlRequest, emitRow: (row: Json) => void): Promise<ControlReply> {
+    const command = Object.hasOwn(COMMANDS, request.command) ? COMMANDS[request.command] : undefined
+    if (command === undefined) return unknownCommand(request.command)
+    try {
+      return await this.#run(command, { node: this.#node, request, emitRow, log: this.#log })
+    } catch (error) {
+      if (error instanceof CommandRefusal) return error.failure
+      this.#log.error('control command failed', { command: request.command, error })
+      return internalError()
+    }
+  }
+
+  /** The answer to another node's `PeerQuery`. Rejects when the application does not run or the query is none. */
+  async answerPeer(query: Json): Promise<Json> {
+    return answerPeer(this.#node, query)
+  }
+
+  async #run(command: ControlCommand, context: CommandContext): Promise<ControlReply> {
+    const { node, request } = context
+    switch (command.needs) {
+      case 'running': {
+        const app = node.app()
+        if (app === undefined) return wrongState('running', node.awaited ?? READYING[node.appState])
+        announce(context)
+        return command.run({ ...context, app })
+      }
+      case 'stopped':
+        if (node.appState !== 'stopped') return wrongState('stopped')
+        announce(context)
+        this.#log.info('control command', { command: request.command, arguments: request.arguments })
+        return command.run(context)
+      case 'notRunning':
+        if (!['stopped', 'booting', 'paused'].includes(node.appState)) return wrongState('stopped')
+        announce(context)
+        return command.run(context)
+      case 'noProcess':
+        return processRuns()
+      case 'anything':
+        announce(context)
+        return command.run(context)
+      default:
+        return assertNever(command)
+    }
+  }
+}
+
+/** Where the start waits for nobody. */
+const READYING: { readonly [state in AppState]?: string } = { booting: 'and not ready yet' }
+
+function announce({ request, emitRow }: CommandContext): void {
+  if (request.options[ANNOUNCE] === true) emitRow(null)
+}

@@ -1,0 +1,5 @@
+export { CommandRefusal } from './command.ts'
+export { FORMATION_STATE } from './commands/cluster/lifecycle-commands.ts'
+export type { CommandFact } from './control-commands.ts'
+export { ControlCommands } from './control-commands.ts'
+export { wrongState } from './failures.ts'

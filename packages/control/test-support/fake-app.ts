@@ -1,0 +1,229 @@
+/** The running application of a `FakeNode`: real metadata, everything else in memory. */
+import type {
+  ChannelConsumerFacts,
+  ChannelFacts,
+  ConnectionFacts,
+  QueueConsumerFacts,
+  QueueContents,
+  QueueError,
+  QueueStatistics,
+} from '@warren/broker'
+import type { ForgetError, Unavailable } from '@warren/cluster'
+import {
+  fail,
+  type Incarnation,
+  type NodeId,
+  type NodeName,
+  ok,
+  type QueueUid,
+  type Result,
+  type UserName,
+} from '@warren/kernel'
+import {
+  type Command,
+  type CommandOk,
+  type DomainError,
+  Metadata,
+  type QueueRecord,
+  validateCommand,
+} from '@warren/model'
+import { type AppControl, Jobs, type LeaderStatistics, type PeerQuery, TakenMessages } from '@warren/operations'
+import type { Json } from '@warren/rpc'
+import type { CarriedReport, ShovelStatus } from '@warren/shovel'
+import { BACKGROUND_TIMERS } from '../../server/src/platform/node-clock.ts'
+
+export const NAMES = { a: 'rabbit@a' as NodeName, b: 'rabbit@b' as NodeName }
+export const IDS = { a: 'id-a' as NodeId, b: 'id-b' as NodeId }
+
+export const IDLE: QueueStatistics = {
+  messagesReady: 0,
+  messagesUnacknowledged: 0,
+  messageBytesReady: 0,
+  messageBytesUnacknowledged: 0,
+  consumers: 0,
+  published: 0,
+  delivered: 0,
+  acknowledged: 0,
+  redelivered: 0,
+  got: 0,
+}
+
+export class FakeApp implements AppControl {
+  readonly incarnation = 1 as Incarnation
+  metadata = new Metadata()
+  #index = 0
+  connections: ConnectionFacts[] = []
+  channels: ChannelFacts[] = []
+  consumers: ChannelConsumerFacts[] = []
+  statistics = new Map<number, LeaderStatistics>()
+  queueConsumerFacts: readonly QueueConsumerFacts[] = []
+  queueError: QueueError | undefined
+  deleted: { name: string; ifUnused: boolean; ifEmpty: boolean }[] = []
+  purged: string[] = []
+  closed: { serial: number; reason: string }[] = []
+  unavailable: Unavailable | undefined
+  forgotten: NodeId[] = []
+  forgetError: ForgetError | undefined
+  partitionList: ReturnType<AppControl['partitions']> = []
+  wayOut: string | undefined = undefined
+  view(): ReturnType<AppControl['view']> {
+    return { leader: NAMES.a, reaches: [NAMES.a, NAMES.b], partition: null, way_out: null }
+  }
+  /** How the other node answers. */
+  peer: (query: PeerQuery) => Promise<Json> = () => Promise.reject(new Error('no answer'))
+
+  /** Applies at once, as if alone. */
+  do(command: Command): Result<CommandOk, DomainError> {
+    this.#index += 1
+    return this.metadata.apply(this.#index, {
+      proposer: 'test',
+      sequence: this.#index,
+      floor: this.#index - 1,
+      command,
+    }).outcome
+  }
+  async propose(command: Command): Promise<Result<CommandOk, DomainError | Unavailable>> {
+    const valid = validateCommand(command)
+    if (!valid.ok) return valid
+    return this.unavailable === undefined ? this.do(valid.value) : fail(this.unavailable)
+  }
+  async barrier(): Promise<Result<void, Unavailable>> {
+    return this.unavailable === undefined ? ok(undefined) : fail(this.unavailable)
+  }
+  partitions(): ReturnType<AppControl['partitions']> {
+    return this.partitionList
+  }
+  async askPeer(_id: NodeId, query: PeerQuery): Promise<Result<Json, Unavailable>> {
+    try {
+      return ok(JSON.parse(JSON.stringify(await this.peer(query))) as Json)
+    } catch (error) {
+      return fail({ kind: 'unavailable', text: error instanceof Error ? error.message : String(error) })
+    }
+  }
+  async forgetMember(id: NodeId): Promise<Result<void, ForgetError>> {
+    this.forgotten.push(id)
+    return this.forgetError === undefined ? ok(undefined) : fail(this.forgetError)
+  }
+  async login({ user, password }: Parameters<AppControl['login']>[0]): ReturnType<AppControl['login']> {
+    const record = this.metadata.user(user as UserName) // Looked up.
+    const isRight = password !== '' && record?.passwordHash === `hash of ${password}`
+    return isRight ? ok(record) : fail({ kind: 'wrongPassword', user })
+  }
+  admit(): ReturnType<AppControl['admit']> {
+    return fail({ kind: 'unknownUser', user: '' })
+  }
+  connect(): undefined {}
+  totals(): ReturnType<AppControl['totals']> {
+    throw new Error('not asked by control commands')
+  }
+  scraped(): ReturnType<AppControl['scraped']> {
+    throw new Error('not asked by control commands')
+  }
+  forgetLogins(): void {}
+  listConnections(): readonly ConnectionFacts[] {
+    return this.connections
+  }
+  listChannels(): readonly ChannelFacts[] {
+    return this.channels
+  }
+  listConsumers(): readonly ChannelConsumerFacts[] {
+    return this.consumers
+  }
+  exchangeCounts: ReturnType<AppControl['listExchangeCounts']> = []
+  listExchangeCounts(): ReturnType<AppControl['listExchangeCounts']> {
+    return this.exchangeCounts
+  }
+  listLimitUsage(): ReturnType<AppControl['listLimitUsage']> {
+    return []
+  }
+  lastLogins(): ReturnType<AppControl['lastLogins']> {
+    return []
+  }
+  closeConnection(serial: number, reason: string): boolean {
+    this.closed.push({ serial, reason })
+    return true
+  }
+  /** Why clients cannot come again, if they cannot. */
+  openingError: Unavailable | undefined
+  isOpenToClients = true
+
+  closeToClients(): number {
+    this.isOpenToClients = false
+    return this.connections.length
+  }
+  isSuspended = false
+  async checkResources(): Promise<void> {}
+  suspendListeners(): void {
+    this.isSuspended = true
+  }
+  async resumeListeners(): Promise<Result<void, Unavailable>> {
+    this.isSuspended = false
+    return ok(undefined)
+  }
+  async openToClients(): Promise<Result<void, Unavailable>> {
+    if (this.openingError !== undefined) return fail(this.openingError)
+    this.isOpenToClients = true
+    return ok(undefined)
+  }
+  /** What was asked of mirrors here, and how many it concerned. */
+  readonly mirrorSyncs: string[] = []
+  laggingMirrors = 0
+
+  mirrorSync(_uid: QueueUid, action: 'sync' | 'cancel'): number {
+    this.mirrorSyncs.push(action)
+    return this.laggingMirrors
+  }
+
+  endPauses(): number {
+    return 0
+  }
+
+  forgetDamaged(): number {
+    return 0
+  }
+  ledQueue(): undefined {}
+  ledQueues(): Iterable<never> {
+    return []
+  }
+  readonly jobs = new Jobs()
+  readonly timers = BACKGROUND_TIMERS
+  readonly taken = new TakenMessages(this.timers)
+  shovelStatuses: readonly ShovelStatus[] = []
+  carriedReport: CarriedReport = { sinceMs: 0, links: [] }
+  readonly restartedShovels: string[] = []
+  readonly federationLinks = { list: () => [], restart: () => false }
+  readonly shovels: AppControl['shovels'] = {
+    list: () => this.shovelStatuses,
+    carried: () => this.carriedReport,
+    restart: (_vhost, name) => {
+      const isHere = this.shovelStatuses.some((shovel) => shovel.name === name)
+      if (isHere) this.restartedShovels.push(name)
+      return isHere
+    },
+  }
+  mover(): undefined {}
+  messages(): undefined {}
+  tellHeld(): void {}
+
+  contents: QueueContents | undefined
+  async queueStatistics(uid: QueueUid, contents: boolean): Promise<LeaderStatistics | undefined> {
+    const statistics = this.statistics.get(uid)
+    return statistics && { ...statistics, ...(contents && this.contents) }
+  }
+  async queueConsumers(): Promise<Result<readonly QueueConsumerFacts[], QueueError>> {
+    return this.queueError === undefined ? ok(this.queueConsumerFacts) : fail(this.queueError)
+  }
+  async deleteQueue(
+    record: QueueRecord,
+    options: { readonly ifUnused: boolean; readonly ifEmpty: boolean },
+  ): Promise<Result<number, QueueError>> {
+    if (this.queueError !== undefined) return fail(this.queueError)
+    this.deleted.push({ name: record.name, ...options })
+    return ok(3)
+  }
+  async purgeQueue(record: QueueRecord): Promise<Result<number, QueueError>> {
+    if (this.queueError !== undefined) return fail(this.queueError)
+    this.purged.push(record.name)
+    return ok(3)
+  }
+}
