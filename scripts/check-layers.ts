@@ -13,7 +13,8 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   cluster: ['kernel', 'raft', 'model', 'storage'],
   broker: ['kernel', 'codec', 'model', 'queue', 'storage', 'cluster'],
   shovel: ['kernel', 'codec', 'model'],
-  amqp: ['kernel', 'codec', 'model', 'storage', 'cluster', 'broker'],
+  session: ['kernel', 'codec', 'model', 'storage', 'cluster', 'broker'],
+  amqp: ['kernel', 'codec', 'model', 'storage', 'cluster', 'broker', 'session'],
   operations: ['kernel', 'codec', 'model', 'cluster', 'broker', 'shovel'],
   console: [],
   management: ['kernel', 'codec', 'model', 'broker', 'operations', 'console'],
@@ -34,12 +35,13 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'cluster',
     'broker',
     'shovel',
+    'session',
     'amqp',
     'operations',
     'management',
     'rpc',
   ],
-  sim: ['kernel', 'codec', 'raft', 'model', 'queue', 'storage', 'cluster', 'broker', 'amqp'],
+  sim: ['kernel', 'codec', 'raft', 'model', 'queue', 'storage', 'cluster', 'broker', 'session', 'amqp'],
 }
 /** Packages that may touch Node's own modules. */
 const WITH_NODE_MODULES = new Set([

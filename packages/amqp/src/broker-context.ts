@@ -17,14 +17,10 @@ import type {
 import type { MetadataAccess } from '@warren/cluster'
 import type { ByteWriter } from '@warren/codec'
 import type { Clock, Log, NodeId, Random, Secrets, Timers, VhostName } from '@warren/kernel'
-import type { BrokerConfig } from './broker-config.ts'
+import type { Alarms, BrokerConfig, ExchangeCounts, Firehose, OutboxPool } from '@warren/session'
 import type { BrokerCounters } from './broker-counters.ts'
 import type { DirectReplies } from './channel/delivering/direct-replies.ts'
-import type { Alarms } from './connection/flow/alarms.ts'
-import type { OutboxPool } from './connection/flow/outbox-pool.ts'
 import type { EventExchange } from './events/event-exchange.ts'
-import type { ExchangeCounts } from './exchange-counts.ts'
-import type { Firehose } from './firehose/firehose.ts'
 
 export interface BrokerContext {
   readonly config: BrokerConfig

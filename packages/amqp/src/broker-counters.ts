@@ -1,8 +1,8 @@
 /** What happened on this node since it started; plain fields, for whoever samples them. */
 import { type ConnectionFacts, Histogram } from '@warren/broker'
+import { DeliveryCounts } from '@warren/session'
 import { LRUCache } from 'lru-cache'
 import type { Channel } from './channel/channel.ts'
-import { DeliveryCounts } from './delivery-counts.ts'
 
 /** RabbitMQ's. */
 const MESSAGE_BYTES_BOUNDS = [1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 5e7, 1e8]

@@ -1,6 +1,5 @@
+export type { AlarmKind, Transport } from '@warren/session'
+export { type BrokerConfig, DEFAULT_BROKER_CONFIG } from '@warren/session'
 export { Broker, type BrokerOptions } from './broker.ts'
-export { type BrokerConfig, DEFAULT_BROKER_CONFIG } from './broker-config.ts'
 export type { BrokerCounters } from './broker-counters.ts'
 export { Connection } from './connection/connection.ts'
-export type { AlarmKind } from './connection/flow/alarms.ts'
-export type { Transport } from './connection/transport.ts'

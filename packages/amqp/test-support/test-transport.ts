@@ -2,7 +2,7 @@
 
 import type { TransportFacts } from '@warren/broker'
 import type { ManualTime } from '../../broker/test-support/manual-time.ts'
-import type { Transport } from '../src/connection/transport.ts'
+import type { Transport } from '../../session/src/transport/transport.ts'
 
 export class TestTransport implements Transport {
   readonly facts: TransportFacts

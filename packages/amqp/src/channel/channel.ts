@@ -34,9 +34,9 @@ import {
   undecodableMethod,
 } from '@warren/codec'
 import type { Command, CommandOk } from '@warren/model'
+import { whenAll } from '@warren/session'
 import type { BrokerContext } from '../broker-context.ts'
 import { ChannelTap } from '../firehose/channel-tap.ts'
-import { whenAll } from '../when-all.ts'
 import { Backlog } from './backlog.ts'
 import { channelFacts, consumerFacts } from './channel-facts.ts'
 import type { ChannelHost, ChannelScope } from './channel-scope.ts'

@@ -1,7 +1,7 @@
 /** What operators are told of a connection, put together from its parts. */
 import type { ConnectionFacts, ConnectionState, TransportFacts } from '@warren/broker'
+import type { Outbox } from '@warren/session'
 import type { BrokerContext } from '../broker-context.ts'
-import type { Outbox } from './flow/outbox.ts'
 import type { FrameIntake } from './frame-intake.ts'
 import type { Handshake } from './handshake/handshake.ts'
 import type { OpenConnection } from './open-connection.ts'

@@ -27,17 +27,15 @@ import {
   unexpectedFrame,
 } from '@warren/codec'
 import { InvariantError } from '@warren/kernel'
+import type { Transport } from '@warren/session'
+import { Liveness, Outbox, Reading } from '@warren/session'
 import type { BrokerContext } from '../broker-context.ts'
 import { type ConnectionStage, connectionFacts } from './connection-facts.ts'
 import { ConnectionJournal } from './connection-journal.ts'
-import { Outbox } from './flow/outbox.ts'
-import { Reading } from './flow/reading.ts'
 import { FrameIntake } from './frame-intake.ts'
 import { Handshake, type HandshakeHost } from './handshake/handshake.ts'
 import type { Tuning } from './handshake/tuning.ts'
-import { Liveness } from './liveness.ts'
 import { OpenConnection } from './open-connection.ts'
-import type { Transport } from './transport.ts'
 
 /** After a frame that cannot be read the client's close-ok cannot either: RabbitMQ drops the socket about then. */
 const UNREADABLE_CLOSE_MS = 3_000

@@ -15,14 +15,13 @@ import {
   undecodableMethod,
 } from '@warren/codec'
 import type { Timer, UserName, VhostName } from '@warren/kernel'
+import type { Outbox, Reading } from '@warren/session'
 import type { BrokerContext } from '../broker-context.ts'
 import { Channel } from '../channel/channel.ts'
 import type { ChannelHost } from '../channel/channel-scope.ts'
 import { channelLimitReached } from '../errors/limit-errors.ts'
 import { Channels } from './channels.ts'
 import { AlarmBlock } from './flow/alarm-block.ts'
-import type { Outbox } from './flow/outbox.ts'
-import type { Reading } from './flow/reading.ts'
 import type { FrameIntake } from './frame-intake.ts'
 import type { Handshake } from './handshake/handshake.ts'
 

@@ -7,11 +7,10 @@ import type { ConnectionFacts, LoginFact } from '@warren/broker'
 import { ByteWriter, encodeContent, type PlainTable, plainToTable, tableToPlain } from '@warren/codec'
 import type { Clock, NodeId, VhostName } from '@warren/kernel'
 import { EVENT_EXCHANGE, EVENT_EXCHANGE_PARAMETER, type MetadataEvent } from '@warren/model'
+import type { AlarmKind } from '@warren/session'
+import { DeferredPublisher, type DeferredPublisherOptions, eventsOf } from '@warren/session'
 import type { ChannelScope } from '../channel/channel-scope.ts'
 import type { Consumer } from '../channel/delivering/consumer.ts'
-import type { AlarmKind } from '../connection/flow/alarms.ts'
-import { DeferredPublisher, type DeferredPublisherOptions } from '../firehose/deferred-publisher.ts'
-import { eventsOf } from './metadata-events.ts'
 
 export interface EventExchangeOptions extends DeferredPublisherOptions {
   readonly nodeId: NodeId

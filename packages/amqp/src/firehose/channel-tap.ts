@@ -1,8 +1,7 @@
 /** One channel's way to the firehose. */
 import type { QueueHandle } from '@warren/broker'
+import type { Firehose, Traced } from '@warren/session'
 import type { ChannelHost } from '../channel/channel-scope.ts'
-import type { Firehose } from './firehose.ts'
-import type { Traced } from './trace.ts'
 
 export class ChannelTap {
   readonly #firehose: Firehose

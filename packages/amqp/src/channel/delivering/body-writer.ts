@@ -14,7 +14,7 @@ import {
   readU32,
   writeU32,
 } from '@warren/codec'
-import type { Outbox } from '../../connection/flow/outbox.ts'
+import type { Outbox } from '@warren/session'
 
 /** From this size on a content is sent without copying it. Copying less is cheaper than one more write. */
 export const CONTENT_VIEW_BYTES_MIN = 65_536

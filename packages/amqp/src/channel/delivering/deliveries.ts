@@ -6,13 +6,11 @@
 import { contentMessageId, type GotMessage, type QueueHandle, type SettleOutcome } from '@warren/broker'
 import { AmqpError, deliveryBytes, getOkBytes, getOkPrefix, ReplyCode, writeDelivery, writeGetOk } from '@warren/codec'
 import { assert, type LogIndex, present, type QueueUid } from '@warren/kernel'
-import type { Outbox } from '../../connection/flow/outbox.ts'
-import type { DeliveryCounts } from '../../delivery-counts.ts'
+import type { DeliveryCounts, Outbox } from '@warren/session'
+import { Unacked, unackedByQueue } from '@warren/session'
 import type { ChannelTap } from '../../firehose/channel-tap.ts'
 import { bodyOffset, isOneCopy, writeBody } from './body-writer.ts'
 import type { Consumer } from './consumer.ts'
-import { Unacked } from './unacked.ts'
-import { unackedByQueue } from './unacked-by-queue.ts'
 
 /** Where deliveries come from: a consumer's queue, or one asked by basic.get. */
 export interface DeliverySource {

@@ -7,8 +7,7 @@
 import { REPLY_NAME_PREFIX } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import type { Log, NodeId, Secrets } from '@warren/kernel'
-import { copyContent } from '../publishing/copy-content.ts'
-import { randomName } from '../random-name.ts'
+import { copyContent, randomName } from '@warren/session'
 import { CONTENT_VIEW_BYTES_MIN } from './body-writer.ts'
 
 /** Replies to another node go over the control lane, where a large one would hold up heartbeats. */

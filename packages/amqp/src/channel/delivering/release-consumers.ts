@@ -1,5 +1,5 @@
 /** Ends the consumers of channels that close abruptly, in the order that keeps their queues' messages in sequence. */
-import { whenAll } from '../../when-all.ts'
+import { whenAll } from '@warren/session'
 import type { ChannelScope } from '../channel-scope.ts'
 import type { Consumer } from './consumer.ts'
 

@@ -19,6 +19,7 @@ import {
   ReplyCode,
   tableLookup,
 } from '@warren/codec'
+import { randomName } from '@warren/session'
 import { queueFailure } from '../../errors/queue-errors.ts'
 import { checkQueueAccess, leaderName, openQueue, queueNameOf } from '../access.ts'
 import type { ChannelScope } from '../channel-scope.ts'
@@ -26,7 +27,6 @@ import { Consumer, effectivePrefetch } from '../delivering/consumer.ts'
 import { closeIfUnclaimed, followQueue, mayFollow } from '../delivering/failover.ts'
 import { ReplyConsumer, replyConsumerAlreadySet, replyConsumerCannotAcknowledge } from '../delivering/reply-consumer.ts'
 import type { Transaction } from '../publishing/transaction.ts'
-import { randomName } from '../random-name.ts'
 import { checkQuorumConsumer, isQuorum } from './quorum-queues.ts'
 
 /** basic.qos; a channel-wide limit applies at once, the other to consumers to come, and it ends the channel-wide one (RabbitMQ 3.10). */

@@ -14,11 +14,11 @@ import {
   stripLineBreaks,
   withDefaultType,
 } from '@warren/model'
+import { randomName } from '@warren/session'
 import { domainErrorToAmqp } from '../../errors/domain-errors.ts'
 import { operationTimedOut, queueFailure } from '../../errors/queue-errors.ts'
 import { checkPermissions, checkQueueAccess, leaderName, lookUpQueue, openQueue, queueNameOf } from '../access.ts'
 import type { ChannelScope } from '../channel-scope.ts'
-import { randomName } from '../random-name.ts'
 import { placeQueue } from './queue-placement.ts'
 import { checkQuorumDeletion } from './quorum-queues.ts'
 

@@ -10,7 +10,7 @@ import {
 } from '@warren/kernel'
 import { Metadata } from '@warren/model'
 import { beforeEach, expect, test } from 'vitest'
-import { DEFAULT_BROKER_CONFIG } from '../../broker-config.ts'
+import { DEFAULT_BROKER_CONFIG } from '../../../../session/src/node/broker-config.ts'
 import { placeQueue } from './queue-placement.ts'
 
 const NODES = ['a', 'b', 'c'] as NodeId[]

@@ -1,9 +1,9 @@
 import { Turn } from '@warren/broker'
 import { expect, test } from 'vitest'
 import { ManualTime } from '../../../../broker/test-support/manual-time.ts'
+import { Outbox } from '../../../../session/src/transport/outbox.ts'
+import { OutboxPool } from '../../../../session/src/transport/outbox-pool.ts'
 import { TestTransport } from '../../../test-support/test-transport.ts'
-import { Outbox } from '../../connection/flow/outbox.ts'
-import { OutboxPool } from '../../connection/flow/outbox-pool.ts'
 import { ConfirmTracker } from './confirm-tracker.ts'
 
 function open() {

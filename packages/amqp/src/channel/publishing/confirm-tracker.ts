@@ -12,7 +12,7 @@
 import type { ConfirmParts, Turn, TurnMember } from '@warren/broker'
 import { SETTLEMENT_FRAME_BYTES, writeAck, writeNack } from '@warren/codec'
 import { assert } from '@warren/kernel'
-import type { Outbox } from '../../connection/flow/outbox.ts'
+import type { Outbox } from '@warren/session'
 
 const SLOTS_INITIAL = 16
 const FAILED = 1

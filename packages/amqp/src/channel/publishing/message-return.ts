@@ -1,6 +1,6 @@
 /** basic.return of a mandatory message that reached no queue. */
 import { contentHasFullFrames, encodeReturn, ReplyCode } from '@warren/codec'
-import type { Outbox } from '../../connection/flow/outbox.ts'
+import type { Outbox } from '@warren/session'
 import { bodyOffset, copyBodyFrames } from '../delivering/body-writer.ts'
 
 /** The content need not outlive the call: it is copied. */

@@ -39,11 +39,10 @@ import {
   undecodableMethod,
 } from '@warren/codec'
 import { MessageRef, NO_TTL } from '@warren/kernel'
+import { copyContent, ExchangeTally } from '@warren/session'
 import { type RefusedRoute, routeError } from '../../errors/route-errors.ts'
 import type { ChannelScope } from '../channel-scope.ts'
 import { ConfirmTracker } from './confirm-tracker.ts'
-import { copyContent } from './copy-content.ts'
-import { ExchangeTally } from './exchange-tally.ts'
 import { checkBodySize } from './message-checks.ts'
 import { writeReturn } from './message-return.ts'
 import { examineMessage } from './special-message.ts'

@@ -27,9 +27,9 @@ import {
 } from '@warren/codec'
 import { NO_TTL } from '@warren/kernel'
 import { deliverAtProblem, type HeadersSource, keptHeaders, routedHeaders } from '@warren/model'
+import { findSenderSelected, HEADERS_MALFORMED, SENDER_SELECTED_NONE, SENDER_SELECTED_SOME } from '@warren/session'
 import type { ChannelScope } from '../channel-scope.ts'
 import { noReplyConsumer } from '../delivering/reply-consumer.ts'
-import { findSenderSelected, HEADERS_MALFORMED, SENDER_SELECTED_NONE, SENDER_SELECTED_SOME } from './header-names.ts'
 import { checkExpiration, checkUserId, keysIn, senderSelectedKeys } from './message-checks.ts'
 
 /** The message as it is to be stored, and where it goes. */

@@ -5,9 +5,8 @@
 import type { ConnectionFacts } from '@warren/broker'
 import type { Method } from '@warren/codec'
 import type { Clock } from '@warren/kernel'
+import type { Alarms, Reading } from '@warren/session'
 import type { FrameIntake } from '../frame-intake.ts'
-import type { Alarms } from './alarms.ts'
-import type { Reading } from './reading.ts'
 
 export interface AlarmBlockOptions {
   readonly alarms: Alarms

@@ -26,9 +26,9 @@ import {
   unexpectedConnectionMethod,
 } from '@warren/codec'
 import type { Result, UserName, VhostName } from '@warren/kernel'
+import type { Transport } from '@warren/session'
 import type { BrokerContext } from '../../broker-context.ts'
 import { connectionLimitReached } from '../../errors/limit-errors.ts'
-import type { Transport } from '../transport.ts'
 import { serverProperties } from './server-properties.ts'
 import { negotiate, type Tuning } from './tuning.ts'
 

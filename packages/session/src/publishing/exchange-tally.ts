@@ -3,7 +3,7 @@
  * turns to another address or is asked for statistics, so a message costs nothing here.
  */
 import type { ExchangeName, VhostName } from '@warren/kernel'
-import type { ExchangeCounts } from '../../exchange-counts.ts'
+import type { ExchangeCounts } from '../node/exchange-counts.ts'
 
 /** A channel's counters since it was opened. */
 export interface PublishTotals {

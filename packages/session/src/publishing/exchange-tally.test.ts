@@ -1,7 +1,7 @@
 import type { MetadataAccess } from '@warren/cluster'
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { ExchangeCounts } from '../../exchange-counts.ts'
+import { ExchangeCounts } from '../node/exchange-counts.ts'
 import { ExchangeTally } from './exchange-tally.ts'
 
 test('a confirm that arrives after the channel has turned to another exchange counts for the first one', () => {

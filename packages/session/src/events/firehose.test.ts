@@ -1,8 +1,8 @@
 import { tableLookup } from '@warren/codec'
 import { TRACING } from '@warren/model'
 import { expect, test } from 'vitest'
-import { BrokerCluster } from '../../test-support/broker-cluster.ts'
-import { consumeOf, type Received } from '../../test-support/test-client.ts'
+import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
+import { consumeOf, type Received } from '../../../amqp/test-support/test-client.ts'
 
 const TRACE = { component: TRACING, vhost: '/' as never, name: TRACING }
 const NO_BITS = { noWait: false, arguments: [] } as const

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { BrokerCluster } from '../../test-support/broker-cluster.ts'
-import { consumeOf } from '../../test-support/test-client.ts'
+import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
+import { consumeOf } from '../../../amqp/test-support/test-client.ts'
 import { randomName } from './random-name.ts'
 
 test('a name is made of 16 octets of the secret source', () => {

@@ -2,7 +2,7 @@
 
 import type { FlowGate } from '@warren/broker'
 import { assert } from '@warren/kernel'
-import type { Transport } from '../transport.ts'
+import type { Transport } from './transport.ts'
 
 export class Reading {
   readonly #transport: Transport
