@@ -16,8 +16,9 @@ import { type Counters, Rates } from './answers/rates.ts'
 import { withColumns } from './answers/selection.ts'
 import { SharedAnswers } from './answers/shared-answers.ts'
 import { type Answer, send, withSecurityHeaders } from './http/answer.ts'
-import type { Call, Endpoint, HttpMethod, Resource, Resources } from './http/call.ts'
+import type { Call } from './http/call.ts'
 import { type CorsOptions, corsHeaders } from './http/cors.ts'
+import { type Endpoint, endpoint, type HttpMethod, type Resource, type Resources } from './http/endpoint.ts'
 import { badRequest, HttpRefusal, missing, notFound, unavailable } from './http/refusal.ts'
 import { isObject, jsonObject, LOGIN_BODY_BYTES_MAX, readBody, textOf } from './http/request-body.ts'
 import { type RequestFact, requestFact } from './http/request-fact.ts'
@@ -212,7 +213,14 @@ export class Api {
     const page = (await consoleFile(whole)) ?? (await pageAt(whole, pathPrefix, RESOURCES))
     if (page !== undefined) {
       const needsLogin = whole === API_REFERENCE && this.#options.restrictions.apiReferenceRequiresLogin
-      return needsLogin ? this.#run({ needs: 'management', run: () => page }, request, url, {}) : page
+      return needsLogin
+        ? this.#run(
+            endpoint('management', 'Get the API reference', () => page),
+            request,
+            url,
+            {},
+          )
+        : page
     }
     if (!whole.startsWith(`${PREFIX}/`)) throw notFound()
     const path = whole.slice(PREFIX.length)
@@ -229,11 +237,11 @@ export class Api {
     const allow = allowed(resource)
     if (request.method === 'OPTIONS') return { kind: 'empty', status: 200, headers: { allow } }
     const method = (request.method === 'HEAD' ? 'GET' : request.method) as HttpMethod // Looked up.
-    const endpoint = Object.hasOwn(resource, method) ? resource[method] : undefined
-    if (endpoint === undefined) throw new HttpRefusal(405, undefined, { allow })
+    const declared = Object.hasOwn(resource, method) ? resource[method] : undefined
+    if (declared === undefined) throw new HttpRefusal(405, undefined, { allow })
     demandRouteEnabled(this.#options.restrictions, method, route)
-    if (endpoint.needs === 'nobody') return endpoint.run({ node: this.#node })
-    return this.#run(endpoint, request, url, found.params as Readonly<Record<string, string>>)
+    if (declared.needs === 'nobody') return declared.run({ node: this.#node })
+    return this.#run(declared, request, url, found.params as Readonly<Record<string, string>>)
   }
 
   async #run(
@@ -274,7 +282,6 @@ export class Api {
       query,
       request,
       raw,
-      body: () => jsonObject(raw),
       forgetGrowth: () => this.#rates.clear(),
     }
     const run = async (): Promise<Answer> => {

@@ -96,7 +96,7 @@ export class HttpNode {
       request: { socket, method },
       query: new URLSearchParams(),
       visitor: { user: { name: user, tags: [] }, password: undefined, peerHost: '127.0.0.1' },
-      body: () => body,
+      raw: Buffer.from(JSON.stringify(body)),
     } as unknown as Call // All that these endpoints ask of it.
     const respond = async (): Promise<Response> => {
       this.serving += 1

@@ -73,11 +73,3 @@ export function textOf(value: Json | undefined, field: string): string {
   if (typeof value === 'object' && value !== null) throw badRequest(`"${field}" must be a string`)
   return String(value ?? '')
 }
-
-/** Refuses a body that lacks one of the keys, with RabbitMQ's text. */
-export function requireKeys(body: JsonObject, keys: readonly string[]): void {
-  const absent = keys.filter((key) => body[key] === undefined).map((key) => `{key_missing,${key}}`)
-  if (absent.length === 0) return
-  const text = `[${absent.join(',')}]`
-  throw badRequest(text.length < 80 && absent.length < 4 ? text : `[${absent.join(',\n ')}]`)
-}

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Answer } from '../http/answer.ts'
-import type { Resources } from '../http/call.ts'
+import type { Resources } from '../http/endpoint.ts'
 
 const PROGRAM = join(import.meta.dirname, 'rabbitmqadmin')
 export const API_REFERENCE = '/api/index.html'

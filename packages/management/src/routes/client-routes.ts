@@ -28,28 +28,51 @@ import {
   withColumns,
 } from '../answers/selection.ts'
 import { type Answer, DONE, json } from '../http/answer.ts'
-import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
+import { type Call, parameter } from '../http/call.ts'
+import { endpoint, PAGE_QUERY, QUERY_TEXT, RATES_QUERY, type Resources, SORT_QUERY } from '../http/endpoint.ts'
 import { badRequest, notAuthorised, notFound, unavailable } from '../http/refusal.ts'
 import type { JsonObject } from '../http/request-body.ts'
 import { consumerTimeouts } from './queue-lookup.ts'
 
-const LIST_CONNECTIONS = { GET: endpoint('management', listConnections) }
-const LIST_CHANNELS = { GET: endpoint('management', listChannels) }
-const LIST_CONSUMERS = { GET: endpoint('management', listConsumers) }
+export const CONNECTIONS_QUERY = {
+  ...PAGE_QUERY,
+  ...RATES_QUERY,
+  application: QUERY_TEXT.describe('Only the connections of this application'),
+  user: QUERY_TEXT.describe('Only the connections of this user'),
+}
+const CONSUMERS_QUERY = { ...SORT_QUERY, ...RATES_QUERY, queue: QUERY_TEXT.describe('Only consumers of this queue') }
+const LIST_CONNECTIONS = {
+  GET: endpoint('management', 'List connections', listConnections, { query: CONNECTIONS_QUERY }),
+}
+const LIST_CHANNELS = {
+  GET: endpoint('management', 'List channels', listChannels, { query: { ...PAGE_QUERY, ...RATES_QUERY } }),
+}
+const LIST_CONSUMERS = { GET: endpoint('management', 'List consumers', listConsumers, { query: CONSUMERS_QUERY }) }
 
 export const CLIENT_ROUTES: Resources = {
   '/connections': LIST_CONNECTIONS,
   '/vhosts/:vhost/connections': LIST_CONNECTIONS,
-  '/connections/:name': { GET: endpoint('management', showConnection), DELETE: endpoint('management', closeOne) },
-  '/connections/:name/channels': { GET: endpoint('management', connectionChannels) },
-  '/connections/:name/sessions': { GET: endpoint('management', connectionSessions) },
+  '/connections/:name': {
+    GET: endpoint('management', 'Get a connection', showConnection, { query: RATES_QUERY }),
+    DELETE: endpoint('management', 'Close a connection; the X-Reason header gives the reason', closeOne),
+  },
+  '/connections/:name/channels': {
+    GET: endpoint('management', 'List the channels of a connection', connectionChannels, {
+      query: { ...SORT_QUERY, ...RATES_QUERY },
+    }),
+  },
+  '/connections/:name/sessions': {
+    GET: endpoint('management', 'List the sessions of an AMQP 1.0 connection', connectionSessions),
+  },
   '/connections/username/:user': {
-    GET: endpoint('management', userConnections),
-    DELETE: endpoint('management', closeOfUser),
+    GET: endpoint('management', 'List the connections of a user', userConnections, {
+      query: { ...SORT_QUERY, ...RATES_QUERY },
+    }),
+    DELETE: endpoint('management', 'Close all connections of a user', closeOfUser),
   },
   '/channels': LIST_CHANNELS,
   '/vhosts/:vhost/channels': LIST_CHANNELS,
-  '/channels/:name': { GET: endpoint('management', showChannel) },
+  '/channels/:name': { GET: endpoint('management', 'Get a channel', showChannel, { query: RATES_QUERY }) },
   '/consumers': LIST_CONSUMERS,
   '/consumers/:vhost': LIST_CONSUMERS,
 }

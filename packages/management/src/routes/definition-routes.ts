@@ -4,15 +4,17 @@ import type { VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { definitionDocument, type ImportOptions, importDefinitions, parseDefinitions } from '@warren/operations'
 import { type Answer, DONE } from '../http/answer.ts'
-import { type Call, endpoint, parameter, type Resource, type Resources } from '../http/call.ts'
+import { type Call, parameter } from '../http/call.ts'
+import { endpoint, QUERY_TEXT, type Resource, type Resources } from '../http/endpoint.ts'
 import { badRequest, HttpRefusal, missing, unavailable } from '../http/refusal.ts'
 import { type JsonObject, parseBodyText } from '../http/request-body.ts'
 import { withWarnings } from '../http/warnings.ts'
 import { importRefusals } from './protected-definitions.ts'
 
+const DOWNLOAD = QUERY_TEXT.describe('A file name: the response is sent as an attachment')
 const OF_CLUSTER: Resource = {
-  GET: endpoint('administrator', exportDefinitions),
-  POST: endpoint('administrator', importBody),
+  GET: endpoint('administrator', 'Export definitions', exportDefinitions, { query: { download: DOWNLOAD } }),
+  POST: endpoint('administrator', 'Import definitions', importBody, { body: 'definitions', status: [204] }),
 }
 
 export const DEFINITION_ROUTES: Resources = {

@@ -3,35 +3,75 @@ import { exactInteger, tableToPlain } from '@warren/codec'
 import type { ExchangeName, QueueName } from '@warren/kernel'
 import type { BindingRecord, ExchangeRecord, Json } from '@warren/model'
 import { EXCHANGE_COLUMNS, gatherRows } from '@warren/operations'
+import { z } from 'zod'
 import { asUser } from '../amqp/as-user.ts'
 import { bindingJson, defaultBindingJson, isKeyOf, propertiesKey, quoted, quotedKey } from '../answers/binding-json.ts'
 import { isWanted, selected, withColumns } from '../answers/selection.ts'
 import { type Answer, CREATED, DONE, json, list } from '../http/answer.ts'
-import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
+import { type Call, parameter } from '../http/call.ts'
+import {
+  endpoint,
+  FREE_OBJECT,
+  PAGE_QUERY,
+  QUERY_FLAG,
+  RATES_QUERY,
+  type Resources,
+  SORT_QUERY,
+} from '../http/endpoint.ts'
 import { notFound } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { exchangeName, exchangeOf, vhostsOf } from './queue-lookup.ts'
 import { flag, tableOf } from './queue-routes.ts'
 
-const OF_BINDINGS = { GET: endpoint('management', bindingsBetween), POST: endpoint('management', bind) }
-const OF_BINDING = { GET: endpoint('management', showBinding), DELETE: endpoint('management', unbind) }
+const EXCHANGE_BODY = z.object({
+  type: z.string().default('direct'),
+  durable: z.boolean().default(false),
+  auto_delete: z.boolean().default(false),
+  internal: z.boolean().default(false),
+  arguments: FREE_OBJECT.optional(),
+})
+const BINDING_BODY = z.object({ routing_key: z.string().default(''), arguments: FREE_OBJECT.optional() })
+const IF_UNUSED = QUERY_FLAG.describe('Refuse if the exchange has bindings')
+
+const OF_BINDINGS = {
+  GET: endpoint('management', 'List the bindings between a source and a destination', bindingsBetween, {
+    query: SORT_QUERY,
+  }),
+  POST: endpoint('management', 'Create a binding', bind, { body: BINDING_BODY, status: [201] }),
+}
+const OF_BINDING = {
+  GET: endpoint('management', 'Get a binding', showBinding),
+  DELETE: endpoint('management', 'Delete a binding', unbind),
+}
 
 export const EXCHANGE_ROUTES: Resources = {
-  '/exchanges': { GET: endpoint('management', listExchanges) },
-  '/exchanges/:vhost': { GET: endpoint('management', listExchanges) },
+  '/exchanges': {
+    GET: endpoint('management', 'List exchanges', listExchanges, { query: { ...PAGE_QUERY, ...RATES_QUERY } }),
+  },
+  '/exchanges/:vhost': {
+    GET: endpoint('management', 'List the exchanges of a virtual host', listExchanges, {
+      query: { ...PAGE_QUERY, ...RATES_QUERY },
+    }),
+  },
   '/exchanges/:vhost/:name': {
-    GET: endpoint('management', showExchange),
-    PUT: endpoint('management', declareExchange),
-    DELETE: endpoint('management', deleteExchange),
+    GET: endpoint('management', 'Get an exchange', showExchange, { query: RATES_QUERY }),
+    PUT: endpoint('management', 'Declare an exchange', declareExchange, { body: EXCHANGE_BODY }),
+    DELETE: endpoint('management', 'Delete an exchange', deleteExchange, { query: { 'if-unused': IF_UNUSED } }),
   },
   '/exchanges/:vhost/:name/bindings/source': {
-    GET: endpoint('management', (call) => exchangeBindings(call, 'source')),
+    GET: endpoint('management', 'List the bindings from an exchange', (call) => exchangeBindings(call, 'source'), {
+      query: SORT_QUERY,
+    }),
   },
   '/exchanges/:vhost/:name/bindings/destination': {
-    GET: endpoint('management', (call) => exchangeBindings(call, 'destination')),
+    GET: endpoint('management', 'List the bindings to an exchange', (call) => exchangeBindings(call, 'destination'), {
+      query: SORT_QUERY,
+    }),
   },
-  '/bindings': { GET: endpoint('management', listBindings) },
-  '/bindings/:vhost': { GET: endpoint('management', listBindings) },
+  '/bindings': { GET: endpoint('management', 'List bindings', listBindings, { query: SORT_QUERY }) },
+  '/bindings/:vhost': {
+    GET: endpoint('management', 'List the bindings of a virtual host', listBindings, { query: SORT_QUERY }),
+  },
   '/bindings/:vhost/e/:source/:kind/:destination': OF_BINDINGS,
   '/bindings/:vhost/e/:source/:kind/:destination/:props': OF_BINDING,
 }
@@ -90,8 +130,7 @@ async function showExchange(call: Call): Promise<Answer> {
   return json(withColumns(call.query)(isPlain ? shown : { ...shown, incoming: [], outgoing: [] }))
 }
 
-async function declareExchange(call: Call): Promise<Answer> {
-  const body = call.body()
+async function declareExchange(call: Call, body: JsonObject): Promise<Answer> {
   const name = exchangeName(parameter(call, 'name'))
   const exists = call.app.metadata.exchange(call.vhost, name) !== undefined
   await asUser(call, (session) =>
@@ -182,8 +221,7 @@ function bindingsBetween(call: Call): Answer {
 }
 
 /** The address of the binding is relative, as RabbitMQ's: its last part is the key, encoded once more. */
-async function bind(call: Call): Promise<Answer> {
-  const body = call.body()
+async function bind(call: Call, body: JsonObject): Promise<Answer> {
   const kind = destinationKind(call)
   const source = exchangeName(parameter(call, 'source'))
   const destination = parameter(call, 'destination')

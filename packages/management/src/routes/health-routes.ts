@@ -15,33 +15,42 @@ import {
 } from '@warren/operations'
 import { nameMatcher } from '../answers/name-matcher.ts'
 import { type Answer, json } from '../http/answer.ts'
-import { type Call, endpoint, parameter, type Resources, type Run } from '../http/call.ts'
+import { type Call, parameter } from '../http/call.ts'
+import { endpoint, type Resources, type Run } from '../http/endpoint.ts'
 import { badRequest, HttpRefusal, notFound } from '../http/refusal.ts'
 import { membersOf, queuesOf } from './queue-lookup.ts'
 
-const check = (run: Run) => ({ GET: endpoint('management', run) })
+const check = (summary: string, run: Run) => ({ GET: endpoint('management', summary, run) })
 const OK: Answer = json({ status: 'ok' })
 const LEADERLESS = '/health/checks/quorum-queues-without-elected-leaders'
 
 export const HEALTH_ROUTES: Resources = {
-  '/health/checks/alarms': check(checkAlarms),
-  '/health/checks/local-alarms': check(({ node }) => alarmAnswer(alarmsOf([node.snapshot()]), 'on this node')),
-  '/health/checks/port-listener/:port': check(checkPort),
-  '/health/checks/protocol-listener/:protocol': check(checkProtocol),
+  '/health/checks/alarms': check('Check for alarms in the cluster', checkAlarms),
+  '/health/checks/local-alarms': check('Check for alarms on this node', ({ node }) =>
+    alarmAnswer(alarmsOf([node.snapshot()]), 'on this node'),
+  ),
+  '/health/checks/port-listener/:port': check('Check for a listener on a port', checkPort),
+  '/health/checks/protocol-listener/:protocol': check('Check for listeners of protocols', checkProtocol),
   // A node whose application runs serves all of them.
-  '/health/checks/virtual-hosts': check(() => OK),
-  '/health/checks/certificate-expiration/:within/:unit': check(checkCertificates),
-  '/health/checks/node-is-mirror-sync-critical': check(checkMirrors),
-  '/health/checks/node-is-quorum-critical': check(checkQuorum),
+  '/health/checks/virtual-hosts': check('Check that all virtual hosts are running', () => OK),
+  '/health/checks/certificate-expiration/:within/:unit': check('Check for expiring certificates', checkCertificates),
+  '/health/checks/node-is-mirror-sync-critical': check(
+    'Check that mirrored queues survive the loss of this node',
+    checkMirrors,
+  ),
+  '/health/checks/node-is-quorum-critical': check(
+    'Check that quorum queues survive the loss of this node',
+    checkQuorum,
+  ),
   // The application runs only with its metadata.
-  '/health/checks/metadata-store/initialized': check(() => OK),
-  '/health/checks/metadata-store/initialized/with-data': check(checkMetadata),
-  [`${LEADERLESS}/all-vhosts`]: check(checkLeaders),
-  [`${LEADERLESS}/all-vhosts/pattern/:pattern`]: check(checkLeaders),
-  [`${LEADERLESS}/vhost/:vhost`]: check(checkLeaders),
-  [`${LEADERLESS}/vhost/:vhost/pattern/:pattern`]: check(checkLeaders),
-  '/healthchecks/node': check(() => OK), // Deprecated: it answers, so it runs.
-  '/healthchecks/node/:node': check(checkNode),
+  '/health/checks/metadata-store/initialized': check('Check that the metadata store is initialised', () => OK),
+  '/health/checks/metadata-store/initialized/with-data': check('Check that the metadata store has data', checkMetadata),
+  [`${LEADERLESS}/all-vhosts`]: check('Check that quorum queues have a leader', checkLeaders),
+  [`${LEADERLESS}/all-vhosts/pattern/:pattern`]: check('Check that quorum queues have a leader', checkLeaders),
+  [`${LEADERLESS}/vhost/:vhost`]: check('Check that quorum queues have a leader', checkLeaders),
+  [`${LEADERLESS}/vhost/:vhost/pattern/:pattern`]: check('Check that quorum queues have a leader', checkLeaders),
+  '/healthchecks/node': check('Check this node (deprecated)', () => OK), // Deprecated: it answers, so it runs.
+  '/healthchecks/node/:node': check('Check that a node is running (deprecated)', checkNode),
 }
 
 function failed(facts: { readonly [name: string]: Json }): HttpRefusal {

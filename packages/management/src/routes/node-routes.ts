@@ -17,6 +17,7 @@ import {
   rebalanceQueues,
   snapshotsOf,
 } from '@warren/operations'
+import { z } from 'zod'
 import { has } from '../access/visitor.ts'
 import {
   churn,
@@ -33,50 +34,68 @@ import { queueCounters } from '../answers/queue-json.ts'
 import type { Counters, GrowthOf } from '../answers/rates.ts'
 import { selected, withColumns } from '../answers/selection.ts'
 import { type Answer, DONE, json } from '../http/answer.ts'
-import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
+import { type Call, parameter } from '../http/call.ts'
+import { endpoint, QUERY_FLAG, RATES_QUERY, type Resources, SORT_QUERY, strictEndpoint } from '../http/endpoint.ts'
 import { badRequest, notFound, unavailable } from '../http/refusal.ts'
-import { type JsonObject, requireKeys, textOf } from '../http/request-body.ts'
-import { RATES_QUERY, strictEndpoint } from '../http/strict-endpoint.ts'
+import { type JsonObject, textOf } from '../http/request-body.ts'
 import { change } from './change.ts'
 import { DEPRECATED_FEATURE_ROUTES } from './insight/deprecated-feature-routes.ts'
 import { membersOf, vhostsOf } from './queue-lookup.ts'
 
-const ETS_TABLES = { GET: endpoint('monitoring', showEtsTables) }
+const NAME_BODY = z.object({ name: z.string() })
+const NODE_QUERY = { ...RATES_QUERY, memory: QUERY_FLAG.describe('Include the memory breakdown') }
+const ETS_TABLES = { GET: endpoint('monitoring', 'Get ETS table memory (Warren has no ETS tables)', showEtsTables) }
 
 export const NODE_ROUTES: Resources = {
-  '/overview': { GET: endpoint('management', overview) },
-  '/vhosts/:vhost/overview': { GET: strictEndpoint('management', { query: RATES_QUERY }, overview) },
-  '/cluster-name': {
-    GET: endpoint('management', ({ app }) => json({ name: app.metadata.clusterName, ...consoleColour(app.metadata) })),
-    PUT: endpoint('administrator', setClusterName),
+  '/overview': { GET: endpoint('management', 'Get an overview of the cluster', overview, { query: RATES_QUERY }) },
+  '/vhosts/:vhost/overview': {
+    GET: strictEndpoint('management', 'Get an overview of a virtual host', overview, { query: RATES_QUERY }),
   },
-  '/nodes': { GET: endpoint('monitoring', listNodes) },
-  '/nodes/:node': { GET: endpoint('monitoring', showNode) },
-  '/nodes/:node/memory': { GET: endpoint('monitoring', showMemory) },
-  '/nodes/:node/memory/relative': { GET: endpoint('monitoring', showMemoryShares) },
+  '/cluster-name': {
+    GET: endpoint('management', 'Get the cluster name', ({ app }) =>
+      json({ name: app.metadata.clusterName, ...consoleColour(app.metadata) }),
+    ),
+    PUT: endpoint('administrator', 'Set the cluster name', setClusterName, { body: NAME_BODY, status: [204] }),
+  },
+  '/nodes': { GET: endpoint('monitoring', 'List nodes', listNodes, { query: { ...SORT_QUERY, ...RATES_QUERY } }) },
+  '/nodes/:node': { GET: endpoint('monitoring', 'Get a node', showNode, { query: NODE_QUERY }) },
+  '/nodes/:node/memory': { GET: endpoint('monitoring', "Get a node's memory use in bytes", showMemory) },
+  '/nodes/:node/memory/relative': {
+    GET: endpoint('monitoring', "Get a node's memory use in percent", showMemoryShares),
+  },
   '/nodes/:node/memory/ets': ETS_TABLES,
   '/nodes/:node/memory/ets/relative': ETS_TABLES,
   '/nodes/:node/memory/ets/:filter': ETS_TABLES,
   '/nodes/:node/memory/ets/:filter/relative': ETS_TABLES,
-  '/config/effective': { GET: endpoint('administrator', showConfiguration) },
+  '/config/effective': {
+    GET: endpoint('administrator', "Get this node's effective configuration", showConfiguration, {
+      response: 'text/plain',
+    }),
+  },
   '/auth/attempts/:node': {
-    GET: endpoint('monitoring', listLogins),
-    DELETE: endpoint('monitoring', forgetLogins),
+    GET: endpoint('monitoring', "List a node's authentication attempts", listLogins, { query: SORT_QUERY }),
+    DELETE: endpoint('monitoring', "Reset a node's authentication counters", forgetLogins),
   },
   // Counted by protocol only, which is RabbitMQ's default.
   '/auth/attempts/:node/source': {
-    GET: endpoint('monitoring', () => json([])),
-    DELETE: endpoint('monitoring', () => DONE),
+    GET: endpoint('monitoring', 'List authentication attempts by source (always empty)', () => json([])),
+    DELETE: endpoint('monitoring', 'Reset authentication attempts by source (no effect)', () => DONE),
   },
-  '/reset': { DELETE: endpoint('administrator', forgetStatistics) },
-  '/reset/:node': { DELETE: endpoint('administrator', forgetStatistics) },
-  '/feature-flags': { GET: endpoint('administrator', listFeatureFlags) },
-  '/feature-flags/:name/enable': { PUT: endpoint('administrator', enableFeatureFlag) },
-  '/rebalance/queues': { POST: endpoint('administrator', rebalance) },
+  '/reset': { DELETE: endpoint('administrator', 'Reset rates and their history', forgetStatistics) },
+  '/reset/:node': { DELETE: endpoint('administrator', 'Reset rates and their history', forgetStatistics) },
+  '/feature-flags': { GET: endpoint('administrator', 'List feature flags', listFeatureFlags, { query: SORT_QUERY }) },
+  '/feature-flags/:name/enable': {
+    PUT: endpoint('administrator', 'Enable a feature flag, or all', enableFeatureFlag, { status: [204] }),
+  },
+  '/rebalance/queues': {
+    POST: endpoint('administrator', 'Start rebalancing queue leaders', rebalance, { status: [204] }),
+  },
   ...DEPRECATED_FEATURE_ROUTES,
-  '/extensions': { GET: endpoint('management', () => json([])) },
+  '/extensions': { GET: endpoint('management', 'List management UI extensions (always empty)', () => json([])) },
   '/whoami': {
-    GET: endpoint('management', ({ visitor }) => json({ name: visitor.user.name, tags: visitor.user.tags })),
+    GET: endpoint('management', 'Get the authenticated user', ({ visitor }) =>
+      json({ name: visitor.user.name, tags: visitor.user.tags }),
+    ),
   },
 }
 
@@ -219,9 +238,7 @@ async function snapshotsByName(call: Call): Promise<ReadonlyMap<string, NodeSnap
   return new Map((await snapshotsOf(call, running, [])).map((snapshot) => [snapshot.name, snapshot]))
 }
 
-async function setClusterName(call: Call): Promise<Answer> {
-  const body = call.body()
-  requireKeys(body, ['name'])
+async function setClusterName(call: Call, body: JsonObject): Promise<Answer> {
   await change(call, { kind: 'setClusterName', name: textOf(body['name'], 'name') })
   return DONE
 }

@@ -14,6 +14,7 @@ import {
   queueNumbers,
   queueOwner,
 } from '@warren/operations'
+import { z } from 'zod'
 import { asUser } from '../amqp/as-user.ts'
 import { bindingJson, defaultBindingJson } from '../answers/binding-json.ts'
 import { queueConsumerJson } from '../answers/live-json.ts'
@@ -32,28 +33,61 @@ import {
   withColumns,
 } from '../answers/selection.ts'
 import { type Answer, CREATED, DONE, json, list } from '../http/answer.ts'
-import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
+import { type Call, parameter } from '../http/call.ts'
+import {
+  endpoint,
+  FREE_OBJECT,
+  PAGE_QUERY,
+  QUERY_FLAG,
+  RATES_QUERY,
+  type Resources,
+  SORT_QUERY,
+} from '../http/endpoint.ts'
 import { demandPermissions } from '../http/permissions.ts'
 import { badRequest, unavailable } from '../http/refusal.ts'
-import { isObject, type JsonObject, requireKeys, textOf } from '../http/request-body.ts'
+import { isObject, type JsonObject, textOf } from '../http/request-body.ts'
 import { consumerTimeouts, membersOf, queueOf, queuesOf, queueViews } from './queue-lookup.ts'
 
 /** Some milliseconds. */
 const SHOWN_AT_ONCE = 250
 const CONTENTS_KEYS = /\b(?:messages_persistent|message_bytes_persistent|head_message_timestamp)\b/
 
+const LIST_QUERY = { ...PAGE_QUERY, ...RATES_QUERY }
+const DELETE_QUERY = {
+  'if-empty': QUERY_FLAG.describe('Refuse if the queue has messages'),
+  'if-unused': QUERY_FLAG.describe('Refuse if the queue has consumers'),
+}
+const QUEUE_BODY = z.object({
+  durable: z.boolean().default(false),
+  auto_delete: z.boolean().default(false),
+  arguments: FREE_OBJECT.optional(),
+  node: z.string().optional().describe("The node for the queue's leader"),
+})
+const ACTION_BODY = z.object({ action: z.enum(['sync', 'cancel_sync']) })
+
 export const QUEUE_ROUTES: Resources = {
-  '/queues': { GET: endpoint('management', listQueues) },
-  '/queues/detailed': { GET: endpoint('management', listQueues) },
-  '/queues/:vhost': { GET: endpoint('management', listQueues) },
-  '/queues/:vhost/:name': {
-    GET: endpoint('management', showQueue),
-    PUT: endpoint('management', declareQueue),
-    DELETE: endpoint('management', deleteQueue),
+  '/queues': { GET: endpoint('management', 'List queues', listQueues, { query: LIST_QUERY }) },
+  '/queues/detailed': {
+    GET: endpoint('management', 'List queues with all details', listQueues, { query: LIST_QUERY }),
   },
-  '/queues/:vhost/:name/bindings': { GET: endpoint('management', queueBindings) },
-  '/queues/:vhost/:name/contents': { DELETE: endpoint('management', purgeQueue) },
-  '/queues/:vhost/:name/actions': { POST: endpoint('administrator', actOnQueue) },
+  '/queues/:vhost': {
+    GET: endpoint('management', 'List the queues of a virtual host', listQueues, { query: LIST_QUERY }),
+  },
+  '/queues/:vhost/:name': {
+    GET: endpoint('management', 'Get a queue', showQueue, { query: RATES_QUERY }),
+    PUT: endpoint('management', 'Declare a queue', declareQueue, { body: QUEUE_BODY }),
+    DELETE: endpoint('management', 'Delete a queue', deleteQueue, { query: DELETE_QUERY }),
+  },
+  '/queues/:vhost/:name/bindings': {
+    GET: endpoint('management', 'List the bindings of a queue', queueBindings, { query: SORT_QUERY }),
+  },
+  '/queues/:vhost/:name/contents': { DELETE: endpoint('management', 'Purge a queue', purgeQueue) },
+  '/queues/:vhost/:name/actions': {
+    POST: endpoint('administrator', 'Start or cancel mirror synchronisation', actOnQueue, {
+      body: ACTION_BODY,
+      status: [204],
+    }),
+  },
 }
 
 async function listQueues(call: Call): Promise<Answer> {
@@ -178,8 +212,7 @@ async function showQueue(call: Call): Promise<Answer> {
   )
 }
 
-async function declareQueue(call: Call): Promise<Answer> {
-  const body = call.body()
+async function declareQueue(call: Call, body: JsonObject): Promise<Answer> {
   const name = parameter(call, 'name')
   const exists = call.app.metadata.queue(call.vhost, name as QueueName) !== undefined // Looked up only.
   const queue = { durable: flag(body, 'durable'), autoDelete: flag(body, 'auto_delete'), arguments: tableOf(body) }
@@ -245,9 +278,7 @@ function queueBindings(call: Call): Answer {
 }
 
 /** `sync` fills the mirrors that lag, `cancel_sync` ends that. */
-async function actOnQueue(call: Call): Promise<Answer> {
-  const body = call.body()
-  requireKeys(body, ['action'])
+async function actOnQueue(call: Call, body: JsonObject): Promise<Answer> {
   const { app, node } = call
   const record = queueOf(call)
   const action = body['action'] === 'sync' ? 'sync' : body['action'] === 'cancel_sync' ? 'cancel' : undefined

@@ -3,23 +3,51 @@
 import type { NodeId } from '@warren/kernel'
 import { compilePattern, domainErrorText, type Pattern, type QueueRecord } from '@warren/model'
 import { askLeader, growQueues, replicaStatus, shrinkQueues } from '@warren/operations'
+import { z } from 'zod'
 import { type Answer, DONE, json } from '../http/answer.ts'
-import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
+import { type Call, parameter } from '../http/call.ts'
+import { endpoint, type Resources, required } from '../http/endpoint.ts'
 import { badRequest, HttpRefusal, notFound } from '../http/refusal.ts'
-import { textOf } from '../http/request-body.ts'
+import { type JsonObject, textOf } from '../http/request-body.ts'
 import { change } from './change.ts'
 import { membersOf, queueOf } from './queue-lookup.ts'
 
+const REPLICA_BODY = z.object({ node: required(z.string()) })
+const GROW_BODY = z.object({
+  strategy: z.enum(['all', 'even']).default('all').describe('even: only queues with an even number of replicas'),
+  vhost_pattern: z.string().default('.*'),
+  queue_pattern: z.string().default('.*'),
+})
+
 export const REPLICA_ROUTES: Resources = {
-  '/queues/quorum/:vhost/:name/status': { GET: endpoint('management', showStatus) },
+  '/queues/quorum/:vhost/:name/status': {
+    GET: endpoint('management', 'List the replicas of a quorum queue', showStatus),
+  },
   '/queues/quorum/:vhost/:name/replicas/add': {
-    POST: endpoint('administrator', (call) => changeReplica(call, 'addReplica')),
+    POST: endpoint(
+      'administrator',
+      'Add a replica to a quorum queue',
+      (call, body) => changeReplica(call, body, 'addReplica'),
+      { body: REPLICA_BODY, status: [204] },
+    ),
   },
   '/queues/quorum/:vhost/:name/replicas/delete': {
-    DELETE: endpoint('administrator', (call) => changeReplica(call, 'removeReplica')),
+    DELETE: endpoint(
+      'administrator',
+      'Remove a replica from a quorum queue',
+      (call, body) => changeReplica(call, body, 'removeReplica'),
+      { body: REPLICA_BODY },
+    ),
   },
-  '/queues/quorum/replicas/on/:node/grow': { POST: endpoint('administrator', grow) },
-  '/queues/quorum/replicas/on/:node/shrink': { DELETE: endpoint('administrator', shrink) },
+  '/queues/quorum/replicas/on/:node/grow': {
+    POST: endpoint('administrator', 'Add replicas of matching quorum queues to a node', grow, {
+      body: GROW_BODY,
+      status: [204],
+    }),
+  },
+  '/queues/quorum/replicas/on/:node/shrink': {
+    DELETE: endpoint('administrator', 'Remove all quorum queue replicas from a node', shrink),
+  },
 }
 
 const SERVICE_UNAVAILABLE = 503
@@ -40,9 +68,9 @@ async function showStatus(call: Call): Promise<Answer> {
   )
 }
 
-async function changeReplica(call: Call, kind: 'addReplica' | 'removeReplica'): Promise<Answer> {
+async function changeReplica(call: Call, body: JsonObject, kind: 'addReplica' | 'removeReplica'): Promise<Answer> {
   const { uid } = quorumQueue(call)
-  const node = memberNamed(call, textOf(call.body()['node'], 'node'))
+  const node = memberNamed(call, textOf(body['node'], 'node'))
   if (node === undefined)
     throw new HttpRefusal(SERVICE_UNAVAILABLE, { error: 'service_unavailable', reason: 'node_not_running' })
   await change(call, { kind, uid, node }, (error) => {
@@ -52,8 +80,8 @@ async function changeReplica(call: Call, kind: 'addReplica' | 'removeReplica'): 
   return DONE
 }
 
-async function grow(call: Call): Promise<Answer> {
-  const { strategy = 'all', vhost_pattern, queue_pattern } = call.body()
+async function grow(call: Call, body: JsonObject): Promise<Answer> {
+  const { strategy = 'all', vhost_pattern, queue_pattern } = body
   if (strategy !== 'all' && strategy !== 'even')
     throw badRequest(`strategy '${textOf(strategy, 'strategy')}' is not recognised.`)
   const [vhosts, names] = [patternOf(vhost_pattern), patternOf(queue_pattern)]

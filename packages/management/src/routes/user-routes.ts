@@ -9,45 +9,92 @@ import {
   type UserRecord,
 } from '@warren/model'
 import { gatherRows, hashingAlgorithm, LOGIN_COLUMNS, limitsOf } from '@warren/operations'
+import { z } from 'zod'
 import { selected } from '../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../http/answer.ts'
-import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
+import { type Call, parameter } from '../http/call.ts'
+import { endpoint, type Resources, required, SORT_QUERY, TAG_LIST } from '../http/endpoint.ts'
 import { badRequest, type HttpRefusal, notFound } from '../http/refusal.ts'
-import { type JsonObject, requireKeys, textOf } from '../http/request-body.ts'
+import { type JsonObject, textOf } from '../http/request-body.ts'
 import { change } from './change.ts'
 import { isProtected, PROTECTED_USER } from './protected-definitions.ts'
 
+const USER_BODY = z.object({
+  tags: required(TAG_LIST),
+  password: z.string().optional(),
+  password_hash: z.string().optional().describe('In base64; cannot be combined with password'),
+})
+const USERS_BODY = z.object({ users: z.array(z.string()) })
+const PATTERN = z.string().describe('A regular expression')
+const PERMISSIONS_BODY = z.object({ configure: PATTERN, write: PATTERN, read: PATTERN })
+const TOPIC_BODY = z.object({ exchange: z.string(), write: PATTERN, read: PATTERN })
+
 export const USER_ROUTES: Resources = {
   '/users': {
-    GET: endpoint('administrator', listUsers),
+    GET: endpoint('administrator', 'List users', listUsers, { query: SORT_QUERY }),
   },
   '/auth/hash_password/:password': {
-    GET: endpoint('administrator', (call) => json({ ok: call.node.hashPassword(parameter(call, 'password')) })),
+    GET: endpoint('administrator', 'Hash a password', (call) =>
+      json({ ok: call.node.hashPassword(parameter(call, 'password')) }),
+    ),
   },
-  '/users/without-permissions': { GET: endpoint('administrator', usersWithoutPermissions) },
-  '/users/bulk-delete': { POST: endpoint('administrator', deleteUsers) },
+  '/users/without-permissions': {
+    GET: endpoint('administrator', 'List the users without permissions', usersWithoutPermissions, {
+      query: SORT_QUERY,
+    }),
+  },
+  '/users/bulk-delete': {
+    POST: endpoint('administrator', 'Delete several users', deleteUsers, { body: USERS_BODY, status: [204] }),
+  },
   '/users/:user': {
-    GET: endpoint('administrator', showUser),
-    PUT: endpoint('administrator', putUser),
-    DELETE: endpoint('administrator', deleteUser),
+    GET: endpoint('administrator', 'Get a user', showUser),
+    PUT: endpoint('administrator', 'Create or update a user', putUser, { body: USER_BODY }),
+    DELETE: endpoint('administrator', 'Delete a user', deleteUser),
   },
-  '/users/:user/permissions': { GET: endpoint('administrator', (call) => userRows(call, 'permissions')) },
-  '/users/:user/topic-permissions': { GET: endpoint('administrator', (call) => userRows(call, 'topicPermissions')) },
-  '/permissions': { GET: endpoint('administrator', listPermissions) },
+  '/users/:user/permissions': {
+    GET: endpoint('administrator', 'List the permissions of a user', (call) => userRows(call, 'permissions'), {
+      query: SORT_QUERY,
+    }),
+  },
+  '/users/:user/topic-permissions': {
+    GET: endpoint(
+      'administrator',
+      'List the topic permissions of a user',
+      (call) => userRows(call, 'topicPermissions'),
+      { query: SORT_QUERY },
+    ),
+  },
+  '/permissions': { GET: endpoint('administrator', 'List permissions', listPermissions, { query: SORT_QUERY }) },
   '/permissions/:vhost/:user': {
-    GET: endpoint('administrator', showPermission),
-    PUT: endpoint('administrator', putPermission),
-    DELETE: endpoint('administrator', deletePermission),
+    GET: endpoint('administrator', "Get a user's permissions in a virtual host", showPermission),
+    PUT: endpoint('administrator', "Set a user's permissions in a virtual host", putPermission, {
+      body: PERMISSIONS_BODY,
+    }),
+    DELETE: endpoint('administrator', "Clear a user's permissions in a virtual host", deletePermission),
   },
-  '/vhosts/:vhost/permissions': { GET: endpoint('administrator', listPermissions) },
-  '/topic-permissions': { GET: endpoint('administrator', listTopicPermissions) },
+  '/vhosts/:vhost/permissions': {
+    GET: endpoint('administrator', 'List the permissions in a virtual host', listPermissions, { query: SORT_QUERY }),
+  },
+  '/topic-permissions': {
+    GET: endpoint('administrator', 'List topic permissions', listTopicPermissions, { query: SORT_QUERY }),
+  },
   '/topic-permissions/:vhost/:user': {
-    GET: endpoint('administrator', listTopicPermissions),
-    PUT: endpoint('administrator', putTopicPermission),
-    DELETE: endpoint('administrator', deleteTopicPermission),
+    GET: endpoint('administrator', "List a user's topic permissions in a virtual host", listTopicPermissions, {
+      query: SORT_QUERY,
+    }),
+    PUT: endpoint('administrator', "Set a user's topic permissions on an exchange", putTopicPermission, {
+      body: TOPIC_BODY,
+    }),
+    DELETE: endpoint('administrator', "Clear a user's topic permissions in a virtual host", deleteTopicPermission),
   },
-  '/topic-permissions/:vhost/:user/:exchange': { DELETE: endpoint('administrator', deleteTopicPermission) },
-  '/vhosts/:vhost/topic-permissions': { GET: endpoint('administrator', listTopicPermissions) },
+  '/topic-permissions/:vhost/:user/:exchange': {
+    DELETE: endpoint('administrator', "Clear a user's topic permissions on an exchange", deleteTopicPermission),
+  },
+  '/vhosts/:vhost/topic-permissions': {
+    GET: endpoint('administrator', 'List the topic permissions in a virtual host', listTopicPermissions, {
+      query: SORT_QUERY,
+    }),
+  },
 }
 
 function byName(users: UserRecord[]): readonly UserRecord[] {
@@ -107,8 +154,7 @@ function usersWithoutPermissions(call: Call): Answer {
   )
 }
 
-async function putUser(call: Call): Promise<Answer> {
-  const body = call.body()
+async function putUser(call: Call, body: JsonObject): Promise<Answer> {
   const name = parameter(call, 'user') as UserName // Checked by the metadata.
   demandUnprotected(call, name)
   const tags = tagsOf(body)
@@ -155,9 +201,7 @@ async function deleteUser(call: Call): Promise<Answer> {
   return DONE
 }
 
-async function deleteUsers(call: Call): Promise<Answer> {
-  const body = call.body()
-  requireKeys(body, ['users'])
+async function deleteUsers(call: Call, body: JsonObject): Promise<Answer> {
   const { users } = body
   for (const name of Array.isArray(users) ? (users as readonly Json[]) : []) {
     if (call.app.metadata.user(textOf(name, 'users') as UserName) === undefined)
@@ -196,9 +240,7 @@ function showPermission(call: Call): Answer {
   return json(permissionJson(permissionOf(call)))
 }
 
-async function putPermission(call: Call): Promise<Answer> {
-  const body = call.body()
-  requireKeys(body, ['configure', 'write', 'read'])
+async function putPermission(call: Call, body: JsonObject): Promise<Answer> {
   const user = parameter(call, 'user') as UserName // Checked by the metadata.
   const exists = call.app.metadata.permission(user, call.vhost) !== undefined
   const patterns = {
@@ -236,9 +278,7 @@ function listTopicPermissions(call: Call): Answer {
   )
 }
 
-async function putTopicPermission(call: Call): Promise<Answer> {
-  const body = call.body()
-  requireKeys(body, ['exchange', 'write', 'read'])
+async function putTopicPermission(call: Call, body: JsonObject): Promise<Answer> {
   const { app, vhost } = call
   const user = parameter(call, 'user') as UserName // Checked by the metadata.
   const exchange = textOf(body['exchange'], 'exchange') as ExchangeName // Need not exist.

@@ -18,31 +18,46 @@ import {
   vhostProtectionCommand,
   vhostTagsCommand,
 } from '@warren/operations'
+import { z } from 'zod'
 import { has } from '../access/visitor.ts'
 import { queueCounters } from '../answers/queue-json.ts'
 import type { Counters } from '../answers/rates.ts'
 import { isWanted, selected, withColumns } from '../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../http/answer.ts'
-import { type Call, endpoint, parameter, type Resources } from '../http/call.ts'
+import { type Call, parameter } from '../http/call.ts'
+import { endpoint, RATES_QUERY, type Resources, SORT_QUERY, TAG_LIST } from '../http/endpoint.ts'
 import { badRequest, HttpRefusal, notFound } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { change } from './change.ts'
 import { membersOf, vhostsOf } from './queue-lookup.ts'
 import { flag } from './queue-routes.ts'
 
+const VHOST_BODY = z.object({
+  description: z.string().optional(),
+  tags: TAG_LIST.optional(),
+  default_queue_type: z.string().optional(),
+  tracing: z.boolean().optional(),
+})
+
 export const VHOST_ROUTES: Resources = {
-  '/vhosts': { GET: endpoint('management', listVhosts) },
+  '/vhosts': {
+    GET: endpoint('management', 'List virtual hosts', listVhosts, { query: { ...SORT_QUERY, ...RATES_QUERY } }),
+  },
   // Not `:vhost`, for that one has to exist.
   '/vhosts/:name': {
-    GET: endpoint('administrator', showVhost),
-    PUT: endpoint('administrator', putVhost),
-    DELETE: endpoint('administrator', deleteVhost),
+    GET: endpoint('administrator', 'Get a virtual host', showVhost, { query: RATES_QUERY }),
+    PUT: endpoint('administrator', 'Create or update a virtual host', putVhost, { body: VHOST_BODY }),
+    DELETE: endpoint('administrator', 'Delete a virtual host', deleteVhost),
   },
   '/vhosts/:name/deletion/protection': {
-    POST: endpoint('administrator', (call) => protectVhost(call, true)),
-    DELETE: endpoint('administrator', (call) => protectVhost(call, false)),
+    POST: endpoint('administrator', 'Protect a virtual host from deletion', (call) => protectVhost(call, true), {
+      status: [204],
+    }),
+    DELETE: endpoint('administrator', 'Remove the deletion protection', (call) => protectVhost(call, false)),
   },
-  '/vhosts/:vhost/start/:node': { POST: endpoint('administrator', startVhost) },
+  '/vhosts/:vhost/start/:node': {
+    POST: endpoint('administrator', 'Start a virtual host on a node', startVhost, { status: [204] }),
+  },
 }
 
 /** Who monitors sees names and totals of all, also of those without permissions (RabbitMQ). */
@@ -162,8 +177,7 @@ function add(sum: Sum, counters: Counters): void {
 }
 
 /** Whoever makes a vhost may do everything in it (RabbitMQ). */
-async function putVhost(call: Call): Promise<Answer> {
-  const body = call.body()
+async function putVhost(call: Call, body: JsonObject): Promise<Answer> {
   const name = parameter(call, 'name') as VhostName // Checked by the metadata.
   const { description, tags, tracing = false } = body
   const known = call.app.metadata.vhost(name)

@@ -5,13 +5,16 @@ import { APPLICATION_COLUMNS, type Application, applicationFacts, applicationsOf
 import { unknownRate } from '../../answers/rates.ts'
 import { selected } from '../../answers/selection.ts'
 import type { Answer } from '../../http/answer.ts'
-import type { Call, Resources } from '../../http/call.ts'
+import type { Call } from '../../http/call.ts'
+import { type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import type { JsonObject } from '../../http/request-body.ts'
-import { PAGE_QUERY, QUERY_TEXT, RATES_QUERY, strictEndpoint } from '../../http/strict-endpoint.ts'
-import { rowsOf } from '../client-routes.ts'
+import { CONNECTIONS_QUERY, rowsOf } from '../client-routes.ts'
 
-const QUERY = { ...PAGE_QUERY, ...RATES_QUERY, application: QUERY_TEXT, user: QUERY_TEXT }
-const LIST = { GET: strictEndpoint('management', { query: QUERY }, listApplications) }
+const LIST = {
+  GET: strictEndpoint('management', 'List connections grouped by application', listApplications, {
+    query: CONNECTIONS_QUERY,
+  }),
+}
 
 export const APPLICATION_ROUTES: Resources = { '/applications': LIST, '/applications/:vhost': LIST }
 

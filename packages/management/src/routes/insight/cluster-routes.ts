@@ -5,9 +5,9 @@ import { clusterFacts, followRoute } from '@warren/operations'
 import { z } from 'zod'
 import { PROPERTIES, readProperties, readTable, shortString } from '../../answers/properties-json.ts'
 import { type Answer, json } from '../../http/answer.ts'
-import type { Call, Resources } from '../../http/call.ts'
+import type { Call } from '../../http/call.ts'
+import { FREE_OBJECT, type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { badRequest, notFound } from '../../http/refusal.ts'
-import { FREE_OBJECT, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { exchangeOf } from '../queue-lookup.ts'
 
 /** Also takes the body of a publish, so that a form can show the route of the message that it is about to send. */
@@ -21,8 +21,16 @@ const ROUTE_BODY = z.strictObject({
 })
 
 export const CLUSTER_ROUTES: Resources = {
-  '/cluster': { GET: strictEndpoint('monitoring', {}, async (call) => json(await clusterFacts(call))) },
-  '/exchanges/:vhost/:name/route': { POST: strictEndpoint('management', { body: ROUTE_BODY }, route) },
+  '/cluster': {
+    GET: strictEndpoint('monitoring', 'Get the state of the cluster as each node sees it', async (call) =>
+      json(await clusterFacts(call)),
+    ),
+  },
+  '/exchanges/:vhost/:name/route': {
+    POST: strictEndpoint('management', 'Show how a message would be routed, without publishing it', route, {
+      body: ROUTE_BODY,
+    }),
+  },
 }
 
 async function route(call: Call, body: z.infer<typeof ROUTE_BODY>): Promise<Answer> {

@@ -3,12 +3,22 @@ import type { QueueRecord } from '@warren/model'
 import { gatherRows } from '@warren/operations'
 import { selected } from '../../answers/selection.ts'
 import type { Answer } from '../../http/answer.ts'
-import { type Call, endpoint, type Resources } from '../../http/call.ts'
+import type { Call } from '../../http/call.ts'
+import { endpoint, type Resources, SORT_QUERY } from '../../http/endpoint.ts'
 import type { JsonObject } from '../../http/request-body.ts'
 
 export const DEPRECATED_FEATURE_ROUTES: Resources = {
-  '/deprecated-features': { GET: endpoint('management', ({ query }) => selected(FEATURES.map(featureJson), query)) },
-  '/deprecated-features/used': { GET: endpoint('management', listUsed) },
+  '/deprecated-features': {
+    GET: endpoint(
+      'management',
+      'List the features that RabbitMQ has deprecated',
+      ({ query }) => selected(FEATURES.map(featureJson), query),
+      { query: SORT_QUERY },
+    ),
+  },
+  '/deprecated-features/used': {
+    GET: endpoint('management', 'List the deprecated features in use', listUsed, { query: SORT_QUERY }),
+  },
 }
 
 interface DeprecatedFeature {

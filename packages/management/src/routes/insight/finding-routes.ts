@@ -3,17 +3,19 @@
 import { clusterAlarms, clusterAttention, diagnoseQueue } from '@warren/operations'
 import { has, maySee } from '../../access/visitor.ts'
 import { type Answer, json, list } from '../../http/answer.ts'
-import type { Call, Resources } from '../../http/call.ts'
+import type { Call } from '../../http/call.ts'
+import { type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { seesUser } from '../../http/permissions.ts'
 import { unavailable } from '../../http/refusal.ts'
-import { strictEndpoint } from '../../http/strict-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
 
 export const FINDING_ROUTES: Resources = {
-  '/alarms': { GET: strictEndpoint('management', {}, alarms) },
-  '/attention': { GET: strictEndpoint('management', {}, attention) },
-  '/attention/:vhost': { GET: strictEndpoint('management', {}, attention) },
-  '/queues/:vhost/:name/diagnosis': { GET: strictEndpoint('management', {}, diagnosis) },
+  '/alarms': { GET: strictEndpoint('management', 'List resource alarms', alarms) },
+  '/attention': { GET: strictEndpoint('management', 'List the problems that need attention', attention) },
+  '/attention/:vhost': {
+    GET: strictEndpoint('management', 'List the problems of a virtual host that need attention', attention),
+  },
+  '/queues/:vhost/:name/diagnosis': { GET: strictEndpoint('management', 'Explain why a queue is growing', diagnosis) },
 }
 
 /** An alarm blocks the publishers of every user, so that each may know of it; the figures behind it are for those who monitor. */

@@ -5,13 +5,17 @@ import { limitUsages } from '@warren/operations'
 import { maySee } from '../../access/visitor.ts'
 import { selected } from '../../answers/selection.ts'
 import type { Answer } from '../../http/answer.ts'
-import { type Call, parameter, type Resources } from '../../http/call.ts'
+import { type Call, parameter } from '../../http/call.ts'
+import { type Resources, SORT_QUERY, strictEndpoint } from '../../http/endpoint.ts'
 import { notFound } from '../../http/refusal.ts'
-import { SORT_QUERY, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { vhostsOf } from '../queue-lookup.ts'
 
-const OF_VHOSTS = { GET: strictEndpoint('management', { query: SORT_QUERY }, vhostLimits) }
-const OF_USERS = { GET: strictEndpoint('administrator', { query: SORT_QUERY }, userLimits) }
+const OF_VHOSTS = {
+  GET: strictEndpoint('management', 'List virtual host limits and their usage', vhostLimits, { query: SORT_QUERY }),
+}
+const OF_USERS = {
+  GET: strictEndpoint('administrator', 'List user limits and their usage', userLimits, { query: SORT_QUERY }),
+}
 
 export const LIMIT_ROUTES: Resources = {
   '/limits/vhosts': OF_VHOSTS,

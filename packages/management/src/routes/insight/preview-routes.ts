@@ -6,23 +6,20 @@ import { checkPermission, compareDefinitions, matchedObjects, policyEffects } fr
 import { z } from 'zod'
 import { has } from '../../access/visitor.ts'
 import { type Answer, json } from '../../http/answer.ts'
-import type { Call, Resources } from '../../http/call.ts'
+import type { Call } from '../../http/call.ts'
+import { type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { badRequest, missing, notAuthorised } from '../../http/refusal.ts'
 import type { JsonObject } from '../../http/request-body.ts'
-import { FREE_OBJECT, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { documentOf, importOptions } from '../definition-routes.ts'
-import { policyRule } from '../rules/policy-routes.ts'
+import { POLICY_BODY, policyRule } from '../rules/policy-routes.ts'
 
 /** Matching a permission takes time in proportion to the name, and no name or routing key is longer. */
 const NAME_LENGTH_MAX = 255
 
-const POLICY_BODY = z.strictObject({
-  pattern: z.string(),
-  definition: FREE_OBJECT,
+const PREVIEW_BODY = z.strictObject({
+  ...POLICY_BODY.shape,
   name: z.string().optional(),
   operator: z.boolean().optional(),
-  priority: z.union([z.number(), z.string()]).optional(),
-  'apply-to': z.string().optional(),
   // A policy that was read from the API can be previewed as it is.
   vhost: z.string().optional(),
 })
@@ -39,19 +36,31 @@ const PATTERNS_BODY = z.strictObject({
   write: z.string().optional(),
   read: z.string().optional(),
 })
-const COMPARE = { POST: strictEndpoint('administrator', { body: 'definitions' }, compare) }
+const COMPARE = {
+  POST: strictEndpoint('administrator', 'Compare definitions with the current ones, without importing them', compare, {
+    body: 'definitions',
+  }),
+}
 
 export const PREVIEW_ROUTES: Resources = {
-  '/policy-preview/:vhost': { POST: strictEndpoint('policymaker', { body: POLICY_BODY }, previewPolicy) },
-  '/permission-check': { POST: strictEndpoint('management', { body: CHECK_BODY }, check) },
-  '/permission-preview': { POST: strictEndpoint('administrator', { body: PATTERNS_BODY }, previewPermissions) },
+  '/policy-preview/:vhost': {
+    POST: strictEndpoint('policymaker', 'Preview the effects of a policy', previewPolicy, { body: PREVIEW_BODY }),
+  },
+  '/permission-check': {
+    POST: strictEndpoint('management', 'Check whether a user has a permission', check, { body: CHECK_BODY }),
+  },
+  '/permission-preview': {
+    POST: strictEndpoint('administrator', 'List the objects that permission patterns match', previewPermissions, {
+      body: PATTERNS_BODY,
+    }),
+  },
   '/definitions-compare': COMPARE,
   // Not `:vhost`: one that is missing has an answer of its own here.
   '/definitions-compare/:of': COMPARE,
 }
 
 /** A policy as it is put, and its name; with `operator` one of the operator's. */
-async function previewPolicy(call: Call, body: z.infer<typeof POLICY_BODY>): Promise<Answer> {
+async function previewPolicy(call: Call, body: z.infer<typeof PREVIEW_BODY>): Promise<Answer> {
   if ((body.vhost ?? call.vhost) !== call.vhost) throw badRequest('"vhost" differs from the vhost in the path')
   const isOperators = body.operator === true
   const effects = await policyEffects(call, {

@@ -1,26 +1,37 @@
 /** Routes without a login, as in RabbitMQ: the probes that orchestrators send, and the version. They ask no other node. */
 import type { NodeControl } from '@warren/operations'
 import { json } from '../../http/answer.ts'
-import type { Resource, Resources } from '../../http/call.ts'
+import type { Resource, Resources } from '../../http/endpoint.ts'
 import type { JsonObject } from '../../http/request-body.ts'
 
 /** Returns the details of a failure, or undefined. */
 type Check = (node: NodeControl) => JsonObject | undefined
 
 export const PROBE_ROUTES: Resources = {
-  '/version': { GET: { needs: 'nobody', run: ({ node }) => json(node.snapshot().rabbitmqVersion) } },
-  '/health/checks/is-in-service': probe(notInService),
-  '/health/checks/below-node-connection-limit': probe(atConnectionLimit),
+  '/version': {
+    GET: {
+      needs: 'nobody',
+      summary: 'Get the RabbitMQ version that Warren reports',
+      run: ({ node }) => json(node.snapshot().rabbitmqVersion),
+    },
+  },
+  '/health/checks/is-in-service': probe('Check that this node is in service', notInService),
+  '/health/checks/below-node-connection-limit': probe(
+    'Check that this node is below its connection limit',
+    atConnectionLimit,
+  ),
   '/health/checks/ready-to-serve-clients': probe(
+    'Check that this node is ready to serve clients',
     (node) => notInService(node) ?? noListener(node) ?? atConnectionLimit(node),
   ),
-  '/health/checks/reached-target-cluster-size': probe(belowTargetSize),
+  '/health/checks/reached-target-cluster-size': probe('Check that the cluster has its target size', belowTargetSize),
 }
 
-function probe(check: Check): Resource {
+function probe(summary: string, check: Check): Resource {
   return {
     GET: {
       needs: 'nobody',
+      summary,
       run({ node }) {
         const failure = check(node)
         if (failure === undefined) return json({ status: 'ok' })

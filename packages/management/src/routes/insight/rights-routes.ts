@@ -5,21 +5,21 @@ import type { VhostName } from '@warren/kernel'
 import type { Access } from '@warren/model'
 import { has } from '../../access/visitor.ts'
 import { type Answer, json } from '../../http/answer.ts'
-import { type Call, parameter, type Resources } from '../../http/call.ts'
-import { strictEndpoint } from '../../http/strict-endpoint.ts'
+import { type Call, parameter } from '../../http/call.ts'
+import { type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { exchangeName, vhostsOf } from '../queue-lookup.ts'
 
 export const RIGHTS_ROUTES: Resources = {
-  '/rights': { GET: strictEndpoint('management', {}, vhostRights) },
+  '/rights': { GET: strictEndpoint('management', 'List your permissions in each virtual host', vhostRights) },
   '/queues/:vhost/:name/rights': {
-    GET: strictEndpoint('management', {}, async (call) => {
+    GET: strictEndpoint('management', 'Get your permissions on a queue', async (call) => {
       const own = await rightsTo(call, 'queue', parameter(call, 'name'))
       // A message for a queue by its name goes through the default exchange.
       return json({ ...own, publish: (await rightsTo(call, 'exchange', '')).write })
     }),
   },
   '/exchanges/:vhost/:name/rights': {
-    GET: strictEndpoint('management', {}, async (call) => {
+    GET: strictEndpoint('management', 'Get your permissions on an exchange', async (call) => {
       const own = await rightsTo(call, 'exchange', exchangeName(parameter(call, 'name')))
       return json({ ...own, publish: own.write })
     }),

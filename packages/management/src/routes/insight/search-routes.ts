@@ -5,21 +5,29 @@ import { has, maySee } from '../../access/visitor.ts'
 import { channelEnds, nodeOf } from '../../answers/live-json.ts'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, list } from '../../http/answer.ts'
-import type { Call, Resources } from '../../http/call.ts'
+import type { Call } from '../../http/call.ts'
+import { QUERY_TEXT, RATES_QUERY, type Resources, SORT_QUERY, strictEndpoint } from '../../http/endpoint.ts'
 import { seesUser } from '../../http/permissions.ts'
 import { badRequest } from '../../http/refusal.ts'
-import { QUERY_TEXT, RATES_QUERY, SORT_QUERY, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
 
 export const SEARCH_ROUTES: Resources = {
-  '/search': { GET: strictEndpoint('management', { query: { q: QUERY_TEXT } }, search) },
+  '/search': { GET: strictEndpoint('management', 'Search for objects by name', search, { query: { q: QUERY_TEXT } }) },
   '/queues/:vhost/:name/publishers': {
-    GET: strictEndpoint('management', { query: { ...SORT_QUERY, ...RATES_QUERY } }, listPublishers),
+    GET: strictEndpoint('management', 'List the channels that publish to a queue', listPublishers, {
+      query: { ...SORT_QUERY, ...RATES_QUERY },
+    }),
   },
   '/queues/:vhost/:name/dead-letter-sources': {
-    GET: strictEndpoint('management', {}, (call) => list(deadLetterSources(call.app.metadata, queueOf(call)))),
+    GET: strictEndpoint('management', 'List the queues that dead-letter to a queue', (call) =>
+      list(deadLetterSources(call.app.metadata, queueOf(call))),
+    ),
   },
-  '/queues/:vhost/:name/holders': { GET: strictEndpoint('management', { query: SORT_QUERY }, listHolders) },
+  '/queues/:vhost/:name/holders': {
+    GET: strictEndpoint('management', "List the channels that hold a queue's unacknowledged messages", listHolders, {
+      query: SORT_QUERY,
+    }),
+  },
 }
 
 const QUESTION_LENGTH_MAX = 255

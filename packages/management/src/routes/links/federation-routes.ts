@@ -2,21 +2,30 @@
 import { type ListedLink, listFederationLinks, restartFederationLink } from '@warren/operations'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, DONE } from '../../http/answer.ts'
-import { type Call, endpoint, parameter, type Resource, type Resources } from '../../http/call.ts'
+import { type Call, parameter } from '../../http/call.ts'
+import { endpoint, type Resource, type Resources, SORT_QUERY } from '../../http/endpoint.ts'
 import { notFound } from '../../http/refusal.ts'
 import type { JsonObject } from '../../http/request-body.ts'
 import { vhostsOf } from '../queue-lookup.ts'
 import { linkTime } from './shovel-routes.ts'
 
-const LIST: Resource = { GET: endpoint('monitoring', (call) => list(call, () => true)) }
-const DOWN: Resource = { GET: endpoint('monitoring', (call) => list(call, ({ state }) => state === 'error')) }
+const LIST: Resource = {
+  GET: endpoint('monitoring', 'List federation links', (call) => list(call, () => true), { query: SORT_QUERY }),
+}
+const DOWN: Resource = {
+  GET: endpoint('monitoring', 'List failed federation links', (call) => list(call, ({ state }) => state === 'error'), {
+    query: SORT_QUERY,
+  }),
+}
 
 export const FEDERATION_ROUTES: Resources = {
   '/federation-links': LIST,
   '/federation-links/state/down': DOWN,
   '/federation-links/:vhost': LIST,
   '/federation-links/:vhost/state/down': DOWN,
-  '/federation-links/vhost/:vhost/:id/:node/restart': { DELETE: endpoint('policymaker', restart) },
+  '/federation-links/vhost/:vhost/:id/:node/restart': {
+    DELETE: endpoint('policymaker', 'Restart a federation link', restart),
+  },
 }
 
 async function list(call: Call, isShown: (link: ListedLink) => boolean): Promise<Answer> {

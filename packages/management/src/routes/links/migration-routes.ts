@@ -13,10 +13,10 @@ import {
 } from '@warren/operations'
 import { z } from 'zod'
 import { type Answer, json } from '../../http/answer.ts'
-import type { Call, Resources } from '../../http/call.ts'
+import type { Call } from '../../http/call.ts'
+import { FREE_OBJECT, QUERY_FLAG, type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { badRequest, HttpRefusal, missing, unavailable } from '../../http/refusal.ts'
 import type { JsonObject } from '../../http/request-body.ts'
-import { FREE_OBJECT, QUERY_FLAG, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { importRefusals } from '../protected-definitions.ts'
 
 const BODY = z
@@ -43,13 +43,22 @@ type Body = z.infer<typeof BODY>
 
 export const MIGRATION_ROUTES: Resources = {
   '/migration': {
-    GET: strictEndpoint('administrator', { query: { 'if-any': QUERY_FLAG } }, status),
-    PUT: strictEndpoint('administrator', { body: BODY }, start),
-    DELETE: strictEndpoint('administrator', { query: { force: QUERY_FLAG } }, finish),
+    GET: strictEndpoint('administrator', 'Get the status of the migration', status, {
+      query: { 'if-any': QUERY_FLAG },
+    }),
+    PUT: strictEndpoint('administrator', 'Start a migration from or to RabbitMQ', start, { body: BODY, status: [200] }),
+    DELETE: strictEndpoint('administrator', 'Finish the migration', finish, {
+      query: { force: QUERY_FLAG },
+      status: [200],
+    }),
   },
-  '/migration/plan': { POST: strictEndpoint('administrator', { body: BODY }, plan) },
+  '/migration/plan': {
+    POST: strictEndpoint('administrator', 'Plan a migration without starting it', plan, { body: BODY }),
+  },
   '/migration/proof': {
-    GET: strictEndpoint('administrator', {}, async (call) => json(known(call, await verifyMigration(call)))),
+    GET: strictEndpoint('administrator', 'Verify the migration', async (call) =>
+      json(known(call, await verifyMigration(call))),
+    ),
   },
 }
 

@@ -2,21 +2,29 @@
 import { type ListedShovel, listShovels, restartShovel, SHOVEL } from '@warren/operations'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, DONE, json } from '../../http/answer.ts'
-import { type Call, endpoint, parameter, type Resource, type Resources } from '../../http/call.ts'
+import { type Call, parameter } from '../../http/call.ts'
+import { endpoint, type Resource, type Resources, SORT_QUERY } from '../../http/endpoint.ts'
 import { notFound } from '../../http/refusal.ts'
 import type { JsonObject } from '../../http/request-body.ts'
 import { change } from '../change.ts'
 import { vhostsOf } from '../queue-lookup.ts'
 
-const LIST: Resource = { GET: endpoint('monitoring', async (call) => selected(await shown(call), call.query)) }
-const ONE: Resource = { GET: endpoint('monitoring', showShovel), DELETE: endpoint('policymaker', deleteShovel) }
+const LIST: Resource = {
+  GET: endpoint('monitoring', 'List shovels', async (call) => selected(await shown(call), call.query), {
+    query: SORT_QUERY,
+  }),
+}
+const ONE: Resource = {
+  GET: endpoint('monitoring', 'Get the status of a shovel', showShovel),
+  DELETE: endpoint('policymaker', 'Delete a shovel', deleteShovel),
+}
 
 export const SHOVEL_ROUTES: Resources = {
   '/shovels': LIST,
   '/shovels/:vhost': LIST,
   '/shovels/:vhost/:name': ONE,
   '/shovels/vhost/:vhost/:name': ONE,
-  '/shovels/vhost/:vhost/:name/restart': { DELETE: endpoint('policymaker', restart) },
+  '/shovels/vhost/:vhost/:name/restart': { DELETE: endpoint('policymaker', 'Restart a shovel', restart) },
 }
 
 async function shown(call: Call): Promise<JsonObject[]> {

@@ -10,11 +10,11 @@ import { publishBatch } from '../../amqp/publish-batch.ts'
 import { HeldBatch, tagOf, takeMessages } from '../../amqp/take-messages.ts'
 import { PROPERTIES, readProperties, shortString } from '../../answers/properties-json.ts'
 import { type Answer, json } from '../../http/answer.ts'
-import { type Call, parameter, type Resources } from '../../http/call.ts'
+import { type Call, parameter } from '../../http/call.ts'
+import { parseInput, type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { demandPublish } from '../../http/permissions.ts'
 import { badRequest, HttpRefusal, missing, unavailable } from '../../http/refusal.ts'
 import { isObject } from '../../http/request-body.ts'
-import { parseInput, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { exchangeName } from '../queue-lookup.ts'
 import { messageJson, payload } from './message-routes.ts'
 
@@ -48,11 +48,19 @@ const ANSWER_BODY = z
   .refine((body) => Object.values(body).filter((tags) => tags === 'all').length <= 1, 'only one field may be "all"')
 
 export const CLIENT_MESSAGE_ROUTES: Resources = {
-  '/exchanges/:vhost/:name/messages': { POST: strictEndpoint('management', { body: PUBLISH_BODY }, publishMessages) },
-  '/queues/:vhost/:name/messages/take': { POST: strictEndpoint('management', { body: TAKE_BODY }, take) },
+  '/exchanges/:vhost/:name/messages': {
+    POST: strictEndpoint('management', 'Publish a batch of messages with confirms', publishMessages, {
+      body: PUBLISH_BODY,
+    }),
+  },
+  '/queues/:vhost/:name/messages/take': {
+    POST: strictEndpoint('management', 'Fetch a batch of messages to settle later', take, { body: TAKE_BODY }),
+  },
   '/taken/:token': {
-    POST: strictEndpoint('management', { body: ANSWER_BODY }, answer),
-    DELETE: strictEndpoint('management', {}, giveBack),
+    POST: strictEndpoint('management', 'Settle fetched messages; an empty body acknowledges all', answer, {
+      body: ANSWER_BODY,
+    }),
+    DELETE: strictEndpoint('management', 'Requeue fetched messages', giveBack, { status: [200] }),
   },
 }
 

@@ -3,17 +3,17 @@
 import { forgetDamaged, listDamaged } from '@warren/operations'
 import { maySee } from '../../access/visitor.ts'
 import { type Answer, DONE, list } from '../../http/answer.ts'
-import type { Call, Resources } from '../../http/call.ts'
+import type { Call } from '../../http/call.ts'
+import { type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { unavailable } from '../../http/refusal.ts'
-import { strictEndpoint } from '../../http/strict-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
 import { readableQueue } from './look-routes.ts'
 
 export const DAMAGE_ROUTES: Resources = {
-  '/damaged-messages': { GET: strictEndpoint('management', {}, all) },
+  '/damaged-messages': { GET: strictEndpoint('management', 'List messages damaged on disk', all) },
   '/damaged-messages/:vhost/:name': {
-    GET: strictEndpoint('management', {}, ofQueue),
-    DELETE: strictEndpoint('management', {}, forget),
+    GET: strictEndpoint('management', 'List the damaged messages of a queue', ofQueue),
+    DELETE: strictEndpoint('management', 'Clear the list of damaged messages of a queue', forget),
   },
 }
 

@@ -5,9 +5,9 @@ import { lookAtMessage, lookAtMessages, MESSAGES_MAX, messageBodyPart } from '@w
 import { z } from 'zod'
 import { demandAccess, has } from '../../access/visitor.ts'
 import { type Answer, json } from '../../http/answer.ts'
-import { type Call, parameter, type Resources } from '../../http/call.ts'
+import { type Call, parameter } from '../../http/call.ts'
+import { QUERY_NUMBER, QUERY_TEXT, type QueryShape, type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { badRequest, notFound, unavailable } from '../../http/refusal.ts'
-import { QUERY_NUMBER, QUERY_TEXT, type QueryShape, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
 import { unpackedBody } from './unpacked-body.ts'
 
@@ -24,16 +24,17 @@ export const MESSAGES_QUERY: QueryShape = {
 
 export const LOOK_ROUTES: Resources = {
   '/queues/:vhost/:name/messages': {
-    GET: strictEndpoint('management', { query: MESSAGES_QUERY }, async (call) =>
-      messagesPage(call, await readableQueue(call)),
+    GET: strictEndpoint(
+      'management',
+      'Browse the messages of a queue without consuming them',
+      async (call) => messagesPage(call, await readableQueue(call)),
+      { query: MESSAGES_QUERY },
     ),
   },
   '/queues/:vhost/:name/messages/:index': {
-    GET: strictEndpoint(
-      'management',
-      { query: { ...PAYLOAD_QUERY, raw: QUERY_TEXT, unpack: QUERY_TEXT } },
-      showMessage,
-    ),
+    GET: strictEndpoint('management', 'Get one message without consuming it', showMessage, {
+      query: { ...PAYLOAD_QUERY, raw: QUERY_TEXT, unpack: QUERY_TEXT },
+    }),
   },
 }
 

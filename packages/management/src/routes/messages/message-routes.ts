@@ -1,20 +1,39 @@
 /** Messages by hand, for people who look into queues and try things out: publish and get. */
 import type { VhostName } from '@warren/kernel'
-import type { Json } from '@warren/model'
 import { propertiesJson } from '@warren/operations'
+import { z } from 'zod'
 import type { AmqpSession, OutgoingMessage, Received } from '../../amqp/amqp-session.ts'
 import { asUser } from '../../amqp/as-user.ts'
-import { readProperties } from '../../answers/properties-json.ts'
+import { PROPERTIES, readProperties } from '../../answers/properties-json.ts'
 import { type Answer, json, list } from '../../http/answer.ts'
-import { type Call, endpoint, parameter, type Resources } from '../../http/call.ts'
+import { type Call, parameter } from '../../http/call.ts'
+import { endpoint, type Resources } from '../../http/endpoint.ts'
 import { badRequest, HttpRefusal, missing } from '../../http/refusal.ts'
-import { type JsonObject, requireKeys, textOf } from '../../http/request-body.ts'
+import { type JsonObject, textOf } from '../../http/request-body.ts'
 import { exchangeName } from '../queue-lookup.ts'
 
+const ACK_MODES = z.enum(['ack_requeue_true', 'ack_requeue_false', 'reject_requeue_true', 'reject_requeue_false'])
+const PUBLISH_BODY = z.object({
+  routing_key: z.string(),
+  properties: PROPERTIES,
+  payload: z.string(),
+  payload_encoding: z.enum(['string', 'base64']),
+})
+const GET_BODY = z.object({
+  ackmode: ACK_MODES,
+  count: z.int().min(0).describe('The maximum number of messages'),
+  encoding: z.enum(['auto', 'base64']),
+  truncate: z.int().min(0).optional().describe('The maximum number of bytes shown of each payload'),
+})
+
 export const MESSAGE_ROUTES: Resources = {
-  '/exchanges/:vhost/:name/publish': { POST: endpoint('management', publish) },
-  '/queues/:vhost/:name/get': { POST: endpoint('management', getMessages) },
-  '/aliveness-test/:vhost': { GET: endpoint('management', testAliveness) },
+  '/exchanges/:vhost/:name/publish': {
+    POST: endpoint('management', 'Publish a message', publish, { body: PUBLISH_BODY }),
+  },
+  '/queues/:vhost/:name/get': {
+    POST: endpoint('management', 'Get messages from a queue', getMessages, { body: GET_BODY }),
+  },
+  '/aliveness-test/:vhost': { GET: endpoint('management', 'Publish and consume a test message', testAliveness) },
 }
 
 /** Bodies in one answer; what is beyond stays in the queue. */
@@ -22,14 +41,9 @@ const ANSWER_BYTES_MAX = 64 * 1024 ** 2
 const ALIVENESS_QUEUE = 'aliveness-test'
 const NOT_FOUND = 404
 const QUOTED_LENGTH_MAX = 100
-const ACK_MODES: ReadonlySet<Json | undefined> = new Set([
-  ...['ack_requeue_true', 'ack_requeue_false', 'reject_requeue_true', 'reject_requeue_false'],
-])
 
 /** With a confirm, and mandatory: the answer tells whether a queue has it. */
-async function publish(call: Call): Promise<Answer> {
-  const body = call.body()
-  requireKeys(body, ['routing_key', 'properties', 'payload', 'payload_encoding'])
+async function publish(call: Call, body: JsonObject): Promise<Answer> {
   const message: OutgoingMessage = {
     exchange: exchangeName(parameter(call, 'name')),
     routingKey: textOf(body['routing_key'], 'routing_key'),
@@ -67,11 +81,9 @@ async function confirmed({ visitor }: Call, session: AmqpSession, message: Outgo
   return !isReturned
 }
 
-async function getMessages(call: Call): Promise<Answer> {
-  const body = call.body()
-  requireKeys(body, ['ackmode', 'count', 'encoding'])
+async function getMessages(call: Call, body: JsonObject): Promise<Answer> {
   const mode = body['ackmode']
-  if (!ACK_MODES.has(mode)) throw badRequest(`unknown ackmode: ${textOf(mode, 'ackmode')}`)
+  if (!ACK_MODES.safeParse(mode).success) throw badRequest(`unknown ackmode: ${textOf(mode, 'ackmode')}`)
   const { count, encoding } = body
   const wanted = Number(textOf(count, 'count'))
   if (!Number.isSafeInteger(wanted) || wanted < 0) throw badRequest(['not_integer', count ?? ''])

@@ -1,8 +1,8 @@
 /** The request bodies of the routes that move or delete messages. An unknown or contradictory field is refused. */
 import { type MessageFilter, type MoveDestination, type MoveOrder, parseSelection } from '@warren/operations'
 import { z } from 'zod'
+import { FREE_OBJECT } from '../../http/endpoint.ts'
 import { badRequest } from '../../http/refusal.ts'
-import { FREE_OBJECT } from '../../http/strict-endpoint.ts'
 import { exchangeName } from '../queue-lookup.ts'
 
 /** `"all"` is short for `{"all":true}`, and `"origin"` for `{"origin":true}`. */

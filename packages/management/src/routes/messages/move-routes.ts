@@ -14,23 +14,28 @@ import {
 import { demandAccess, has, maySee } from '../../access/visitor.ts'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, DONE, json } from '../../http/answer.ts'
-import { type Call, parameter, type Resources } from '../../http/call.ts'
+import { type Call, parameter } from '../../http/call.ts'
+import { PAGE_QUERY, type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { demandPublish, seesUser } from '../../http/permissions.ts'
 import { badRequest, type HttpRefusal, missing, notAuthorised, notFound, unavailable } from '../../http/refusal.ts'
-import { PAGE_QUERY, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { readableQueue } from './look-routes.ts'
 import { destinationOf, jobOptions, MOVE_BODY, type MoveBody } from './move-input.ts'
 
 export const MOVE_ROUTES: Resources = {
-  '/queues/:vhost/:name/messages/move': { POST: strictEndpoint('management', { body: MOVE_BODY }, move) },
+  '/queues/:vhost/:name/messages/move': {
+    POST: strictEndpoint('management', 'Start a job that moves, copies or deletes messages', move, { body: MOVE_BODY }),
+  },
   '/jobs': {
-    GET: strictEndpoint('management', { query: PAGE_QUERY }, async (call) =>
-      selected([...(await visibleJobs(call))], call.query),
+    GET: strictEndpoint(
+      'management',
+      'List jobs',
+      async (call) => selected([...(await visibleJobs(call))], call.query),
+      { query: PAGE_QUERY },
     ),
   },
   '/jobs/:id': {
-    GET: strictEndpoint('management', {}, async (call) => json(await jobOf(call))),
-    DELETE: strictEndpoint('management', {}, stop),
+    GET: strictEndpoint('management', 'Get a job', async (call) => json(await jobOf(call))),
+    DELETE: strictEndpoint('management', 'Stop a job', stop),
   },
 }
 

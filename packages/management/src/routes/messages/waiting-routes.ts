@@ -4,25 +4,44 @@ import { endPauses, listRetained, moveMessages, restoreRetained, scheduleQueue }
 import { demandAccess } from '../../access/visitor.ts'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, json } from '../../http/answer.ts'
-import type { Call, Resources } from '../../http/call.ts'
+import type { Call } from '../../http/call.ts'
+import { PAGE_QUERY, type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { badRequest, missing, unavailable } from '../../http/refusal.ts'
-import { PAGE_QUERY, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { exchangeOf, queuesOf } from '../queue-lookup.ts'
 import { MESSAGES_QUERY, messagesPage, readableQueue } from './look-routes.ts'
 import { JOB_BODY, type JobBody, jobOptions, RESTORE_BODY } from './move-input.ts'
 import { demandTarget, moveRefused } from './move-routes.ts'
 
 export const WAITING_ROUTES: Resources = {
-  '/dropped': { GET: strictEndpoint('management', { query: PAGE_QUERY }, list) },
-  '/dropped/:vhost': { GET: strictEndpoint('management', { query: PAGE_QUERY }, list) },
-  '/queues/:vhost/:name/dropped/restore': { POST: strictEndpoint('management', { body: RESTORE_BODY }, restore) },
-  '/queues/:vhost/:name/pauses': { DELETE: strictEndpoint('management', {}, endAllPauses) },
+  '/dropped': {
+    GET: strictEndpoint('management', 'List the queues with retained dropped messages', list, { query: PAGE_QUERY }),
+  },
+  '/dropped/:vhost': {
+    GET: strictEndpoint('management', 'List the queues of a virtual host with retained dropped messages', list, {
+      query: PAGE_QUERY,
+    }),
+  },
+  '/queues/:vhost/:name/dropped/restore': {
+    POST: strictEndpoint('management', 'Restore retained dropped messages to their queue', restore, {
+      body: RESTORE_BODY,
+    }),
+  },
+  '/queues/:vhost/:name/pauses': {
+    DELETE: strictEndpoint('management', 'End the retry delay of all delayed messages in a queue', endAllPauses, {
+      status: [200],
+    }),
+  },
   '/exchanges/:vhost/:name/scheduled': {
-    GET: strictEndpoint('management', { query: MESSAGES_QUERY }, async (call) =>
-      messagesPage(call, await readableSchedule(call)),
+    GET: strictEndpoint(
+      'management',
+      'Browse the scheduled messages of a delayed exchange',
+      async (call) => messagesPage(call, await readableSchedule(call)),
+      { query: MESSAGES_QUERY },
     ),
   },
-  '/exchanges/:vhost/:name/scheduled/cancel': { POST: strictEndpoint('management', { body: JOB_BODY }, cancel) },
+  '/exchanges/:vhost/:name/scheduled/cancel': {
+    POST: strictEndpoint('management', 'Cancel scheduled messages', cancel, { body: JOB_BODY }),
+  },
 }
 
 async function list(call: Call): Promise<Answer> {

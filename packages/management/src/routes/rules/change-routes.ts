@@ -15,10 +15,10 @@ import { z } from 'zod'
 import { demandAccess } from '../../access/visitor.ts'
 import { readTable, shortString } from '../../answers/properties-json.ts'
 import { type Answer, json } from '../../http/answer.ts'
-import type { Call, Resources } from '../../http/call.ts'
+import type { Call } from '../../http/call.ts'
+import { FREE_OBJECT, type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { demandPermissions } from '../../http/permissions.ts'
 import { badRequest, unavailable } from '../../http/refusal.ts'
-import { FREE_OBJECT, strictEndpoint } from '../../http/strict-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
 
 const CHANGE_BODY = z.strictObject({
@@ -31,12 +31,16 @@ const CHANGE_BODY = z.strictObject({
 const SPREAD_BODY = z.strictObject({ by: z.string() })
 
 export const CHANGE_ROUTES: Resources = {
-  '/queues/:vhost/:name/change': { POST: strictEndpoint('management', { body: CHANGE_BODY }, change) },
-  '/queues/:vhost/:name/spread': {
-    GET: strictEndpoint('management', {}, (call) => json({ spread: isSpread(queueOf(call)) })),
-    POST: strictEndpoint('management', { body: SPREAD_BODY }, spread),
+  '/queues/:vhost/:name/change': {
+    POST: strictEndpoint('management', 'Change the name, type or arguments of a queue', change, { body: CHANGE_BODY }),
   },
-  '/queues/:vhost/:name/join': { POST: strictEndpoint('management', {}, join) },
+  '/queues/:vhost/:name/spread': {
+    GET: strictEndpoint('management', 'Check whether a queue is spread', (call) =>
+      json({ spread: isSpread(queueOf(call)) }),
+    ),
+    POST: strictEndpoint('management', 'Spread a queue over several queues', spread, { body: SPREAD_BODY }),
+  },
+  '/queues/:vhost/:name/join': { POST: strictEndpoint('management', 'Join a spread queue', join) },
 }
 
 async function change(call: Call, body: z.infer<typeof CHANGE_BODY>): Promise<Answer> {

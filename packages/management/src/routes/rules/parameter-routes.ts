@@ -12,51 +12,77 @@ import {
   limitsParameter,
   shownParameterValue,
 } from '@warren/operations'
+import { z } from 'zod'
 import { maySee } from '../../access/visitor.ts'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../../http/answer.ts'
-import { type Call, endpoint, parameter, type Resource, type Resources, type Run } from '../../http/call.ts'
+import { type Call, parameter } from '../../http/call.ts'
+import { endpoint, type Resource, type Resources, type Run, SORT_QUERY, withRequiredKeys } from '../../http/endpoint.ts'
 import { badRequest, escaped, type HttpRefusal, notFound } from '../../http/refusal.ts'
-import { isObject, type JsonObject, requireKeys } from '../../http/request-body.ts'
+import { isObject, type JsonObject } from '../../http/request-body.ts'
 import { change } from '../change.ts'
 import { vhostsOf } from '../queue-lookup.ts'
-import { deletePolicy, policyJson, putPolicy } from './policy-routes.ts'
+import { deletePolicy, POLICY_BODY, policyJson, putPolicy } from './policy-routes.ts'
 
 const OPERATOR_POLICY = 'operator_policy'
+const VALUE_BODY = z.object({ value: z.unknown() })
+const LIMIT_BODY = z.object({ value: z.int() })
 
 export const PARAMETER_ROUTES: Resources = {
-  '/parameters': { GET: endpoint('policymaker', listParameters) },
-  '/parameters/:component': { GET: endpoint('policymaker', listParameters) },
-  '/parameters/:component/:vhost': { GET: endpoint('policymaker', listParameters) },
+  '/parameters': { GET: endpoint('policymaker', 'List runtime parameters', listParameters, { query: SORT_QUERY }) },
+  '/parameters/:component': {
+    GET: endpoint('policymaker', 'List the parameters of a component', listParameters, { query: SORT_QUERY }),
+  },
+  '/parameters/:component/:vhost': {
+    GET: endpoint('policymaker', 'List the parameters of a component in a virtual host', listParameters, {
+      query: SORT_QUERY,
+    }),
+  },
   '/parameters/:component/:vhost/:name': {
-    GET: endpoint('policymaker', showParameter),
-    PUT: endpoint('policymaker', putParameter),
-    DELETE: endpoint('policymaker', deleteParameter),
+    GET: endpoint('policymaker', 'Get a runtime parameter', showParameter),
+    PUT: endpoint('policymaker', 'Set a runtime parameter', putParameter, { body: VALUE_BODY }),
+    DELETE: endpoint('policymaker', 'Delete a runtime parameter', deleteParameter),
   },
   // These change the same as `/vhost-limits` and `/operator-policies`, and so require the same tag.
   [`/parameters/${VHOST_LIMITS}/:vhost/:name`]: operatorComponent(VHOST_LIMITS, putLimitsParameter, deleteParameter),
   [`/parameters/${OPERATOR_POLICY}/:vhost/:name`]: operatorComponent(
     OPERATOR_POLICY,
-    (call) => putPolicy({ ...call, body: () => objectValueOf(call) }, 'operatorPolicies'),
+    (call, body) => putPolicy(call, withRequiredKeys(objectValueOf(body), POLICY_BODY), 'operatorPolicies'),
     (call) => deletePolicy(call, 'operatorPolicies'),
   ),
-  '/global-parameters': { GET: endpoint('policymaker', listGlobal) },
+  '/global-parameters': { GET: endpoint('policymaker', 'List global parameters', listGlobal, { query: SORT_QUERY }) },
   '/global-parameters/:name': {
-    GET: endpoint('policymaker', (call) => json(globalJson(globalOf(call) ?? missing()))),
-    PUT: endpoint('policymaker', putGlobal),
-    DELETE: endpoint('policymaker', deleteGlobal),
+    GET: endpoint('policymaker', 'Get a global parameter', (call) => json(globalJson(globalOf(call) ?? missing()))),
+    PUT: endpoint('policymaker', 'Set a global parameter', putGlobal, { body: VALUE_BODY }),
+    DELETE: endpoint('policymaker', 'Delete a global parameter', deleteGlobal),
   },
-  '/vhost-limits': { GET: endpoint('management', listVhostLimits) },
-  '/vhost-limits/:vhost': { GET: endpoint('management', listVhostLimits) },
+  '/vhost-limits': { GET: endpoint('management', 'List virtual host limits', listVhostLimits, { query: SORT_QUERY }) },
+  '/vhost-limits/:vhost': {
+    GET: endpoint('management', 'List the limits of a virtual host', listVhostLimits, { query: SORT_QUERY }),
+  },
   '/vhost-limits/:vhost/:limit': {
-    PUT: endpoint('administrator', (call) => putLimit(call, { kind: 'vhost', name: call.vhost })),
-    DELETE: endpoint('administrator', (call) => deleteLimit(call, { kind: 'vhost', name: call.vhost })),
+    PUT: endpoint(
+      'administrator',
+      'Set a virtual host limit',
+      (call, body) => putLimit(call, body, { kind: 'vhost', name: call.vhost }),
+      { body: LIMIT_BODY, status: [204] },
+    ),
+    DELETE: endpoint('administrator', 'Clear a virtual host limit', (call) =>
+      deleteLimit(call, { kind: 'vhost', name: call.vhost }),
+    ),
   },
-  '/user-limits': { GET: endpoint('administrator', listUserLimits) },
-  '/user-limits/:user': { GET: endpoint('administrator', listUserLimits) },
+  '/user-limits': { GET: endpoint('administrator', 'List user limits', listUserLimits, { query: SORT_QUERY }) },
+  '/user-limits/:user': {
+    GET: endpoint('administrator', 'List the limits of a user', listUserLimits, { query: SORT_QUERY }),
+  },
   '/user-limits/:user/:limit': {
-    PUT: endpoint('administrator', (call) => putLimit(call, { kind: 'user', name: parameter(call, 'user') })),
-    DELETE: endpoint('administrator', (call) => deleteLimit(call, userOf(call))),
+    PUT: endpoint(
+      'administrator',
+      'Set a user limit',
+      (call, body) => putLimit(call, body, { kind: 'user', name: parameter(call, 'user') }),
+      { body: LIMIT_BODY, status: [204] },
+    ),
+    DELETE: endpoint('administrator', 'Clear a user limit', (call) => deleteLimit(call, userOf(call))),
   },
 }
 
@@ -65,28 +91,26 @@ const LISTED: ReadonlySet<string> = new Set([VHOST_LIMITS, ...COMPONENTS])
 function operatorComponent(component: string, put: Run, remove: Run): Resource {
   const withComponent =
     (run: Run): Run =>
-    (call) =>
-      run({ ...call, parameters: { ...call.parameters, component } })
+    (call, body) =>
+      run({ ...call, parameters: { ...call.parameters, component } }, body)
   return {
-    GET: endpoint('policymaker', withComponent(showParameter)),
-    PUT: endpoint('administrator', withComponent(put)),
-    DELETE: endpoint('administrator', withComponent(remove)),
+    GET: endpoint('policymaker', `Get a parameter of ${component}`, withComponent(showParameter)),
+    PUT: endpoint('administrator', `Set a parameter of ${component}`, withComponent(put), { body: VALUE_BODY }),
+    DELETE: endpoint('administrator', `Delete a parameter of ${component}`, withComponent(remove)),
   }
 }
 
-function objectValueOf(call: Call): JsonObject {
-  const body = call.body()
-  requireKeys(body, ['value'])
+function objectValueOf(body: JsonObject): JsonObject {
   if (!isObject(body['value'])) throw badRequest('"value" must be an object')
   return body['value']
 }
 
 /** Replaces all limits of the vhost. */
-async function putLimitsParameter(call: Call): Promise<Answer> {
+async function putLimitsParameter(call: Call, body: JsonObject): Promise<Answer> {
   const owner = { kind: 'vhost', name: call.vhost } as const
   const { name } = limitsParameter(owner)
   if (parameter(call, 'name') !== name) throw badRequest(`the parameter of ${VHOST_LIMITS} must be named "${name}"`)
-  const checked = checkLimits('vhost', objectValueOf(call))
+  const checked = checkLimits('vhost', objectValueOf(body))
   if (!checked.ok) throw badRequest(`Validation failed\n\n${checked.error}\n`)
   const exists = parametersOf(call).length > 0
   await store(call, owner, checked.value)
@@ -126,10 +150,8 @@ function showParameter(call: Call): Answer {
 }
 
 /** For the components of plugins. */
-async function putParameter(call: Call): Promise<Answer> {
+async function putParameter(call: Call, body: JsonObject): Promise<Answer> {
   const { app, vhost, visitor } = call
-  const body = call.body()
-  requireKeys(body, ['value'])
   const [component, name] = [parameter(call, 'component'), parameter(call, 'name')]
   const command = componentCommand(
     app.metadata,
@@ -169,9 +191,7 @@ function globalOf(call: Call): ParameterRecord | undefined {
   return globals(call).find(({ name }) => name === parameter(call, 'name'))
 }
 
-async function putGlobal(call: Call): Promise<Answer> {
-  const body = call.body()
-  requireKeys(body, ['value'])
+async function putGlobal(call: Call, body: JsonObject): Promise<Answer> {
   const exists = globalOf(call) !== undefined
   const value = stringifyJson(body['value'])
   await change(call, { kind: 'setParameter', component: '', vhost: '', name: parameter(call, 'name'), value })
@@ -209,9 +229,7 @@ function userOf(call: Call): LimitOwner {
   return { kind: 'user', name }
 }
 
-async function putLimit(call: Call, owner: LimitOwner): Promise<Answer> {
-  const body = call.body()
-  requireKeys(body, ['value'])
+async function putLimit(call: Call, body: JsonObject, owner: LimitOwner): Promise<Answer> {
   const changed = { ...limitsOf(call.app.metadata, owner), [parameter(call, 'limit')]: body['value'] ?? null }
   const checked = checkLimits(owner.kind, changed)
   if (!checked.ok && owner.kind === 'user') throw badRequest(checked.error.replace(/in limits$/, 'in user-limits'))

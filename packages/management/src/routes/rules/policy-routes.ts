@@ -2,31 +2,58 @@
 import { type PolicyName, stringifyJson } from '@warren/kernel'
 import { type DomainError, domainErrorText, type Json, type PolicyRecord } from '@warren/model'
 import { deliveryLimitWarning } from '@warren/operations'
+import { z } from 'zod'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../../http/answer.ts'
-import { type Call, endpoint, parameter, type Resource, type Resources } from '../../http/call.ts'
+import { type Call, parameter } from '../../http/call.ts'
+import { endpoint, FREE_OBJECT, type Resource, type Resources, SORT_QUERY } from '../../http/endpoint.ts'
 import { badRequest, escaped, type HttpRefusal, notFound } from '../../http/refusal.ts'
-import { type JsonObject, requireKeys, textOf } from '../../http/request-body.ts'
+import { type JsonObject, textOf } from '../../http/request-body.ts'
 import { withWarnings } from '../../http/warnings.ts'
 import { change } from '../change.ts'
 import { vhostsOf } from '../queue-lookup.ts'
 
 type Table = 'policies' | 'operatorPolicies'
 
+export const POLICY_BODY = z.object({
+  pattern: z.string().describe('A regular expression for the names of queues and exchanges'),
+  definition: FREE_OBJECT,
+  priority: z.union([z.number(), z.string()]).optional(),
+  'apply-to': z.string().optional().describe('all, queues, classic_queues, quorum_queues, streams or exchanges'),
+})
+
 export const POLICY_ROUTES: Resources = {
-  '/policies': { GET: endpoint('management', (call) => listPolicies(call, 'policies')) },
-  '/policies/:vhost': { GET: endpoint('management', (call) => listPolicies(call, 'policies')) },
+  '/policies': {
+    GET: endpoint('management', 'List policies', (call) => listPolicies(call, 'policies'), { query: SORT_QUERY }),
+  },
+  '/policies/:vhost': {
+    GET: endpoint('management', 'List the policies of a virtual host', (call) => listPolicies(call, 'policies'), {
+      query: SORT_QUERY,
+    }),
+  },
   '/policies/:vhost/:name': policyResource('policies', 'policymaker'),
-  '/operator-policies': { GET: endpoint('management', (call) => listPolicies(call, 'operatorPolicies')) },
-  '/operator-policies/:vhost': { GET: endpoint('management', (call) => listPolicies(call, 'operatorPolicies')) },
+  '/operator-policies': {
+    GET: endpoint('management', 'List operator policies', (call) => listPolicies(call, 'operatorPolicies'), {
+      query: SORT_QUERY,
+    }),
+  },
+  '/operator-policies/:vhost': {
+    GET: endpoint(
+      'management',
+      'List the operator policies of a virtual host',
+      (call) => listPolicies(call, 'operatorPolicies'),
+      { query: SORT_QUERY },
+    ),
+  },
   '/operator-policies/:vhost/:name': policyResource('operatorPolicies', 'administrator'),
 }
 
 function policyResource(table: Table, needs: 'policymaker' | 'administrator'): Resource {
+  const noun = table === 'policies' ? 'a policy' : 'an operator policy'
   return {
-    GET: endpoint('management', (call) => json(policyJson(policyOf(call, table)))),
-    PUT: endpoint(needs, (call) => putPolicy(call, table)),
-    DELETE: endpoint(needs, (call) => deletePolicy(call, table)),
+    GET: endpoint('management', `Get ${noun}`, (call) => json(policyJson(policyOf(call, table)))),
+    PUT: endpoint(needs, `Set ${noun}`, (call, body) => putPolicy(call, body, table), { body: POLICY_BODY }),
+    DELETE: endpoint(needs, `Delete ${noun}`, (call) => deletePolicy(call, table)),
   }
 }
 
@@ -58,9 +85,7 @@ function policyOf(call: Call, table: Table): PolicyRecord {
   return policy
 }
 
-export async function putPolicy(call: Call, table: Table): Promise<Answer> {
-  const body = call.body()
-  requireKeys(body, ['pattern', 'definition'])
+export async function putPolicy(call: Call, body: JsonObject, table: Table): Promise<Answer> {
   const exists = find(call, table) !== undefined
   const isOperators = table === 'operatorPolicies'
   const rule = policyRule(body, isOperators)
