@@ -70,7 +70,7 @@ const root = resolve(import.meta.dirname, '..')
 const problems: string[] = []
 let importCount = 0
 for (const name of readdirSync(join(root, 'packages'))) {
-  if (!existsSync(join(root, 'packages', name, 'package.json'))) continue
+  if (name === 'testkit' || !existsSync(join(root, 'packages', name, 'package.json'))) continue
   checkPackage(name)
 }
 for (const problem of problems) console.error(problem)
@@ -136,6 +136,7 @@ function judge(specifier: string, place: Place): string | undefined {
   if (specifier.startsWith('node:')) return place.isPure ? 'a pure package touches no node: module' : undefined
   if (specifier.startsWith('@warren/')) {
     const target = specifier.slice('@warren/'.length)
+    if (target.startsWith('testkit/')) return place.isProduct ? 'the test kit is for tests only' : undefined
     if (target.includes('/') && !SECOND_ENTRY_POINTS.has(specifier)) return 'a deep import; use the package door'
     // Tests may stand on the simulator and on anything below themselves.
     if (!place.isProduct) return undefined

@@ -36,8 +36,9 @@ for (const [folder, count] of folders) {
 for (const name of readdirSync(join(root, 'packages'))) {
   if (!existsSync(join(root, 'packages', name, 'package.json'))) continue
   for (const needed of ['README.md', 'src/index.ts']) {
-    const isTool = needed === 'src/index.ts' && existsSync(join(root, 'packages', name, 'src/main.ts'))
-    if (!isTool && !existsSync(join(root, 'packages', name, needed)))
+    // A program has a main.ts instead, and the test kit has one entry point per subject.
+    const hasOtherEntry = name === 'testkit' || existsSync(join(root, 'packages', name, 'src/main.ts'))
+    if (!(needed === 'src/index.ts' && hasOtherEntry) && !existsSync(join(root, 'packages', name, needed)))
       problems.push(`packages/${name}: has no ${needed}`)
   }
 }

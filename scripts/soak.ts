@@ -9,15 +9,11 @@
 //   npm run soak -- faults          plants each known fault in a copy of the tree and names the test that catches it
 //   npm run soak -- inputs 200000 7   that many awkward values through every route, command and declaration, by seed 7
 import { SeededRandom } from '@warren/kernel'
-import { runAwkwardInputs } from '../test/support/awkward/awkward-run.ts'
-import { chaos } from '../test/support/chaos.ts'
-import { bystander, openAndDrop } from '../test/support/hostile.ts'
-import { killRounds } from '../test/support/kills/kill-round.ts'
-import { pagedKills } from '../test/support/kills/paged-kills.ts'
-import { startCluster, until } from '../test/support/process-cluster.ts'
-import { moveQueues } from '../test/support/queue-moves.ts'
+import { runAwkwardInputs } from '@warren/testkit/awkward'
+import { chaos } from '@warren/testkit/chaos'
+import { residentMib, startCluster, until } from '@warren/testkit/nodes'
+import { bystander, killRounds, moveQueues, openAndDrop, pagedKills } from '@warren/testkit/workloads'
 import { stop } from './command-line.ts'
-import { residentMib } from './measure/process-usage.ts'
 import { steadyLoad } from './measure/steady-load.ts'
 import { runPlantedFaults } from './planted-faults/run-planted-faults.ts'
 

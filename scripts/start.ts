@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { findRegisteredNode } from '@warren/rpc/client'
-import { freeClusterPorts, LocalNode, portTaken } from './local-node.ts'
-import { buildConsole } from './package/build-console.js'
+import { freeClusterPorts, LocalNode, portTaken } from '@warren/testkit/nodes'
+import { buildConsole } from '../packages/console/build-console.js'
 
 const NODES = 3
 const AMQP_PORT = Number(process.env['WARREN_START_AMQP_PORT'] ?? 5672)

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
-import { NoSkipsReporter } from './support/suite/no-skips-reporter.ts'
+import { NoSkipsReporter } from './suite/no-skips-reporter.ts'
 
 type TestOptions = NonNullable<TestProjectInlineConfiguration['test']>
 
@@ -31,7 +31,7 @@ const ESSENTIAL = [
 
 /** Node loads these files itself, once per worker. That is several times faster than Vite's transform for each file. */
 const SHARED: TestOptions = { isolate: false, experimental: { viteModuleRunner: false } }
-const WITH_NODES: TestOptions = { globalSetup: ['test/support/suite/build-bundle.ts'], testTimeout: 180_000 }
+const WITH_NODES: TestOptions = { globalSetup: ['test/suite/build-bundle.ts'], testTimeout: 180_000 }
 
 const FAST_PROJECTS = [
   project('unit', { ...SHARED, include: UNIT, exclude: [...MOCKING, ...EXHAUSTIVE], testTimeout: 30_000 }),

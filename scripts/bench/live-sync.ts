@@ -3,10 +3,10 @@
 // A queue of so many messages lies on A. A publisher on B goes on publishing to it, persistent and confirmed; then B becomes
 // its mirror by policy. The time from publish to confirm before, from the policy until the mirror is in step, and afterwards,
 // when each confirm waits for the mirror.
+
+import { type PerfSummary, type ProcessCluster, queueFacts, runPerf, startCluster } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
-import { type ProcessCluster, queueFacts, startCluster } from '../../test/support/process-cluster.ts'
 import { readFlags, wholeNumber } from '../command-line.ts'
-import { type PerfSummary, runPerf } from './perf-run.ts'
 
 const QUEUE = 'live-sync'
 const SYNC_MS_MAX = 600_000

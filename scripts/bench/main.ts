@@ -7,13 +7,13 @@
 // Needs Debian's rabbitmq-server; without it only Warren is measured and no ratio is printed.
 // Beside each rate: the processor's time that all nodes together took for a message. On a machine that others use as well
 // it moves less than the rate does.
+
+import { residentMib, runPerf } from '@warren/testkit/nodes'
+import { median } from '@warren/testkit/operator'
+import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { connect } from 'amqplib'
-import { median } from '../cluster/checks.ts'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
-import { residentMib } from '../measure/process-usage.ts'
-import { rabbitmqInstalled } from '../rabbitmq-node.ts'
 import { ARGUMENTS, startOther, startWithArguments } from './own-systems.ts'
-import { runPerf } from './perf-run.ts'
 import { SCENARIOS, type Scenario } from './scenarios.ts'
 import {
   processorSeconds,

@@ -1,7 +1,7 @@
 // Warren beside itself: another checkout of it, or a queue with arguments beside one without.
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type * as ProcessCluster from '../../test/support/process-cluster.ts'
+import type * as ProcessCluster from '@warren/testkit/nodes'
 import { type System, startWarren, warrenOf } from './systems.ts'
 
 /** What `--arguments` puts beside a plain queue. Nothing expires or is dropped: what is measured is the watch over it. */

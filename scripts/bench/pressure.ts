@@ -5,13 +5,10 @@
 import { once } from 'node:events'
 import { createConnection, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { logIn } from '../../test/conformance/semantics/login.ts'
-import { type LocalNode, queueFacts, startCluster, until } from '../../test/support/process-cluster.ts'
-import { RawClient } from '../../test/support/raw-client.ts'
+import { logIn, RawClient } from '@warren/testkit/clients'
+import { type LocalNode, queueFacts, residentMib, runPerf, startCluster, until } from '@warren/testkit/nodes'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
-import { residentMib } from '../measure/process-usage.ts'
 import { StallWatch } from '../scale/stall-watch.ts'
-import { runPerf } from './perf-run.ts'
 
 const HELD = 1_000_000
 const MIRRORED = 2_000_000

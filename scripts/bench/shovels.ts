@@ -3,12 +3,10 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { freePort, runPerf, startCluster, until } from '@warren/testkit/nodes'
+import { RabbitmqNode, rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { connect } from 'amqplib'
-import { startCluster, until } from '../../test/support/process-cluster.ts'
 import { readFlags, wholeNumber } from '../command-line.ts'
-import { freePort } from '../local-node.ts'
-import { RabbitmqNode, rabbitmqInstalled } from '../rabbitmq-node.ts'
-import { runPerf } from './perf-run.ts'
 
 const USAGE = 'Usage: npm run shovels -- [--messages N]'
 const BODY_BYTES = 1024

@@ -1,8 +1,6 @@
 // The two that are compared, each started from nothing on this machine.
-import { type ProcessCluster, startCluster } from '../../test/support/process-cluster.ts'
-import { freePort } from '../local-node.ts'
-import { processorMs } from '../measure/process-usage.ts'
-import { startRabbitmqCluster } from '../measure/rabbitmq-cluster.ts'
+import { freePort, type ProcessCluster, processorMs, startCluster } from '@warren/testkit/nodes'
+import { startRabbitmqCluster } from '@warren/testkit/rabbitmq'
 import type { Replicas } from './scenarios.ts'
 
 const SCRAPE_MS = 5_000

@@ -1,10 +1,9 @@
 // One node of each, with a port with TLS beside the plain one: what does it cost?
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { startCluster } from '../../test/support/process-cluster.ts'
-import { Authority } from '../../test/support/tls/authority.ts'
-import { freePort } from '../local-node.ts'
-import { startRabbitmqCluster } from '../measure/rabbitmq-cluster.ts'
+import { Authority } from '@warren/testkit/certificates'
+import { freePort, startCluster } from '@warren/testkit/nodes'
+import { startRabbitmqCluster } from '@warren/testkit/rabbitmq'
 import type { System } from './systems.ts'
 
 /** Both with TLS, then both without: the same processes. */

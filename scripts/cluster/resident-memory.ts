@@ -1,6 +1,6 @@
 // How much memory a process that does nothing has: resident, as the operating system counts it.
 import { execFileSync } from 'node:child_process'
-import { pause } from './checks.ts'
+import { pause } from '@warren/testkit/operator'
 
 const SAMPLE_MS = 2_000
 /** Once nobody has given back anything for this long, waiting on changes nothing. */

@@ -7,17 +7,26 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { LocalNode } from '@warren/testkit/nodes'
+import {
+  Checks,
+  ClassicCluster,
+  checkClients,
+  checkForms,
+  checkLists,
+  checkTypeChange,
+  type JoinTimes,
+  median,
+  Operator,
+  seconds,
+  spread,
+} from '@warren/testkit/operator'
+import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
-import type { LocalNode } from '../local-node.ts'
-import { rabbitmqInstalled } from '../rabbitmq-node.ts'
-import { Checks, median, seconds, spread } from './checks.ts'
-import { ClassicCluster, type JoinTimes } from './classic-cluster.ts'
 import { behindHaproxy } from './haproxy/failover.ts'
 import { type Haproxy, haproxyMissing } from './haproxy/haproxy.ts'
-import { Operator } from './operator.ts'
 import { rabbitmqResidentBytes } from './rabbitmq-memory.ts'
 import { mib, quietResidentBytes } from './resident-memory.ts'
-import { checkClients, checkForms, checkLists, checkTypeChange } from './walk-through.ts'
 
 const PREFIX = 'rmq-broker-test-'
 /** Far more than it needs on two busy cores. */

@@ -3,9 +3,8 @@
 import { statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { chromiumPath, openShop, signIn, visit } from '@warren/testkit/browser'
 import { stop } from '../command-line.ts'
-import { chromiumPath, signIn, visit } from './chromium.ts'
-import { openShop } from './sample-shop.ts'
 
 const FILE = join(resolve(import.meta.dirname, '../..'), 'packages/docs/console.png')
 const AMQP_PORT = Number(process.env['WARREN_START_AMQP_PORT'] ?? 5672)

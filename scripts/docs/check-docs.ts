@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { type CodeBlock, type Markdown, readMarkdown, reasonNotRun } from '@warren/testkit/markdown'
 import { brokenLinks } from './links.ts'
-import { type CodeBlock, type Markdown, readMarkdown, reasonNotRun } from './markdown.ts'
 import {
   configProblems,
   ctlProblem,

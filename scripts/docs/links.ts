@@ -1,7 +1,7 @@
 /** Relative links of Markdown files, and whether what they lead to is there. */
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import { readMarkdown } from './markdown.ts'
+import { readMarkdown } from '@warren/testkit/markdown'
 
 const LINK = /\[[^\]]*\]\(([^)\s]+)\)/g
 const ELSEWHERE = /^[a-z]+:/

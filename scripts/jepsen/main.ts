@@ -4,13 +4,18 @@
 //   npm run jepsen -- --mode pause_minority --system both     the same beside RabbitMQ
 //   npm run jepsen -- --failover --system both --rounds 40    two nodes: how long until the survivor serves
 import { writeFileSync } from 'node:fs'
-import { type Failover, measureFailover } from '../../test/support/jepsen/failover.ts'
-import { faultKinds } from '../../test/support/jepsen/fault.ts'
-import { type JepsenResult, jepsenRounds, type System } from '../../test/support/jepsen/jepsen-rounds.ts'
-import type { Mode } from '../../test/support/network/expectation.ts'
-import { namespacesRefusal } from '../../test/support/network/namespaces.ts'
+import {
+  type Failover,
+  faultKinds,
+  type JepsenResult,
+  jepsenRounds,
+  measureFailover,
+  type System,
+} from '@warren/testkit/jepsen'
+import type { Mode } from '@warren/testkit/network'
+import { namespacesRefusal } from '@warren/testkit/network'
+import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { stop } from '../command-line.ts'
-import { rabbitmqInstalled } from '../rabbitmq-node.ts'
 import { readOptions } from './options.ts'
 import { failoverLine, failoverTable, resultsTable, roundLine } from './report.ts'
 

@@ -1,7 +1,6 @@
 // What `npm run jepsen` was asked for.
-import { FAULT_KINDS, type FaultKind } from '../../test/support/jepsen/fault.ts'
-import { SYSTEMS, type System } from '../../test/support/jepsen/jepsen-rounds.ts'
-import { MODES, type Mode } from '../../test/support/network/expectation.ts'
+import { FAULT_KINDS, type FaultKind, SYSTEMS, type System } from '@warren/testkit/jepsen'
+import { MODES, type Mode } from '@warren/testkit/network'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
 
 const BRIDGE_NODES_MIN = 4

@@ -1,6 +1,7 @@
 // What `npm run jepsen` prints.
-import { FAILURES, type Failover } from '../../test/support/jepsen/failover.ts'
-import type { FaultReport, JepsenResult, JepsenRound } from '../../test/support/jepsen/jepsen-rounds.ts'
+
+import type { FaultReport, JepsenResult, JepsenRound } from '@warren/testkit/jepsen'
+import { FAILURES, type Failover } from '@warren/testkit/jepsen'
 import { medianAndMax, milliseconds as ms, table } from '../partitions/report.ts'
 
 /** From here on a round says how busy the machine was. */

@@ -3,9 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { SeededRandom } from '@warren/kernel'
-import { type LocalNode, queueFacts, startCluster } from '../../test/support/process-cluster.ts'
-import { runPerf } from '../bench/perf-run.ts'
-import { residentMib } from './process-usage.ts'
+import { type LocalNode, queueFacts, residentMib, runPerf, startCluster } from '@warren/testkit/nodes'
 
 const QUEUE = 'steady'
 const CONSUMING_S_MAX = 40

@@ -2,10 +2,10 @@
 // lost, what came twice, and how long a client had to wait.
 //   npm run migration -- [--queues 200] [--messages 1000000]
 import { setTimeout as sleep } from 'node:timers/promises'
+import { type LocalNode, startCluster, until } from '@warren/testkit/nodes'
+import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { connect } from 'amqplib'
-import { type LocalNode, startCluster, until } from '../../test/support/process-cluster.ts'
 import { readFlags, wholeNumber } from '../command-line.ts'
-import { rabbitmqInstalled } from '../rabbitmq-node.ts'
 import { fillQueues, startOldCluster } from './old-cluster.ts'
 import { SteadyClients } from './steady-clients.ts'
 

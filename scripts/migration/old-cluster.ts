@@ -1,7 +1,8 @@
 // A cluster of two real RabbitMQ nodes with queues of every kind, as somebody has it who moves.
+
+import { freePort } from '@warren/testkit/nodes'
+import { startRabbitmqCluster } from '@warren/testkit/rabbitmq'
 import { type ConfirmChannel, connect, type Options } from 'amqplib'
-import { freePort } from '../local-node.ts'
-import { startRabbitmqCluster } from '../measure/rabbitmq-cluster.ts'
 
 export interface OldCluster {
   readonly uri: string

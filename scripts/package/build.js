@@ -3,7 +3,7 @@
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { buildConsole } from './build-console.js'
+import { buildConsole } from '../../packages/console/build-console.js'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 /** The tests name a folder of their own. */

@@ -6,8 +6,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { ended, startedNode } from '@warren/testkit/install'
 import { readFlags, stop } from '../command-line.ts'
-import { ended, startedNode } from './started-program.ts'
 
 const USAGE = 'Usage: npm run installed -- [--only file|git]'
 const ROOT = resolve(import.meta.dirname, '../..')

@@ -4,11 +4,16 @@
 //   npm run partitions -- --all                every mode with 2, 3 and 5 nodes, all kinds of cuts in turn
 //   npm run partitions -- --detection          how long a killed, frozen or cut node goes unnoticed
 import { writeFileSync } from 'node:fs'
-import { cutKinds } from '../../test/support/network/cut.ts'
-import { type Detection, FAILURES, measureDetection } from '../../test/support/network/detection.ts'
-import type { Mode } from '../../test/support/network/expectation.ts'
-import { namespacesRefusal } from '../../test/support/network/namespaces.ts'
-import { partitionRounds, type RoundsResult } from '../../test/support/network/partition-rounds.ts'
+import type { Mode } from '@warren/testkit/network'
+import {
+  cutKinds,
+  type Detection,
+  FAILURES,
+  measureDetection,
+  namespacesRefusal,
+  partitionRounds,
+  type RoundsResult,
+} from '@warren/testkit/network'
 import { stop } from '../command-line.ts'
 import { readOptions } from './options.ts'
 import { detectionTable, roundLine, roundsTable } from './report.ts'

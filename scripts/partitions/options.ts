@@ -1,6 +1,5 @@
 // What `npm run partitions` was asked for.
-import { CUT_KINDS, type CutKind } from '../../test/support/network/cut.ts'
-import { MODES, type Mode } from '../../test/support/network/expectation.ts'
+import { CUT_KINDS, type CutKind, MODES, type Mode } from '@warren/testkit/network'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
 
 const SIZES = [2, 3, 5]

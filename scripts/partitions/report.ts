@@ -1,6 +1,7 @@
 // What `npm run partitions` prints.
-import { type Detection, FAILURES } from '../../test/support/network/detection.ts'
-import type { RoundReport, RoundsResult } from '../../test/support/network/partition-rounds.ts'
+
+import type { RoundReport, RoundsResult } from '@warren/testkit/network'
+import { type Detection, FAILURES } from '@warren/testkit/network'
 
 /** One line. */
 export function roundLine(report: RoundReport): string {

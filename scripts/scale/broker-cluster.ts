@@ -1,7 +1,6 @@
 // Three nodes of Warren, or of RabbitMQ, as one cluster on this machine; the same to those who measure.
-import { type ProcessCluster, startCluster } from '../../test/support/process-cluster.ts'
-import { processorMs } from '../measure/process-usage.ts'
-import { startRabbitmqCluster } from '../measure/rabbitmq-cluster.ts'
+import { type ProcessCluster, processorMs, startCluster } from '@warren/testkit/nodes'
+import { startRabbitmqCluster } from '@warren/testkit/rabbitmq'
 
 export const NODES = 3
 const EVERYTHING = ['.*', '.*', '.*'] as const

@@ -1,11 +1,11 @@
 // What open consoles take of a large broker, and how long people wait for a list after a click: a browser clicks on each heading of the list of
 // queues, and what it asked the broker is then asked again and measured there.
 import { setTimeout as sleep } from 'node:timers/promises'
+import { chromiumPath, signIn, visit } from '@warren/testkit/browser'
+import { processorMs } from '@warren/testkit/nodes'
+import { median } from '@warren/testkit/operator'
 import type { Page, Request } from 'playwright-core'
-import { median } from '../cluster/checks.ts'
-import { chromiumPath, signIn, visit } from '../console/chromium.ts'
-import { processorMs } from '../measure/process-usage.ts'
-import { buildConsole } from '../package/build-console.js'
+import { buildConsole } from '../../packages/console/build-console.js'
 import { type Bystander, openBystander } from './bystander.ts'
 import { ask, LOGIN, startWatched, type WatchedNode, type WatchedSizes } from './watched.ts'
 

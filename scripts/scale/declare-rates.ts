@@ -1,6 +1,6 @@
 // How many durable queues a second one client, and fifty, can declare: each client sends a declare when the one before
 // has been answered. Warren and RabbitMQ take turns; each sample has a vhost of its own.
-import { rabbitmqInstalled } from '../rabbitmq-node.ts'
+import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { type BrokerCluster, startRabbitmq, startWarren } from './broker-cluster.ts'
 import { Definer, declareOf } from './definer.ts'
 

@@ -2,7 +2,7 @@
 // Debian's rabbitmq-server is installed; then Warren alone with 10,000 queues, 50,000 bindings and 1,000 users; then what it takes to
 // watch a node with as many queues and 2,000 connections, and what people see who do it in the console.
 //   npm run scale -- [--only rates|size|watched|consoles] [--pairs 5] [--seconds 6] [--queues 10000] [--bindings 50000] [--users 1000] [--connections 2000]
-import { median } from '../cluster/checks.ts'
+import { median } from '@warren/testkit/operator'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
 import { atSize, type SizeReport } from './at-size.ts'
 import { type ConsoleReport, consoles } from './consoles.ts'

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { RaftLog } from '@warren/storage'
+import type { LocalNode } from '@warren/testkit/nodes'
 import { NodeDisk } from '../../packages/server/src/platform/node-disk.ts'
-import type { LocalNode } from '../local-node.ts'
 
 const SAMPLE_MS = 250
 const MIB = 1024 * 1024

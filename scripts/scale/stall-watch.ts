@@ -1,5 +1,5 @@
 // The longest that each node's event loop was held up during a phase, as the nodes themselves measure it.
-import type { LocalNode } from '../local-node.ts'
+import type { LocalNode } from '@warren/testkit/nodes'
 import { StandstillWatch } from '../measure/standstill.ts'
 
 const POLL_MS = 20_000 // Nodes remember a minute.

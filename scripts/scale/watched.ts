@@ -1,9 +1,8 @@
 // What watching a large broker takes: how long its HTTP API and its metrics take to answer, and for how long they hold it up.
+
+import { freePort, processorMs, startCluster } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
-import { startCluster } from '../../test/support/process-cluster.ts'
 import { quietResidentBytes } from '../cluster/resident-memory.ts'
-import { freePort } from '../local-node.ts'
-import { processorMs } from '../measure/process-usage.ts'
 import { Definer } from './definer.ts'
 import { type PhaseReport, StallWatch } from './stall-watch.ts'
 

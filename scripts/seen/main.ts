@@ -2,8 +2,8 @@
 // when anything was.
 //   npm run seen -- --rounds 1000
 
-import { startCluster } from '../../test/support/process-cluster.ts'
-import { CHANGES, roundsMissed, waysBetween } from '../../test/support/seen/changes-seen.ts'
+import { startCluster } from '@warren/testkit/nodes'
+import { CHANGES, roundsMissed, waysBetween } from '@warren/testkit/workloads'
 import { readFlags, wholeNumber } from '../command-line.ts'
 
 const USAGE = `Usage: npm run seen -- [--rounds ROUNDS] [--nodes N]

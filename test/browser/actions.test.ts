@@ -1,8 +1,8 @@
 // What people do with queues, exchanges, users and policies, in a real browser, by what stands on the page.
 import { readFileSync } from 'node:fs'
+import { chromiumPath, signIn, type Visit, visit } from '@warren/testkit/browser'
+import { until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { chromiumPath, signIn, type Visit, visit } from '../../scripts/console/chromium.ts'
-import { until } from '../support/process-cluster.ts'
 import { type ConsoleCluster, startConsole } from './support/console-cluster.ts'
 
 const hasBrowser = chromiumPath() !== undefined

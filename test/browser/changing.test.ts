@@ -1,8 +1,8 @@
 // Queues that change in place, and the rules that RabbitMQ has not: on three nodes, with the names that hurt.
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
+import { chromiumPath } from '@warren/testkit/browser'
 import { describe, expect, test } from 'vitest'
-import { chromiumPath } from '../../scripts/console/chromium.ts'
 import { AWKWARD, ConsoleTour } from './support/console-tour.ts'
 
 describe.runIf(chromiumPath() !== undefined)('in a browser', () => {

@@ -1,6 +1,7 @@
 // A node dies while people look at its queues, through it and through another.
+
+import { chromiumPath, signIn, visit } from '@warren/testkit/browser'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { chromiumPath, signIn, visit } from '../../scripts/console/chromium.ts'
 import { type ConsoleCluster, startConsole } from './support/console-cluster.ts'
 
 describe.runIf(chromiumPath() !== undefined)('in a browser', () => {

@@ -1,8 +1,8 @@
 // What people open the console for: why a queue grows, what is in it, where a message will go. On the names that hurt.
 import { gzipSync } from 'node:zlib'
+import { chromiumPath, signIn, type Visit, visit } from '@warren/testkit/browser'
+import { until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { chromiumPath, signIn, type Visit, visit } from '../../scripts/console/chromium.ts'
-import { until } from '../support/process-cluster.ts'
 import { type ConsoleCluster, startConsole } from './support/console-cluster.ts'
 
 const NAME = `<b>x</b> "ünï"/%2F 'q' ب🐇`

@@ -1,8 +1,9 @@
 // The main flows without a pointer, by an administrator on a large screen and by an ordinary user on a small dark one.
+
+import { chromiumPath, visit } from '@warren/testkit/browser'
+import { until } from '@warren/testkit/nodes'
 import type { Locator, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { chromiumPath, visit } from '../../scripts/console/chromium.ts'
-import { until } from '../support/process-cluster.ts'
 import { type ConsoleCluster, startConsole } from './support/console-cluster.ts'
 
 /** More than any of these pages has places for the focus, twice over. */

@@ -1,7 +1,8 @@
 // What leads to other brokers, as people make it and look after it: shovels and federation, here between two vhosts.
+
+import { chromiumPath, signIn, type Visit, visit } from '@warren/testkit/browser'
+import { until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { chromiumPath, signIn, type Visit, visit } from '../../scripts/console/chromium.ts'
-import { until } from '../support/process-cluster.ts'
 import { type ConsoleCluster, startConsole } from './support/console-cluster.ts'
 
 describe.runIf(chromiumPath() !== undefined)('in a browser', () => {

@@ -1,9 +1,9 @@
 // Long lists, and what happens to them while somebody types, points and reads.
 import { readFileSync } from 'node:fs'
+import { chromiumPath } from '@warren/testkit/browser'
+import { until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { chromiumPath } from '../../scripts/console/chromium.ts'
-import { until } from '../support/process-cluster.ts'
 import { ConsoleTour, LISTS } from './support/console-tour.ts'
 
 const COUNT = 210

@@ -1,7 +1,7 @@
 // Every address of RabbitMQ's console and of this one: in both colours, on large and small screens, and for everybody to use.
+
+import { chromiumPath, openShop, type SampleShop } from '@warren/testkit/browser'
 import { afterAll, beforeAll, describe, test } from 'vitest'
-import { chromiumPath } from '../../scripts/console/chromium.ts'
-import { openShop, type SampleShop } from '../../scripts/console/sample-shop.ts'
 import { ConsoleTour } from './support/console-tour.ts'
 
 /** With the heading that each has. `{node}` and `{client}` stand for names that the cluster has chosen. */

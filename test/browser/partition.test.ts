@@ -1,6 +1,7 @@
 // A node is cut off from the others while somebody looks through it. They are frozen: to it that is a network that loses all.
+
+import { chromiumPath } from '@warren/testkit/browser'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { chromiumPath } from '../../scripts/console/chromium.ts'
 import { ConsoleTour } from './support/console-tour.ts'
 
 /** The others have to be missed first, and a question to them has to time out. */

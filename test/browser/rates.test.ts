@@ -1,9 +1,10 @@
 // Rates: what is shown before there is one, and of whom there is one.
+
+import { chromiumPath } from '@warren/testkit/browser'
+import { until } from '@warren/testkit/nodes'
 import { type ConfirmChannel, connect } from 'amqplib'
 import type { Locator } from 'playwright-core'
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { chromiumPath } from '../../scripts/console/chromium.ts'
-import { until } from '../support/process-cluster.ts'
 import { ConsoleTour } from './support/console-tour.ts'
 
 const NOT_YET = 'Not known yet: a rate takes two looks, 5 s apart.'

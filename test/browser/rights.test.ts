@@ -1,8 +1,9 @@
 // What each user sees, and is offered: by tags, and by permissions.
+
+import { chromiumPath, signIn } from '@warren/testkit/browser'
+import { until } from '@warren/testkit/nodes'
 import { type ChannelModel, connect } from 'amqplib'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { chromiumPath, signIn } from '../../scripts/console/chromium.ts'
-import { until } from '../support/process-cluster.ts'
 import { AWKWARD, ConsoleTour } from './support/console-tour.ts'
 
 const COMMON = ['Overview', 'Queues', 'Exchanges', 'Connections', 'Channels', 'Policies', 'Jobs', 'Vhosts']

@@ -1,9 +1,9 @@
 // The sizes that are promised: ten thousand queues, and a million messages in one. How fast is for the benchmarks.
 import { once } from 'node:events'
+import { chromiumPath } from '@warren/testkit/browser'
+import { until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { chromiumPath } from '../../scripts/console/chromium.ts'
-import { until } from '../support/process-cluster.ts'
 import { ConsoleTour } from './support/console-tour.ts'
 
 const QUEUES = 10_000

@@ -1,8 +1,8 @@
 // Messages that are delayed, rest, were dropped or are searched for, and what is done with them: on three nodes, with the names that hurt.
 import { readFileSync } from 'node:fs'
+import { chromiumPath } from '@warren/testkit/browser'
+import { until } from '@warren/testkit/nodes'
 import { describe, expect, test } from 'vitest'
-import { chromiumPath } from '../../scripts/console/chromium.ts'
-import { until } from '../support/process-cluster.ts'
 import { AWKWARD, ConsoleTour } from './support/console-tour.ts'
 
 const HOUR_MS = 3_600_000

@@ -1,9 +1,9 @@
 // What people see who watch a cluster: who is connected, who waits, which cluster it is, and what changes under their hands.
 import { zstdCompressSync } from 'node:zlib'
+import { chromiumPath, signIn, type Visit, visit } from '@warren/testkit/browser'
+import { until } from '@warren/testkit/nodes'
 import { type ChannelModel, connect } from 'amqplib'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { chromiumPath, signIn, type Visit, visit } from '../../scripts/console/chromium.ts'
-import { until } from '../support/process-cluster.ts'
 import { type ConsoleCluster, startConsole } from './support/console-cluster.ts'
 
 describe.runIf(chromiumPath() !== undefined)('in a browser', () => {

@@ -1,10 +1,9 @@
 // A resource alarm of one node blocks those who publish on every node, as long as that node has it and is there.
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
+import { LocalNode, startCluster, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { expect, test } from 'vitest'
-import { LocalNode } from '../../scripts/local-node.ts'
-import { startCluster, until } from '../support/process-cluster.ts'
 
 test('a disk alarm of one node blocks publishers of the other, until that node has gone', async () => {
   const cluster = await startCluster(2, { joined: true })

@@ -1,5 +1,5 @@
+import { runAwkwardInputs } from '@warren/testkit/awkward'
 import { expect, test } from 'vitest'
-import { runAwkwardInputs } from '../support/awkward/awkward-run.ts'
 
 test('no awkward input stops a node, causes an internal error or changes the state over a restart', async () => {
   const { outcomes, problems } = await runAwkwardInputs(3_000, 1)

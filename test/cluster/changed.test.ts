@@ -1,8 +1,9 @@
 // Queues that change in place while they are used: name, type and arguments, from any node, over ctl and HTTP.
+
+import { startApiCluster } from '@warren/testkit/http'
+import { moveQueues } from '@warren/testkit/workloads'
 import { connect } from 'amqplib'
 import { expect, onTestFinished, test } from 'vitest'
-import { startApiCluster } from '../support/api/api-cluster.ts'
-import { moveQueues } from '../support/queue-moves.ts'
 
 const MOVES = 10
 const MOVES_MS = 300_000

@@ -1,7 +1,8 @@
 // The classic how-to by hand: three separate processes, joined with the classic commands.
+
+import { open } from '@warren/testkit/clients'
+import { clusterStatus, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { open } from '../support/confirmed-load.ts'
-import { clusterStatus, type ProcessCluster, startCluster, until } from '../support/process-cluster.ts'
 
 let cluster: ProcessCluster
 const NAMES = ['rabbit1@localhost', 'rabbit2@localhost', 'rabbit3@localhost']

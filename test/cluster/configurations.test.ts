@@ -2,9 +2,9 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { freePort, LocalNode } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { freePort, LocalNode } from '../../scripts/local-node.ts'
 
 const SAMPLES = resolve(import.meta.dirname, '../../packages/config/testdata')
 let folder = ''

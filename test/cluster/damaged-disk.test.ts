@@ -1,10 +1,10 @@
 // A bit on a disk changes while the node is down: one message is lost, the others come, and any node tells of it until somebody has seen to it.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { type ApiCluster, startApiCluster } from '@warren/testkit/http'
+import { freePort, LocalNode } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort, LocalNode } from '../../scripts/local-node.ts'
-import { type ApiCluster, startApiCluster } from '../support/api/api-cluster.ts'
 
 let cluster: ApiCluster
 beforeAll(async () => {

@@ -1,7 +1,8 @@
 // What one node has declared is there on the next, also for those who only publish.
+
+import { startCluster } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { expect, test } from 'vitest'
-import { startCluster } from '../support/process-cluster.ts'
 
 const QUEUES = 20
 /** Where a queue is declared, and where it is published to at once: the leader of the metadata and the others. */

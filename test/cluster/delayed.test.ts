@@ -1,7 +1,8 @@
 // Delayed messages on three nodes: the node that keeps them is killed while they wait. Exchanges and headers as frameworks declare and send them.
+
+import { open } from '@warren/testkit/clients'
+import { type ProcessCluster, queueFacts, startCluster, until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { open } from '../support/confirmed-load.ts'
-import { type ProcessCluster, queueFacts, startCluster, until } from '../support/process-cluster.ts'
 
 const DELAY_MS = 6_000
 let cluster: ProcessCluster

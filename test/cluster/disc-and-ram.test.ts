@@ -2,17 +2,17 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Checks } from '../../scripts/cluster/checks.ts'
-import { ClassicCluster } from '../../scripts/cluster/classic-cluster.ts'
-import { Operator } from '../../scripts/cluster/operator.ts'
 import {
+  Checks,
+  ClassicCluster,
   checkClients,
   checkForms,
   checkLists,
   checkTypeChange,
+  Operator,
   type Scene,
-} from '../../scripts/cluster/walk-through.ts'
+} from '@warren/testkit/operator'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 
 const DISC = 2
 const RAM = 3

@@ -1,9 +1,9 @@
 // The examples of the manual, typed as they stand there: each page on a cluster of its own.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { ManualShell } from '@warren/testkit/manual'
+import { readMarkdown, reasonNotRun } from '@warren/testkit/markdown'
 import { expect, onTestFinished, test } from 'vitest'
-import { readMarkdown, reasonNotRun } from '../../scripts/docs/markdown.ts'
-import { ManualShell } from '../support/manual/manual-shell.ts'
 
 /** A page has dozens of commands. */
 const PAGE_MS = 600_000

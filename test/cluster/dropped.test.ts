@@ -1,8 +1,9 @@
 // What queues drop is kept, listed by any node and brought back, after the node that had it was killed.
+
+import { type ApiCluster, startApiCluster } from '@warren/testkit/http'
+import { queueFacts, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type ApiCluster, startApiCluster } from '../support/api/api-cluster.ts'
-import { queueFacts, until } from '../support/process-cluster.ts'
 
 const KEPT = 'amq.dropped.jobs'
 let cluster: ApiCluster

@@ -1,7 +1,8 @@
 // Federation links of a cluster of three to a broker beside it, while the nodes that run them die.
+
+import { withChannel } from '@warren/testkit/embedded'
+import { type LocalNode, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { withChannel } from '../conformance/links/two-brokers.ts'
-import { type LocalNode, type ProcessCluster, startCluster, until } from '../support/process-cluster.ts'
 
 const MESSAGES = 3000
 

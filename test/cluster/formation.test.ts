@@ -2,9 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { clusterStatus, type LocalNode, localNodes, nodeNumber, until } from '@warren/testkit/nodes'
 import { afterEach, expect, test } from 'vitest'
-import { localNodes, nodeNumber } from '../../scripts/local-node.ts'
-import { clusterStatus, type LocalNode, until } from '../support/process-cluster.ts'
 
 let folder = ''
 let nodes: readonly LocalNode[] = []

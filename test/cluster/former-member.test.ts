@@ -1,6 +1,7 @@
 // A member was reset by force and runs on its own, at the address where the others know it.
+
+import { clusterStatus, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { clusterStatus, type ProcessCluster, startCluster, until } from '../support/process-cluster.ts'
 
 const [ONE, TWO, THREE] = ['rabbit1@localhost', 'rabbit2@localhost', 'rabbit3@localhost']
 let cluster: ProcessCluster

@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { open } from '@warren/testkit/clients'
+import { startCluster } from '@warren/testkit/nodes'
 import { expect, test } from 'vitest'
-import { open } from '../support/confirmed-load.ts'
-import { startCluster } from '../support/process-cluster.ts'
 
 test('a node that goes on without the majority goes on when it thaws', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ignore-'))

@@ -15,11 +15,10 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { open } from '@warren/testkit/clients'
+import { freePort, LocalNode, until } from '@warren/testkit/nodes'
 import type { Channel, ChannelModel } from 'amqplib'
 import { afterAll, expect, test } from 'vitest'
-import { freePort, LocalNode } from '../../scripts/local-node.ts'
-import { open } from '../support/confirmed-load.ts'
-import { until } from '../support/process-cluster.ts'
 
 const MESSAGES = 3000
 const SEGMENT_BYTES = 64 * 1024 * 1024

@@ -1,7 +1,8 @@
 // Programs that have HTTP alone publish with confirms, and answer for what they take, at whichever node they get.
+
+import { type ApiCluster, startApiCluster } from '@warren/testkit/http'
+import { until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type ApiCluster, startApiCluster } from '../support/api/api-cluster.ts'
-import { until } from '../support/process-cluster.ts'
 
 interface Taken {
   readonly token: string

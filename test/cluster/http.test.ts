@@ -3,11 +3,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { deployedQueries, labelsIn, metricsIn } from '@warren/testkit/manual'
+import { freePort, type LocalNode, localNodes, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort, type LocalNode, localNodes } from '../../scripts/local-node.ts'
-import { deployedQueries, labelsIn, metricsIn } from '../support/deploy/deployed-queries.ts'
-import { until } from '../support/process-cluster.ts'
 
 const NODES = 3
 let folder = ''

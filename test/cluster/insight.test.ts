@@ -1,8 +1,9 @@
 // What operators ask before they act: the way of a message, the members of the cluster; through any node, over HTTP and with ctl.
+
+import { type ApiCluster, startApiCluster } from '@warren/testkit/http'
+import { until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type ApiCluster, startApiCluster } from '../support/api/api-cluster.ts'
-import { until } from '../support/process-cluster.ts'
 
 let cluster: ApiCluster
 beforeAll(async () => {

@@ -1,7 +1,7 @@
+import type { FaultKind } from '@warren/testkit/jepsen'
+import { jepsenRounds } from '@warren/testkit/jepsen'
+import { skipWithoutNamespaces } from '@warren/testkit/network'
 import { expect, type TestContext, test } from 'vitest'
-import type { FaultKind } from '../support/jepsen/fault.ts'
-import { jepsenRounds } from '../support/jepsen/jepsen-rounds.ts'
-import { skipWithoutNamespaces } from '../support/network/namespaces.ts'
 
 async function queueWorkload(context: TestContext, faults: readonly FaultKind[]): Promise<void> {
   skipWithoutNamespaces(context)

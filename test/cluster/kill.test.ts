@@ -1,7 +1,7 @@
 import { SeededRandom } from '@warren/kernel'
+import { startCluster } from '@warren/testkit/nodes'
+import { killRounds } from '@warren/testkit/workloads'
 import { expect, test } from 'vitest'
-import { killRounds } from '../support/kills/kill-round.ts'
-import { startCluster } from '../support/process-cluster.ts'
 
 const KILLS = 6
 

@@ -1,7 +1,8 @@
 // Messages are looked at where they lie: over HTTP and with ctl, through the node that leads the queue and through another.
+
+import { type ApiCluster, startApiCluster } from '@warren/testkit/http'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type ApiCluster, startApiCluster } from '../support/api/api-cluster.ts'
 
 interface Page {
   readonly items: readonly Record<string, unknown>[]

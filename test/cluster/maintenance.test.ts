@@ -1,8 +1,8 @@
 // A node is drained before it is stopped for a while: the clients and the mirrored queues of the others notice nothing.
+
+import { ConfirmedLoad, OrderedConsumer, open } from '@warren/testkit/clients'
+import { type LocalNode, queueFacts, startCluster, until } from '@warren/testkit/nodes'
 import { expect, test } from 'vitest'
-import { ConfirmedLoad, open } from '../support/confirmed-load.ts'
-import { OrderedConsumer } from '../support/ordered-consumer.ts'
-import { type LocalNode, queueFacts, startCluster, until } from '../support/process-cluster.ts'
 
 async function leader(via: LocalNode, queue: string): Promise<unknown> {
   return (await queueFacts(via, queue, 'leader'))?.leader

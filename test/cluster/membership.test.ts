@@ -1,8 +1,8 @@
 // Who belongs to a cluster, as an operator changes it on real processes: types, forgetting, resets, and who is refused after.
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
+import { clusterStatus, type LocalNode, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { clusterStatus, type LocalNode, type ProcessCluster, startCluster, until } from '../support/process-cluster.ts'
 
 let cluster: ProcessCluster
 let [one, two, three]: LocalNode[] = []

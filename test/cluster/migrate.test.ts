@@ -1,8 +1,8 @@
 // Users of one broker move to another by its HTTP API, as RabbitMQ has it, and back.
+
+import { freePort, type LocalNode, type ProcessCluster, queueFacts, startCluster, until } from '@warren/testkit/nodes'
 import { type ChannelModel, type ConsumeMessage, connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort } from '../../scripts/local-node.ts'
-import { type LocalNode, type ProcessCluster, queueFacts, startCluster, until } from '../support/process-cluster.ts'
 
 const MESSAGES = 200
 const STEP_MS = 60_000

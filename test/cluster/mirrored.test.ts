@@ -1,8 +1,8 @@
 // Mirrored queues as in the second classic how-to: two nodes, a policy, either of them may die. And policies that change under load.
+
+import { ConfirmedLoad, drain, OrderedConsumer, open } from '@warren/testkit/clients'
+import { type LocalNode, type ProcessCluster, queueFacts, startCluster, until } from '@warren/testkit/nodes'
 import { expect, test } from 'vitest'
-import { ConfirmedLoad, drain, open } from '../support/confirmed-load.ts'
-import { OrderedConsumer } from '../support/ordered-consumer.ts'
-import { type LocalNode, type ProcessCluster, queueFacts, startCluster, until } from '../support/process-cluster.ts'
 
 interface Mirroring {
   readonly leader: string

@@ -1,7 +1,7 @@
 // Members come back at other inter-node ports than those that the cluster's records have.
+
+import { clusterStatus, freePort, LocalNode, startCluster, until } from '@warren/testkit/nodes'
 import { expect, test } from 'vitest'
-import { freePort, LocalNode } from '../../scripts/local-node.ts'
-import { clusterStatus, startCluster, until } from '../support/process-cluster.ts'
 
 test('a member that was given another inter-node port starts, and is found there', async () => {
   const cluster = await startCluster(2, { joined: true })

@@ -1,8 +1,9 @@
 // Messages are moved by the leader of their queue, whichever node is asked, to queues of either node.
+
+import { type ApiCluster, startApiCluster } from '@warren/testkit/http'
+import { until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type ApiCluster, startApiCluster } from '../support/api/api-cluster.ts'
-import { until } from '../support/process-cluster.ts'
 
 let cluster: ApiCluster
 beforeAll(async () => {

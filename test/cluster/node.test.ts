@@ -4,11 +4,17 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { open } from '@warren/testkit/clients'
+import {
+  clusterStatus,
+  freePort,
+  LocalNode,
+  type LocalNodeOptions,
+  residentMib,
+  startCluster,
+  until,
+} from '@warren/testkit/nodes'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { freePort, LocalNode, type LocalNodeOptions } from '../../scripts/local-node.ts'
-import { residentMib } from '../../scripts/measure/process-usage.ts'
-import { open } from '../support/confirmed-load.ts'
-import { clusterStatus, startCluster, until } from '../support/process-cluster.ts'
 
 const MAIN = resolve(import.meta.dirname, '../../packages/server/src/main.ts')
 let folder = ''

@@ -1,7 +1,6 @@
+import type { CutKind } from '@warren/testkit/network'
+import { partitionRounds, skipWithoutNamespaces } from '@warren/testkit/network'
 import { expect, type TestContext, test } from 'vitest'
-import type { CutKind } from '../support/network/cut.ts'
-import { skipWithoutNamespaces } from '../support/network/namespaces.ts'
-import { partitionRounds } from '../support/network/partition-rounds.ts'
 
 const ROUNDS = 2
 

@@ -1,9 +1,9 @@
 // What a change would do, before anybody makes it; through either node, over HTTP and with ctl.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { type ApiCluster, startApiCluster } from '@warren/testkit/http'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type ApiCluster, startApiCluster } from '../support/api/api-cluster.ts'
 
 let cluster: ApiCluster
 beforeAll(async () => {

@@ -1,9 +1,10 @@
 // What queues have promised holds when the node that leads them is killed: times to live go on where they were, queues that nobody uses go,
 // and dead letters that were under way arrive. One kill serves all tests: node 3 leads everything; what is mirrored goes on elsewhere.
+
+import { open } from '@warren/testkit/clients'
+import { type LocalNode, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import type { ConfirmChannel } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { open } from '../support/confirmed-load.ts'
-import { type LocalNode, type ProcessCluster, startCluster, until } from '../support/process-cluster.ts'
 
 const TTL_MS = 20_000
 const EXPIRES_MS = 6_000

@@ -1,7 +1,8 @@
 // Queues of type quorum on three nodes: any one of them may be killed.
+
+import { ConfirmedLoad, drain, open } from '@warren/testkit/clients'
+import { type LocalNode, type ProcessCluster, queueFacts, startCluster, until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { ConfirmedLoad, drain, open } from '../support/confirmed-load.ts'
-import { type LocalNode, type ProcessCluster, queueFacts, startCluster, until } from '../support/process-cluster.ts'
 
 const QUEUE = 'orders'
 let cluster: ProcessCluster

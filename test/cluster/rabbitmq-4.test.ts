@@ -1,7 +1,8 @@
 // Features of RabbitMQ 3.11 to 4.2 that span nodes and entry points.
+
+import { type ApiCluster, startApiCluster } from '@warren/testkit/http'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type ApiCluster, startApiCluster } from '../support/api/api-cluster.ts'
 
 let cluster: ApiCluster
 beforeAll(async () => {

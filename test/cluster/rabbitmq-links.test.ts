@@ -2,13 +2,12 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { take, withChannel } from '@warren/testkit/embedded'
+import { freePort, until } from '@warren/testkit/nodes'
+import { RabbitmqNode, rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Broker } from '../../packages/server/src/embedded/api.ts'
 import { startBroker } from '../../packages/server/src/embedded/start-broker.ts'
-import { freePort } from '../../scripts/local-node.ts'
-import { RabbitmqNode, rabbitmqInstalled } from '../../scripts/rabbitmq-node.ts'
-import { take, withChannel } from '../conformance/links/two-brokers.ts'
-import { until } from '../support/process-cluster.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'rabbitmq-links-'))
 const compared = test.runIf(rabbitmqInstalled())

@@ -1,7 +1,7 @@
 // What an operator does when a cluster cannot start by itself any more, and when a machine gets another name. Real processes.
+
+import { clusterStatus, LocalNode, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { afterEach, expect, test } from 'vitest'
-import { LocalNode } from '../../scripts/local-node.ts'
-import { clusterStatus, type ProcessCluster, startCluster, until } from '../support/process-cluster.ts'
 
 let cluster: ProcessCluster
 let renamed: LocalNode | undefined

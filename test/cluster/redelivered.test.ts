@@ -1,9 +1,9 @@
 // What is marked redelivered when the node that leads a queue is killed: all that a client has seen, and nothing else. The clients use another node.
 import type { Socket } from 'node:net'
+import { open } from '@warren/testkit/clients'
+import { type LocalNode, type ProcessCluster, queueFacts, startCluster, until } from '@warren/testkit/nodes'
 import type { ConsumeMessage } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { open } from '../support/confirmed-load.ts'
-import { type LocalNode, type ProcessCluster, queueFacts, startCluster, until } from '../support/process-cluster.ts'
 
 let cluster: ProcessCluster
 let leader: LocalNode

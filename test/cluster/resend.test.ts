@@ -1,7 +1,8 @@
 // A client publishes with confirms to a mirrored queue, whose leader is killed, or passes it on: it notices a pause, and no more.
+
+import { ConfirmedLoad, drain, open } from '@warren/testkit/clients'
+import { type LocalNode, queueFacts, startCluster, until } from '@warren/testkit/nodes'
 import { expect, test } from 'vitest'
-import { ConfirmedLoad, drain, open } from '../support/confirmed-load.ts'
-import { type LocalNode, queueFacts, startCluster, until } from '../support/process-cluster.ts'
 
 const QUEUE = 'ha.resend'
 

@@ -3,12 +3,11 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { withChannel } from '@warren/testkit/embedded'
+import { LocalNode, localNodes, nodeNumber, until } from '@warren/testkit/nodes'
+import { extractRelease, hasReleasedCommit, RELEASED_COMMIT } from '@warren/testkit/stored-data'
 import { type ConfirmChannel, connect } from 'amqplib'
 import { expect, onTestFinished, test } from 'vitest'
-import { LocalNode, localNodes, nodeNumber } from '../../scripts/local-node.ts'
-import { withChannel } from '../conformance/links/two-brokers.ts'
-import { until } from '../support/process-cluster.ts'
-import { extractRelease, hasReleasedCommit, RELEASED_COMMIT } from '../support/stored-data/released-version.ts'
 
 const ROOT = resolve(import.meta.dirname, '../..')
 const TYPES = { mirrored: {}, quorum: { 'x-queue-type': 'quorum' } }

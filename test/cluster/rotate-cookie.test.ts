@@ -2,10 +2,9 @@
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { open } from '@warren/testkit/clients'
+import { clusterStatus, LocalNode, localNodes, until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { LocalNode, localNodes } from '../../scripts/local-node.ts'
-import { open } from '../support/confirmed-load.ts'
-import { clusterStatus, until } from '../support/process-cluster.ts'
 
 let folder = ''
 let nodes: readonly LocalNode[] = []

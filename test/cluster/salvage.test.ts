@@ -1,11 +1,10 @@
 // Two sides of a partition go on alone and confirm; afterwards everything that either confirmed is there.
+
+import { open } from '@warren/testkit/clients'
+import { isolate, NetworkCluster, skipWithoutNamespaces } from '@warren/testkit/network'
+import { type LocalNode, queueFacts, until } from '@warren/testkit/nodes'
 import type { Channel, ChannelModel } from 'amqplib'
 import { expect, type TestContext, test } from 'vitest'
-import { open } from '../support/confirmed-load.ts'
-import { isolate } from '../support/network/cut.ts'
-import { skipWithoutNamespaces } from '../support/network/namespaces.ts'
-import { NetworkCluster } from '../support/network/network-cluster.ts'
-import { type LocalNode, queueFacts, until } from '../support/process-cluster.ts'
 
 /** Confirmed before the nodes are cut apart; held by both. */
 const BEFORE = 300

@@ -5,9 +5,9 @@ import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
+import { clusterStatus, type LocalNode, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { clusterStatus, type LocalNode, type ProcessCluster, startCluster, until } from '../support/process-cluster.ts'
 
 const WARREN = resolve(import.meta.dirname, '../../packages/server/bin/warren.js')
 

@@ -1,7 +1,8 @@
 // What one node has answered holds at once on every other; `npm run seen` is the long form.
+
+import { type ProcessCluster, startCluster } from '@warren/testkit/nodes'
+import { CHANGES, roundsMissed, waysBetween } from '@warren/testkit/workloads'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type ProcessCluster, startCluster } from '../support/process-cluster.ts'
-import { CHANGES, roundsMissed, waysBetween } from '../support/seen/changes-seen.ts'
 
 const ROUNDS = 10
 let cluster: ProcessCluster

@@ -1,7 +1,8 @@
 // A shovel from a cluster of three to a broker beside it, whichever of them dies.
+
+import { type LocalNode, type ProcessCluster, queueFacts, startCluster, until } from '@warren/testkit/nodes'
 import { type ConfirmChannel, connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type LocalNode, type ProcessCluster, queueFacts, startCluster, until } from '../support/process-cluster.ts'
 
 let cluster: ProcessCluster
 let other: LocalNode

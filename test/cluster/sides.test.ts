@@ -1,7 +1,8 @@
 // What becomes of messages on the losing side of a partition, and what a ram node does when no disc node is left to remember anything.
+
+import { clusterStatus, type LocalNode, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import amqp from 'amqplib'
 import { afterEach, expect, test } from 'vitest'
-import { clusterStatus, type LocalNode, type ProcessCluster, startCluster, until } from '../support/process-cluster.ts'
 
 const ONE = 'rabbit1@localhost'
 const TWO = 'rabbit2@localhost'

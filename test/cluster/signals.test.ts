@@ -4,8 +4,8 @@ import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { until } from '@warren/testkit/nodes'
 import { expect, onTestFinished, test } from 'vitest'
-import { until } from '../support/process-cluster.ts'
 
 const ROOT = resolve(import.meta.dirname, '../..')
 const LAUNCH = `

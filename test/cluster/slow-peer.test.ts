@@ -4,11 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { type ProcessCluster, residentMib, runPerf, startCluster, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { runPerf } from '../../scripts/bench/perf-run.ts'
-import { residentMib } from '../../scripts/measure/process-usage.ts'
-import { type ProcessCluster, startCluster, until } from '../support/process-cluster.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'warren-slow-peer-'))
 let cluster: ProcessCluster

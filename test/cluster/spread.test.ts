@@ -1,9 +1,9 @@
 // A backlog that one consumer cannot work off is shared by several, in order by key, through the failure of the node that has it.
 import { setTimeout as wait } from 'node:timers/promises'
+import { open } from '@warren/testkit/clients'
+import { startCluster, until } from '@warren/testkit/nodes'
 import type { Channel, ChannelModel } from 'amqplib'
 import { expect, onTestFinished, test } from 'vitest'
-import { open } from '../support/confirmed-load.ts'
-import { startCluster, until } from '../support/process-cluster.ts'
 
 const BACKLOG = 3_000
 const KEYS = 25

@@ -4,9 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { freePort, until } from '@warren/testkit/nodes'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
-import { freePort } from '../../scripts/local-node.ts'
-import { until } from '../support/process-cluster.ts'
 
 const START = resolve(import.meta.dirname, '../../scripts/start.ts')
 /** Longer than the scripts wait for anything. */

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
+import { startCluster, until } from '@warren/testkit/nodes'
 import { expect, test } from 'vitest'
-import { startCluster, until } from '../support/process-cluster.ts'
 
 test('SIGTERM ends a node that still waits for a majority, well and without an error in its log', async () => {
   const cluster = await startCluster(3, { joined: true })

@@ -2,12 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import type { GetMessage } from 'amqplib'
-import { afterEach, expect, test } from 'vitest'
-import { freePort, LocalNode } from '../../scripts/local-node.ts'
-import { open } from '../support/confirmed-load.ts'
-import { queueFacts, until } from '../support/process-cluster.ts'
-import { unpackFolder } from '../support/stored-data/data-archive.ts'
+import { open } from '@warren/testkit/clients'
+import { freePort, LocalNode, queueFacts, until } from '@warren/testkit/nodes'
 import {
   KEPT_ASIDE,
   KEPT_MESSAGES,
@@ -15,7 +11,10 @@ import {
   STORED_QUEUES,
   type StoredQueue,
   textOf,
-} from '../support/stored-data/stored-queues.ts'
+  unpackFolder,
+} from '@warren/testkit/stored-data'
+import type { GetMessage } from 'amqplib'
+import { afterEach, expect, test } from 'vitest'
 
 /** By the commit that wrote it; make-data.ts says how. */
 const STORED = ['babc4b5']
@@ -33,7 +32,10 @@ async function openStored(commit: string): Promise<LocalNode> {
   const cookieFile = join(folder, 'cookie')
   writeFileSync(cookieFile, 'TESTCOOKIE', { mode: 0o600 })
   const dataFolder = join(folder, 'data')
-  unpackFolder(readFileSync(resolve(import.meta.dirname, `../support/stored-data/${commit}.data`)), dataFolder)
+  unpackFolder(
+    readFileSync(resolve(import.meta.dirname, `../../packages/testkit/src/stored-data/${commit}.data`)),
+    dataFolder,
+  )
   node = new LocalNode({
     name: 'rabbit1@localhost',
     folder: dataFolder,

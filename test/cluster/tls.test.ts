@@ -2,10 +2,9 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { open } from '@warren/testkit/clients'
+import { clusterStatus, freePort, LocalNode, type LocalNodeOptions, nodeNumber, until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort, LocalNode, type LocalNodeOptions, nodeNumber } from '../../scripts/local-node.ts'
-import { open } from '../support/confirmed-load.ts'
-import { clusterStatus, until } from '../support/process-cluster.ts'
 
 const CERTIFICATES = resolve(import.meta.dirname, '../../packages/rpc/test-support/certificates')
 const TLS = {

@@ -1,9 +1,10 @@
 // Spans of real nodes, as a collector gets them: clients that carry a trace, and clients that know of none.
+
+import { open } from '@warren/testkit/clients'
+import { type LocalNode, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
+import { SpanReceiver } from '@warren/testkit/services'
 import type { ConsumeMessage } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { open } from '../support/confirmed-load.ts'
-import { type LocalNode, type ProcessCluster, startCluster, until } from '../support/process-cluster.ts'
-import { SpanReceiver } from '../support/tracing/span-receiver.ts'
 
 const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736'
 const PARENT = '00f067aa0ba902b7'

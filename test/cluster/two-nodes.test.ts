@@ -1,8 +1,8 @@
 // Two disc nodes, as in the second classic how-to: either may die, and the other goes on by itself. And a node that was frozen.
 import { readFileSync } from 'node:fs'
+import { clusterStatus, type LocalNode, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import amqp from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { clusterStatus, type LocalNode, type ProcessCluster, startCluster, until } from '../support/process-cluster.ts'
 
 let cluster: ProcessCluster
 const ONE = 'rabbit1@localhost'

@@ -3,10 +3,10 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { AMQPClient } from '@cloudamqp/amqp-client'
+import { open } from '@warren/testkit/clients'
+import { type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { Connection } from 'rabbitmq-client'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { open } from '../support/confirmed-load.ts'
-import { type ProcessCluster, startCluster } from '../support/process-cluster.ts'
 
 const COUNT = 100
 const PYTHON = '/usr/bin/python3'

@@ -1,8 +1,7 @@
 import { SeededRandom } from '@warren/kernel'
+import { type ProcessCluster, residentMib, startCluster, until } from '@warren/testkit/nodes'
+import { assault, assaultMany, bystander, openAndDrop, randomBytes } from '@warren/testkit/workloads'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { residentMib } from '../../scripts/measure/process-usage.ts'
-import { assault, assaultMany, bystander, openAndDrop, randomBytes } from '../support/hostile.ts'
-import { type ProcessCluster, startCluster, until } from '../support/process-cluster.ts'
 
 const GROWTH_MIB_MAX = 64
 let cluster: ProcessCluster

@@ -4,8 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
-import { installOwnPackages } from '../../scripts/package/own-packages.ts'
-import { ended, startedNode } from '../../scripts/package/started-program.ts'
+import { ended, installOwnPackages, startedNode } from '@warren/testkit/install'
 
 interface Image {
   readonly environment: Readonly<Record<string, string>>

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { freePort, LocalNode, type LocalNodeOptions, localNodes } from '../../scripts/local-node.ts'
-import { RabbitmqNode, type RabbitmqNodeOptions } from '../../scripts/rabbitmq-node.ts'
+import { freePort, LocalNode, type LocalNodeOptions, localNodes } from '@warren/testkit/nodes'
+import { RabbitmqNode, type RabbitmqNodeOptions } from '@warren/testkit/rabbitmq'
 
 /** One alone, three joined. */
 const NODES = 4

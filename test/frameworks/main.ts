@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { installOwnPackages } from '../../scripts/package/own-packages.ts'
+import { installOwnPackages } from '@warren/testkit/install'
 import { FRAMEWORKS, installedVersions, missingDebianPackages } from './versions.ts'
 
 const root = resolve(import.meta.dirname, '../..')

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { defineConfig } from 'vitest/config'
-import { NoSkipsReporter } from '../support/suite/no-skips-reporter.ts'
+import { NoSkipsReporter } from '../suite/no-skips-reporter.ts'
 
 const WAIT_MS = 150_000
 const root = resolve(import.meta.dirname, '../..')

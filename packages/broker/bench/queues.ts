@@ -17,12 +17,12 @@ import {
   type VhostName,
 } from '@warren/kernel'
 import { MessageLog } from '@warren/storage'
+import { ManualTime } from '@warren/testkit/fakes'
 import type { ConfirmParts } from '../src/queues/confirm-parts.ts'
 import { QueueDirectory } from '../src/queues/queue-directory.ts'
 import type { ConsumerSink, QueueHandle } from '../src/queues/queue-handle.ts'
 import { Turn } from '../src/turn.ts'
 import { LaneNetwork } from '../test-support/lane-network.ts'
-import { ManualTime } from '../test-support/manual-time.ts'
 import { SharedMetadata } from '../test-support/shared-metadata.ts'
 
 /** Takes everything, at once, and keeps nothing. */

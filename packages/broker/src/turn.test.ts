@@ -1,5 +1,5 @@
+import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { ManualTime } from '../test-support/manual-time.ts'
 import { Turn, type TurnMember } from './turn.ts'
 
 function open() {

@@ -24,7 +24,7 @@ import {
 } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES as featureFlags, type QueueRecord } from '@warren/model'
 import { MessageLog } from '@warren/storage'
-import { MemoryDisk } from '../../storage/src/testing/memory-disk.ts'
+import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import type { ConfirmParts } from '../src/queues/confirm-parts.ts'
 import { QueueDirectory } from '../src/queues/queue-directory.ts'
 import type {
@@ -37,7 +37,6 @@ import type {
 } from '../src/queues/queue-handle.ts'
 import { Turn } from '../src/turn.ts'
 import { LaneNetwork, type LanePort } from './lane-network.ts'
-import { ManualTime } from './manual-time.ts'
 import { type NodeMetadata, SharedMetadata } from './shared-metadata.ts'
 
 export const VHOST = '/' as VhostName

@@ -1,4 +1,4 @@
-/** The console as files for a browser. `scripts/package/build-console.js` makes them out of `browser/`. */
+/** The console as files for a browser. `packages/console/build-console.js` makes them out of `browser/`. */
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'

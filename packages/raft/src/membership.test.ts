@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { bytesOf, RaftGroup } from '../test-support/raft-group.ts'
 import { type ConfigurationChange, changeConfiguration } from './protocol/configuration.ts'
-import { bytesOf, RaftGroup } from './testing/raft-group.ts'
 
 const ABC = ['a', 'b', 'c']
 

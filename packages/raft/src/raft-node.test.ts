@@ -1,7 +1,7 @@
 import { present } from '@warren/kernel'
 import { expect, test } from 'vitest'
+import { bytesOf, RaftGroup } from '../test-support/raft-group.ts'
 import { RaftNode } from './raft-node.ts'
-import { bytesOf, RaftGroup } from './testing/raft-group.ts'
 
 const ABC = ['a', 'b', 'c']
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { bytesOf, RaftGroup } from '../test-support/raft-group.ts'
 import type { InstallSnapshot } from './protocol/message.ts'
-import { bytesOf, RaftGroup } from './testing/raft-group.ts'
 
 const ABC = ['a', 'b', 'c']
 

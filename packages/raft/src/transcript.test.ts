@@ -1,7 +1,7 @@
 /** Each file of `testdata` is a script with what came of it. `REWRITE=1` writes them anew: read the diff. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { playTranscript } from './testing/transcript.ts'
+import { playTranscript } from '../test-support/transcript.ts'
 
 const FOLDER = new URL('../testdata/', import.meta.url)
 

@@ -5,10 +5,9 @@
 import { once } from 'node:events'
 import { createConnection } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { logIn, publishFrames, RawClient } from '@warren/testkit/clients'
+import { type LocalNode, startCluster, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
-import { logIn } from '../../../test/conformance/semantics/login.ts'
-import { type LocalNode, startCluster, until } from '../../../test/support/process-cluster.ts'
-import { publishFrames, RawClient } from '../../../test/support/raw-client.ts'
 import { readFlags, wholeNumber } from '../../command-line.ts'
 
 const USAGE = 'Usage: npm run delayed -- [--messages N] [--rate N]'

@@ -1,9 +1,10 @@
 // `npm run redrive`: dead letters go back to the queue that they died in, on a cluster of its own. Each has a number: none may be lost, none come twice.
 //   npm run redrive -- [--messages 100000] [--nodes 1]
+
+import type { LocalNode } from '@warren/testkit/nodes'
+import { queueFacts, startCluster, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
-import { queueFacts, startCluster, until } from '../../../test/support/process-cluster.ts'
 import { readFlags, wholeNumber } from '../../command-line.ts'
-import type { LocalNode } from '../../local-node.ts'
 
 const USAGE = 'Usage: npm run redrive -- [--messages N] [--nodes N]'
 const BODY_BYTES = 1024

@@ -1,7 +1,8 @@
 // Publishers and consumers that know only HAProxy. When their connection ends they come back through it and go on with new
 // numbers. A ledger says which numbers were confirmed and which arrived.
+
+import { pause, within } from '@warren/testkit/operator'
 import { type ChannelModel, type ConfirmChannel, connect } from 'amqplib'
-import { pause, within } from '../checks.ts'
 
 const WINDOW = 20
 const RETRY_MS = 100

@@ -1,10 +1,9 @@
 // Clients behind HAProxy: spread over the nodes it has, kept while they idle with heartbeats, and back when a node dies.
+
+import type { LocalNode } from '@warren/testkit/nodes'
+import type { ClassicCluster, Operator, Say } from '@warren/testkit/operator'
+import { type Checks, median, nodeOfPid, pause, seconds, within } from '@warren/testkit/operator'
 import { connect } from 'amqplib'
-import type { LocalNode } from '../../local-node.ts'
-import { type Checks, median, pause, seconds, within } from '../checks.ts'
-import type { ClassicCluster } from '../classic-cluster.ts'
-import { nodeOfPid } from '../forwarded-clients.ts'
-import type { Operator, Say } from '../operator.ts'
 import { BalancedClients, type Outage } from './balanced-clients.ts'
 import { Haproxy, serverName } from './haproxy.ts'
 

@@ -2,8 +2,8 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { freePort, type LocalNode, portTaken } from '../../local-node.ts'
-import { within } from '../checks.ts'
+import { freePort, type LocalNode, portTaken } from '@warren/testkit/nodes'
+import { within } from '@warren/testkit/operator'
 
 const CONFIG = resolve(import.meta.dirname, '../../../deploy/haproxy.cfg')
 const START_MS = 10_000

@@ -1,7 +1,7 @@
 // Shovels and federation of either broker, in both directions, with queues of both types.
 import assert from 'node:assert/strict'
-import { take } from '../../../test/conformance/links/two-brokers.ts'
-import { until } from '../../../test/support/process-cluster.ts'
+import { take } from '@warren/testkit/embedded'
+import { until } from '@warren/testkit/nodes'
 import type { Pair, Trial } from './pair.ts'
 import type { Facts, Side } from './side.ts'
 

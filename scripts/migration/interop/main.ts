@@ -1,8 +1,8 @@
 // `npm run interop`: Warren and a real RabbitMQ work together as an operator would have them, and each trial says what it saw.
 //   npm run interop -- [--only links|trouble|move|clients]
 import { inspect } from 'node:util'
+import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { readFlags } from '../../command-line.ts'
-import { rabbitmqInstalled } from '../../rabbitmq-node.ts'
 import { clientTrials } from './client-trials.ts'
 import { linkTrials } from './link-trials.ts'
 import { moveTrials } from './move-trials.ts'

@@ -1,8 +1,7 @@
 // `ctl migrate` as an operator types it: with mistakes, from a file, over, and back. Each trial goes on where the one before it has ended.
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { until } from '../../../test/support/process-cluster.ts'
-import { freePort } from '../../local-node.ts'
+import { freePort, until } from '@warren/testkit/nodes'
 import { ofType } from './link-trials.ts'
 import { MESSAGES, makeOldDefinitions, type OldQueue, SAFE, SHOP } from './old-definitions.ts'
 import type { Pair, Trial } from './pair.ts'

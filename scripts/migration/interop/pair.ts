@@ -2,9 +2,8 @@
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type LocalNode, startCluster } from '../../../test/support/process-cluster.ts'
-import { freePort } from '../../local-node.ts'
-import { RabbitmqNode } from '../../rabbitmq-node.ts'
+import { freePort, type LocalNode, startCluster } from '@warren/testkit/nodes'
+import { RabbitmqNode } from '@warren/testkit/rabbitmq'
 import { Side } from './side.ts'
 
 export interface Pair {

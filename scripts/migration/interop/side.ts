@@ -1,7 +1,8 @@
 // One of two brokers that work together, Warren or RabbitMQ: both are told and asked in the same words.
+
+import { withChannel } from '@warren/testkit/embedded'
+import { until } from '@warren/testkit/nodes'
 import { type ConfirmChannel, connect, type Options } from 'amqplib'
-import { withChannel } from '../../../test/conformance/links/two-brokers.ts'
-import { until } from '../../../test/support/process-cluster.ts'
 
 export type Facts = Readonly<Record<string, unknown>>
 

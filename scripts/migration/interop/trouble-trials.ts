@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { until } from '../../../test/support/process-cluster.ts'
+import { until } from '@warren/testkit/nodes'
 import { ofType, type Way, withShovel } from './link-trials.ts'
 import type { Pair, Trial } from './pair.ts'
 import type { Facts, Side } from './side.ts'

@@ -1,6 +1,7 @@
 /** Nodes that serve the console, and their API for preparing what it shows. */
-import { buildConsole } from '../../../scripts/package/build-console.js'
-import { type ProcessCluster, startCluster } from '../../support/process-cluster.ts'
+
+import { type ProcessCluster, startCluster } from '@warren/testkit/nodes'
+import { buildConsole } from '../../../packages/console/build-console.js'
 
 export interface ConsoleCluster {
   readonly cluster: ProcessCluster

@@ -1,9 +1,9 @@
 /** One browser on a cluster, signed in for all tests of a file; each test fails if the page complains or has a fault. */
 import { execFileSync } from 'node:child_process'
+import { signIn, type Visit, visit } from '@warren/testkit/browser'
+import { until } from '@warren/testkit/nodes'
 import type { Locator, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, expect } from 'vitest'
-import { signIn, type Visit, visit } from '../../../scripts/console/chromium.ts'
-import { until } from '../../support/process-cluster.ts'
 import { type ConsoleCluster, startConsole } from './console-cluster.ts'
 import { faultsOf } from './inspection.ts'
 

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
-import type { RabbitmqNode } from '../../../scripts/rabbitmq-node.ts'
+import type { RabbitmqNode } from '@warren/testkit/rabbitmq'
 import type { CommandOutcome } from './command-target.ts'
 
 const SCRIPT = join(import.meta.dirname, 'rabbitmq-shell.exs')

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { freePort, nodeNumber } from '../../../scripts/local-node.ts'
-import { RabbitmqNode } from '../../../scripts/rabbitmq-node.ts'
+import { freePort, nodeNumber } from '@warren/testkit/nodes'
+import { RabbitmqNode } from '@warren/testkit/rabbitmq'
 import type { CommandTarget, StartedTarget } from './command-target.ts'
 import { RabbitmqShell } from './rabbitmq-shell.ts'
 

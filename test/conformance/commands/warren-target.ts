@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { programOf, runCtl, thisMachine } from '@warren/ctl'
-import { clusterStatus, startCluster, until } from '../../support/process-cluster.ts'
+import { clusterStatus, startCluster, until } from '@warren/testkit/nodes'
 import type { CommandOutcome, StartedTarget } from './command-target.ts'
 
 export async function warrenTarget(): Promise<StartedTarget> {

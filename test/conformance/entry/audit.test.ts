@@ -2,10 +2,9 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { freePort, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort } from '../../../scripts/local-node.ts'
-import { type ProcessCluster, startCluster, until } from '../../support/process-cluster.ts'
 
 let folder = ''
 let cluster: ProcessCluster

@@ -1,7 +1,7 @@
 // A first administrator by the link that the first start of a cluster prints.
 import { readFileSync } from 'node:fs'
+import { type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type ProcessCluster, startCluster, until } from '../../support/process-cluster.ts'
 
 const LINK = /http:\/\/127\.0\.0\.1:\d+\/first-administrator\?key=[\w-]+/g
 let cluster: ProcessCluster

@@ -3,11 +3,10 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { Authority } from '@warren/testkit/certificates'
+import { freePort, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { freePort } from '../../../scripts/local-node.ts'
-import { type ProcessCluster, startCluster, until } from '../../support/process-cluster.ts'
-import { Authority } from '../../support/tls/authority.ts'
 
 const folder = new Authority() // For its folder alone.
 const asked: string[] = []

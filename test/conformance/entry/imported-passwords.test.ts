@@ -1,10 +1,9 @@
 // Users of a RabbitMQ come with the hashes of their passwords, whichever of its algorithms made them, and log in as before.
 import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort } from '../../../scripts/local-node.ts'
-import { type ProcessCluster, startCluster } from '../../support/process-cluster.ts'
 
 /** Made by `rabbit_password:hash` of RabbitMQ 3.10; the password is `grün-` and the name of the algorithm. */
 const HASHES = {

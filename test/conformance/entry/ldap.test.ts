@@ -1,11 +1,11 @@
 // Users of a real directory: OpenLDAP's slapd, where Debian has it.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Authority } from '@warren/testkit/certificates'
+import { type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
+import { hasSlapd, type Slapd, startSlapd } from '@warren/testkit/services'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { hasSlapd, type Slapd, startSlapd } from '../../support/ldap/slapd.ts'
-import { type ProcessCluster, startCluster, until } from '../../support/process-cluster.ts'
-import { Authority } from '../../support/tls/authority.ts'
 
 const person = (name: string): string => `dn: cn=${name},ou=people,dc=example,dc=org
 objectClass: inetOrgPerson

@@ -3,12 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { Authority } from '@warren/testkit/certificates'
+import { freePort, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { type ChannelModel, connect } from 'amqplib'
 import { exportJWK, generateKeyPair, SignJWT } from 'jose'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort } from '../../../scripts/local-node.ts'
-import { type ProcessCluster, startCluster, until } from '../../support/process-cluster.ts'
-import { Authority } from '../../support/tls/authority.ts'
 
 const folder = new Authority() // For its folder alone.
 const keys = new Map<string, Awaited<ReturnType<typeof generateKeyPair>>>()

@@ -2,11 +2,10 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { type Socket, connect as tcpConnect } from 'node:net'
 import { join } from 'node:path'
+import { Authority } from '@warren/testkit/certificates'
+import { freePort, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort } from '../../../scripts/local-node.ts'
-import { type ProcessCluster, startCluster, until } from '../../support/process-cluster.ts'
-import { Authority } from '../../support/tls/authority.ts'
 
 const LIMIT = 50
 const CROWD = 400

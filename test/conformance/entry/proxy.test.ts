@@ -3,11 +3,10 @@ import { spawn, spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { connect as tcpConnect } from 'node:net'
 import { join } from 'node:path'
+import { Authority } from '@warren/testkit/certificates'
+import { freePort, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort } from '../../../scripts/local-node.ts'
-import { type ProcessCluster, startCluster, until } from '../../support/process-cluster.ts'
-import { Authority } from '../../support/tls/authority.ts'
 
 const CLIENT = '127.0.0.77'
 const isInstalled = spawnSync('haproxy', ['-v'], { stdio: 'ignore' }).status === 0

@@ -1,11 +1,10 @@
 // Settings that close parts of the HTTP API and the metrics.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Authority } from '@warren/testkit/certificates'
+import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { SignJWT } from 'jose'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort } from '../../../scripts/local-node.ts'
-import { type ProcessCluster, startCluster } from '../../support/process-cluster.ts'
-import { Authority } from '../../support/tls/authority.ts'
 
 const SECRET = 'a shared secret for signing tokens'
 const folder = new Authority() // Only its folder is used.

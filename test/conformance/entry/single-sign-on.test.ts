@@ -1,13 +1,12 @@
 // Signing in to the console by an identity provider, with a small one of the test's own.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { chromiumPath, visit } from '@warren/testkit/browser'
+import { Authority } from '@warren/testkit/certificates'
+import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
+import { TestIdentityProvider } from '@warren/testkit/services'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
-import { chromiumPath, visit } from '../../../scripts/console/chromium.ts'
-import { freePort } from '../../../scripts/local-node.ts'
-import { buildConsole } from '../../../scripts/package/build-console.js'
-import { type ProcessCluster, startCluster } from '../../support/process-cluster.ts'
-import { TestIdentityProvider } from '../../support/single-sign-on/identity-provider.ts'
-import { Authority } from '../../support/tls/authority.ts'
+import { buildConsole } from '../../../packages/console/build-console.js'
 
 const OWN = { 'x-warren-console': '1' }
 const SCOPE = 'rabbitmq.tag:administrator rabbitmq.read:*/* rabbitmq.write:*/* rabbitmq.configure:*/*'

@@ -1,9 +1,10 @@
 // Rules that hold for AMQP and HTTP alike: internal queues, internal exchanges and topic permissions.
+
+import { type ApiClient, apiClient } from '@warren/testkit/http'
 import { type ChannelModel, type ConfirmChannel, connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Broker } from '../../../packages/server/src/embedded/api.ts'
 import { startBroker } from '../../../packages/server/src/embedded/start-broker.ts'
-import { type ApiClient, apiClient } from '../../support/api/api-client.ts'
 
 const PATIENCE = { timeout: 30_000 }
 const DELAYED = { arguments: { 'x-delayed-type': 'fanout' } }

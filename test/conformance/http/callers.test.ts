@@ -1,7 +1,8 @@
 // The requests of programs that configure or watch RabbitMQ, as their sources send them, and what they read from the answers.
+
+import { type ProcessCluster, until } from '@warren/testkit/nodes'
 import { type ChannelModel, connect } from 'amqplib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { type ProcessCluster, until } from '../../support/process-cluster.ts'
 import { mistyped, type TYPED } from './typed-answers.ts'
 import { warrenTarget } from './warren-target.ts'
 

@@ -1,7 +1,8 @@
 // The console's files and its sign-in, as a browser sees them on the nodes of one cluster.
+
+import { type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { buildConsole } from '../../../scripts/package/build-console.js'
-import { type ProcessCluster, startCluster } from '../../support/process-cluster.ts'
+import { buildConsole } from '../../../packages/console/build-console.js'
 
 const OWN = { 'x-warren-console': '1' }
 let cluster: ProcessCluster

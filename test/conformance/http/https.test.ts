@@ -3,9 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { request } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort } from '../../../scripts/local-node.ts'
-import { type ProcessCluster, startCluster } from '../../support/process-cluster.ts'
 
 const CERTIFICATES = resolve(import.meta.dirname, '../../../packages/rpc/test-support/certificates')
 const file = (name: string): string => join(CERTIFICATES, name)

@@ -1,10 +1,10 @@
 // Limits on HTTP input, and validation on Warren's own routes.
 import { once } from 'node:events'
 import { connect } from 'node:net'
+import { type ApiClient, type ApiResponse, apiClient } from '@warren/testkit/http'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Broker } from '../../../packages/server/src/embedded/api.ts'
 import { startBroker } from '../../../packages/server/src/embedded/start-broker.ts'
-import { type ApiClient, type ApiResponse, apiClient } from '../../support/api/api-client.ts'
 
 let broker: Broker
 let api: ApiClient

@@ -1,10 +1,10 @@
 // Every route and method of the HTTP API against users who each lack one tag or permission.
+
+import { type ApiClient, type ApiResponse, apiClient, ROWS, type Row, type Tag } from '@warren/testkit/http'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { RESOURCES } from '../../../packages/management/src/api.ts'
 import type { Broker } from '../../../packages/server/src/embedded/api.ts'
 import { startBroker } from '../../../packages/server/src/embedded/start-broker.ts'
-import { type ApiClient, type ApiResponse, apiClient } from '../../support/api/api-client.ts'
-import { ROWS, type Row, type Tag } from '../../support/api/route-permissions.ts'
 
 const ACCESSES = ['configure', 'write', 'read'] as const
 const NOTHING = { configure: '', write: '', read: '' }

@@ -1,9 +1,10 @@
 // Failing health checks and statistics that the recorded comparison does not reach.
+
+import { apiClient } from '@warren/testkit/http'
 import { connect } from 'amqplib'
 import { expect, onTestFinished, test } from 'vitest'
 import type { BrokerOptions } from '../../../packages/server/src/embedded/api.ts'
 import { startBroker } from '../../../packages/server/src/embedded/start-broker.ts'
-import { apiClient } from '../../support/api/api-client.ts'
 
 async function start(options: BrokerOptions = {}) {
   const broker = await startBroker({ http: true, ...options })

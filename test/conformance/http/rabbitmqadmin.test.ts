@@ -3,10 +3,9 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort } from '../../../scripts/local-node.ts'
-import { type ProcessCluster, startCluster } from '../../support/process-cluster.ts'
 
 const RABBITMQS = '/usr/bin/rabbitmqadmin' // Of Debian's rabbitmq-server.
 const hasPython = spawnSync('python3', ['--version']).status === 0

@@ -4,9 +4,8 @@ import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { freePort, type LocalNode, localNodes, until } from '@warren/testkit/nodes'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
-import { freePort, type LocalNode, localNodes } from '../../../scripts/local-node.ts'
-import { until } from '../../support/process-cluster.ts'
 
 const LIMIT = 2_000_000
 const READERS = 2

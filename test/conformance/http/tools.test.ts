@@ -4,10 +4,9 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { ALERTS, deployedQueries } from '@warren/testkit/manual'
+import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort } from '../../../scripts/local-node.ts'
-import { ALERTS, deployedQueries } from '../../support/deploy/deployed-queries.ts'
-import { type ProcessCluster, startCluster } from '../../support/process-cluster.ts'
 import { ALERT_CASES, alertTests } from './alert-cases.ts'
 import { OVERVIEW_LABELS, OVERVIEW_METRICS } from './official-dashboards.ts'
 

@@ -1,7 +1,6 @@
 // One Warren node with its HTTP API, for the comparison.
 import { dirname } from 'node:path'
-import { freePort } from '../../../scripts/local-node.ts'
-import { startCluster } from '../../support/process-cluster.ts'
+import { freePort, startCluster } from '@warren/testkit/nodes'
 import type { HttpTarget } from './play.ts'
 
 export async function warrenTarget(): Promise<{ readonly target: HttpTarget; readonly close: () => Promise<void> }> {

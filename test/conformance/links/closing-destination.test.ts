@@ -1,9 +1,9 @@
 // A shovel whose destination closes the channel over a message: here for its user_id, which is another's.
 import { type AddressInfo, connect, createServer, type Server } from 'node:net'
 import { pipeline } from 'node:stream'
+import { type Facts, startTwoBrokers, type TwoBrokers, take, withChannel } from '@warren/testkit/embedded'
+import { until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { until } from '../../support/process-cluster.ts'
-import { type Facts, startTwoBrokers, type TwoBrokers, take, withChannel } from './two-brokers.ts'
 
 const BODIES = Array.from({ length: 8 }, (_, number) => String(number))
 /** More than the delivery limits here allow. */

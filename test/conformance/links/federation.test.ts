@@ -1,7 +1,8 @@
 // Exchanges and queues here that are fed by a broker there.
+
+import { type Facts, startTwoBrokers, type TwoBrokers, take, withChannel } from '@warren/testkit/embedded'
+import { until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { until } from '../../support/process-cluster.ts'
-import { type Facts, startTwoBrokers, type TwoBrokers, take, withChannel } from './two-brokers.ts'
 
 let brokers: TwoBrokers
 beforeAll(async () => {

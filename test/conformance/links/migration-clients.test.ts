@@ -1,10 +1,11 @@
 // What clients and other users notice of a migration. A second Warren stands in for RabbitMQ.
+
+import { type Facts, take, withChannel } from '@warren/testkit/embedded'
+import { until } from '@warren/testkit/nodes'
 import type { ConfirmChannel } from 'amqplib'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import type { Broker } from '../../../packages/server/src/embedded/api.ts'
 import { startBroker } from '../../../packages/server/src/embedded/start-broker.ts'
-import { until } from '../../support/process-cluster.ts'
-import { type Facts, take, withChannel } from './two-brokers.ts'
 
 const PASSWORD = 'the-password'
 const ALL = { configure: '.*', write: '.*', read: '.*' }

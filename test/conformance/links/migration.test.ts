@@ -1,9 +1,10 @@
 // The move from one broker to another over HTTP, with messages that are counted and looked for.
+
+import { type Facts, withChannel } from '@warren/testkit/embedded'
+import { until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Broker } from '../../../packages/server/src/embedded/api.ts'
 import { startBroker } from '../../../packages/server/src/embedded/start-broker.ts'
-import { until } from '../../support/process-cluster.ts'
-import { type Facts, withChannel } from './two-brokers.ts'
 
 const MESSAGES = 500
 

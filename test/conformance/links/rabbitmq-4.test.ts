@@ -1,10 +1,10 @@
 // Clients move from Warren to a RabbitMQ 4 and from there, as far as that can be played.
+
+import { type Facts, type Rabbitmq4, startRabbitmq4, withChannel } from '@warren/testkit/embedded'
+import { until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Broker } from '../../../packages/server/src/embedded/api.ts'
 import { startBroker } from '../../../packages/server/src/embedded/start-broker.ts'
-import { until } from '../../support/process-cluster.ts'
-import { type Rabbitmq4, startRabbitmq4 } from '../../support/rabbitmq-4.ts'
-import { type Facts, withChannel } from './two-brokers.ts'
 
 let behind: Broker
 let rabbitmq: Rabbitmq4

@@ -1,7 +1,8 @@
 // What a shovel carries arrives as it was sent, and nothing is lost when the other side does not take it.
+
+import { type Facts, startTwoBrokers, type TwoBrokers, take, withChannel } from '@warren/testkit/embedded'
+import { until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { until } from '../../support/process-cluster.ts'
-import { type Facts, startTwoBrokers, type TwoBrokers, take, withChannel } from './two-brokers.ts'
 
 let brokers: TwoBrokers
 beforeAll(async () => {

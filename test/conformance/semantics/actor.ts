@@ -1,6 +1,6 @@
 // A client in a case: whatever it sends and takes is written into the transcript.
 import type { Method } from '@warren/codec'
-import type { PublishOptions, RawClient, Received } from '../../support/raw-client.ts'
+import type { PublishOptions, RawClient, Received } from '@warren/testkit/clients'
 import { CHANNEL_OPEN, deleteExchange, deleteQueue } from './methods.ts'
 import { methodText, publishText, receivedText } from './transcript.ts'
 

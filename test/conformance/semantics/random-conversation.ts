@@ -2,7 +2,7 @@
 // after each step at what came of it. `npm run compare -- --random 100` holds both brokers against each other with them.
 import type { Method } from '@warren/codec'
 import { SeededRandom } from '@warren/kernel'
-import type { Received } from '../../support/raw-client.ts'
+import type { Received } from '@warren/testkit/clients'
 import type { Actor } from './actor.ts'
 import {
   ack,

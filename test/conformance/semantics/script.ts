@@ -1,8 +1,7 @@
 // One case being played against a broker: its clients, and the transcript of what they sent and got.
 import type { Method } from '@warren/codec'
-import { methodFrames, RawClient } from '../../support/raw-client.ts'
+import { type Login, logIn, methodFrames, RawClient } from '@warren/testkit/clients'
 import { Actor } from './actor.ts'
-import { type Login, logIn } from './login.ts'
 import { CONNECTION_CLOSE } from './methods.ts'
 import type { ControlCommand, Target } from './target.ts'
 

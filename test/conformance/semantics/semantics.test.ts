@@ -1,7 +1,7 @@
 // The table of behaviour on one Warren node, compared with what RabbitMQ 3.10 and 4.2 did (recorded by `npm run compare`).
 import { isDeepStrictEqual } from 'node:util'
+import { type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { type ProcessCluster, startCluster } from '../../support/process-cluster.ts'
 import { DEVIATIONS } from './deviations.ts'
 import { GROUPS } from './groups.ts'
 import { comparable, differenceFrom4 } from './rabbitmq-4.ts'

@@ -1,8 +1,8 @@
 // A broker under comparison: where it listens, and how an operator's command reaches it.
 import { readFileSync } from 'node:fs'
 import { executeControl } from '@warren/rpc/client'
-import type { LocalNode } from '../../../scripts/local-node.ts'
-import type { RabbitmqNode } from '../../../scripts/rabbitmq-node.ts'
+import type { LocalNode } from '@warren/testkit/nodes'
+import type { RabbitmqNode } from '@warren/testkit/rabbitmq'
 
 const CONTROL_MS = 20_000
 

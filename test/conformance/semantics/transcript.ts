@@ -1,7 +1,7 @@
 // How methods read in a transcript: one line each, what is empty or false left out, what a broker makes up masked.
 import { crc32 } from 'node:zlib'
 import type { BasicProperties, FieldEntry, FieldTable, FieldValue, Method } from '@warren/codec'
-import type { PublishOptions, Received } from '../../support/raw-client.ts'
+import type { PublishOptions, Received } from '@warren/testkit/clients'
 
 const PLAIN = /^[\w.#*@/+-]+$/
 const SHOWN_BYTES_MAX = 48

@@ -2,11 +2,10 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Authority } from '@warren/testkit/certificates'
+import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort } from '../../../scripts/local-node.ts'
-import { type ProcessCluster, startCluster } from '../../support/process-cluster.ts'
-import { Authority } from '../../support/tls/authority.ts'
 
 const PROGRAMS = join(import.meta.dirname, 'clients')
 const JARS = ['amqp-client', 'slf4j-api', 'slf4j-nop'].map((name) => `/usr/share/java/${name}.jar`).join(':')

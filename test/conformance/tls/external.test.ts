@@ -1,11 +1,10 @@
 // Login by certificate: the mechanism EXTERNAL.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Authority } from '@warren/testkit/certificates'
+import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { type ChannelModel, connect, credentials } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort } from '../../../scripts/local-node.ts'
-import { type ProcessCluster, startCluster } from '../../support/process-cluster.ts'
-import { Authority } from '../../support/tls/authority.ts'
 
 let authority: Authority
 let cluster: ProcessCluster

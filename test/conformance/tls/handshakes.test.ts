@@ -4,11 +4,10 @@ import { request } from 'node:https'
 import { connect as tcpConnect } from 'node:net'
 import { join, resolve } from 'node:path'
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
+import { Authority } from '@warren/testkit/certificates'
+import { freePort, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { connect as connectAmqp } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { freePort } from '../../../scripts/local-node.ts'
-import { type ProcessCluster, startCluster, until } from '../../support/process-cluster.ts'
-import { Authority } from '../../support/tls/authority.ts'
 
 /** Made by hand with dates of the past. */
 const EXPIRED = resolve(import.meta.dirname, '../../../packages/rpc/test-support/certificates')

@@ -1,7 +1,8 @@
 // A node dies, with queues that it leads and clients that are connected to it. Those that know another node go on there; the others
 // wait until it is back.
+
+import { until } from '@warren/testkit/nodes'
 import { expect, test } from 'vitest'
-import { until } from '../../support/process-cluster.ts'
 import { revive } from '../brokers.ts'
 import { PYTHON, startWorker } from '../celery/worker.ts'
 import { JAVA } from '../java/command.ts'

@@ -1,5 +1,5 @@
+import { until } from '@warren/testkit/nodes'
 import { expect, test } from 'vitest'
-import { until } from '../../support/process-cluster.ts'
 import { isInstalled, type Place, places } from '../places.ts'
 import { Program } from '../program.ts'
 

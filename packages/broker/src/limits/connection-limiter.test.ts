@@ -1,7 +1,7 @@
 import { type NodeId, type NodeName, SeededRandom } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES as featureFlags, LIMITS_NAME, VHOST_LIMITS } from '@warren/model'
+import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { ManualTime } from '../../test-support/manual-time.ts'
 import { type NodeMetadata, SharedMetadata } from '../../test-support/shared-metadata.ts'
 import { ConnectionLimiter } from './connection-limiter.ts'
 import type { LimitSlot } from './limit-slot.ts'

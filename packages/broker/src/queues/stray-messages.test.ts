@@ -1,8 +1,8 @@
 /** What the log of a node has of a queue that went to another one: its consumers there may have acknowledged it. */
 import type { Incarnation, LogIndex, NodeId, PolicyName, QueueUid } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES as featureFlags } from '@warren/model'
+import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { MemoryDisk } from '../../../storage/src/testing/memory-disk.ts'
 import { QueueCluster, VHOST } from '../../test-support/queue-cluster.ts'
 
 const [a, b] = ['a' as NodeId, 'b' as NodeId]

@@ -1,9 +1,9 @@
 import { crc32 } from 'node:zlib'
 import { ByteWriter, encodeContent } from '@warren/codec'
 import { MessageRef, NO_TTL } from '@warren/kernel'
+import { MemoryDisk } from '@warren/testkit/fakes'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { MemoryDisk } from '../../../storage/src/testing/memory-disk.ts'
 import { DamagedKeptFileError, type KeptFileFormat, KeptFileReader, KeptFileWriter } from './kept-file.ts'
 
 interface Written {

@@ -1,6 +1,6 @@
 import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
+import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { MemoryDisk } from '../../../storage/src/testing/memory-disk.ts'
 import { isRuns, type KeptFacts, parseKeptFacts } from './kept-facts.ts'
 import { KeptStore } from './kept-store.ts'
 

@@ -1,7 +1,7 @@
 import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
+import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { MemoryDisk } from '../../../storage/src/testing/memory-disk.ts'
 import { forgetHistory, type LostHistory, readLostHistory, rememberHistory, writeHistory } from './lost-history.ts'
 
 const HISTORY: LostHistory = {

@@ -12,9 +12,8 @@ import {
   type VhostName,
 } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { MemoryDisk } from '../../../storage/src/testing/memory-disk.ts'
-import { ManualTime } from '../../test-support/manual-time.ts'
 import type { ConfirmParts } from '../queues/confirm-parts.ts'
 import type { KeptFacts } from './kept-facts.ts'
 import { KeptFileWriter } from './kept-file.ts'

@@ -10,7 +10,7 @@ import {
   type QueueUid,
 } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES, Metadata, type QueueRecord } from '@warren/model'
-import { MemoryDisk } from '../../../storage/src/testing/memory-disk.ts'
+import { MemoryDisk } from '@warren/testkit/fakes'
 import { get, QueueCluster, type QueueNode, TestTracker, VHOST } from '../queue-cluster.ts'
 import { describeIndex, describeMessage, describeRecords } from './describe-records.ts'
 

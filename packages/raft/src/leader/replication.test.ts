@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { RaftGroup } from '../testing/raft-group.ts'
+import { RaftGroup } from '../../test-support/raft-group.ts'
 
 function elected(...names: readonly string[]): RaftGroup {
   const group = new RaftGroup(names)

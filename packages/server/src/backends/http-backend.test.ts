@@ -1,6 +1,6 @@
 import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
-import { BackendHarness, configOf, serve } from '../../../../test/support/auth/backend-harness.ts'
+import { BackendHarness, configOf, serve } from '../../test-support/backend-harness.ts'
 
 function backend(userPath: string): BackendHarness {
   return new BackendHarness([

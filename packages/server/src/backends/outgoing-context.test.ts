@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { promisify } from 'node:util'
+import { Authority } from '@warren/testkit/certificates'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { configOf } from '../../../../test/support/auth/backend-harness.ts'
-import { Authority } from '../../../../test/support/tls/authority.ts'
 import type { OutgoingTls } from '../../../config/src/tls/outgoing-tls.ts'
+import { configOf } from '../../test-support/backend-harness.ts'
 import { HttpClient } from './http-client.ts'
 
 const LIMITS = { timeoutMs: 20_000, bodyBytesMax: 100 }

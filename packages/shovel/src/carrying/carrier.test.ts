@@ -1,6 +1,6 @@
 import { ByteWriter } from '@warren/codec'
+import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { ManualTime } from '../../../broker/test-support/manual-time.ts'
 import type { ClientConnection, ConnectionOwner } from '../client/client-connection.ts'
 import { Carrier } from './carrier.ts'
 import type { Publisher } from './publisher.ts'

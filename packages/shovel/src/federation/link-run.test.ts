@@ -1,5 +1,5 @@
+import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { ManualTime } from '../../../broker/test-support/manual-time.ts'
 import { LinkRun } from './link-run.ts'
 import type { FederationParts, LinkSubject } from './link-subject.ts'
 

@@ -2,8 +2,8 @@
 import { crc32 } from 'node:zlib'
 import { type Disk, type QueueUid, SeededRandom, SILENT_LOG } from '@warren/kernel'
 import { MessageLog, RaftLog } from '@warren/storage'
+import { writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { writeMessage } from '../../../storage/src/testing/write-message.ts'
 import { SimDisk } from './sim-disk.ts'
 import { VirtualTimers } from './virtual-timers.ts'
 

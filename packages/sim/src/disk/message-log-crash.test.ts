@@ -14,8 +14,8 @@ import {
   SILENT_LOG,
 } from '@warren/kernel'
 import { MessageLog, type RecoveredQueues } from '@warren/storage'
+import { writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { writeMessage } from '../../../storage/src/testing/write-message.ts'
 import { SimDisk } from './sim-disk.ts'
 import { VirtualTimers } from './virtual-timers.ts'
 

@@ -1,8 +1,7 @@
 import { crc32 } from 'node:zlib'
 import { type Epoch, type LogIndex, type Position, type QueueUid, SeededRandom, SILENT_LOG } from '@warren/kernel'
+import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { MemoryDisk } from '../testing/memory-disk.ts'
-import { writeMessage } from '../testing/write-message.ts'
 import { MessageLog } from './message-log.ts'
 
 const SEEDS = Number(process.env['SEEDS'] ?? 12)

@@ -1,9 +1,8 @@
 /** The order of writes and syncs that a power loss depends on. The simulator's crash tests check the same at random. */
 import { crc32 } from 'node:zlib'
 import { type QueueUid, SILENT_LOG } from '@warren/kernel'
+import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
-import { MemoryDisk } from '../testing/memory-disk.ts'
-import { writeMessage } from '../testing/write-message.ts'
 import { MessageLog } from './message-log.ts'
 
 const QUEUE = 7 as QueueUid

@@ -1,8 +1,7 @@
 import { crc32 } from 'node:zlib'
 import { type QueueUid, SILENT_LOG } from '@warren/kernel'
+import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
-import { MemoryDisk } from '../testing/memory-disk.ts'
-import { writeMessage } from '../testing/write-message.ts'
 import { MessageLog } from './message-log.ts'
 
 const UID = 7 as QueueUid

@@ -8,10 +8,9 @@ import {
   type QueueUid,
   SILENT_LOG,
 } from '@warren/kernel'
+import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { ownerOf } from '../file-header.ts'
-import { MemoryDisk } from '../testing/memory-disk.ts'
-import { writeMessage } from '../testing/write-message.ts'
 import { NO_ENTRIES, sealEntryBlock } from './entries/entry-block.ts'
 import { MessageLog } from './message-log.ts'
 import type { MessageLogOptions } from './message-log-options.ts'

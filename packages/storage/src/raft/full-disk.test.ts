@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
+import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
-import { MemoryDisk } from '../testing/memory-disk.ts'
 import { RaftLog, type RaftPersist } from './raft-log.ts'
 import type { RaftSnapshot } from './raft-record.ts'
 

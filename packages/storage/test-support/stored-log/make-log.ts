@@ -16,8 +16,8 @@ import {
   SeededRandom,
   SILENT_LOG,
 } from '@warren/kernel'
+import { MemoryDisk } from '@warren/testkit/fakes'
 import { MessageLog } from '../../src/index.ts'
-import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { packLog, queuesOf } from './stored-log.ts'
 
 const STEPS = 6_000

@@ -1,9 +1,9 @@
 // A log of two queues whose older messages are settled here and there, in many segments, most of which have summaries.
 import { crc32 } from 'node:zlib'
 import { type Epoch, type LogIndex, type Position, type QueueUid, SeededRandom, SILENT_LOG } from '@warren/kernel'
+import type { MemoryDisk } from '@warren/testkit/fakes'
+import { writeMessage } from '@warren/testkit/fakes'
 import { MessageLog, type RecoveredQueues } from '../../src/index.ts'
-import type { MemoryDisk } from '../../src/testing/memory-disk.ts'
-import { writeMessage } from '../../src/testing/write-message.ts'
 import type { StoredQueue } from './stored-log.ts'
 
 const MESSAGES = 1_500

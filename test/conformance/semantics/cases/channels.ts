@@ -1,7 +1,7 @@
 // Channels: opening and closing, errors and what follows them, the last queue declared, pipelining, transactions.
 import type { Method } from '@warren/codec'
+import { logIn } from '@warren/testkit/clients'
 import { acts, calls } from '../case-forms.ts'
-import { logIn } from '../login.ts'
 import {
   ack,
   bindQueue,

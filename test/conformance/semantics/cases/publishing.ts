@@ -1,6 +1,6 @@
 // basic.publish: its checks, returns, confirms, properties and large bodies.
 import type { BasicProperties, FieldTable, FieldValue } from '@warren/codec'
-import { methodFrames, type PublishOptions, publishFrames, rawFrame } from '../../../support/raw-client.ts'
+import { methodFrames, type PublishOptions, publishFrames, rawFrame } from '@warren/testkit/clients'
 import { acts } from '../case-forms.ts'
 import {
   array,

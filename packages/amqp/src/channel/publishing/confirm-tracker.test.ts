@@ -1,6 +1,6 @@
 import { Turn } from '@warren/broker'
+import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { ManualTime } from '../../../../broker/test-support/manual-time.ts'
 import { Outbox } from '../../../../session/src/transport/outbox.ts'
 import { OutboxPool } from '../../../../session/src/transport/outbox-pool.ts'
 import { TestTransport } from '../../../test-support/test-transport.ts'

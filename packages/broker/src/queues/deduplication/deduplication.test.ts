@@ -8,8 +8,8 @@ import {
   type RoutingKey,
   SILENT_LOG,
 } from '@warren/kernel'
+import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { MemoryDisk } from '../../../../storage/src/testing/memory-disk.ts'
 import { QueueCluster, TestTracker, VHOST } from '../../../test-support/queue-cluster.ts'
 import { IdBudget } from './id-budget.ts'
 import { SeenIds, seenNotes } from './seen-ids.ts'

@@ -2,8 +2,8 @@
 import { type PlainTable, plainToTable } from '@warren/codec'
 import type { LogIndex, NodeId, PolicyName, QueueUid } from '@warren/kernel'
 import { GROUPS_BY_ROUTING_KEY } from '@warren/model'
+import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { MemoryDisk } from '../../../../storage/src/testing/memory-disk.ts'
 import { consume, QueueCluster, TestSink } from '../../../test-support/queue-cluster.ts'
 
 const [a, b] = ['a' as NodeId, 'b' as NodeId]

@@ -1,7 +1,7 @@
 /** What is marked redelivered after a restart and after a failover: all that somebody may have seen, and nothing else. */
 import type { Epoch, Incarnation, NodeId, PolicyName, QueueUid } from '@warren/kernel'
+import { MemoryDisk } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
-import { MemoryDisk } from '../../../../storage/src/testing/memory-disk.ts'
 import { consume, get, QueueCluster, TestSink, VHOST } from '../../../test-support/queue-cluster.ts'
 import { DELIVERED_NOTE } from '../queue-notes.ts'
 

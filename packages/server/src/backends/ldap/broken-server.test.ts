@@ -1,7 +1,7 @@
 import { type AddressInfo, createServer } from 'node:net'
 import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
-import { BackendHarness } from '../../../../../test/support/auth/backend-harness.ts'
+import { BackendHarness } from '../../../test-support/backend-harness.ts'
 
 /** RFC 4511 §4.2.2: the response to message 2 with the result invalidCredentials (49). */
 const REFUSAL = Buffer.from('300c02010261070a013104000400', 'hex')

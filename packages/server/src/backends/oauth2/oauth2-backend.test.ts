@@ -2,7 +2,7 @@ import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import type { VhostName } from '@warren/kernel'
 import { SignJWT } from 'jose'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { BackendHarness, configOf, serve } from '../../../../../test/support/auth/backend-harness.ts'
+import { BackendHarness, configOf, serve } from '../../../test-support/backend-harness.ts'
 
 const newPair = () => generateKeyPairSync('ec', { namedCurve: 'P-256' })
 const PAIRS = { k1: newPair(), k2: newPair() }

@@ -2,8 +2,8 @@ import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createServer } from 'node:tls'
 import { SILENT_LOG } from '@warren/kernel'
+import { Authority } from '@warren/testkit/certificates'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { Authority } from '../../../../../test/support/tls/authority.ts'
 import { CertificateKeeper } from './certificate-keeper.ts'
 
 const authority = new Authority()

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
+import { Authority } from '@warren/testkit/certificates'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Authority } from '../../../../../test/support/tls/authority.ts'
 import type { TlsConfig } from '../../../../config/src/tls/tls-options.ts'
 import { readServerCertificate } from './server-certificate.ts'
 

@@ -1,10 +1,9 @@
 import { crc32 } from 'node:zlib'
 import { type Log, type Position, type QueueUid, SILENT_LOG } from '@warren/kernel'
+import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { BLOCK_HEADER_BYTES } from '../../block.ts'
 import { ownerOf } from '../../file-header.ts'
-import { MemoryDisk } from '../../testing/memory-disk.ts'
-import { writeMessage } from '../../testing/write-message.ts'
 import { NO_ENTRIES, sealEntryBlock } from '../entries/entry-block.ts'
 import { MessageLog } from '../message-log.ts'
 

@@ -1,8 +1,8 @@
 import { crc32 } from 'node:zlib'
 import { SILENT_LOG } from '@warren/kernel'
+import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { BLOCK_HEADER_BYTES, sealBlock, validBlockBytes } from '../../block.ts'
-import { MemoryDisk } from '../../testing/memory-disk.ts'
 import { Segment } from '../segments/segment.ts'
 import { SegmentReader } from './segment-reader.ts'
 

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { unpackLog } from '../../../test-support/stored-log/stored-log.ts'
 import {
@@ -9,7 +10,6 @@ import {
   noteOf,
   openSummarized,
 } from '../../../test-support/stored-log/summarized-log.ts'
-import { MemoryDisk } from '../../testing/memory-disk.ts'
 
 /** By the format's number; make-summarized.ts has made them. */
 const STORED = ['summaries-1']

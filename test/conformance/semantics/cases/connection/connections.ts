@@ -1,8 +1,7 @@
 // An open connection: methods out of place, its channels, heartbeats, and how it ends.
 import type { Method } from '@warren/codec'
-import { rawFrame } from '../../../../support/raw-client.ts'
+import { greet, openVhost, rawFrame, startOk, tuneOk } from '@warren/testkit/clients'
 import type { Actor } from '../../actor.ts'
-import { greet, openVhost, startOk, tuneOk } from '../../login.ts'
 import { bindQueue, CHANNEL_OPEN, CONNECTION_CLOSE, declareQueue, FLOW, get, passiveQueue } from '../../methods.ts'
 import type { Case } from '../../script.ts'
 

@@ -1,6 +1,6 @@
 // What clients notice of an operator's commands. One after the other: RabbitMQ's ctl takes a second and blocks the player.
 
-import { greet, type Login, openVhost, startOk, tuneOk } from '../../login.ts'
+import { greet, type Login, openVhost, startOk, tuneOk } from '@warren/testkit/clients'
 import { array, bindQueue, CHANNEL_OPEN, consume, declareQueue, FLOW, get, table } from '../../methods.ts'
 import type { Case, Script } from '../../script.ts'
 

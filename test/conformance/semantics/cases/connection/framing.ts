@@ -1,6 +1,6 @@
 // Frames that should not be: wrong ends, sizes, types, order, undecodable methods, strange contents.
 import { ByteWriter, encodeContentHeader, type Method } from '@warren/codec'
-import { methodFrames, publishFrames, rawFrame } from '../../../../support/raw-client.ts'
+import { methodFrames, publishFrames, rawFrame } from '@warren/testkit/clients'
 import type { Actor } from '../../actor.ts'
 import { acts } from '../../case-forms.ts'
 import { CHANNEL_CLOSE, CHANNEL_OPEN, CONNECTION_CLOSE, declareQueue, FLOW, get, passiveQueue } from '../../methods.ts'

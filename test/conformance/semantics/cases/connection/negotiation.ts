@@ -1,6 +1,14 @@
 // From the protocol header to connection.open-ok.
 import { ByteWriter, encodeTable, type FieldTable, type Method } from '@warren/codec'
-import { clientProperties, greet, type Login, openVhost, PROTOCOL_HEADER, startOk, tuneOk } from '../../login.ts'
+import {
+  clientProperties,
+  greet,
+  type Login,
+  openVhost,
+  PROTOCOL_HEADER,
+  startOk,
+  tuneOk,
+} from '@warren/testkit/clients'
 import { CHANNEL_OPEN, CONNECTION_CLOSE, declareQueue, table } from '../../methods.ts'
 import type { Case } from '../../script.ts'
 

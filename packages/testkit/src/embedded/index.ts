@@ -1,0 +1,2 @@
+export * from './rabbitmq-4.ts'
+export * from './two-brokers.ts'

@@ -1,0 +1,3 @@
+export * from './manual-time.ts'
+export * from './memory-disk.ts'
+export * from './write-message.ts'

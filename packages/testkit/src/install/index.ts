@@ -1,0 +1,2 @@
+export * from './own-packages.ts'
+export * from './started-program.ts'

@@ -1,0 +1,2 @@
+export * from './deployed-queries.ts'
+export * from './manual-shell.ts'

@@ -1,0 +1,6 @@
+export * from './cut.ts'
+export * from './detection.ts'
+export * from './expectation.ts'
+export * from './namespaces.ts'
+export * from './network-cluster.ts'
+export * from './partition-rounds.ts'

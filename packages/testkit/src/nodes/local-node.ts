@@ -1,0 +1,362 @@
+// One broker process on this machine, for the demonstration cluster, the benchmarks and the tests that need real processes.
+import { type ChildProcess, spawn } from 'node:child_process'
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs'
+import { connect, createServer } from 'node:net'
+import { dirname, join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { pathToFileURL } from 'node:url'
+import { DEFAULT_CLUSTER_PORT, executeControl, type Json, readTlsFiles, type TlsFiles } from '@warren/rpc/client'
+
+/** A folder with the bundled programs, which start faster than the sources. The tests set it. */
+const BUNDLE = process.env['WARREN_BUNDLE']
+const MAIN = BUNDLE ? join(BUNDLE, 'warren.js') : resolve(import.meta.dirname, '../../../server/src/main.ts')
+/** So that a node does not outlive a script that was killed. */
+const END_WITH_STARTER = resolve(import.meta.dirname, '../../../../scripts/end-with-starter.js')
+const CTL = BUNDLE ? join(BUNDLE, 'ctl.js') : resolve(import.meta.dirname, '../../../ctl/src/main.ts')
+const READY_MS = 60_000
+const STOP_MS = 20_000
+const EXIT_MS = 60_000
+
+/** They end with this process. */
+const running = new Set<ChildProcess>()
+process.on('exit', () => {
+  for (const child of running) child.kill('SIGKILL')
+})
+
+export interface LocalNodeOptions {
+  readonly name: string
+  readonly folder: string
+  readonly cookieFile: string
+  readonly amqpPort: number
+  readonly clusterPort: number
+  /** Further flags of `warren`. */
+  readonly flags?: readonly string[]
+  /** Where its ports are reached; this machine's loopback when absent. */
+  readonly address?: string
+  /** What comes before `node` on the command lines: `ip netns exec NAMESPACE`, say. It has to become the process itself. */
+  readonly launcher?: readonly string[]
+  /** `ctl -n NAME` of this user finds it, and no other node here may have its name; else only its neighbours in the folder know of it. */
+  readonly isPublic?: boolean
+  /** The node speaks TLS with these files, and so do those who command it here. */
+  readonly tls?: TlsFiles
+  /** Entry points of another version of Warren; this checkout's when absent. */
+  readonly programs?: { readonly server: string; readonly ctl: string } | undefined
+}
+
+export interface CtlOutcome {
+  readonly exitCode: number
+  readonly stdout: string
+  readonly stderr: string
+}
+
+export interface ControlAnswer {
+  readonly value: Json | undefined
+  readonly rows: readonly Json[]
+}
+
+export class LocalNode {
+  readonly options: LocalNodeOptions
+  readonly logFile: string
+  #child: ChildProcess | undefined
+  #exit: Promise<number> = Promise.resolve(0)
+
+  constructor(options: LocalNodeOptions) {
+    this.options = options
+    this.logFile = `${options.folder}.log`
+  }
+
+  get name(): string {
+    return this.options.name
+  }
+
+  get processId(): number | undefined {
+    return this.#child?.pid
+  }
+
+  get isRunning(): boolean {
+    return this.#child !== undefined
+  }
+
+  get uri(): string {
+    return `amqp://guest:guest@${this.#address}:${this.options.amqpPort}`
+  }
+
+  /** Starts the process; `ready` tells when it serves. */
+  start(): void {
+    if (this.#child !== undefined) return
+    const { name, folder, cookieFile, amqpPort, clusterPort, flags } = this.options
+    mkdirSync(dirname(folder), { recursive: true })
+    const output = openSync(this.logFile, 'a')
+    const [program, args] = this.#commandLine([
+      ...[
+        '--import',
+        pathToFileURL(END_WITH_STARTER).href,
+        this.options.programs?.server ?? MAIN,
+        '--name',
+        name,
+        '--data-dir',
+        folder,
+        '--cookie-file',
+        cookieFile,
+      ],
+      ...['--amqp-port', String(amqpPort), '--cluster-port', String(clusterPort)],
+      ...['--http-port', '--metrics-port'].flatMap((flag) => (flags?.includes(flag) === true ? [] : [flag, 'none'])),
+      ...[...this.#tlsFlags('--cluster-tls'), ...(flags ?? [])],
+    ])
+    const child = spawn(program, args, { stdio: ['ignore', output, output], env: this.#environment })
+    closeSync(output)
+    this.#child = child
+    running.add(child)
+    this.#exit = new Promise((resolveExit) => {
+      child.once('exit', (code) => {
+        running.delete(child)
+        if (this.#child === child) this.#child = undefined
+        resolveExit(code ?? 1)
+      })
+    })
+  }
+
+  /** Resolves once the application runs; rejects with the end of the log when the process ends before that. */
+  async ready(timeoutMs = READY_MS): Promise<void> {
+    const deadlineMs = performance.now() + timeoutMs
+    while (performance.now() < deadlineMs) {
+      if (this.#child === undefined) throw new Error(`${this.name} ended while starting:\n${this.logTail()}`)
+      const answer = await this.control('await_startup', [], 1_000)
+      if (answer !== undefined) return
+      await new Promise((wake) => setTimeout(wake, 50))
+    }
+    throw new Error(`${this.name} did not start within ${timeoutMs} ms:\n${this.logTail()}`)
+  }
+
+  /** A ctl command without the command line; undefined when it failed. */
+  control(command: string, args: readonly string[], timeoutMs = 10_000): Promise<ControlAnswer | undefined> {
+    return this.#execute({ command, arguments: args, options: {} }, timeoutMs)
+  }
+
+  /** A list_* command with these columns, without the command line; undefined when it failed. */
+  list(
+    command: string,
+    columns: readonly string[],
+    timeoutMs = 10_000,
+    vhost = '/',
+  ): Promise<ControlAnswer | undefined> {
+    return this.#execute({ command, arguments: [], options: {}, columns, vhost }, timeoutMs)
+  }
+
+  /** The command line itself, as an operator types it. */
+  ctl(...args: readonly string[]): Promise<CtlOutcome> {
+    const { cookieFile, clusterPort, name } = this.options
+    const node = ['-n', `${name}:${clusterPort}`, '--cookie-file', cookieFile, ...this.#tlsFlags('--tls')]
+    const [program, rest] = this.#commandLine([this.options.programs?.ctl ?? CTL, ...node, ...args])
+    const child = spawn(program, rest, { env: this.#environment })
+    let stdout = ''
+    let stderr = ''
+    child.stdout.on('data', (chunk: Buffer) => {
+      stdout += chunk.toString()
+    })
+    child.stderr.on('data', (chunk: Buffer) => {
+      stderr += chunk.toString()
+    })
+    return new Promise((done) => child.once('close', (code) => done({ exitCode: code ?? 1, stdout, stderr })))
+  }
+
+  /** A ctl command that must succeed. */
+  async mustCtl(...args: readonly string[]): Promise<string> {
+    const outcome = await this.ctl(...args)
+    if (outcome.exitCode !== 0)
+      throw new Error(`ctl ${args.join(' ')} on ${this.name}: ${outcome.stderr || outcome.stdout}`)
+    return outcome.stdout
+  }
+
+  /** Makes this node a member of `seed`'s cluster, in the classic steps, without the command line. */
+  async join(seed: LocalNode, options: { readonly ram?: true } = {}): Promise<void> {
+    const { name, clusterPort } = seed.options
+    const steps = [
+      { command: 'stop_app', arguments: [], options: {} },
+      { command: 'join_cluster', arguments: [`${name}:${clusterPort}`], options },
+      { command: 'start_app', arguments: [], options: {} },
+    ]
+    for (const step of steps) {
+      const answer = await this.#execute(step, READY_MS)
+      if (answer === undefined) throw new Error(`${step.command} on ${this.name} failed:\n${this.logTail()}`)
+    }
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    this.#child?.kill(signal)
+  }
+
+  /** The exit code, whenever the process ends. */
+  get exit(): Promise<number> {
+    return this.#exit
+  }
+
+  /** As `exit`, of a process that is about to end; fails with the end of its log when that takes too long. */
+  async exited(): Promise<number> {
+    const late = new AbortController()
+    const tooLong = sleep(EXIT_MS, undefined, { signal: late.signal }).then(() => {
+      throw new Error(`${this.name} still runs after ${EXIT_MS} ms:\n${this.logTail()}`)
+    })
+    try {
+      return await Promise.race([this.#exit, tooLong])
+    } finally {
+      late.abort()
+    }
+  }
+
+  /** SIGTERM, and SIGKILL when that takes too long. */
+  async stop(): Promise<number> {
+    this.signal('SIGTERM')
+    const hurry = setTimeout(() => this.signal('SIGKILL'), STOP_MS)
+    const code = await this.#exit
+    clearTimeout(hurry)
+    return code
+  }
+
+  async kill(): Promise<void> {
+    this.signal('SIGKILL')
+    await this.#exit
+  }
+
+  logTail(lines = 12): string {
+    if (!existsSync(this.logFile)) return '(no log)'
+    return readFileSync(this.logFile, 'utf8').trimEnd().split('\n').slice(-lines).join('\n')
+  }
+
+  /** Below TMPDIR nodes of a machine, and ctl, find each other by their names. */
+  get #environment(): NodeJS.ProcessEnv {
+    const { isPublic, folder } = this.options
+    return isPublic === true ? process.env : { ...process.env, TMPDIR: dirname(folder) }
+  }
+
+  get #address(): string {
+    return this.options.address ?? '127.0.0.1'
+  }
+
+  async #execute(
+    request: Parameters<typeof executeControl>[0]['request'],
+    timeoutMs: number,
+  ): Promise<ControlAnswer | undefined> {
+    if (!existsSync(this.options.cookieFile)) return undefined
+    const rows: Json[] = []
+    const result = await executeControl({
+      address: { host: this.#address, port: this.options.clusterPort },
+      cookie: readFileSync(this.options.cookieFile),
+      tls: this.#tls(),
+      clientName: `script-${process.pid}@localhost`,
+      request,
+      timeoutMs,
+      onRow: (row) => rows.push(row),
+    })
+    return result.ok ? { value: result.value, rows } : undefined
+  }
+
+  #tlsFlags(prefix: string): readonly string[] {
+    const { tls } = this.options
+    if (tls === undefined) return []
+    return [
+      `${prefix}-cacertfile`,
+      tls.caCertFile,
+      `${prefix}-certfile`,
+      tls.certFile,
+      `${prefix}-keyfile`,
+      tls.keyFile,
+    ]
+  }
+
+  #tls(): Parameters<typeof executeControl>[0]['tls'] {
+    const { tls } = this.options
+    if (tls === undefined) return undefined
+    const read = readTlsFiles(tls, { nowMs: Date.now() })
+    if (!read.ok) throw new Error(read.error.join('; '))
+    return read.value
+  }
+
+  #commandLine(args: readonly string[]): readonly [program: string, args: readonly string[]] {
+    const [program = '', ...rest] = [...(this.options.launcher ?? []), process.execPath, ...args]
+    return [program, rest]
+  }
+}
+
+const FIRST_PORT = 10_000
+/** From here on the system gives ports to outgoing connections: none shall take the port of a node that is down for a moment. */
+const FIRST_OUTGOING_PORT = firstOutgoingPort()
+const PORT_COUNT = (FIRST_OUTGOING_PORT > FIRST_PORT + 1000 ? FIRST_OUTGOING_PORT : 32_000) - FIRST_PORT
+/** Processes side by side begin at different places. */
+const PORTS_PER_PROCESS = 128
+let nextPort = (process.pid * PORTS_PER_PROCESS) % PORT_COUNT
+
+/** A port of this machine that nobody listens on; each call gives another one. */
+export async function freePort(): Promise<number> {
+  for (let tries = 0; tries < PORT_COUNT; tries += 1) {
+    const port = FIRST_PORT + nextPort
+    nextPort = (nextPort + 1) % PORT_COUNT
+    if (await canListen(port)) return port
+  }
+  throw new Error(`no port from ${FIRST_PORT} to ${FIRST_PORT + PORT_COUNT - 1} is free`)
+}
+
+const MANAGEMENT_PORT = 15_672 // RabbitMQ's.
+
+/** The first of `count` inter-node ports in a row: RabbitMQ's, or lower ones where outgoing connections may get those or somebody has them. */
+export async function freeClusterPorts(count: number): Promise<number> {
+  for (let first = DEFAULT_CLUSTER_PORT; first > FIRST_PORT; first -= 1000) {
+    const ports = Array.from({ length: count }, (_, index) => first + index)
+    if (first + count > FIRST_OUTGOING_PORT || first === MANAGEMENT_PORT) continue
+    if ((await Promise.all(ports.map(canListen))).every(Boolean)) return first
+  }
+  return DEFAULT_CLUSTER_PORT
+}
+
+function firstOutgoingPort(): number {
+  try {
+    return Number(readFileSync('/proc/sys/net/ipv4/ip_local_port_range', 'utf8').split(/\s+/)[0])
+  } catch {
+    return 49_152 // Of the systems that have no such file.
+  }
+}
+
+function canListen(port: number): Promise<boolean> {
+  return new Promise((answer) => {
+    const server = createServer()
+    server.once('error', () => answer(false))
+    server.listen(port, '127.0.0.1', () => server.close(() => answer(true)))
+  })
+}
+
+/** Whether somebody listens on `port` of this machine. */
+export function portTaken(port: number): Promise<boolean> {
+  return new Promise((answer) => {
+    const socket = connect({ port, host: '127.0.0.1' })
+    socket.once('connect', () => {
+      socket.destroy()
+      answer(true)
+    })
+    socket.once('error', () => answer(false))
+  })
+}
+
+/** Nodes `rabbit1@localhost` .. `rabbitN@localhost` on free ports below `folder`, not yet started. */
+export async function localNodes(count: number, folder: string, flags: readonly string[] = []): Promise<LocalNode[]> {
+  const nodes: LocalNode[] = []
+  for (let number = 1; number <= count; number += 1) {
+    nodes.push(
+      new LocalNode({
+        name: `rabbit${number}@localhost`,
+        folder: join(folder, `rabbit${number}@localhost`),
+        cookieFile: join(folder, 'cookie'),
+        amqpPort: await freePort(),
+        clusterPort: await freePort(),
+        flags,
+      }),
+    )
+  }
+  return nodes
+}
+
+/** Counted from 1, as their names are. */
+export function nodeNumber<Node>(nodes: readonly Node[], number: number): Node {
+  const found = nodes[number - 1]
+  if (found === undefined) throw new Error(`there is no node ${number}`)
+  return found
+}

@@ -1,0 +1,39 @@
+// One run of the load tool, in a process of its own, and what it says at its end.
+import { spawn } from 'node:child_process'
+import { resolve } from 'node:path'
+
+const PERF = resolve(import.meta.dirname, '../../../perf/src/main.ts')
+
+/** Of the last line that `--json` prints; the fields that are compared. */
+export interface PerfSummary {
+  readonly deliverRate: number
+  readonly confirmRate: number
+  readonly confirmLatencyMs: Readonly<Record<'p50' | 'p99' | 'p999' | 'max', number>> | null
+  readonly coreShare: number
+  readonly totals: { readonly delivered: number; readonly confirmed: number }
+}
+
+export interface PerfRun {
+  /** Rejects when it failed, whatever it had measured until then. */
+  readonly done: Promise<PerfSummary>
+  /** Ends what has no end of its own. */
+  stop(): void
+}
+
+/** `authority`: a file with the certificate that is trusted, for `amqps`. */
+export function runPerf(flags: readonly string[], authority?: string): PerfRun {
+  const env = authority === undefined ? process.env : { ...process.env, NODE_EXTRA_CA_CERTS: authority }
+  const child = spawn(process.execPath, [PERF, '--json', ...flags], { env, stdio: ['ignore', 'pipe', 'inherit'] })
+  let output = ''
+  child.stdout.on('data', (chunk: Buffer) => {
+    output += chunk.toString()
+  })
+  const done = new Promise<PerfSummary>((settle, reject) => {
+    child.once('close', (code) => {
+      const last = output.trimEnd().split('\n').at(-1) ?? ''
+      if (code === 0 && last.includes('"summary"')) settle(JSON.parse(last) as PerfSummary)
+      else reject(new Error(`warren-perf ended with ${code}: ${output.slice(-500)}`))
+    })
+  })
+  return { done, stop: () => child.kill('SIGINT') }
+}

@@ -1,0 +1,5 @@
+export * from './checks.ts'
+export * from './classic-cluster.ts'
+export * from './forwarded-clients.ts'
+export * from './operator.ts'
+export * from './walk-through.ts'

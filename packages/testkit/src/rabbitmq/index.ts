@@ -1,0 +1,2 @@
+export * from './rabbitmq-cluster.ts'
+export * from './rabbitmq-node.ts'

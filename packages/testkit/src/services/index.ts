@@ -1,0 +1,3 @@
+export * from './identity-provider.ts'
+export * from './slapd.ts'
+export * from './span-receiver.ts'

@@ -1,0 +1,3 @@
+export * from './data-archive.ts'
+export * from './released-version.ts'
+export * from './stored-queues.ts'

@@ -1,0 +1,5 @@
+export * from './changes-seen.ts'
+export * from './hostile.ts'
+export * from './kill-round.ts'
+export * from './paged-kills.ts'
+export * from './queue-moves.ts'

@@ -1,0 +1,180 @@
+// kill -9 of a node whose contents leave memory and come back all the while: a backlog in two queues that share each message, which their
+// consumers acknowledge in any order. What was confirmed and nobody acknowledged must be there, whole and in order, whatever was under way.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { SeededRandom } from '@warren/kernel'
+import type { ConsumeMessage } from 'amqplib'
+import { ConfirmedLoad, open } from '../clients/index.ts'
+import { type LocalNode, startCluster } from '../nodes/index.ts'
+
+const QUEUES = ['paged', 'paged.copies'] as const
+/** Of `message_memory_limit`, another one in each life. */
+const LIMITS = ['1MiB', '8MiB', '64MiB'] as const
+const ROUND_MS_MAX = 12_000
+const PREFETCH = 300
+/** Waiting in a queue: beyond it more are acknowledged than left. */
+const BACKLOG_MAX = 10_000
+const LARGE_EVERY = 300
+
+export interface PagedKillsOptions {
+  readonly rounds: number
+  readonly seed: number
+  readonly log?: (text: string) => void
+}
+
+export interface PagedKillsTotals {
+  readonly kills: number
+  readonly confirmed: number
+  readonly acknowledged: number
+  /** Looked at after a start, all rounds together. */
+  readonly readBack: number
+}
+
+/** What became of the messages of one queue, by number. */
+class QueueLedger {
+  readonly name: string
+  /** Its acknowledgement is on disk. */
+  readonly gone = new Set<number>()
+  /** Acknowledged, but the node was killed before anybody knew whether it is on disk. */
+  readonly unsure = new Set<number>()
+
+  constructor(name: string) {
+    this.name = name
+  }
+
+  /** What a start left, in the order in which it comes. Throws at what is wrong. */
+  compare(numbers: readonly number[], confirmed: ReadonlySet<number>): void {
+    const seen = new Set(numbers)
+    const isOwed = (number: number): boolean => !(seen.has(number) || this.gone.has(number) || this.unsure.has(number))
+    const missing = [...confirmed].filter(isOwed)
+    if (missing.length > 0)
+      throw new Error(`${this.name}: ${missing.length} confirmed are missing, first ${missing[0]}`)
+    const back = numbers.find((number) => this.gone.has(number))
+    if (back !== undefined) throw new Error(`${this.name}: ${back} was acknowledged and came back`)
+    const late = numbers.findIndex((number, i) => number <= (numbers[i - 1] ?? 0))
+    if (late >= 0) throw new Error(`${this.name}: ${numbers[late]} came after ${numbers[late - 1]}`)
+    for (const number of this.unsure) if (!seen.has(number)) this.gone.add(number)
+    this.unsure.clear()
+  }
+}
+
+/** Runs and closes a node of its own; throws on the first violation. */
+export async function pagedKills({ rounds, seed, log }: PagedKillsOptions): Promise<PagedKillsTotals> {
+  const random = new SeededRandom(seed)
+  const folder = mkdtempSync(join(tmpdir(), 'warren-paged-'))
+  const config = join(folder, 'warren.conf')
+  const limitMemory = (): void => {
+    writeFileSync(config, `message_memory_limit = ${LIMITS[Math.floor(random.next() * LIMITS.length)]}\n`)
+  }
+  limitMemory()
+  const cluster = await startCluster(1, { joined: false, flags: ['--config', config] })
+  const node = cluster.node(1)
+  const ledgers = QUEUES.map((name) => new QueueLedger(name))
+  const load = new ConfirmedLoad(QUEUES[0], { bodyBytes, copiesTo: QUEUES.slice(1) })
+  let readBack = 0
+  try {
+    await declare(node)
+    for (let round = 1; round <= rounds; round += 1) {
+      await load.start(node.uri)
+      const consumers = await Promise.all(ledgers.map((ledger) => acknowledgeSome(node.uri, ledger, random)))
+      await sleep(random.next() * ROUND_MS_MAX)
+      await node.kill()
+      await Promise.all([load.stop(), ...consumers.map(({ ended }) => ended)])
+      limitMemory()
+      node.start()
+      await node.ready()
+      for (const ledger of ledgers) {
+        const numbers = await takeAll(node.uri, ledger, random)
+        ledger.compare(numbers.all, load.confirmed)
+        for (const number of numbers.acknowledged) ledger.gone.add(number)
+        readBack += numbers.all.length
+      }
+      if (round % 10 === 0) log?.(`${round} kills, ${load.confirmed.size} confirmed, ${readBack} read back`)
+    }
+  } catch (error) {
+    throw new Error(`seed ${seed}: the end of the node's log:\n${node.logTail()}`, { cause: error })
+  } finally {
+    await cluster.close()
+    rmSync(folder, { recursive: true })
+  }
+  const acknowledged = ledgers.reduce((sum, { gone }) => sum + gone.size, 0)
+  return { kills: rounds, confirmed: load.confirmed.size, acknowledged, readBack }
+}
+
+/** Mostly some KiB, so that a life fills segments; now and then one that has a chunk of the log to itself. */
+function bodyBytes(number: number): number {
+  return number % LARGE_EVERY === 0 ? 200_000 : 1000 + ((number * 7919) % 60_000)
+}
+
+async function declare(node: LocalNode): Promise<void> {
+  const connection = await open(node.uri)
+  const channel = await connection.createChannel()
+  for (const queue of QUEUES) await channel.assertQueue(queue, { durable: true })
+  await connection.close()
+}
+
+/** Until the node is killed, which `ended` tells: a message in three stays with its consumer. */
+async function acknowledgeSome(
+  uri: string,
+  { name, unsure }: QueueLedger,
+  random: SeededRandom,
+): Promise<{ readonly ended: Promise<void> }> {
+  const connection = await open(uri)
+  const channel = await connection.createChannel()
+  await channel.prefetch(PREFETCH)
+  const ended = new Promise<void>((resolve) => connection.once('close', () => resolve()))
+  await channel.consume(name, (message) => {
+    if (message === null || random.next() < 1 / 3) return
+    unsure.add(numberOf(message))
+    channel.ack(message)
+  })
+  return { ended }
+}
+
+/** All that waits, looked at; then some of it is acknowledged, in any order, and that is on disk when this returns. */
+async function takeAll(
+  uri: string,
+  { name }: QueueLedger,
+  random: SeededRandom,
+): Promise<{ readonly all: readonly number[]; readonly acknowledged: readonly number[] }> {
+  const connection = await open(uri)
+  const channel = await connection.createConfirmChannel()
+  const { messageCount } = await channel.checkQueue(name)
+  const all: number[] = []
+  const acknowledged: number[] = []
+  const share = messageCount > BACKLOG_MAX ? 0.8 : 0.2
+  const kept: ConsumeMessage['fields'][] = []
+  if (messageCount > 0) {
+    await new Promise<void>((resolve, reject) => {
+      connection.once('close', () => reject(new Error(`${name}: the connection closed after ${all.length} messages`)))
+      void channel.consume(name, (message) => {
+        if (message === null) return reject(new Error('the consumer was cancelled'))
+        all.push(numberOf(message))
+        if (random.next() < share) {
+          acknowledged.push(numberOf(message))
+          kept.push(message.fields)
+        }
+        if (all.length === messageCount) resolve()
+      })
+    })
+  }
+  for (const fields of kept) channel.ack({ fields } as Parameters<typeof channel.ack>[0])
+  // A confirmed persistent publish behind them: once it is on disk, so are they.
+  await channel.assertQueue('barrier', { durable: true })
+  channel.sendToQueue('barrier', Buffer.from('barrier'), { persistent: true })
+  await channel.waitForConfirms()
+  await channel.purgeQueue('barrier')
+  connection.removeAllListeners('close')
+  await connection.close()
+  return { all, acknowledged }
+}
+
+/** Throws for a message that is not as it was published. */
+function numberOf({ content }: ConsumeMessage): number {
+  const number = Number.parseInt(content.toString('latin1', 0, 16), 10)
+  const isWhole = content.length === bodyBytes(number) && content.at(-1) === 'x'.charCodeAt(0)
+  if (!isWhole) throw new Error(`message ${number} has changed: ${content.length} octets`)
+  return number
+}
