@@ -1,6 +1,8 @@
 // Compares every import and every package.json dependency with the table of allowed imports, and fails on any other.
+// It also fails on import cycles between the folders of a package; `--cycles PACKAGE...` prints the imports that form them.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
+import { cyclicEdges, type FileImport } from './folder-cycles.ts'
 
 /** The packages in layers, each above those that it knows; a package imports only what its row names. ARCHITECTURE.md shows the same table. */
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
@@ -55,6 +57,26 @@ const WITH_NODE_MODULES = new Set([
   'operations',
   'management',
 ])
+/** Temporary: packages that still have folder cycles. Remove a package once it has none, and never add one. */
+const WITH_FOLDER_CYCLES = new Set<string>([
+  'amqp',
+  'broker',
+  'cluster',
+  'config',
+  'console',
+  'control',
+  'ctl',
+  'management',
+  'model',
+  'operations',
+  'perf',
+  'queue',
+  'raft',
+  'rpc',
+  'server',
+  'sim',
+  'storage',
+])
 /** Only the simulator's command line and its tests touch the operating system. */
 const NODE_MODULE_FILES = new Set(['packages/sim/src/main.ts'])
 /** `.arbitrary.ts`: generators of random values for property tests. */
@@ -68,6 +90,7 @@ type Manifest = { readonly exports?: Record<string, string>; readonly dependenci
 
 const root = resolve(import.meta.dirname, '..')
 const problems: string[] = []
+const cyclesToPrint = process.argv[2] === '--cycles' ? process.argv.slice(3) : []
 let importCount = 0
 for (const name of readdirSync(join(root, 'packages'))) {
   if (name === 'testkit' || !existsSync(join(root, 'packages', name, 'package.json'))) continue
@@ -97,7 +120,32 @@ function checkPackage(name: string): void {
       problems.push(`packages/${name}/package.json: may not depend on ${dependency}`)
     }
   }
-  for (const file of filesBelow(folder)) checkFile(name, file, allowed, manifest)
+  const files = filesBelow(folder)
+  for (const file of files) checkFile(name, file, allowed, manifest)
+  if (!WITH_FOLDER_CYCLES.has(name) || cyclesToPrint.includes(name)) checkFolderCycles(name, files)
+}
+
+/** Type-only imports count. Tests and the package's `index.ts` do not. */
+function checkFolderCycles(name: string, files: readonly string[]): void {
+  const source = join(root, 'packages', name, 'src')
+  const imports: FileImport[] = []
+  for (const file of files) {
+    const from = relative(source, file)
+    if (from.startsWith('..') || from === 'index.ts' || TEST_FILE.test(file)) continue
+    for (const specifier of specifiersIn(readFileSync(file, 'utf8'))) {
+      if (specifier.startsWith('.')) imports.push({ from, to: relative(source, resolve(dirname(file), specifier)) })
+    }
+  }
+  for (const edge of cyclicEdges(imports)) {
+    const details = cyclesToPrint.includes(name)
+      ? edge.imports.map(({ from, to }) => `\n    ${from} -> ${to}`).join('')
+      : ` (${edge.imports.length} imports; list them with --cycles ${name})`
+    problems.push(`packages/${name}: folder cycle through ${edge.from} -> ${edge.to}${details}`)
+  }
+}
+
+function specifiersIn(text: string): string[] {
+  return [...text.matchAll(IMPORT)].map((match) => match[1] ?? match[2] ?? match[3] ?? '')
 }
 
 function checkFile(name: string, file: string, allowed: readonly string[], manifest: Manifest): void {
@@ -107,8 +155,7 @@ function checkFile(name: string, file: string, allowed: readonly string[], manif
   const isPure = isProduct && !WITH_NODE_MODULES.has(name) && !NODE_MODULE_FILES.has(shown)
   if (isPure && IMPURE_MEMBERS.test(text))
     problems.push(`${shown}: a pure package uses no Math.random or globals of the process`)
-  for (const match of text.matchAll(IMPORT)) {
-    const specifier = match[1] ?? match[2] ?? match[3] ?? ''
+  for (const specifier of specifiersIn(text)) {
     importCount += 1
     const problem = judge(specifier, { name, file, isProduct, isPure, allowed, manifest })
     if (problem !== undefined) problems.push(`${shown}: imports '${specifier}': ${problem}`)
