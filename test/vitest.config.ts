@@ -12,7 +12,7 @@ const MOCKING = [
   'packages/rpc/src/registry/node-registry.test.ts',
   'packages/control/src/commands/links/migrate-command.test.ts',
   'packages/control/src/control-commands.test.ts',
-  'packages/server/src/platform/fence.test.ts',
+  'packages/platform/src/sockets/fence.test.ts',
 ]
 /** Exhaustive searches that take ten seconds or more each. */
 const EXHAUSTIVE = [

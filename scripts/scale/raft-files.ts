@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { RaftLog } from '@warren/storage'
 import type { LocalNode } from '@warren/testkit/nodes'
-import { NodeDisk } from '../../packages/server/src/platform/node-disk.ts'
+import { NodeDisk } from '../../packages/platform/src/disk/node-disk.ts'
 
 const SAMPLE_MS = 250
 const MIB = 1024 * 1024

@@ -30,7 +30,7 @@ import {
 import { type AppControl, Jobs, type LeaderStatistics, type PeerQuery, TakenMessages } from '@warren/operations'
 import type { Json } from '@warren/rpc'
 import type { CarriedReport, ShovelStatus } from '@warren/shovel'
-import { BACKGROUND_TIMERS } from '../../server/src/platform/node-clock.ts'
+import { BACKGROUND_TIMERS } from '../../platform/src/node-clock.ts'
 
 export const NAMES = { a: 'rabbit@a' as NodeName, b: 'rabbit@b' as NodeName }
 export const IDS = { a: 'id-a' as NodeId, b: 'id-b' as NodeId }

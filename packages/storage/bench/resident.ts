@@ -16,7 +16,7 @@ import {
   type QueueUid,
   SILENT_LOG,
 } from '@warren/kernel'
-import { NodeDisk } from '../../server/src/platform/node-disk.ts'
+import { NodeDisk } from '../../platform/src/disk/node-disk.ts'
 import { MessageLog } from '../src/index.ts'
 
 const MESSAGES = Number(process.env['MESSAGES'] ?? 1_000_000)

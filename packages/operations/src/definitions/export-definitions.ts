@@ -12,10 +12,10 @@ import {
   type VhostRecord,
 } from '@warren/model'
 import { hashingAlgorithm } from '../lists/password-hashes.ts'
-import { migrationShovel } from '../migration/carrying/carried-queue.ts'
 import type { NodeSnapshot } from '../node/node-snapshot.ts'
 import { COMPONENTS } from '../parameters/components.ts'
 import { limitsOf } from '../parameters/limits.ts'
+import { migrationShovel } from '../parameters/migration-shovel.ts'
 import { type VhostFacts, vhostFacts } from '../vhosts/vhost-settings.ts'
 import { type JsonObject, OPERATOR_POLICY, PRODUCT_NAME } from './definition-document.ts'
 

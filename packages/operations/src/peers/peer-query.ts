@@ -3,9 +3,9 @@
  * (JSON both ways) and lets the other side's `ControlCommands.answerPeer` answer. Only members can ask.
  */
 
+import type { BodiesQuery } from '../messages/find-bodies.ts'
 import type { BodyQuery, HoldersQuery, MessagesQuery } from '../messages/message-query.ts'
 import type { TakenAnswer } from '../messages/taken-messages.ts'
-import type { BodiesQuery } from '../migration/verifying/find-bodies.ts'
 import type { MoveOrder } from '../moves/move-order.ts'
 import type { CookieStep } from '../node/node-control.ts'
 

@@ -37,8 +37,8 @@ import {
   type ShovelControl,
   TakenMessages,
 } from '@warren/operations'
+import { BACKGROUND_TIMERS } from '@warren/platform'
 import type { Json } from '@warren/rpc'
-import { BACKGROUND_TIMERS } from '../platform/node-clock.ts'
 import { type Application, awaited } from './application.ts'
 import { connectInside } from './management/inner-transport.ts'
 import { nodeTotals } from './management/node-totals.ts'

@@ -7,6 +7,7 @@ import { randomInt } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { Broker, type BrokerOptions } from '@warren/amqp'
+import { openBackends } from '@warren/auth-backends'
 import { DirectorySalvagePort, KeptStore, keepAside, Salvager, takeContent } from '@warren/broker'
 import {
   type ControlLanes,
@@ -21,14 +22,19 @@ import type { Config } from '@warren/config'
 import { type Disk, fail, type Lineage, type Log, type NodeId, ok, type Result } from '@warren/kernel'
 import type { MemberRecord, Metadata } from '@warren/model'
 import type { StartRefusal } from '@warren/operations'
+import type { CertificateKeeper } from '@warren/platform'
+import {
+  hashPassword,
+  NODE_CLOCK,
+  NODE_PASSWORD_HASH,
+  NODE_RANDOM,
+  NODE_SECRETS,
+  NODE_TIMERS,
+  troubleText,
+} from '@warren/platform'
 import { MessageLog } from '@warren/storage'
-import { openBackends } from '../backends/backend-chain.ts'
-import { troubleText } from '../platform/disk-trouble.ts'
-import type { TcpListener } from '../platform/entry/tcp-listener.ts'
-import { NODE_CLOCK, NODE_RANDOM, NODE_SECRETS, NODE_TIMERS } from '../platform/node-clock.ts'
-import { hashPassword, NODE_PASSWORD_HASH } from '../platform/node-password-hash.ts'
-import type { CertificateKeeper } from '../platform/tls/certificate-keeper.ts'
-import { openExporter, type SpanOutlet } from '../tracing/open-exporter.ts'
+import { openExporter, type SpanOutlet } from '@warren/tracing'
+import type { TcpListener } from '../listeners/tcp-listener.ts'
 import type { ClientListeners } from './client-listeners.ts'
 import { firstBootCommands } from './first-boot.ts'
 import { type NodeShovels, startShovels } from './links/node-shovels.ts'
@@ -174,32 +180,11 @@ async function startSteps(
   const vitals = new Vitals()
   const source = await openRaft(options, undo)
   await nextTurn() // Of a large cluster each of these steps takes some milliseconds.
-  const metadata = await startMetadata(options, source, vitals, undo, onMetadata)
-  if (!metadata.ok) return metadata
-  await makeDefinitionsAgain(disk, metadata.value, log.scope('cluster'))
-  const opened = await MessageLog.open({
-    disk: await disk.subdirectory('messages'),
-    crc32,
-    nodeId: self.id,
-    salt: randomInt(SALTS),
-    log: log.scope('storage'),
-    pause: nextTurn,
-    takeContent,
-    nowMs: NODE_CLOCK.wallMs(),
-    memoryBytes: config.messageMemoryBytes,
-    onFailure: options.onFailure,
-  })
-  undo.push({ name: 'message log', run: () => opened.log.close() })
-  const recovered = await keepAside({
-    disk,
-    crc32,
-    self: self.id,
-    metadata: metadata.value.metadata,
-    messageLog: opened.log,
-    recovered: opened.recovered,
-    log: log.scope('storage'),
-    isThere: (node) => isThere(metadata.value, node),
-  })
+  const started = await startMetadata(options, source, vitals, undo, onMetadata)
+  if (!started.ok) return started
+  const metadata = started.value
+  await makeDefinitionsAgain(disk, metadata, log.scope('cluster'))
+  const { messageLog, recovered } = await openMessageLog(options, metadata, undo)
   const routes = { forget: (): void => undefined }
   const backends = openBackends(config, {
     clock: NODE_CLOCK,
@@ -209,50 +194,68 @@ async function startSteps(
   undo.push({ name: 'login backends', run: async () => backends?.close() })
   const spans = openExporter(config.tracing, { name: self.name, log: log.scope('queue') })
   undo.push({ name: 'spans', run: () => spans.stop() })
-  const parts = { metadata: metadata.value, messageLog: opened.log, recovered, backends: backends?.steps, spans }
+  const parts = { metadata, messageLog, recovered, backends: backends?.steps, spans }
   const broker = openBroker(options, parts)
   routes.forget = () => broker.directory.changed()
   undo.push({ name: 'broker', run: () => new Promise<void>((resolve) => broker.stop(resolve)) })
   const resources = new ResourceMonitor({
     limits: options.limits,
     broker,
-    stores: storesOf(opened.log, source),
-    others: otherNodes(metadata.value, self.id),
+    stores: storesOf(messageLog, source),
+    others: otherNodes(metadata, self.id),
     log,
   })
   undo.push({ name: 'resource monitor', run: async () => resources.stop() })
   vitals.watch(broker, resources)
   await nextTurn()
-  await announce(metadata.value)
-  await settled(metadata.value, broker, self)
-  const fence = openFence(metadata.value, options)
+  await announce(metadata)
+  await settled(metadata, broker, self)
+  const fence = openFence(metadata, options)
   undo.push({ name: 'fence', run: async () => fence.stop() })
   const clientListeners = makeListeners(options, broker, fence)
   undo.push({ name: 'listeners', run: async () => clientListeners.close('stopped') })
   await clientListeners.open()
-  const attendant = new PartitionHandler({ metadata: metadata.value, broker, fence, clientListeners, log })
-  undo.push({ name: 'partition attendant', run: async () => attendant.stop() })
-  const salvager = await startSalvage(options, metadata.value, broker)
+  const partitions = new PartitionHandler({ metadata, broker, fence, clientListeners, log })
+  undo.push({ name: 'partition handler', run: async () => partitions.stop() })
+  const salvager = await startSalvage(options, metadata, broker)
   undo.push({ name: 'salvage', run: () => salvager.stop() })
-  const shovels = startShovels({
-    metadata: metadata.value,
-    broker,
-    self: self.id,
-    staticShovels: config.staticShovels,
-    log,
-  })
+  const shovels = startShovels({ metadata, broker, self: self.id, staticShovels: config.staticShovels, log })
   undo.push({ name: 'shovels', run: async () => shovels.stop() })
   log.info('application started', { node: self.name, amqp: clientListeners.listeners.map((listener) => listener.port) })
-  return ok({
-    metadata: metadata.value,
-    broker,
-    messageLog: opened.log,
-    clientListeners,
-    resources,
-    salvager,
-    shovels,
-    spans,
+  return ok({ metadata, broker, messageLog, clientListeners, resources, salvager, shovels, spans })
+}
+
+/** Also sets aside the messages of queues that were on the losing side of a partition. */
+async function openMessageLog(
+  { config, self, disk, log: nodeLog, onFailure }: ApplicationOptions,
+  service: MetadataService,
+  undo: Undo[],
+): Promise<Pick<BrokerOptions, 'recovered'> & { readonly messageLog: MessageLog }> {
+  const log = nodeLog.scope('storage')
+  const opened = await MessageLog.open({
+    disk: await disk.subdirectory('messages'),
+    crc32,
+    nodeId: self.id,
+    salt: randomInt(SALTS),
+    log,
+    pause: nextTurn,
+    takeContent,
+    nowMs: NODE_CLOCK.wallMs(),
+    memoryBytes: config.messageMemoryBytes,
+    onFailure,
   })
+  undo.push({ name: 'message log', run: () => opened.log.close() })
+  const recovered = await keepAside({
+    disk,
+    crc32,
+    self: self.id,
+    metadata: service.metadata,
+    messageLog: opened.log,
+    recovered: opened.recovered,
+    log,
+    isThere: (node) => isThere(service, node),
+  })
+  return { messageLog: opened.log, recovered }
 }
 
 async function openRaft({ config, self, contacts, disk }: ApplicationOptions, undo: Undo[]): Promise<RaftSource> {

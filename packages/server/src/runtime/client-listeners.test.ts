@@ -2,9 +2,9 @@ import { connect, createServer } from 'node:net'
 import type { Broker } from '@warren/amqp'
 import { SILENT_LOG } from '@warren/kernel'
 import { afterEach, expect, test, vi } from 'vitest'
-import { PreLoginLimiter } from '../platform/entry/pre-login-limiter.ts'
-import { TcpListener } from '../platform/entry/tcp-listener.ts'
-import type { Fence } from '../platform/fence.ts'
+import type { Fence } from '../../../platform/src/sockets/fence.ts'
+import { PreLoginLimiter } from '../listeners/pre-login-limiter.ts'
+import { TcpListener } from '../listeners/tcp-listener.ts'
 import { ClientListeners } from './client-listeners.ts'
 
 const BROKER = { accept: () => ({ transportClosed: () => undefined }) } as unknown as Broker

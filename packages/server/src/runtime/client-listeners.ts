@@ -1,8 +1,8 @@
 /** The AMQP listeners: closed while the node may not serve, and opened again on the same ports. */
 import type { Address } from '@warren/config'
-import { type ListenerOptions, type Reception, TcpListener } from '../platform/entry/tcp-listener.ts'
-import { openWhenFree } from '../platform/ports/free-port.ts'
-import type { ListenerTls } from '../platform/tls/tls-acceptor.ts'
+import { openWhenFree } from '@warren/platform'
+import { type ListenerOptions, type Reception, TcpListener } from '../listeners/tcp-listener.ts'
+import type { ListenerTls } from '../listeners/tls-acceptor.ts'
 
 /** A port for clients; with TLS or without. */
 export type ListenerAddress = Address & { readonly tls?: ListenerTls }

@@ -25,11 +25,9 @@ import type {
   StartRefusal,
   UpdateContactsRefusal,
 } from '@warren/operations'
+import type { LoopMonitor } from '@warren/platform'
+import { accepts, hashPassword, NODE_PASSWORD_HASH, noRoomToStart, troubleText, whenRoom } from '@warren/platform'
 import type { Json } from '@warren/rpc/client'
-import { noRoomToStart, troubleText, whenRoom } from '../platform/disk-trouble.ts'
-import type { LoopMonitor } from '../platform/loop-monitor.ts'
-import { hashPassword, NODE_PASSWORD_HASH } from '../platform/node-password-hash.ts'
-import { accepts } from '../platform/ports/port-probe.ts'
 import { type AppLife, awaitedBy, RunningApp } from './app-control.ts'
 import { Application, type ApplicationOptions } from './application.ts'
 import { formNode } from './formation/form-node.ts'

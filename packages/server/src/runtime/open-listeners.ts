@@ -1,7 +1,7 @@
 /** The ports for AMQP clients as the configuration has them, with TLS and without. */
 import type { Broker } from '@warren/amqp'
-import { PreLoginLimiter } from '../platform/entry/pre-login-limiter.ts'
-import type { Fence } from '../platform/fence.ts'
+import type { Fence } from '@warren/platform'
+import { PreLoginLimiter } from '../listeners/pre-login-limiter.ts'
 import type { ApplicationOptions } from './application.ts'
 import { ClientListeners, type ListenerAddress } from './client-listeners.ts'
 

@@ -9,11 +9,8 @@ import type { Broker } from '@warren/amqp'
 import type { Alarm } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { type Log, SILENT_LOG } from '@warren/kernel'
+import { cgroupMemoryLimitBytes, collectGarbage, freeDiskSpace, memoryUsage, residentBytes } from '@warren/platform'
 import { SEGMENT_BYTES } from '@warren/storage'
-import { collectGarbage } from '../platform/heap/collect-garbage.ts'
-import { cgroupMemoryLimitBytes } from '../platform/resources/cgroup-memory-limit.ts'
-import { freeDiskSpace } from '../platform/resources/free-disk-space.ts'
-import { memoryUsage, residentBytes } from '../platform/resources/process-memory.ts'
 
 const SAMPLE_MS = 250
 /** A collection stops the node for some tenths of a second: not more often, and not for less than this. */

@@ -5,6 +5,23 @@ import type { Config } from '@warren/config'
 import { readOrCreateCookie, useCookie, VERSION } from '@warren/config'
 import { type Log, nodeHost, type Result } from '@warren/kernel'
 import {
+  CalmCollection,
+  type DirectoryLock,
+  directoryLockErrorText,
+  diskAdvice,
+  GrowthAllowance,
+  inlineMore,
+  keepYoungGenerationSmall,
+  LogControl,
+  LoopMonitor,
+  lockDirectory,
+  NodeDisk,
+  NodeNames,
+  openLog,
+  troubleText,
+  withPath,
+} from '@warren/platform'
+import {
   findRegisteredNode,
   type RegisteredNode,
   type Registration,
@@ -14,15 +31,6 @@ import {
   type TlsFiles,
   type TlsIdentity,
 } from '@warren/rpc'
-import { LogControl, NodeNames, openLog } from '../logging.ts'
-import { type DirectoryLock, directoryLockErrorText, lockDirectory } from '../platform/directory-lock.ts'
-import { diskAdvice, troubleText, withPath } from '../platform/disk-trouble.ts'
-import { CalmCollection } from '../platform/heap/calm-collection.ts'
-import { GrowthAllowance } from '../platform/heap/growth-allowance.ts'
-import { keepYoungGenerationSmall } from '../platform/heap/young-generation.ts'
-import { inlineMore } from '../platform/inlining.ts'
-import { LoopMonitor } from '../platform/loop-monitor.ts'
-import { NodeDisk } from '../platform/node-disk.ts'
 import { applyRename, renameWithMachine } from './membership/rename.ts'
 import { removals } from './opening/data-removal.ts'
 import { openNode } from './opening/open-node.ts'

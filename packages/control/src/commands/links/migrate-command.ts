@@ -1,15 +1,16 @@
 /** migrate: moves definitions and messages from RabbitMQ to Warren step by step, and back. */
+
 import {
   finishMigration,
   type MigrationRequest,
   migrationStatus,
-  parseDefinitions,
   prepareMigration,
   type Side,
   startMigration,
   takeDefinitions,
   verifyMigration,
-} from '@warren/operations'
+} from '@warren/migration'
+import { parseDefinitions } from '@warren/operations'
 import type { ControlReply, ControlRequest, Json } from '@warren/rpc'
 import { type AppContext, type ControlCommandTable, done, flagOption, textOption, vhostOption } from '../../command.ts'
 import { badArgument, refused, usage } from '../../failures.ts'

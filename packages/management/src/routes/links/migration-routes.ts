@@ -10,7 +10,7 @@ import {
   startMigration,
   takeDefinitions,
   verifyMigration,
-} from '@warren/operations'
+} from '@warren/migration'
 import { z } from 'zod'
 import { type Answer, json } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'

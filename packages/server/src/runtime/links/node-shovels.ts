@@ -5,6 +5,7 @@ import type { MetadataService } from '@warren/cluster'
 import type { Log, NodeId, QueueName, Result, VhostName } from '@warren/kernel'
 import type { Metadata, MetadataEvent } from '@warren/model'
 import { COMPONENTS } from '@warren/operations'
+import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '@warren/platform'
 import {
   type ByteStream,
   type Dialer,
@@ -13,7 +14,6 @@ import {
   type StaticShovel,
   type StreamOwner,
 } from '@warren/shovel'
-import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '../../platform/node-clock.ts'
 import { connectInside } from '../management/inner-transport.ts'
 import { DueTurn } from './due-turn.ts'
 import { InnerStream } from './inner-stream.ts'

@@ -1,8 +1,8 @@
 /** The way from a shovel to a broker elsewhere: TCP, or TLS. */
 import { connect, isIP, type Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
+import { clientContext } from '@warren/platform'
 import type { BrokerAddress, ByteStream, StreamOwner, TlsWishes } from '@warren/shovel'
-import { clientContext } from '../../backends/outgoing-context.ts'
 
 /** Several times what the kernel hands over at once. */
 const READ_BYTES = 262_144

@@ -1,15 +1,11 @@
 /** The ports for HTTP. They outlive the application, as the process does: while it is stopped they answer 503. */
 
+import { Oauth2Provider } from '@warren/auth-backends'
 import type { Config, TlsPort } from '@warren/config'
 import type { Log } from '@warren/kernel'
 import { HttpServer, type Invitation, type RequestFact, type TlsSide } from '@warren/management'
 import type { ListenerSnapshot, NodeControl } from '@warren/operations'
-import { Oauth2Provider } from '../../backends/oauth2/oauth2-provider.ts'
-import { httpSocketsMax } from '../../platform/file-descriptors.ts'
-import { NODE_CLOCK } from '../../platform/node-clock.ts'
-import { openWhenFree } from '../../platform/ports/free-port.ts'
-import { CertificateKeeper } from '../../platform/tls/certificate-keeper.ts'
-import { guardedOptions, guardTls } from '../../platform/tls/tls-guard.ts'
+import { CertificateKeeper, guardedOptions, guardTls, httpSocketsMax, NODE_CLOCK, openWhenFree } from '@warren/platform'
 import { LineFiles } from '../auditing/line-files.ts'
 
 /** RabbitMQ begins a new file each hour, by UTC. */

@@ -5,7 +5,7 @@ import { type NodeId, type NodeName, SILENT_LOG } from '@warren/kernel'
 import { addBootIntent, NO_INTENT, readBootIntent } from '@warren/rpc'
 import { readStoppedNode } from '@warren/rpc/client'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { NodeDisk } from '../../platform/node-disk.ts'
+import { NodeDisk } from '../../../../platform/src/disk/node-disk.ts'
 import { newIdentity, readAnyIdentity, writeIdentity } from './identity.ts'
 import { applyRename, renameWithMachine } from './rename.ts'
 

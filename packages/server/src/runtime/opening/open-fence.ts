@@ -2,8 +2,7 @@
 import type { LocalMember, MetadataService } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import type { Log } from '@warren/kernel'
-import { Fence } from '../../platform/fence.ts'
-import { NODE_CLOCK } from '../../platform/node-clock.ts'
+import { Fence, NODE_CLOCK } from '@warren/platform'
 
 /** After a freeze the others are dialled again, and heard, within this time. */
 const HEARD_MS = 3_000

@@ -8,12 +8,11 @@ import { describeConfig, PATTERN_LIBRARY } from '@warren/config'
 import { ControlCommands } from '@warren/control'
 import { type Disk, type Log, type NodeName, nodeHost, type Result } from '@warren/kernel'
 import type { Invitation } from '@warren/management'
-import { type ListenerSnapshot, MigrationSupervisor, type StartRefusal } from '@warren/operations'
+import { MigrationSupervisor } from '@warren/migration'
+import type { ListenerSnapshot, StartRefusal } from '@warren/operations'
+import type { LogControl, LoopMonitor, NodeNames } from '@warren/platform'
+import { CertificateKeeper, openWhenFree } from '@warren/platform'
 import { type ControlHandler, Cookie, type Json, PeerEndpoint, type TlsIdentity } from '@warren/rpc'
-import type { LogControl, NodeNames } from '../../logging.ts'
-import type { LoopMonitor } from '../../platform/loop-monitor.ts'
-import { openWhenFree } from '../../platform/ports/free-port.ts'
-import { CertificateKeeper } from '../../platform/tls/certificate-keeper.ts'
 import { AuditLog } from '../auditing/audit-log.ts'
 import { probePeer } from '../formation/peer-probe.ts'
 import type { InterNode } from '../inter-node.ts'
@@ -57,19 +56,8 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
   const identity = await ownIdentity(disk, config)
   names.learn([identity, ...identity.contacts])
   // The endpoint needs the commands, they need the runtime, and it needs the endpoint.
-  const parts: { commands: ControlCommands | undefined; invitation: Invitation | undefined } = {
-    commands: undefined,
-    invitation: undefined,
-  }
-  const controlHandler: ControlHandler = {
-    execute: async (request, emitRow, client) =>
-      parts.commands?.execute(request, emitRow, client) ?? {
-        kind: 'error',
-        exitCode: EXIT_UNAVAILABLE,
-        text: 'the node is starting',
-      },
-  }
-  const endpoint = await openEndpoint({ ...dependencies, cookie }, identity, controlHandler)
+  const parts: { commands?: ControlCommands; invitation?: Invitation | undefined } = {}
+  const endpoint = await openEndpoint({ ...dependencies, cookie }, identity, () => parts.commands)
   const otherListeners: ListenerSnapshot[] = []
   const { auditDirectory } = config
   const audit = auditDirectory === undefined ? undefined : new AuditLog(auditDirectory, config.nodeName, log)
@@ -148,8 +136,16 @@ function interNodeOf(endpoint: PeerEndpoint, self: NodeName, names: NodeNames): 
 async function openEndpoint(
   { config, cookie, tls, log }: Pick<NodeDependencies, 'config' | 'tls' | 'log'> & { readonly cookie: Cookie },
   { id, name, incarnation }: Identity,
-  controlHandler: ControlHandler,
+  commands: () => ControlCommands | undefined,
 ): Promise<PeerEndpoint> {
+  const controlHandler: ControlHandler = {
+    execute: async (request, emitRow, client) =>
+      commands()?.execute(request, emitRow, client) ?? {
+        kind: 'error',
+        exitCode: EXIT_UNAVAILABLE,
+        text: 'the node is starting',
+      },
+  }
   try {
     const place = { host: config.clusterHost, port: config.clusterPort, log }
     const keepaliveMs = (config.netTicktimeSeconds * 1000) / 2

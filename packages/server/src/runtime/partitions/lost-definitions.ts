@@ -5,7 +5,7 @@
 import { encodeLostDefinitions, type MetadataService, mergeLostDefinitions } from '@warren/cluster'
 import type { Disk, Log } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
-import { NODE_TIMERS } from '../../platform/node-clock.ts'
+import { NODE_TIMERS } from '@warren/platform'
 
 const FILE = 'lost-definitions'
 const ATTEMPTS = 6

@@ -2,7 +2,7 @@
 import type { Broker } from '@warren/amqp'
 import type { MetadataService, PartitionEvent } from '@warren/cluster'
 import type { Log } from '@warren/kernel'
-import type { Fence } from '../../platform/fence.ts'
+import type { Fence } from '@warren/platform'
 import type { ClientListeners } from '../client-listeners.ts'
 
 export interface PartitionHandlerOptions {

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { closeSync, createReadStream, fstatSync, mkdirSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { troubleText } from '../../platform/disk-trouble.ts'
+import { troubleText } from '@warren/platform'
 import { EXIT_UNAVAILABLE } from '../opening/start-error.ts'
 
 /** RabbitMQ's spelling has one hyphen. */

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { SILENT_LOG } from '@warren/kernel'
 import { LOCK_FILE } from '@warren/rpc'
 import { expect, onTestFinished, test } from 'vitest'
-import { NodeDisk } from '../../platform/node-disk.ts'
+import { NodeDisk } from '../../../../platform/src/disk/node-disk.ts'
 import { removals } from '../opening/data-removal.ts'
 import { writePidFile } from './pid-file.ts'
 

@@ -2,7 +2,7 @@
 import { type BrokerConfig, DEFAULT_BROKER_CONFIG } from '@warren/amqp'
 import type { Config } from '@warren/config'
 import { VERSION } from '@warren/config'
-import { clientSocketsMax } from '../../platform/file-descriptors.ts'
+import { clientSocketsMax } from '@warren/platform'
 
 export function brokerConfig(config: Config): BrokerConfig {
   return Object.freeze({

@@ -3,8 +3,8 @@
 import type { Config } from '@warren/config'
 import { passwordProblem } from '@warren/config'
 import type { Amount, LogLevelName, NodeSettings } from '@warren/operations'
-import type { LogControl } from '../../logging.ts'
-import { collectGarbage } from '../../platform/heap/collect-garbage.ts'
+import type { LogControl } from '@warren/platform'
+import { collectGarbage } from '@warren/platform'
 import { memoryBytes, type ResourceLimits } from '../resource-monitor.ts'
 
 export class RunningSettings implements NodeSettings, ResourceLimits {

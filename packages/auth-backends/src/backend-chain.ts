@@ -1,0 +1,58 @@
+/** Opens the authentication backends that the configuration names, in their order. */
+import type { AuthBackend, BackendStep } from '@warren/broker'
+import type { BackendKind, Config, NamedBackend } from '@warren/config'
+import { assertNever } from '@warren/kernel'
+import { CachedBackend } from './cached-backend.ts'
+import type { BackendDependencies } from './contract/backend-dependencies.ts'
+import { HttpBackend } from './http-backend.ts'
+import { LdapBackend } from './ldap/ldap-backend.ts'
+import { Oauth2Backend } from './oauth2/oauth2-backend.ts'
+
+/** These two intervals and the LDAP result cache add up to one minute: the longest that a revoked permission lasts. */
+const HOLDS_MS = 40_000
+const ROUTE_REFRESH_MS = 10_000
+
+export interface BackendChain {
+  readonly steps: readonly BackendStep[]
+  close(): void
+}
+
+type OpenBackend = AuthBackend & { close(): void }
+
+/** Returns undefined if only the internal backend is used. Throws an error for the operator when a file cannot be used. */
+export function openBackends(config: Config, given: Omit<BackendDependencies, 'holdsMs'>): BackendChain | undefined {
+  if (config.backends === undefined) return undefined
+  const dependencies = { ...given, holdsMs: HOLDS_MS }
+  const opened = new Map<BackendKind, OpenBackend>()
+  const of = ({ kind, isCached }: NamedBackend): AuthBackend | 'internal' => {
+    if (kind === 'internal') return 'internal'
+    const backend = opened.get(kind) ?? open(kind, config, dependencies)
+    opened.set(kind, backend)
+    const { cacheMs: ttlMs, cachesRefusals } = config
+    // A token is verified locally, and a cached login would outlive it.
+    return isCached && kind !== 'oauth2' && ttlMs > 0 ? new CachedBackend(backend, { ttlMs, cachesRefusals }) : backend
+  }
+  const steps = config.backends.map(({ authn, authz }) => ({ authn: of(authn), authz: authz.map(of) }))
+  // A route caches the permission to publish. Dropping the routes makes publishers check it again.
+  const timer = setInterval(given.changed, ROUTE_REFRESH_MS).unref()
+  return {
+    steps,
+    close() {
+      clearInterval(timer)
+      for (const backend of opened.values()) backend.close()
+    },
+  }
+}
+
+function open(kind: Exclude<BackendKind, 'internal'>, config: Config, dependencies: BackendDependencies): OpenBackend {
+  switch (kind) {
+    case 'http':
+      return new HttpBackend(config.httpBackend, dependencies)
+    case 'oauth2':
+      return new Oauth2Backend(config.oauth2, dependencies)
+    case 'ldap':
+      return new LdapBackend(config.ldap, dependencies)
+    default:
+      return assertNever(kind)
+  }
+}

@@ -1,0 +1,91 @@
+/** Authenticates and authorizes users with an HTTP service, like RabbitMQ's rabbitmq_auth_backend_http. */
+import { AskedRights, type Attempt, type AuthBackend, type BackendAnswer, type Question } from '@warren/broker'
+import type { HttpBackendConfig } from '@warren/config'
+import { HttpClient, loggableUrl } from '@warren/platform'
+import { type BackendDependencies, reasonOf } from './contract/backend-dependencies.ts'
+
+const RESPONSE_BYTES_MAX = 65_536
+type Parameters = readonly (readonly [string, string])[]
+
+export class HttpBackend implements AuthBackend {
+  readonly #config: HttpBackendConfig
+  readonly #dependencies: BackendDependencies
+  readonly #client: HttpClient
+
+  /** Throws an error for the operator when a TLS file cannot be used. */
+  constructor(config: HttpBackendConfig, dependencies: BackendDependencies) {
+    this.#config = config
+    this.#dependencies = dependencies
+    this.#client = new HttpClient(config.tls, { timeoutMs: config.timeoutMs, bodyBytesMax: RESPONSE_BYTES_MAX })
+  }
+
+  logIn({ user, password, peerHost }: Attempt, done: (answer: BackendAnswer) => void): void {
+    const parameters: Parameters = [
+      ['username', user],
+      ...(password === undefined ? [] : [['password', password] as const]),
+    ]
+    void this.#ask('user', parameters).then((answer) => {
+      const [word, ...tags] = answer?.split(/\s+/) ?? []
+      if (answer === undefined) done({ kind: 'refused', reason: 'the request to the HTTP service failed' })
+      else if (word !== 'allow') done({ kind: 'refused', reason: 'denied by the HTTP service' })
+      else done({ kind: 'accepted', name: user, tags, rights: this.#rights({ user, tags, peerHost }) })
+    })
+  }
+
+  close(): void {
+    this.#client.close()
+  }
+
+  #rights(who: Who): AskedRights {
+    return new AskedRights({
+      ...this.#dependencies,
+      ask: (question, answer) => {
+        void this.#ask(question.kind, parametersOf(question, who)).then((text) =>
+          answer(text === undefined ? undefined : text === 'allow'),
+        )
+      },
+    })
+  }
+
+  /** Returns the response in lower case, or undefined if the request failed. Never rejects. */
+  async #ask(kind: 'user' | Question['kind'], parameters: Parameters): Promise<string | undefined> {
+    const address = this.#config.paths[kind]
+    const form = new URLSearchParams(parameters.map(([name, value]): [string, string] => [name, value]))
+    try {
+      const { status, text } = await (this.#config.method === 'POST'
+        ? this.#client.request(address, form)
+        : this.#client.request(`${address}${address.includes('?') ? '&' : '?'}${form}`))
+      if (status !== 200 && status !== 201) throw new Error(`status ${status}`)
+      return text.trim().toLowerCase()
+    } catch (error) {
+      const fields = { url: loggableUrl(address), reason: reasonOf(error) }
+      this.#dependencies.log.error('request to the HTTP authentication service failed', fields)
+      return undefined
+    }
+  }
+}
+
+interface Who {
+  readonly user: string
+  readonly tags: readonly string[]
+  readonly peerHost: string
+}
+
+/** The parameters that RabbitMQ sends, in its order. */
+function parametersOf(question: Question, { user, tags, peerHost }: Who): Parameters {
+  const { vhost } = question
+  const who = [
+    ['username', user],
+    ['vhost', vhost],
+  ] as const
+  const tagged = ['tags', tags.join(' ')] as const
+  if (question.kind === 'vhost') return [...who, ['ip', peerHost], tagged]
+  const { resource, name, permission } = question
+  const what = [...who, ['resource', resource], ['name', name], ['permission', permission], tagged] as const
+  if (question.kind === 'resource') return what
+  const variables = [
+    ['variable_map.username', user],
+    ['variable_map.vhost', vhost],
+  ] as const
+  return [...what, ['routing_key', question.routingKey], ...variables]
+}

@@ -1,0 +1,41 @@
+import { type AddressInfo, createServer } from 'node:net'
+import fc from 'fast-check'
+import { expect, onTestFinished, test } from 'vitest'
+import { BackendHarness } from '../../test-support/backend-harness.ts'
+
+/** RFC 4511 §4.2.2: the response to message 2 with the result invalidCredentials (49). */
+const REFUSAL = Buffer.from('300c02010261070a013104000400', 'hex')
+const RESULT_CODE_AT = 9
+
+async function backendFor(respond: () => Buffer | undefined, ...lines: readonly string[]): Promise<BackendHarness> {
+  const server = createServer((socket) => {
+    socket.on('error', () => undefined)
+    socket.on('data', () => {
+      const response = respond()
+      if (response !== undefined) socket.end(response)
+    })
+  })
+  await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening))
+  onTestFinished(() => void server.close())
+  const address = ['auth_ldap.servers.1 = 127.0.0.1', `auth_ldap.port = ${(server.address() as AddressInfo).port}`]
+  return new BackendHarness(['auth_backends.1 = ldap', ...address, ...lines])
+}
+
+test('a damaged response of the LDAP server refuses the login', async () => {
+  let response = REFUSAL
+  const harness = await backendFor(() => response)
+  expect(await harness.outcome('ann', 'secret')).toBe('refused: denied by the LDAP server')
+  const edit = fc.tuple(fc.nat(REFUSAL.length - 1), fc.integer({ min: 1, max: 255 }), fc.nat(REFUSAL.length + 20))
+  for (const [at, byte, length] of fc.sample(edit, { seed: 1, numRuns: 300 })) {
+    response = Buffer.from(REFUSAL.subarray(0, length))
+    if (at !== RESULT_CODE_AT) response[at] = byte
+    expect(await harness.outcome('ann', 'secret'), response.toString('hex')).toContain('refused')
+  }
+})
+
+test('a server that never responds refuses every login within the timeout', async () => {
+  const harness = await backendFor(() => undefined, 'auth_ldap.timeout = 100', 'auth_ldap.connection_pool_size = 1')
+  const outcomes = await Promise.all(Array.from({ length: 5 }, () => harness.outcome('ann', 'secret')))
+  expect(new Set(outcomes)).toEqual(new Set(['refused: the LDAP request failed']))
+  expect(harness.logged.join()).toContain('connection_pool_size')
+})

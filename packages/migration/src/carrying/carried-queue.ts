@@ -1,0 +1,117 @@
+/**
+ * The shovel of a queue that is on both sides of a migration. It carries one way at a time, so that nothing circles: to where more consumers
+ * are. Those of the other side come first (its own consumer has the lowest priority): both sides are served.
+ */
+import { tableToPlain } from '@warren/codec'
+import type { VhostName } from '@warren/kernel'
+import { isOwnQueue, type Json, type Metadata, type QueueRecord } from '@warren/model'
+import {
+  isOwnConsumer,
+  type JsonObject,
+  MIGRATION_CONSUMER_PRIORITY,
+  MIGRATION_SHOVEL_PREFIX,
+  migrationShovel,
+} from '@warren/operations'
+import { ON_DEMAND } from '@warren/shovel'
+import type { MigrationRecord, Side } from '../migration-record.ts'
+import { UNROUTED, wayExchange } from './way-exchanges.ts'
+
+export interface CarriedQueue {
+  readonly vhost: VhostName
+  readonly name: string
+  /** Where its messages go now. */
+  readonly to: Side
+}
+
+const RECONNECT_SECONDS = 2
+/** All idle shovels together poll each broker at most this often, and each at most once per second. */
+const POLLS_PER_SECOND_MAX = 1_000
+
+export function shovelName(queue: string): string {
+  return `${MIGRATION_SHOVEL_PREFIX}${queue}`
+}
+
+/** Undefined for a shovel of another name. */
+export function queueOfShovel(name: string): string | undefined {
+  return name.startsWith(MIGRATION_SHOVEL_PREFIX) ? name.slice(MIGRATION_SHOVEL_PREFIX.length) : undefined
+}
+
+/** `arguments` of a row of list_consumers. */
+export function isOwnRow(typed: Json | undefined): boolean {
+  const entries = Array.isArray(typed) ? (typed as readonly Json[]) : []
+  return entries.some((entry) => Array.isArray(entry) && entry[0] === 'x-priority' && isOwnConsumer(entry[2]))
+}
+
+/** Those that have their shovel. O(parameters). */
+export function carriedQueues(metadata: Metadata): readonly CarriedQueue[] {
+  const found: CarriedQueue[] = []
+  for (const parameter of metadata.parameters()) {
+    const { vhost, name } = parameter
+    const shovel = name.startsWith(MIGRATION_SHOVEL_PREFIX) ? migrationShovel(parameter) : undefined
+    if (shovel === undefined) continue
+    const to = shovel['src-uri'] === innerAddress(vhost) ? 'there' : 'here'
+    found.push({ vhost: vhost as VhostName, name: name.slice(MIGRATION_SHOVEL_PREFIX.length), to })
+  }
+  return found
+}
+
+/** Without consumers, such a queue delays messages: they expire and are dead-lettered. */
+export function isWaitQueue({ settings }: QueueRecord): boolean {
+  return settings.messageTtlMs !== undefined && settings.deadLetterExchange !== undefined
+}
+
+/** The setting that makes the shovel of `queue` consume on demand. `shovels` is their number in the migration. */
+export function demandSetting(queue: QueueRecord, { restartsTtl }: MigrationRecord, shovels: number): JsonObject {
+  const pollMs = 1_000 * Math.max(1, Math.ceil(shovels / POLLS_PER_SECOND_MAX))
+  return { [ON_DEMAND]: { 'poll-ms': pollMs, 'needs-consumers': isWaitQueue(queue) && restartsTtl !== true } }
+}
+
+/** Queues that are not deleted with their clients. */
+export function lastingQueues(metadata: Metadata): readonly QueueRecord[] {
+  return [...metadata.queues()].filter(({ name, autoDelete, exclusiveOwner }) => {
+    return !autoDelete && exclusiveOwner === undefined && name !== UNROUTED && !isOwnQueue(name)
+  })
+}
+
+/**
+ * With as many on each side, or none: to where it goes in the end. So a consumer that leaves the side which is given up need not be seen on
+ * the other, which RabbitMQ shows up to five seconds late; and nothing stays behind where the last one has gone.
+ */
+export function directionOf(consumers: { readonly here: number; readonly there: number }, goal: Side): Side {
+  if (consumers.here === consumers.there) return goal
+  return consumers.here > consumers.there ? 'here' : 'there'
+}
+
+/** `prefetch`: undefined for that of any shovel. */
+export function shovelOf(
+  queue: QueueRecord,
+  to: Side,
+  { amqp, prefetch }: Pick<MigrationRecord, 'amqp'> & { readonly prefetch: number | undefined },
+): JsonObject {
+  const here = innerAddress(queue.vhost)
+  const exchange = wayExchange(queue.name)
+  const there = amqp.map((address) => addressWithin(address, queue.vhost))
+  const made = Object.fromEntries(
+    Object.entries(tableToPlain(queue.arguments)).filter(([name]) => name.startsWith('x-')),
+  ) as JsonObject // Integers beyond 2^53 are numbers there.
+  return {
+    ...(prefetch === undefined ? {} : { 'src-prefetch-count': prefetch }),
+    'src-uri': to === 'here' ? there : here,
+    'src-queue': queue.name,
+    'src-queue-args': made,
+    'dest-uri': to === 'here' ? here : there,
+    ...(exchange === undefined ? { 'dest-queue': queue.name, 'dest-queue-args': made } : { 'dest-exchange': exchange }),
+    'src-consumer-args': { 'x-priority': MIGRATION_CONSUMER_PRIORITY },
+    'reconnect-delay': RECONNECT_SECONDS,
+  }
+}
+
+function innerAddress(vhost: string): string {
+  return `amqp:///${encodeURIComponent(vhost)}`
+}
+
+/** That of a broker, for one of its vhosts. */
+export function addressWithin(address: string, vhost: string): string {
+  const [, place = '', query = ''] = /^([^?]*)(\?.*)?$/s.exec(address) ?? []
+  return `${place.replace(/^(amqps?:\/\/[^/]*).*$/s, '$1')}/${encodeURIComponent(vhost)}${query}`
+}

@@ -1,0 +1,82 @@
+/** Takes away what a migration has put on both sides: its shovels first, then the exchanges that they used. */
+import { type ExchangeName, fail, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
+import type { Place } from '@warren/operations'
+import { sectionOf } from '@warren/operations'
+import { ownDefinitions } from '../definitions/new-definitions.ts'
+import { type MigrationRecord, NO_QUORUM } from '../migration-record.ts'
+import { keyOf } from '../name-key.ts'
+import { OldBroker } from '../rabbitmq/old-broker.ts'
+import { clearShovels } from './migration-shovels.ts'
+import { isWay, type NamedQueue, UNROUTED } from './way-exchanges.ts'
+
+const AT_ONCE = 16
+const ROUNDS_MAX = 3
+/**
+ * One after the other. The queue keeps what the exchanges cannot route; and in RabbitMQ 3.10 a queue may crash when it is deleted at the same
+ * time as an exchange that it is bound to.
+ */
+const KINDS = ['exchanges', 'queues'] as const
+
+type Way = NamedQueue & { readonly kind: (typeof KINDS)[number] }
+
+/** Resolves to what stays, which harms nobody. */
+export async function clearWays(place: Place, record: MigrationRecord): Promise<Result<readonly string[], string>> {
+  if (!(await clearShovels(place.app))) return fail(`${NO_QUORUM}; run finish again`)
+  return ok([...(await clearHere(place)), ...(await clearThere(record))])
+}
+
+async function clearHere({ app }: Place): Promise<readonly string[]> {
+  const kept: string[] = []
+  for (const { vhost, name } of sectionOf(ownDefinitions(app.metadata), 'exchanges').filter(isWay)) {
+    const place = { vhost: String(vhost) as VhostName, name: String(name) as ExchangeName } // Of the metadata itself.
+    const outcome = await app.propose({ kind: 'deleteExchange', ...place, ifUnused: false })
+    if (!outcome.ok) kept.push(`exchange "${place.name}" was not deleted from Warren: ${outcome.error.kind}`)
+  }
+  for (const { name: vhost } of app.metadata.vhosts()) {
+    const queue = app.metadata.queue(vhost, UNROUTED as QueueName)
+    const deleted = queue && (await app.deleteQueue(queue, { ifUnused: false, ifEmpty: true }))
+    if (deleted?.ok === false)
+      kept.push(`queue "${UNROUTED}" in vhost "${vhost}" was not deleted from Warren: it may hold messages`)
+  }
+  return kept
+}
+
+/**
+ * What is gone is told by its definitions, not by its answers: RabbitMQ 3.10 says that it has deleted a queue whose process has crashed over
+ * it, and starts that again; and what was deleted may have lost its answer.
+ */
+async function clearThere({ api }: MigrationRecord): Promise<readonly string[]> {
+  const found = OldBroker.at(api)
+  if (!found.ok) return [found.error]
+  const old = found.value
+  const refusals = new Map<string, string>()
+  for (let round = 0; ; round += 1) {
+    const definitions = await old.definitions()
+    if (!definitions.ok) return [`the migration's exchanges and queues may remain on RabbitMQ: ${definitions.error}`]
+    const left = KINDS.flatMap((kind) =>
+      sectionOf(definitions.value, kind)
+        .filter(isWay)
+        .map(({ vhost, name }) => ({ kind, vhost: String(vhost), name: String(name) })),
+    )
+    if (left.length === 0 || round === ROUNDS_MAX)
+      return left.map(({ kind, vhost, name }) => {
+        const reason = refusals.get(keyOf(kind, vhost, name)) ?? 'RabbitMQ reported it as deleted, but still lists it'
+        return `${kind.slice(0, -1)} "${name}" in vhost "${vhost}" remains on RabbitMQ: ${reason}`
+      })
+    for (const kind of KINDS)
+      await removeAll(
+        old,
+        left.filter((way) => way.kind === kind),
+        refusals,
+      )
+  }
+}
+
+/** `refusals` gets the last one of each, by `keyOf` kind, vhost and name. */
+async function removeAll(old: OldBroker, ways: readonly Way[], refusals: Map<string, string>): Promise<void> {
+  const remove = async ({ kind, vhost, name }: Way): Promise<void> => {
+    const removed = await old.remove(kind, { vhost, name })
+    if (!removed.ok) refusals.set(keyOf(kind, vhost, name), removed.error)
+  }
+  for (let at = 0; at < ways.length; at += AT_ONCE) await Promise.all(ways.slice(at, at + AT_ONCE).map(remove))
+}

@@ -1,0 +1,131 @@
+/** Sets the shovels of a migration so that the messages of each queue go to where its consumers are, and clears them. */
+import { isDeepStrictEqual } from 'node:util'
+import { fail, ok, type QueueName, type Result } from '@warren/kernel'
+import type { AppControl, Place } from '@warren/operations'
+import { componentCommand } from '@warren/operations'
+import { SHOVEL } from '@warren/shovel'
+import { type MigrationRecord, migrationOf } from '../migration-record.ts'
+import { keyOf } from '../name-key.ts'
+import type { OldBroker } from '../rabbitmq/old-broker.ts'
+import { backlogShares, backlogsHere, backlogsThere } from './backlog-shares.ts'
+import { BacklogTurns } from './backlog-turns.ts'
+import { type CarriedQueue, carriedQueues, demandSetting, directionOf, shovelName, shovelOf } from './carried-queue.ts'
+import { type ConsumerCounts, countConsumers } from './consumer-counts.ts'
+
+type Queue = Omit<CarriedQueue, 'to'>
+
+interface Situation {
+  readonly record: MigrationRecord
+  readonly consumers: ConsumerCounts
+  readonly turns: BacklogTurns
+}
+
+const CHANGES_AT_ONCE = 64
+
+/** For all of `queues`, also those that have one: the addresses may be others now. One that is as it should be runs on. */
+export async function setShovels(
+  place: Place,
+  { record, old }: { readonly record: MigrationRecord; readonly old: OldBroker },
+  queues: readonly Queue[],
+): Promise<Result<void, string>> {
+  const backlogs = record.goal === 'here' ? await backlogsThere(old) : ok(new Map<string, number>())
+  if (!backlogs.ok) return backlogs
+  const counted = await countConsumers(place, old)
+  if (!counted.ok) return counted
+  const consumers = counted.value
+  const idle = queues.filter((queue) => !isConsumed(consumers, queue))
+  const keys = idle.map(({ vhost, name }) => keyOf(vhost, name))
+  const shares = backlogShares(new Map(keys.map((key) => [key, backlogs.value.get(key) ?? 0])))
+  // Those for which somebody waits log in first.
+  const ordered = [...queues.filter((queue) => isConsumed(consumers, queue)), ...idle]
+  const ways = await waysOf(place, ordered, { record, consumers, turns: new BacklogTurns() })
+  return setAll(place.app, ways, { record, shares, total: queues.length })
+}
+
+/** Of those that there are now; the RabbitMQ is not asked. Returns how many have another way. */
+export async function turnShovels(place: Place, situation: Situation): Promise<Result<number, string>> {
+  const { metadata } = place.app
+  const carried = carriedQueues(metadata).filter(({ vhost, name }) => metadata.queue(vhost, name as QueueName)) // Looked up.
+  const ways = (await waysOf(place, carried, situation)).filter(({ to }, at) => to !== carried[at]?.to)
+  // An operator may have changed the goal or excluded queues meanwhile.
+  if (!isDeepStrictEqual(migrationOf(place.app.metadata), situation.record)) return ok(0)
+  const set = await setAll(place.app, ways, { record: situation.record, shares: new Map(), total: carried.length })
+  return set.ok ? ok(ways.length) : set
+}
+
+/** Deletes the shovels of the chosen queues. False when the cluster accepts no changes. */
+export async function clearShovels(
+  app: AppControl,
+  isChosen: (queue: string) => boolean = () => true,
+): Promise<boolean> {
+  for (const { vhost, name } of carriedQueues(app.metadata).filter((queue) => isChosen(queue.name))) {
+    const cleared = await app.propose({ kind: 'clearParameter', component: SHOVEL, vhost, name: shovelName(name) })
+    if (!cleared.ok && cleared.error.kind === 'unavailable') return false
+  }
+  return true
+}
+
+function isConsumed(consumers: ConsumerCounts, { vhost, name }: Queue): boolean {
+  const { here, there } = consumers(vhost, name)
+  return here + there > 0
+}
+
+/** In the order of `queues`. */
+async function waysOf(place: Place, queues: readonly Queue[], situation: Situation): Promise<readonly CarriedQueue[]> {
+  const { record, consumers } = situation
+  const waiting = record.goal === 'there' ? await waitingHere(place, queues, situation) : new Set<string>()
+  return queues.map(({ vhost, name }) => {
+    return {
+      vhost,
+      name,
+      to: waiting.has(keyOf(vhost, name)) ? 'here' : directionOf(consumers(vhost, name), record.goal),
+    }
+  })
+}
+
+async function waitingHere(
+  place: Place,
+  queues: readonly Queue[],
+  { consumers, turns }: Situation,
+): Promise<ReadonlySet<string>> {
+  const backlogs = await backlogsHere(place)
+  const ways = new Map(carriedQueues(place.app.metadata).map(({ vhost, name, to }) => [keyOf(vhost, name), to]))
+  const all = queues.map((queue) => {
+    const key = keyOf(queue.vhost, queue.name)
+    return {
+      key,
+      messages: backlogs.get(key) ?? 0,
+      isConsumed: isConsumed(consumers, queue),
+      isGoing: ways.get(key) === 'there',
+    }
+  })
+  return turns.waiting(all, performance.now())
+}
+
+async function setAll(
+  app: AppControl,
+  ways: readonly CarriedQueue[],
+  {
+    record,
+    shares,
+    total,
+  }: { readonly record: MigrationRecord; readonly shares: ReadonlyMap<string, number>; readonly total: number },
+): Promise<Result<void, string>> {
+  const set = async ({ vhost, name, to }: CarriedQueue): Promise<string | undefined> => {
+    const queue = app.metadata.queue(vhost, name as QueueName) // Looked up.
+    if (queue === undefined) return undefined
+    const value = shovelOf(queue, to, { amqp: record.amqp, prefetch: shares.get(keyOf(vhost, name)) })
+    const command = componentCommand(app.metadata, { component: SHOVEL, vhost, name: shovelName(name), value })
+    // The text of a validation error may repeat an address with its password.
+    if (!command.ok) return `cannot create the shovel of queue "${name}": its settings are invalid`
+    const withDemand = JSON.stringify({ ...value, ...demandSetting(queue, record, total) })
+    const outcome = await app.propose({ ...command.value, value: withDemand })
+    return outcome.ok ? undefined : `cannot create the shovel of queue "${name}": ${outcome.error.kind}`
+  }
+  for (let at = 0; at < ways.length; at += CHANGES_AT_ONCE) {
+    const outcomes = await Promise.all(ways.slice(at, at + CHANGES_AT_ONCE).map(set))
+    const problem = outcomes.find((outcome) => outcome !== undefined)
+    if (problem !== undefined) return fail(problem)
+  }
+  return ok(undefined)
+}

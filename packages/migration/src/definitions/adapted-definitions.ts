@@ -1,0 +1,184 @@
+/** The definitions of a RabbitMQ as they can be here: what has another form gets it, what has no place is left out, and both are told. */
+
+import { isDeepStrictEqual } from 'node:util'
+import { tableToPlain } from '@warren/codec'
+import type { ExchangeName, QueueName, VhostName } from '@warren/kernel'
+import { type DomainError, domainErrorText, type Json, type Metadata, VHOST_LIMITS } from '@warren/model'
+import type { Place, TranslatedPolicy } from '@warren/operations'
+import {
+  commandsFor,
+  isJsonObject,
+  type JsonObject,
+  OPERATOR_POLICY,
+  PRODUCT_NAME,
+  type Section,
+  sectionOf,
+  withObjects,
+} from '@warren/operations'
+import { withoutWays } from '../carrying/way-exchanges.ts'
+import { keyOf } from '../name-key.ts'
+import type { OldState } from '../rabbitmq/old-broker.ts'
+import { isRefusedArgument } from '../rabbitmq/release.ts'
+import { adaptPolicy } from './adapted-policy.ts'
+import { argumentsOf, typeOf } from './definitions-file.ts'
+
+export type Difference = {
+  /** Of a definition. */
+  readonly kind: string
+  readonly vhost: string
+  readonly name: string
+  readonly isLeftOut: boolean
+  readonly means: string
+}
+
+export interface AdaptedDefinitions {
+  readonly document: JsonObject
+  readonly differences: readonly Difference[]
+}
+
+/** This cluster has its own. */
+const OWN_GLOBALS: ReadonlySet<Json | undefined> = new Set(['cluster_name', 'internal_cluster_id'])
+/** They say nothing of the definition itself. */
+const PASSING: ReadonlySet<DomainError['kind']> = new Set(['queueLimitReached', 'homeNodeDown', 'diskFull'])
+/** Nothing has this name. */
+const TRIAL = 'warren.migration.trial'
+const PLUGIN_PARAMETER = 'keeps running on RabbitMQ: create it on Warren once its queues have moved'
+
+export function adaptDefinitions(
+  place: Place,
+  { definitions, version }: Pick<OldState, 'definitions' | 'version'>,
+): AdaptedDefinitions {
+  const original = withoutWays(definitions)
+  const { metadata } = place.app
+  const policyVersion = original['product_name'] === PRODUCT_NAME ? undefined : version
+  const adaption: Adaption = { place, metadata, version, policyVersion, differences: [], gone: new Set() }
+  const typed = sectionOf(original, 'queues').map((queue) => withOwnArguments(adaption, queue))
+  const queues = fitting(adaption, 'queue', typed)
+  const exchanges = fitting(adaption, 'exchange', sectionOf(original, 'exchanges').filter(isDeclared))
+  const bindings = sectionOf(original, 'bindings').filter((item) => {
+    const { vhost, source, destination, destination_type: type } = item
+    const ends = [keyOf('exchange', vhost, source), keyOf(type, vhost, destination)]
+    const isFitting = !ends.some((end) => adaption.gone.has(end)) && !isUnknownBuiltIn(metadata, String(source))
+    if (!isFitting)
+      note(adaption, 'binding', { vhost: vhost ?? '', name: bindingName(item) }, 'its source or destination is skipped')
+    return isFitting
+  })
+  const policies = sectionOf(original, 'policies').flatMap((item) => {
+    const adapted = adaptPolicy(item, {
+      version: policyVersion,
+      isOperatorPolicy: false,
+      refusal: (policy) => refusal(adaption, 'policies', policy),
+    })
+    return noted(adaption, 'policy', item, adapted)
+  })
+  const parameters = sectionOf(original, 'parameters').flatMap((item) => adaptParameter(adaption, item))
+  const globals = sectionOf(original, 'global_parameters').filter(({ name }) => !OWN_GLOBALS.has(name))
+  return {
+    document: { ...original, queues, exchanges, bindings, policies, parameters, global_parameters: globals },
+    differences: adaption.differences,
+  }
+}
+
+export function bindingName({ source, destination }: JsonObject): string {
+  return `${source} to ${destination}`
+}
+
+interface Adaption {
+  readonly metadata: Metadata
+  readonly place: Place
+  readonly version: string
+  /** Undefined if the policies need no translation. */
+  readonly policyVersion: string | undefined
+  readonly differences: Difference[]
+  /** By kind, vhost and name. */
+  readonly gone: Set<string>
+}
+
+function note({ differences }: Adaption, kind: string, { vhost, name }: JsonObject, means: string): void {
+  differences.push({ kind, vhost: String(vhost), name: String(name), isLeftOut: true, means })
+}
+
+function noted(
+  { differences }: Adaption,
+  kind: string,
+  { vhost, name }: JsonObject,
+  { policies, changes }: TranslatedPolicy,
+): readonly JsonObject[] {
+  const [isLeftOut, means] = [policies.length === 0, changes.join('; ')]
+  if (changes.length > 0) differences.push({ kind, vhost: String(vhost), name: String(name), isLeftOut, means })
+  return policies
+}
+
+/** What this cluster would say to it in a vhost that it has: its own may be yet to come. */
+function refusal({ place, metadata }: Adaption, section: Section, item: JsonObject): DomainError | undefined {
+  const [trialVhost] = metadata.vhosts()
+  const options = { vhost: trialVhost?.name as VhostName, isCopy: true } // Of a cluster without vhosts all are refused.
+  // The comparison that follows reports an object that cannot be read.
+  const read = commandsFor(place, section, { ...item, name: TRIAL }, options)
+  for (const command of read.ok ? read.value.commands : []) {
+    const answer = metadata.evaluate(command)
+    if (answer?.ok === false && !PASSING.has(answer.error.kind)) return answer.error
+  }
+  return undefined
+}
+
+function fitting(adaption: Adaption, kind: 'queue' | 'exchange', items: readonly JsonObject[]): readonly JsonObject[] {
+  return items.filter((item) => {
+    const error = refusal(adaption, `${kind}s`, item)
+    if (error === undefined) return true
+    adaption.gone.add(keyOf(kind, item['vhost'], item['name']))
+    note(adaption, kind, item, leftOutText(item, error))
+    return false
+  })
+}
+
+/** With its type as the argument by which it is known here; and spelled as the queue here is, if that is the same one. */
+function withOwnArguments({ metadata, version }: Adaption, queue: JsonObject): JsonObject {
+  const type = typeOf(queue)
+  const given = type === 'classic' ? argumentsOf(queue) : { ...argumentsOf(queue), 'x-queue-type': type }
+  const present = metadata.queue(queue['vhost'] as VhostName, queue['name'] as QueueName) // Looked up.
+  const own = present === undefined ? given : (tableToPlain(present.arguments, BigInt) as JsonObject)
+  // RabbitMQ 4 names the type of every queue, and has not been given what it refuses.
+  const essence = (all: JsonObject): JsonObject =>
+    Object.fromEntries(
+      Object.entries({ 'x-queue-type': 'classic', ...all }).filter((entry) => !isRefusedArgument(version, type, entry)),
+    )
+  return { ...queue, arguments: isDeepStrictEqual(essence(own), essence(given)) ? own : given }
+}
+
+/** The export of RabbitMQ 4 has those too that a broker makes itself. */
+function isDeclared({ name }: JsonObject): boolean {
+  return name !== '' && !String(name).startsWith('amq.')
+}
+
+/** Such as that of RabbitMQ's log. */
+function isUnknownBuiltIn(metadata: Metadata, name: string): boolean {
+  if (isDeclared({ name })) return false
+  return ![...metadata.vhosts()].some((vhost) => metadata.exchange(vhost.name, name as ExchangeName)) // Looked up.
+}
+
+function adaptParameter(adaption: Adaption, item: JsonObject): readonly JsonObject[] {
+  const { component, name } = item
+  const rule = withObjects(item['value'] ?? null)
+  if (component === VHOST_LIMITS) return [{ ...item, value: rule }]
+  if (component !== OPERATOR_POLICY || !isJsonObject(rule)) {
+    note(adaption, 'parameter', { ...item, name: `${component} ${name}` }, PLUGIN_PARAMETER)
+    return []
+  }
+  const adapted = adaptPolicy(
+    { ...rule, name: name ?? '' },
+    {
+      version: adaption.policyVersion,
+      isOperatorPolicy: true,
+      refusal: (value) => refusal(adaption, 'parameters', { ...item, value }),
+    },
+  )
+  return noted(adaption, 'operator policy', item, adapted).map(({ name = '', ...value }) => ({ ...item, name, value }))
+}
+
+function leftOutText(item: JsonObject, error: DomainError): string {
+  if (argumentsOf(item)['x-queue-type'] === 'stream')
+    return 'Warren has no streams: keep its clients on RabbitMQ, or switch them to a queue'
+  if (error.kind === 'unknownExchangeType') return `Warren has no exchange type ${item['type']}`
+  return domainErrorText(error).text
+}

@@ -1,0 +1,66 @@
+/** A file of definitions in the place of a RabbitMQ that runs: what it tells of its queues, without messages. RabbitMQ 3.8 to 4.x. */
+import { compilePattern, type Json } from '@warren/model'
+import { isJsonObject, type JsonObject, SECTIONS, sectionOf } from '@warren/operations'
+import type { OldQueue, OldState } from '../rabbitmq/old-broker.ts'
+
+/** They belong to a vhost each, which the export of a single one leaves out. */
+const IN_VHOST = ['permissions', 'topic_permissions', 'parameters', 'policies', 'queues', 'exchanges', 'bindings']
+
+/** Undefined when it has no definitions. `vhost`: for a file that does not say which one it is of. */
+export function stateOfFile(file: JsonObject, vhost: string): OldState | undefined {
+  if (!SECTIONS.some((section) => Array.isArray(file[section]))) return undefined
+  const definitions = withVhost(file, vhost)
+  const version = file['rabbitmq_version'] ?? file['rabbit_version']
+  const clusterName = sectionOf(file, 'global_parameters').find(({ name }) => name === 'cluster_name')?.['value']
+  return {
+    from: 'a file',
+    version: text(version, 'of some release'),
+    clusterName: text(file['original_cluster_name'] ?? clusterName, ''),
+    definitions,
+    queues: queuesOf(definitions),
+  }
+}
+
+function withVhost(file: JsonObject, vhost: string): JsonObject {
+  const orphans = IN_VHOST.some((section) => sectionOf(file, section).some((item) => item['vhost'] === undefined))
+  if (!orphans) return file
+  const name = text(file['original_vhost_name'], vhost)
+  const own = IN_VHOST.map((section) => [section, sectionOf(file, section).map((item) => ({ vhost: name, ...item }))])
+  const { metadata = {} } = file
+  const isNamed = sectionOf(file, 'vhosts').some((one) => one['name'] === name)
+  const vhosts = isNamed ? sectionOf(file, 'vhosts') : [...sectionOf(file, 'vhosts'), { name, metadata }]
+  return { ...file, ...Object.fromEntries(own), vhosts }
+}
+
+function queuesOf(definitions: JsonObject): readonly OldQueue[] {
+  const policies = sectionOf(definitions, 'policies').flatMap((policy) => {
+    const { vhost, priority, definition } = policy
+    const pattern = compilePattern(text(policy['pattern'], ''))
+    const isForQueues = !['exchanges', 'quorum_queues', 'streams'].includes(String(policy['apply-to']))
+    const isMirroring = isJsonObject(definition) && definition['ha-mode'] !== undefined
+    return pattern.ok && isForQueues
+      ? [{ vhost, priority: Number(priority ?? 0), pattern: pattern.value, isMirroring }]
+      : []
+  })
+  policies.sort((one, other) => other.priority - one.priority)
+  return sectionOf(definitions, 'queues').map((queue) => {
+    const [vhost, name] = [text(queue['vhost'], '/'), text(queue['name'], '')]
+    const policy = policies.find((one) => one.vhost === vhost && one.pattern.matches(name))
+    const type = typeOf(queue)
+    const isMirrored = type === 'classic' && policy?.isMirroring === true
+    return { vhost, name, type, isMirrored, isCounted: false, messages: 0, messageBytes: 0, published: 0 }
+  })
+}
+
+/** RabbitMQ 4 names it beside the arguments. */
+export function typeOf(queue: JsonObject): string {
+  return text(argumentsOf(queue)['x-queue-type'], text(queue['type'], 'classic'))
+}
+
+export function argumentsOf({ arguments: given }: JsonObject): JsonObject {
+  return isJsonObject(given) ? given : {}
+}
+
+function text(value: Json | undefined, otherwise: string): string {
+  return typeof value === 'string' && value !== '' ? value : otherwise
+}

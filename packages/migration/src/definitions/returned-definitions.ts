@@ -1,0 +1,84 @@
+/** Warren's definitions in the form that a given RabbitMQ accepts, with a report of everything that it cannot do. */
+import type { Json, QueueRecord } from '@warren/model'
+import { definitionOf, type JsonObject, sectionOf } from '@warren/operations'
+import { keyOf } from '../name-key.ts'
+import type { OldOverview } from '../rabbitmq/old-broker.ts'
+import { isRefusedArgument, isRelease4, isStrictRelease } from '../rabbitmq/release.ts'
+import { type AdaptedDefinitions, bindingName, type Difference } from './adapted-definitions.ts'
+import { argumentsOf, typeOf } from './definitions-file.ts'
+
+const UNCHANGED = ['users', 'vhosts', 'permissions', 'topic_permissions'] as const
+/** Policies and parameters may have keys that only Warren knows, and addresses that mean something else on RabbitMQ. */
+const NOT_COPIED = 'created on Warren and not copied: set it on RabbitMQ if it is needed'
+const NO_MIRRORS = 'RabbitMQ 4 has no mirrored queues: the queues of this policy will have one replica'
+
+/** `own`: the definitions that Warren has and RabbitMQ lacks. */
+export function returnedDefinitions(own: JsonObject, { version, exchangeTypes }: OldOverview): AdaptedDefinitions {
+  const differences: Difference[] = []
+  const skipped = new Set<string>()
+  const skip = (kind: string, { vhost, name }: JsonObject, means: string): readonly JsonObject[] => {
+    skipped.add(keyOf(kind, vhost, name))
+    differences.push({ kind, vhost: String(vhost), name: String(name), isLeftOut: true, means })
+    return []
+  }
+  const queues = sectionOf(own, 'queues').flatMap((queue) => {
+    if (queue['durable'] !== true && isStrictRelease(version))
+      return skip('queue', queue, 'RabbitMQ refuses transient non-exclusive queues: its messages stay on Warren')
+    if (String(queue['name']).startsWith('amq.'))
+      return skip('queue', queue, 'RabbitMQ does not import server-named queues: its messages stay on Warren')
+    return [returnedQueue(queue, version, differences)]
+  })
+  const exchanges = sectionOf(own, 'exchanges').flatMap((exchange) => {
+    if (exchangeTypes?.includes(String(exchange['type'])) !== false) return [exchange]
+    const means = `RabbitMQ has no exchange type ${exchange['type']}: enable its plugin and run back again`
+    return skip('exchange', exchange, means)
+  })
+  const bindings = sectionOf(own, 'bindings').flatMap((binding) => {
+    const { vhost, source, destination, destination_type: type } = binding
+    if (!skipped.has(keyOf('exchange', vhost, source)) && !skipped.has(keyOf(type, vhost, destination)))
+      return [binding]
+    return skip('binding', { ...binding, name: bindingName(binding) }, 'its source or destination is skipped')
+  })
+  for (const policy of sectionOf(own, 'policies')) {
+    const isMirroring = definitionOf(policy)['ha-mode'] !== undefined
+    skip('policy', policy, isRelease4(version) && isMirroring ? NO_MIRRORS : NOT_COPIED)
+  }
+  for (const parameter of sectionOf(own, 'parameters'))
+    skip('parameter', { ...parameter, name: `${parameter['component']} ${parameter['name']}` }, NOT_COPIED)
+  const same = Object.fromEntries(UNCHANGED.map((section) => [section, sectionOf(own, section)]))
+  return { document: { ...same, queues, exchanges, bindings }, differences }
+}
+
+function returnedQueue(queue: JsonObject, version: string, differences: Difference[]): JsonObject {
+  const given = Object.entries(argumentsOf(queue))
+  const isRefused = (entry: [string, Json]): boolean => isRefusedArgument(version, typeOf(queue), entry)
+  const refused = given.filter(isRefused).map(([key]) => key)
+  if (refused.length > 0) {
+    const means = `declared without ${refused.join(' and ')}, which RabbitMQ refuses for a ${typeOf(queue)} queue: clients must not declare it either`
+    const { vhost, name } = queue
+    differences.push({ kind: 'queue', vhost: String(vhost), name: String(name), isLeftOut: false, means })
+  }
+  const kept = Object.fromEntries(given.filter((entry) => !isRefused(entry)))
+  // Without a type the queue would get the default type of its vhost or node on RabbitMQ.
+  return { ...queue, arguments: isRelease4(version) ? { ...kept, 'x-queue-type': typeOf(queue) } : kept }
+}
+
+/** Features that the queue has on Warren, by argument or policy, and that this RabbitMQ lacks. */
+export function lostFeatures(
+  { settings, former }: QueueRecord,
+  { version, exchangeTypes }: OldOverview,
+): readonly string[] {
+  const isQuorum = settings.type === 'quorum'
+  const hasDeduplicationPlugin = exchangeTypes?.includes('x-message-deduplication') === true
+  const features: readonly (readonly [isLost: boolean, name: string])[] = [
+    [settings.groupKey !== undefined, 'message groups (x-message-group-key)'],
+    [settings.retry !== undefined && !(isQuorum && isStrictRelease(version)), 'delayed retry (x-delayed-retry-*)'],
+    [settings.deduplication !== undefined && !hasDeduplicationPlugin, 'deduplication (x-message-deduplication)'],
+    [settings.keepDropped !== undefined, 'retention of dropped messages (x-retain-dropped)'],
+    [settings.deliveryLimit !== undefined && !isQuorum, 'a delivery limit on a classic queue (x-delivery-limit)'],
+    [settings.traceSamplingRate !== undefined, 'message tracing (x-trace-sampling-rate)'],
+    [(former?.names.length ?? 0) > 0, `former names (${former?.names.join(', ')})`],
+    [(former?.declarations.length ?? 0) > 0, 'declaring the queue with its former arguments'],
+  ]
+  return features.filter(([isLost]) => isLost).map(([, name]) => name)
+}

@@ -1,0 +1,7 @@
+/** Moves definitions and messages between RabbitMQ and Warren while clients keep running. */
+export { MigrationSupervisor } from './carrying/migration-supervisor.ts'
+export * from './migrate.ts'
+export type { MigrationPlan } from './migration-plan.ts'
+export { migrationOf, type Side } from './migration-record.ts'
+export { type MigrationStatus, migrationStatus } from './migration-status.ts'
+export { type MigrationProof, verifyMigration } from './verifying/verify-migration.ts'

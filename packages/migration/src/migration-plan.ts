@@ -1,0 +1,294 @@
+/** What a migration would do, what clients would notice, and what prevents it. Changes nothing on either broker. */
+
+import { fail, ok, type Result, type VhostName } from '@warren/kernel'
+import { type Metadata, SHOVELS } from '@warren/model'
+import type { Place } from '@warren/operations'
+import { compareDefinitions, isJsonObject, type JsonObject, sectionOf } from '@warren/operations'
+import { rabbitmqAccessObstacles, shellWord, warrenAccessObstacles } from './access-obstacles.ts'
+import { lastingQueues } from './carrying/carried-queue.ts'
+import { UNROUTED, withoutWays } from './carrying/way-exchanges.ts'
+import { type ClientWarning, clientWarnings, usesOnRabbitmq, usesOnWarren } from './client-warnings.ts'
+import { type AdaptedDefinitions, adaptDefinitions, type Difference } from './definitions/adapted-definitions.ts'
+import { typeOf } from './definitions/definitions-file.ts'
+import { newDefinitions, ownDefinitions } from './definitions/new-definitions.ts'
+import { lostFeatures, returnedDefinitions } from './definitions/returned-definitions.ts'
+import { type MigrationRecord, migrationOf } from './migration-record.ts'
+import { type MigrationRequest, unmatchedPatterns } from './migration-request.ts'
+import { keyOf } from './name-key.ts'
+import { parseApiAddress } from './rabbitmq/api-address.ts'
+import type { OldBroker, OldConsumer, OldOverview, OldQueue, OldState } from './rabbitmq/old-broker.ts'
+import { isRelease4 } from './rabbitmq/release.ts'
+
+export type PlannedKind = {
+  readonly what: string
+  readonly count: number
+  readonly messages: number
+  readonly becomes: string
+}
+
+export type MigrationPlan = {
+  readonly from: string
+  readonly version: string
+  readonly cluster: string
+  readonly kinds: readonly PlannedKind[]
+  readonly differences: readonly Difference[]
+  /** What clients will notice. Warnings do not prevent the migration. */
+  readonly warnings: readonly ClientWarning[]
+  /** The migration can start when there are none. */
+  readonly obstacles: readonly string[]
+}
+
+export interface PlannedMigration {
+  readonly plan: MigrationPlan
+  /** The definitions to import into Warren. */
+  readonly document: JsonObject
+  /** The definitions that `back` imports into RabbitMQ. */
+  readonly returned: JsonObject
+  readonly overview: OldOverview
+  /** The queues whose messages are moved. */
+  readonly carried: readonly { readonly vhost: VhostName; readonly name: string }[]
+  /** One of those queues that exists on RabbitMQ, for the login test. */
+  readonly known: PlannedMigration['carried'][number] | undefined
+}
+
+interface PlannedReturn extends Pick<PlannedMigration, 'carried'>, AdaptedDefinitions {
+  readonly warnings: readonly ClientWarning[]
+}
+
+interface RabbitmqState extends Pick<OldState, 'definitions' | 'queues'> {
+  readonly overview: OldOverview
+  readonly consumers: readonly OldConsumer[]
+}
+
+/** Each queue's shovel has a connection to RabbitMQ. */
+const CARRIED_MAX = 10_000
+const GONE_WITH_CONSUMERS = 'the same, but their messages are not moved'
+const EXCLUDED =
+  'is excluded. Its messages stay on the broker that received them until you run the step again with --include.'
+const DELAYED =
+  'delays messages outside any queue. They move when they are due, and finish waits for them. RabbitMQ counts them per node: on a cluster, check messages_delayed on every node before you finish.'
+const DEFAULT_LIMIT =
+  'has no delivery limit on Warren. RabbitMQ 4 drops a message after 20 deliveries unless a policy says otherwise.'
+
+/** Fails when RabbitMQ cannot be queried. The differences are those that the destination broker will have. */
+export async function planMigration(
+  place: Place,
+  old: OldBroker,
+  request: MigrationRequest,
+  isExcluded: (queue: string) => boolean,
+): Promise<Result<PlannedMigration, string>> {
+  const read = await readRabbitmq(old)
+  if (!read.ok) return read
+  const { overview, definitions, queues, consumers } = read.value
+  const { version, clusterName } = overview
+  const taken = await planDefinitions(place, { from: old.address.shown, version, clusterName, definitions, queues })
+  const theirs = sectionOf(taken.document, 'queues')
+    .filter((queue) => queue['auto_delete'] !== true)
+    .map(({ vhost, name }) => ({ vhost: String(vhost) as VhostName, name: String(name) })) // Looked up, or created by the import.
+  const { metadata } = place.app
+  const back = request.goal === 'there' ? planReturn(metadata, definitions, overview) : undefined
+  const all = [
+    ...new Map([...theirs, ...(back?.carried ?? [])].map((one) => [keyOf(one.vhost, one.name), one])).values(),
+  ]
+  const carried = all.filter(({ name }) => !isExcluded(name))
+  const returned = back?.document ?? {}
+  const permissions = [...sectionOf(definitions, 'permissions'), ...sectionOf(returned, 'permissions')]
+  const obstacles = [
+    ...flagObstacles(metadata),
+    ...otherMigration(migrationOf(metadata), old),
+    ...taken.plan.obstacles,
+    ...unmatchedPatterns(
+      request,
+      all.map(({ name }) => name),
+    ),
+    ...rabbitmqAccessObstacles(permissions, overview.user, carried),
+    ...(request.user === undefined ? [] : warrenAccessObstacles(metadata, request.user, carried)),
+    // A full disk on Warren must not prevent moving back.
+    ...(back === undefined
+      ? diskObstacles(
+          place,
+          queues.filter(({ name }) => !isExcluded(name)),
+        )
+      : []),
+    ...(carried.length > CARRIED_MAX
+      ? [`at most ${CARRIED_MAX} queues can be moved at a time, not ${carried.length}: use --exclude`]
+      : []),
+  ]
+  const uses = [usesOnRabbitmq(queues, consumers), await usesOnWarren(place)]
+  const warnings = [
+    ...all
+      .filter(({ name }) => isExcluded(name))
+      .map(({ vhost, name }) => ({ kind: 'queue', vhost, name, means: EXCLUDED })),
+    ...clientWarnings(carried, uses, request.restartsTtl === true),
+    ...(back?.warnings ?? delayedExchangeWarnings(definitions)),
+    ...userIdWarnings(overview),
+  ]
+  const plan = { ...taken.plan, obstacles, warnings, differences: (back ?? taken.plan).differences }
+  const known = theirs.find(({ name }) => !isExcluded(name))
+  return ok({ document: taken.document, returned, plan, overview, carried, known })
+}
+
+async function readRabbitmq(old: OldBroker): Promise<Result<RabbitmqState, string>> {
+  const overview = await old.overview()
+  if (!overview.ok) return overview
+  const { user, isAdministrator } = overview.value
+  if (!isAdministrator)
+    return fail(
+      `${old.address.shown}: user "${user}" needs the tag administrator: rabbitmqctl set_user_tags ${shellWord(user)} administrator impersonator`,
+    )
+  const definitions = await old.definitions()
+  if (!definitions.ok) return definitions
+  const queues = await old.queues()
+  if (!queues.ok) return queues
+  const consumers = await old.consumers()
+  if (!consumers.ok) return consumers
+  return ok({
+    overview: overview.value,
+    definitions: definitions.value,
+    queues: queues.value,
+    consumers: consumers.value,
+  })
+}
+
+function delayedExchangeWarnings(definitions: JsonObject): readonly ClientWarning[] {
+  return sectionOf(definitions, 'exchanges')
+    .filter(({ type }) => type === 'x-delayed-message')
+    .map(({ vhost, name }) => ({ kind: 'exchange', vhost: String(vhost), name: String(name), means: DELAYED }))
+}
+
+/** Messages go to RabbitMQ in either direction of a migration: whenever their consumers are still connected to it. */
+function userIdWarnings({ user, tags }: OldOverview): readonly ClientWarning[] {
+  if (tags.includes('impersonator')) return []
+  const command = ['rabbitmqctl set_user_tags', ...[user, ...tags, 'impersonator'].map(shellWord)].join(' ')
+  const means = `lacks the tag impersonator. RabbitMQ will refuse a message with another user's user_id, and its queue will stop moving until you run: ${command}`
+  return [{ kind: 'user', vhost: '', name: user, means }]
+}
+
+/** What would become of the definitions alone. */
+export async function planDefinitions(
+  place: Place,
+  { from, version, clusterName, definitions, queues }: OldState,
+): Promise<Pick<PlannedMigration, 'plan' | 'document'>> {
+  const { document, differences } = adaptDefinitions(place, { definitions, version })
+  const compared = await compareDefinitions(place, document, { isCopy: from !== 'a file' })
+  const obstacles = [
+    ...compared.keep
+      .filter(({ section }) => section !== 'vhosts')
+      .map(({ section, before }) => {
+        const { name, vhost } = isJsonObject(before) ? before : {}
+        return `${section.slice(0, -1)} "${name}" in vhost "${vhost}" already exists on Warren with different arguments`
+      }),
+    ...compared.refuse.map(({ section, name, reason }) => `${section} ${name}: ${reason}`),
+  ]
+  const changed = compared.change.map(({ section, name }) => {
+    const [kind, means] = [section.slice(0, -1), "already exists on Warren and is replaced by RabbitMQ's"]
+    return { kind, vhost: '', name, isLeftOut: false, means }
+  })
+  const live = queues.filter(({ name }) => name !== UNROUTED)
+  const plan = {
+    from,
+    version,
+    cluster: clusterName,
+    obstacles,
+    warnings: [],
+    differences: [...differences, ...deliveryLimits(document, version), ...changed],
+    kinds: [...queueKinds(document, definitions, live), ...otherKinds(document)],
+  }
+  return { plan, document }
+}
+
+/** One for each vhost with quorum queues. */
+function deliveryLimits(document: JsonObject, version: string): readonly Difference[] {
+  const quorum = isRelease4(version) ? sectionOf(document, 'queues').filter((queue) => typeOf(queue) === 'quorum') : []
+  const means = "RabbitMQ's default limit of 20 deliveries does not apply on Warren: set delivery-limit in a policy"
+  return [...new Set(quorum.map(({ vhost }) => String(vhost)))].map((vhost) => {
+    return { kind: 'limit', vhost, name: 'of quorum queues', isLeftOut: false, means }
+  })
+}
+
+/** Plans `back`: the definitions that RabbitMQ lacks, what it cannot do, and the queues whose messages can be moved. */
+function planReturn(metadata: Metadata, theirs: JsonObject, overview: OldOverview): PlannedReturn {
+  const own = withoutWays(ownDefinitions(metadata))
+  const { document, differences } = returnedDefinitions(newDefinitions(own, theirs), overview)
+  const skipped = differences.filter(({ kind, isLeftOut }) => kind === 'queue' && isLeftOut)
+  const stays = new Set(skipped.map(({ vhost, name }) => keyOf(vhost, name)))
+  const carried = lastingQueues(metadata).filter(({ vhost, name }) => !stays.has(keyOf(vhost, name)))
+  const warnings = carried.flatMap((queue) => {
+    const { vhost, name, settings } = queue
+    const lost = lostFeatures(queue, overview)
+    const getsLimit = isRelease4(overview.version) && settings.type === 'quorum' && settings.deliveryLimit === undefined
+    const texts = [
+      ...(lost.length === 0 ? [] : [`uses features that RabbitMQ does not have: ${lost.join(', ')}.`]),
+      ...(getsLimit ? [DEFAULT_LIMIT] : []),
+    ]
+    return texts.map((means) => ({ kind: 'queue', vhost, name, means }))
+  })
+  return { document, differences, carried, warnings }
+}
+
+function flagObstacles(metadata: Metadata): readonly string[] {
+  if (metadata.featureFlags.has(SHOVELS.name)) return []
+  return [`the feature flag ${SHOVELS.name} is not enabled on Warren: ctl enable_feature_flag ${SHOVELS.name}`]
+}
+
+function otherMigration(record: MigrationRecord | undefined, old: OldBroker): readonly string[] {
+  if (record === undefined || isSameBroker(record, old)) return []
+  return ['a migration from another broker is in progress: see ctl migrate status, or end it with ctl migrate finish']
+}
+
+/** Ignores the credentials. */
+function isSameBroker({ api }: MigrationRecord, { address }: OldBroker): boolean {
+  const known = parseApiAddress(api)
+  return known.ok && known.value.shown === address.shown
+}
+
+function diskObstacles({ node }: Place, queues: readonly OldQueue[]): readonly string[] {
+  const needed = queues
+    .filter(({ name, type }) => name !== UNROUTED && type !== 'stream')
+    .reduce((sum, { messageBytes }) => sum + messageBytes, 0)
+  const { diskFreeBytes: free, diskFreeLimitBytes: limit } = node.snapshot()
+  // 0: not measured, or nothing is kept on a disk.
+  if (free === 0 || needed <= free - limit) return []
+  return [
+    `not enough disk space: RabbitMQ holds ${inMebibytes(needed)} MiB of messages, and this node has ${inMebibytes(free - limit)} MiB available`,
+  ]
+}
+
+function inMebibytes(bytes: number): number {
+  return Math.max(0, Math.round(bytes / 1024 ** 2))
+}
+
+function queueKinds(document: JsonObject, original: JsonObject, live: readonly OldQueue[]): readonly PlannedKind[] {
+  const kept = new Map(sectionOf(document, 'queues').map((one) => [keyOf(one['vhost'], one['name']), one]))
+  const defined = new Set(sectionOf(original, 'queues').map((one) => keyOf(one['vhost'], one['name'])))
+  const kinds = new Map<string, { count: number; messages: number; becomes: string }>()
+  for (const queue of live) {
+    const key = keyOf(queue.vhost, queue.name)
+    const [what, becomes] = kindOf(queue, kept.get(key), defined.has(key))
+    const kind = kinds.get(what) ?? { count: 0, messages: 0, becomes }
+    kinds.set(what, { ...kind, count: kind.count + 1, messages: kind.messages + queue.messages })
+  }
+  return [...kinds].map(([what, kind]) => ({ what, ...kind }))
+}
+
+function kindOf(
+  { type, isMirrored }: OldQueue,
+  kept: JsonObject | undefined,
+  isDefined: boolean,
+): readonly [what: string, becomes: string] {
+  if (!isDefined) return ['exclusive queues', 'declared again by their clients']
+  if (kept === undefined) return [`unsupported ${type} queues`, 'skipped, see below']
+  if (kept['auto_delete'] === true) return ['auto-delete queues', GONE_WITH_CONSUMERS]
+  if (type === 'quorum') return ['quorum queues', 'quorum queues']
+  if (isMirrored) return ['mirrored classic queues', 'mirrored queues, by the same policy']
+  return ['classic queues', 'classic queues']
+}
+
+function otherKinds(document: JsonObject): readonly PlannedKind[] {
+  const kinds = { exchanges: 'the same', bindings: 'the same', policies: 'the same, except as listed below' }
+  const access = { vhosts: 'the same', users: 'the same, with their passwords', permissions: 'the same' }
+  return Object.entries({ ...kinds, ...access }).flatMap(([what, becomes]) => {
+    const count = sectionOf(document, what).length
+    return count === 0 ? [] : [{ what, count, messages: 0, becomes }]
+  })
+}

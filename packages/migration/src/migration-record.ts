@@ -1,0 +1,50 @@
+/** The migration in progress, stored as a runtime parameter so that any node can continue it. There is at most one. */
+import type { Json, Metadata } from '@warren/model'
+import type { AppControl } from '@warren/operations'
+import { isJsonObject } from '@warren/operations'
+
+/** `here` is Warren, `there` is RabbitMQ. */
+export type Side = 'here' | 'there'
+
+export const NO_MIGRATION = 'no migration is in progress'
+export const NO_QUORUM = 'the cluster cannot accept metadata changes right now'
+
+/** Queues whose names match the pattern are excluded from the migration, or included again. */
+export type QueueRule = { readonly pattern: string; readonly isExcluded: boolean }
+
+export type MigrationRecord = {
+  /** Address of RabbitMQ's HTTP API, with credentials. */
+  readonly api: string
+  /** Alternative AMQP addresses, with credentials and without a vhost. */
+  readonly amqp: readonly string[]
+  readonly goal: Side
+  readonly sinceMs: number
+  /** Absent in records of older versions, like `restartsTtl`. */
+  readonly rules?: readonly QueueRule[]
+  /** Messages of wait queues are moved too. */
+  readonly restartsTtl?: boolean
+}
+
+/** Lists and exports of parameters omit this component, because the record has a password. */
+const PLACE = { component: 'migration', vhost: '', name: 'migration' } as const
+
+export function migrationOf(metadata: Metadata): MigrationRecord | undefined {
+  for (const { component, value } of metadata.parameters()) {
+    if (component !== PLACE.component) continue
+    const record = JSON.parse(value) as Json // As storeMigration writes it.
+    return isJsonObject(record) ? (record as unknown as MigrationRecord) : undefined
+  }
+  return undefined
+}
+
+/** An undefined record ends the migration. */
+export function storeMigration(
+  app: AppControl,
+  record: MigrationRecord | undefined,
+): ReturnType<AppControl['propose']> {
+  return app.propose(
+    record === undefined
+      ? { kind: 'clearParameter', ...PLACE }
+      : { kind: 'setParameter', ...PLACE, value: JSON.stringify(record) },
+  )
+}

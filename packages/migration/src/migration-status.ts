@@ -1,0 +1,218 @@
+/** The progress of a migration: queue by queue, and what remains on the source broker. */
+
+import { fail, grouped, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
+import { isDelayQueue } from '@warren/model'
+import type { Row } from '@warren/operations'
+import { gatherRows, listShovels, messagesIn, type Place, queueNumbers } from '@warren/operations'
+import { carriedQueues, isWaitQueue, shovelName } from './carrying/carried-queue.ts'
+import { type ConsumerCounts, countConsumers } from './carrying/consumer-counts.ts'
+import { type NamedQueue, UNROUTED } from './carrying/way-exchanges.ts'
+import { type MigrationRecord, migrationOf, NO_MIGRATION, type Side } from './migration-record.ts'
+import { exclusionBy } from './migration-request.ts'
+import { keyOf } from './name-key.ts'
+import { OldBroker, type OldQueue } from './rabbitmq/old-broker.ts'
+
+export type MigratedQueue = {
+  readonly vhost: string
+  readonly name: string
+  /** Where the queue's shovel moves messages; null when the queue has no shovel. */
+  readonly to: Side | null
+  readonly excluded: boolean
+  /** The queue's messages stay until they expire and are dead-lettered. */
+  readonly wait_queue: boolean
+  readonly messages_here: number
+  /** The part of `messages_here` that is in retry delay. */
+  readonly messages_delayed_here: number
+  readonly messages_there: number
+  readonly consumers_here: number
+  readonly consumers_there: number
+  /** Messages per second published to the queue on RabbitMQ. */
+  readonly published_there: number
+  /** Why the shovel is not running; null when it is. */
+  readonly problem: string | null
+}
+
+export type MigrationStatus = {
+  readonly from: string
+  readonly goal: Side
+  readonly since: number
+  readonly queues: readonly MigratedQueue[]
+  /** Exchanges of RabbitMQ's delayed-message plugin that still hold messages. */
+  readonly delayed_exchanges: readonly { readonly vhost: string; readonly name: string; readonly messages: number }[]
+  /** Clients of the source broker, with the number of their connections. */
+  readonly clients: { readonly [client: string]: number }
+  readonly left: readonly string[]
+  readonly warnings: readonly string[]
+}
+
+const NAMES_SHOWN = 5
+const SHOVEL_CLIENT = `Shovel ${shovelName('')}`
+
+/** The migration in progress. */
+export function migrationAt({
+  app,
+}: Place): Result<{ readonly record: MigrationRecord; readonly old: OldBroker }, string> {
+  const record = migrationOf(app.metadata)
+  if (record === undefined) return fail(NO_MIGRATION)
+  const old = OldBroker.at(record.api)
+  return old.ok ? ok({ record, old: old.value }) : old
+}
+
+export async function migrationStatus(place: Place): Promise<Result<MigrationStatus, string>> {
+  const migration = migrationAt(place)
+  if (!migration.ok) return migration
+  const { record, old } = migration.value
+  const { goal } = record
+  // Before the queues: a message that becomes due between the two requests is then counted at least once.
+  const delayed = goal === 'here' ? await old.delayedExchanges() : ok([])
+  if (!delayed.ok) return delayed
+  const theirs = await old.queues()
+  if (!theirs.ok) return theirs
+  const consumers = await countConsumers(place, old)
+  if (!consumers.ok) return consumers
+  const clients = await clientsOn(goal === 'here' ? 'there' : 'here', place, old)
+  if (!clients.ok) return clients
+  const warnings: string[] = []
+  const uncounted = theirs.value.filter(
+    ({ isCounted, name, type }) => !isCounted && name !== UNROUTED && type !== 'stream',
+  )
+  if (goal === 'here' && uncounted.length > 0)
+    warnings.push(
+      `RabbitMQ reports no message count for these queues (is their node down, or rabbitmq_management_agent disabled?): ${namesOf(uncounted)}`,
+    )
+  const status = {
+    from: old.address.shown,
+    goal,
+    since: record.sinceMs,
+    queues: await queueRows(place, record, { theirs: theirs.value, consumers: consumers.value, warnings }),
+    delayed_exchanges: delayed.value
+      .filter(({ messages }) => messages > 0)
+      .map(({ vhost, name, messages }) => ({ vhost, name, messages })),
+    clients: clients.value,
+    warnings,
+  }
+  return ok({ ...status, left: remainingWork(status) })
+}
+
+/** Adds to `warnings` for each node of Warren that does not respond, and for source queues without a count. */
+async function queueRows(
+  place: Place,
+  record: MigrationRecord,
+  { theirs, consumers, warnings }: { theirs: readonly OldQueue[]; consumers: ConsumerCounts; warnings: string[] },
+): Promise<readonly MigratedQueue[]> {
+  const { metadata } = place.app
+  const records = [...metadata.queues()]
+  const numbers = await queueNumbers(place, records, { contents: false, warnings })
+  const uncounted = records.filter(({ uid }) => !numbers.has(uid))
+  if (record.goal === 'there' && uncounted.length > 0)
+    warnings.push(`Warren has no message count for these queues (is their leader changing?): ${namesOf(uncounted)}`)
+  const carried = new Map(carriedQueues(metadata).map(({ vhost, name, to }) => [keyOf(vhost, name), to]))
+  const problems = new Map((await listShovels(place)).map(({ vhost, name, reason }) => [keyOf(vhost, name), reason]))
+  const isExcluded = exclusionBy(record.rules)
+  const row = (vhost: string, name: string, queue: OldQueue | undefined): MigratedQueue => {
+    const { here, there } = consumers(vhost, name)
+    const own = metadata.queue(vhost as VhostName, name as QueueName) // Looked up.
+    const counts = own && numbers.get(own.uid)
+    return {
+      vhost,
+      name,
+      to: carried.get(keyOf(vhost, name)) ?? null,
+      excluded: isExcluded(name),
+      wait_queue: own !== undefined && isWaitQueue(own) && here + there === 0 && record.restartsTtl !== true,
+      messages_here: counts === undefined ? 0 : messagesIn(counts),
+      messages_delayed_here: counts?.messagesDelayed ?? 0,
+      messages_there: queue?.messages ?? 0,
+      consumers_here: here,
+      consumers_there: there,
+      published_there: queue?.published ?? 0,
+      problem: problems.get(keyOf(vhost, shovelName(name))) ?? null,
+    }
+  }
+  const known = new Set(theirs.map(({ vhost, name }) => keyOf(vhost, name)))
+  const onlyHere = records.filter(({ vhost, name }) => !known.has(keyOf(vhost, name)))
+  return [
+    ...theirs.filter(({ type }) => type !== 'stream').map((queue) => row(queue.vhost, queue.name, queue)),
+    ...(record.goal === 'here' ? [] : onlyHere.map(({ vhost, name }) => row(vhost, name, undefined))),
+  ].filter((queue) => queue.name !== UNROUTED || queue.messages_here + queue.messages_there > 0)
+}
+
+/** One sentence for each reason why the migration cannot be finished yet. */
+function remainingWork(status: Omit<MigrationStatus, 'left'>): readonly string[] {
+  const { queues, clients, goal, warnings } = status
+  const [source, side] =
+    goal === 'here' ? (['RabbitMQ', 'messages_there'] as const) : (['Warren', 'messages_here'] as const)
+  const left = [...warnings]
+  const report = <Item extends NamedQueue>(
+    items: readonly Item[],
+    countOf: (item: Item) => number,
+    text: string,
+  ): void => {
+    const found = items.filter((item) => countOf(item) > 0)
+    const count = found.reduce((sum, item) => sum + countOf(item), 0)
+    if (count > 0) left.push(`${count} ${count === 1 ? 'message' : 'messages'} ${text}: ${namesOf(found)}`)
+  }
+  const inRetryDelay = (queue: MigratedQueue): number => (goal === 'here' ? 0 : queue.messages_delayed_here)
+  const byReason = grouped(
+    queues.filter(({ name }) => name !== UNROUTED),
+    (queue) => whyNotMoved(queue, goal),
+  )
+  for (const [reason, some] of byReason)
+    report(some, (queue) => queue[side] - inRetryDelay(queue), `still on ${source}, ${reason}`)
+  report(queues, inRetryDelay, 'still on Warren, in retry delay (ctl end_pauses QUEUE ends it)')
+  report(
+    status.delayed_exchanges,
+    ({ messages }) => messages,
+    'still on RabbitMQ, not yet due in delayed-message exchanges',
+  )
+  const names = Object.entries(clients).map(([client, count]) => `${client}${count === 1 ? '' : ` (${count})`}`)
+  if (names.length > 0) left.push(`clients still connected to ${source}: ${someOf(names)}`)
+  const unrouted = queues.filter(({ name }) => name === UNROUTED)
+  report(
+    unrouted,
+    (queue) => queue.messages_here + queue.messages_there,
+    'saved after the destination queue was deleted',
+  )
+  return left
+}
+
+function whyNotMoved({ name, to, excluded, wait_queue }: MigratedQueue, goal: Side): string {
+  const step = goal === 'here' ? 'start' : 'back'
+  if (isDelayQueue(name)) return 'not yet due in delayed-message exchanges'
+  if (excluded) return `in excluded queues (${step} --include moves them)`
+  if (to === null) return `in queues that are not migrated (run ${step} again if they are new)`
+  return wait_queue ? `in wait queues until the TTL expires (${step} --restart-ttl moves them)` : 'not moved yet'
+}
+
+function namesOf(queues: readonly NamedQueue[]): string {
+  return someOf(queues.map(({ vhost, name }) => (vhost === '/' ? name : `${name} (${vhost})`)))
+}
+
+function someOf(names: readonly string[]): string {
+  const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : ''
+  return `${names.slice(0, NAMES_SHOWN).join(', ')}${more}`
+}
+
+async function clientsOn(
+  side: Side,
+  place: Place,
+  old: OldBroker,
+): Promise<Result<MigrationStatus['clients'], string>> {
+  const found = side === 'there' ? await old.connections() : ok(await connectionsHere(place))
+  if (!found.ok) return found
+  const counts: Record<string, number> = {}
+  for (const { client, name } of found.value)
+    if (!name.startsWith(SHOVEL_CLIENT)) counts[client] = (counts[client] ?? 0) + 1
+  return ok(counts)
+}
+
+async function connectionsHere(place: Place): Promise<readonly { readonly client: string; readonly name: string }[]> {
+  const columns = ['user', 'peer_host', 'client_properties']
+  const { rows } = await gatherRows(place, { kind: 'list', what: 'connections', columns })
+  return rows.map((row) => ({ client: `${row['user']} from ${row['peer_host']}`, name: connectionName(row) }))
+}
+
+function connectionName({ client_properties: properties }: Row): string {
+  const entries = Array.isArray(properties) ? properties : []
+  const entry = entries.find((one) => Array.isArray(one) && one[0] === 'connection_name')
+  return Array.isArray(entry) ? String(entry[2]) : ''
+}

@@ -1,0 +1,294 @@
+/** The RabbitMQ at the other end of a migration, 3.x or 4.x, as its HTTP API tells and takes it. Errors are sentences for operators. */
+
+import { fail, ok, parseTrustedJson, type Result, stringifyJson } from '@warren/kernel'
+import type { Json } from '@warren/model'
+import { isJsonObject, type JsonObject } from '@warren/operations'
+import type { NamedQueue } from '../carrying/way-exchanges.ts'
+import { keyOf } from '../name-key.ts'
+import { type ApiAddress, parseApiAddress } from './api-address.ts'
+
+export interface OldQueue {
+  readonly vhost: string
+  readonly name: string
+  readonly type: string
+  /** False where it does not say what the queue holds: its node is down, or has no statistics. The numbers are 0 then. */
+  readonly isCounted: boolean
+  readonly messages: number
+  readonly messageBytes: number
+  /** Messages a second that are published to it. */
+  readonly published: number
+  readonly isMirrored: boolean
+  /** The effective policy merged with the arguments, by policy key (without `x-`). Absent for a file. */
+  readonly settings?: JsonObject
+  /** A client has used basic.get on the queue. Absent for a file. */
+  readonly isPolled?: boolean
+}
+
+/** What is known of the other side, by itself or by a file. */
+export interface OldState {
+  readonly from: string
+  readonly version: string
+  readonly clusterName: string
+  readonly definitions: JsonObject
+  readonly queues: readonly OldQueue[]
+}
+
+export interface OldConsumer {
+  readonly vhost: string
+  readonly queue: string
+  readonly arguments: JsonObject
+  readonly isExclusive: boolean
+}
+
+/** An exchange of the delayed-message plugin. Its messages are in no queue. */
+export interface DelayedExchange extends NamedQueue {
+  readonly messages: number
+}
+
+export interface OldOverview {
+  readonly version: string
+  readonly clusterName: string
+  readonly user: string
+  readonly isAdministrator: boolean
+  readonly tags: readonly string[]
+  /** Of AMQP without TLS; undefined where there is none. */
+  readonly amqpPort: number | undefined
+  /** With those of its plugins; undefined where it does not say. */
+  readonly exchangeTypes: readonly string[] | undefined
+}
+
+const ANSWER_MS = 30_000
+/** Some 100,000 queues. */
+const ANSWER_BYTES_MAX = 256 * 1024 ** 2
+const GET_COUNTERS = ['get', 'get_no_ack', 'get_empty']
+const QUEUE_COLUMNS = [
+  'vhost,name,type,messages,message_bytes,arguments,effective_policy_definition,message_stats.publish_details.rate',
+  ...GET_COUNTERS.map((counter) => `message_stats.${counter}`),
+].join(',')
+const NOT_RABBITMQ = "the response is not from RabbitMQ's HTTP API"
+const NO_STATISTICS =
+  'statistics are disabled, so consumers cannot be listed: set management.disable_stats and management_agent.disable_metrics_collector to false on RabbitMQ during the migration'
+const REASONS: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'connection refused',
+  ECONNRESET: 'connection reset',
+  UND_ERR_SOCKET: 'connection reset',
+  ENOTFOUND: 'unknown host',
+  EAI_AGAIN: 'DNS lookup failed',
+  ETIMEDOUT: 'connection timed out',
+  EHOSTUNREACH: 'no route to host',
+}
+
+export class OldBroker {
+  readonly address: ApiAddress
+
+  constructor(address: ApiAddress) {
+    this.address = address
+  }
+
+  /** `api`: as operators type it. */
+  static at(api: string): Result<OldBroker, string> {
+    const address = parseApiAddress(api)
+    return address.ok ? ok(new OldBroker(address.value)) : address
+  }
+
+  async overview(): Promise<Result<OldOverview, string>> {
+    const who = await this.#get('/whoami')
+    if (!who.ok) return who
+    const overview = await this.#get('/overview')
+    if (!overview.ok) return overview
+    if (!isJsonObject(who.value) || !isJsonObject(overview.value) || overview.value['rabbitmq_version'] === undefined)
+      return fail(`${this.address.shown}: ${NOT_RABBITMQ}`)
+    const { rabbitmq_version: version, cluster_name: clusterName, listeners, exchange_types: types } = overview.value
+    const tags = String(who.value['tags'])
+      .split(',')
+      .map((tag) => tag.trim())
+    const amqp = objects(listeners).find(({ protocol }) => protocol === 'amqp')
+    return ok({
+      version: String(version),
+      clusterName: String(clusterName ?? ''),
+      user: String(who.value['name']),
+      isAdministrator: tags.includes('administrator'),
+      tags,
+      amqpPort: amqp === undefined ? undefined : Number(amqp['port']),
+      exchangeTypes: Array.isArray(types) ? objects(types).map(({ name }) => String(name)) : undefined,
+    })
+  }
+
+  async definitions(): Promise<Result<JsonObject, string>> {
+    const answer = await this.#get('/definitions')
+    if (!answer.ok) return answer
+    return isJsonObject(answer.value) ? ok(answer.value) : fail(`${this.address.shown}: ${NOT_RABBITMQ}`)
+  }
+
+  /** What is there is kept. */
+  async define(definitions: JsonObject): Promise<Result<void, string>> {
+    const answer = await this.#ask('/definitions', { method: 'POST', body: stringifyJson(definitions) })
+    return answer.ok ? ok(undefined) : answer
+  }
+
+  /** A queue only if it is empty. */
+  async remove(kind: 'queues' | 'exchanges', { vhost, name }: NamedQueue): Promise<Result<void, string>> {
+    const path = [vhost, name].map(encodeURIComponent).join('/')
+    const answer = await this.#ask(`/${kind}/${path}${kind === 'queues' ? '?if-empty=true' : ''}`, { method: 'DELETE' })
+    return answer.ok ? ok(undefined) : answer
+  }
+
+  /** Their numbers are up to five seconds old. */
+  async queues(): Promise<Result<readonly OldQueue[], string>> {
+    const answer = await this.#get(`/queues?columns=${QUEUE_COLUMNS}`)
+    if (!answer.ok) return answer
+    return ok(
+      objects(answer.value).map((queue) => {
+        const { effective_policy_definition: policy, arguments: given } = queue
+        const declared = Object.entries(isJsonObject(given) ? given : {}).map(([key, value]) => [
+          key.replace(/^x-/, ''),
+          value,
+        ])
+        return {
+          vhost: String(queue['vhost']),
+          name: String(queue['name']),
+          type: String(queue['type'] ?? 'classic'),
+          messages: numberIn(queue, 'messages'),
+          messageBytes: numberIn(queue, 'message_bytes'),
+          settings: { ...(isJsonObject(policy) ? policy : {}), ...Object.fromEntries(declared) },
+          isPolled: GET_COUNTERS.some((counter) => numberIn(queue, 'message_stats', counter) > 0),
+          isCounted: typeof queue['messages'] === 'number',
+          published: numberIn(queue, 'message_stats', 'publish_details', 'rate'),
+          isMirrored: isJsonObject(policy) && policy['ha-mode'] !== undefined,
+        }
+      }),
+    )
+  }
+
+  async consumers(): Promise<Result<readonly OldConsumer[], string>> {
+    const answer = await this.#get('/consumers?columns=queue.name,queue.vhost,arguments,exclusive')
+    if (!answer.ok) return answer
+    return ok(
+      objects(answer.value).flatMap(({ queue, arguments: given, exclusive }) =>
+        isJsonObject(queue)
+          ? [
+              {
+                vhost: String(queue['vhost']),
+                queue: String(queue['name']),
+                isExclusive: exclusive === true,
+                arguments: isJsonObject(given) ? given : {},
+              },
+            ]
+          : [],
+      ),
+    )
+  }
+
+  /** The plugin stores messages per node, and counts only those of the node that answers. */
+  async delayedExchanges(): Promise<Result<readonly DelayedExchange[], string>> {
+    const answer = await this.#get('/exchanges?columns=vhost,name,type,messages_delayed')
+    if (!answer.ok) return answer
+    const delayed = objects(answer.value).filter(({ type }) => type === 'x-delayed-message')
+    return ok(
+      delayed.map((one) => ({
+        vhost: String(one['vhost']),
+        name: String(one['name']),
+        messages: numberIn(one, 'messages_delayed'),
+      })),
+    )
+  }
+
+  /** By `keyOf` vhost and exchange: how many messages were published to it. Some seconds old; empty where nobody counts. */
+  async publishedThrough(): Promise<Result<ReadonlyMap<string, number>, string>> {
+    const answer = await this.#get('/exchanges?columns=vhost,name,message_stats.publish_in')
+    if (!answer.ok) return answer
+    const counted = objects(answer.value).filter((exchange) => isJsonObject(exchange['message_stats']))
+    return ok(
+      new Map(counted.map((one) => [keyOf(one['vhost'], one['name']), numberIn(one, 'message_stats', 'publish_in')])),
+    )
+  }
+
+  async nodeCount(): Promise<Result<number, string>> {
+    const answer = await this.#get('/nodes?columns=name')
+    return answer.ok ? ok(objects(answer.value).length) : answer
+  }
+
+  /** When the last of its nodes did; milliseconds since 1970 by this machine's clock. */
+  async startedMs(): Promise<Result<number, string>> {
+    const answer = await this.#get('/nodes?columns=name,uptime')
+    if (!answer.ok) return answer
+    return ok(Math.max(0, ...objects(answer.value).map((node) => Date.now() - numberIn(node, 'uptime'))))
+  }
+
+  /** Of clients: as what, from where, and what they call themselves. */
+  async connections(): Promise<Result<readonly { readonly client: string; readonly name: string }[], string>> {
+    const answer = await this.#get('/connections?columns=user,peer_host,client_properties.connection_name')
+    if (!answer.ok) return answer
+    return ok(
+      objects(answer.value).map(({ user, peer_host: host, client_properties: properties }) => ({
+        client: `${String(user)} from ${String(host)}`,
+        name: isJsonObject(properties) ? String(properties['connection_name'] ?? '') : '',
+      })),
+    )
+  }
+
+  #get(path: string): Promise<Result<Json, string>> {
+    return this.#ask(path, {})
+  }
+
+  async #ask(
+    path: string,
+    request: { readonly method?: string; readonly body?: string },
+  ): Promise<Result<Json, string>> {
+    const { shown, user, password } = this.address
+    const headers = {
+      authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`,
+      'content-type': 'application/json',
+    }
+    const signal = AbortSignal.timeout(ANSWER_MS)
+    try {
+      const response = await fetch(`${shown}/api${path}`, { ...request, headers, signal })
+      const text = await limitedText(response)
+      if (response.ok) return ok(text === '' ? null : (parseTrustedJson(text) as Json))
+      return fail(`${shown}: ${this.#refusal(response.status, text)}`)
+    } catch (error) {
+      return fail(`${shown}: ${reasonOf(error)}`)
+    }
+  }
+
+  #refusal(status: number, text: string): string {
+    const { user } = this.address
+    if (status === 401 && !/not_authorised.*(?:tag|administrator|monitor)/i.test(text))
+      return `login failed for user "${user}": the user name or password is wrong, or the user has no management tag`
+    if (status === 401 || status === 403)
+      return `access refused: user "${user}" needs the tag administrator on RabbitMQ`
+    if (status === 400 && text.includes('Stats in management UI are disabled')) return NO_STATISTICS
+    if (status === 404) return 'HTTP API not found: enable the plugin rabbitmq_management'
+    return `request failed with status ${status}: ${text.slice(0, 500)}`
+  }
+}
+
+async function limitedText(response: Response): Promise<string> {
+  const parts: Uint8Array[] = []
+  let bytes = 0
+  for await (const part of response.body ?? []) {
+    bytes += part.length
+    if (bytes > ANSWER_BYTES_MAX) throw new Error(`the response is larger than ${ANSWER_BYTES_MAX} bytes`)
+    parts.push(part)
+  }
+  return Buffer.concat(parts).toString()
+}
+
+function reasonOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error)
+  if (error.name === 'TimeoutError') return `no response within ${ANSWER_MS / 1000} seconds`
+  if (error instanceof SyntaxError) return NOT_RABBITMQ
+  const cause = error.cause instanceof Error ? error.cause : error
+  return REASONS[String(Reflect.get(cause, 'code'))] ?? cause.message
+}
+
+function objects(value: Json | undefined): readonly JsonObject[] {
+  return Array.isArray(value) ? (value as readonly Json[]).filter(isJsonObject) : []
+}
+
+/** 0 where it is not known yet. */
+function numberIn(value: JsonObject, ...path: readonly string[]): number {
+  let found: Json | undefined = value
+  for (const key of path) found = isJsonObject(found) ? found[key] : undefined
+  return typeof found === 'number' ? found : 0
+}

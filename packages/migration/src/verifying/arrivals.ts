@@ -1,0 +1,81 @@
+/** How many messages have come through the exchange of each queue, as the side that got them counts. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { gatherRows, type Place } from '@warren/operations'
+import { wayExchange } from '../carrying/way-exchanges.ts'
+import type { Side } from '../migration-record.ts'
+import { keyOf } from '../name-key.ts'
+import type { OldBroker } from '../rabbitmq/old-broker.ts'
+import type { CarriedSum } from './carried-sums.ts'
+
+export interface Arrivals {
+  /** Undefined where nobody counts. */
+  of(sum: Pick<CarriedSum, 'vhost' | 'queue' | 'to'>): number | undefined
+  /** Why the counts of a side say nothing. */
+  readonly problems: Readonly<Partial<Record<Side, string>>>
+}
+
+/** RabbitMQ counts every five seconds, and later when it has much to do. */
+const CATCH_UP_MS = 30_000
+const LOOK_MS = 1_000
+const HOW_COUNTS = 'no publish counts; check management_agent.disable_metrics_collector and management.disable_stats'
+
+/** Waits until they have caught up with `sums`, which were read before, or do not seem to. */
+export async function arrivalsOf(
+  place: Place,
+  old: OldBroker,
+  { sums, sinceMs }: { readonly sums: readonly CarriedSum[]; readonly sinceMs: number },
+): Promise<Arrivals> {
+  const wanted = sums.filter(({ queue, confirmed }) => confirmed > 0 && wayExchange(queue) !== undefined)
+  const isThereAsked = wanted.some(({ to }) => to === 'there')
+  for (const endMs = Date.now() + CATCH_UP_MS; ; await sleep(LOOK_MS)) {
+    const here = await countsHere(place)
+    const there = isThereAsked ? await countsThere(old, sinceMs) : NOTHING
+    const sides = { here, there }
+    const countOf = ({ vhost, queue, to }: Parameters<Arrivals['of']>[0]): number =>
+      sides[to].counts.get(keyOf(vhost, wayExchange(queue))) ?? 0
+    const behind = wanted.filter((sum) => countOf(sum) < sum.confirmed)
+    if (behind.length > 0 && Date.now() < endMs) continue
+    // Counts that are incomplete are too low, never too high: as long as they suffice, all is well.
+    const problems = Object.fromEntries(
+      [...new Set(behind.map(({ to }) => to))].flatMap((side) => {
+        const { problem } = sides[side]
+        return problem === undefined ? [] : [[side, problem]]
+      }),
+    ) as Arrivals['problems'] // By side.
+    const isCounted = ({ queue, to }: Parameters<Arrivals['of']>[0]): boolean =>
+      wayExchange(queue) !== undefined && problems[to] === undefined
+    return { of: (sum) => (isCounted(sum) ? countOf(sum) : undefined), problems }
+  }
+}
+
+interface Counts {
+  readonly counts: ReadonlyMap<string, number>
+  readonly problem?: string
+}
+
+const NOTHING: Counts = { counts: new Map() }
+
+async function countsHere(place: Place): Promise<Counts> {
+  const query = { kind: 'list', what: 'exchanges', columns: ['vhost', 'name', 'published'] } as const
+  const { rows, warnings } = await gatherRows(place, query)
+  const counts = new Map<string, number>()
+  for (const row of rows) {
+    const key = keyOf(row['vhost'], row['name'])
+    counts.set(key, (counts.get(key) ?? 0) + Number(row['published']))
+  }
+  return warnings[0] === undefined ? { counts } : { counts, problem: warnings[0] }
+}
+
+async function countsThere(old: OldBroker, sinceMs: number): Promise<Counts> {
+  const counts = await old.publishedThrough()
+  if (!counts.ok) return { counts: new Map(), problem: counts.error }
+  if (counts.value.size === 0) return { counts: counts.value, problem: `${old.address.shown}: ${HOW_COUNTS}` }
+  const started = await old.startedMs()
+  if (!started.ok) return { counts: counts.value, problem: started.error }
+  if (started.value <= sinceMs) return { counts: counts.value }
+  return {
+    counts: counts.value,
+    problem: `${old.address.shown}: publish counts are incomplete: a node has restarted, or rabbitmq_management_agent is disabled on it`,
+  }
+}

@@ -1,0 +1,64 @@
+/** What the shovels of a migration have carried, over all nodes that ran them. */
+
+import { PEER_TIMEOUT_MS, type Place } from '@warren/operations'
+import type { BodySample, CarriedReport } from '@warren/shovel'
+import { queueOfShovel } from '../carrying/carried-queue.ts'
+import type { Side } from '../migration-record.ts'
+import { keyOf } from '../name-key.ts'
+
+export interface CarriedSum {
+  readonly vhost: string
+  readonly queue: string
+  readonly to: Side
+  /** The broker that got them has confirmed them. */
+  readonly confirmed: number
+  readonly open: number
+  /** May have arrived twice. */
+  readonly doubtful: number
+  readonly samples: readonly BodySample[]
+}
+
+export interface CarriedSums {
+  readonly sums: readonly CarriedSum[]
+  /** Nothing from before is counted. */
+  readonly sinceMs: number
+  /** Members whose counts are missing. */
+  readonly missing: readonly string[]
+}
+
+/** `startedMs`: of the migration. */
+export async function carriedSums({ node, app }: Place, startedMs: number): Promise<CarriedSums> {
+  const missing: string[] = []
+  const reports: CarriedReport[] = []
+  for (const { id, name, running } of app.metadata.members()) {
+    if (id === node.id) reports.push(app.shovels.carried())
+    else {
+      const answer = running ? await app.askPeer(id, { kind: 'carried' }, PEER_TIMEOUT_MS) : undefined
+      if (answer?.ok === true)
+        reports.push(answer.value as CarriedReport) // Its own Shovels.carried.
+      else missing.push(name)
+    }
+  }
+  const sinceMs = Math.max(startedMs, ...reports.map((report) => report.sinceMs))
+  const isWhole = missing.length === 0 && sinceMs === startedMs
+  const sums = new Map<string, CarriedSum>()
+  for (const link of reports.flatMap(({ links }) => links)) {
+    const queue = queueOfShovel(link.name)
+    if (queue === undefined) continue
+    const to = link.isInward ? 'here' : 'there'
+    const key = keyOf(link.vhost, queue, to)
+    const sum = sums.get(key)
+    // Of a node that was lost nobody knows what was on its way: whatever was handed out twice may have arrived twice.
+    const doubtful = isWhole ? Math.min(link.again, link.uncertain) : link.again
+    sums.set(key, {
+      vhost: link.vhost,
+      queue,
+      to,
+      confirmed: (sum?.confirmed ?? 0) + link.confirmed,
+      open: (sum?.open ?? 0) + link.open,
+      doubtful: (sum?.doubtful ?? 0) + doubtful,
+      samples: [...(sum?.samples ?? []), ...link.samples],
+    })
+  }
+  return { sums: [...sums.values()], sinceMs, missing }
+}

@@ -1,0 +1,76 @@
+/** Looks for the messages that the links remember by their content, in the queues here. RabbitMQ shows no message without changing it. */
+
+import type { QueueName, QueueUid, VhostName } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import {
+  answerBodies,
+  type BodiesQuery,
+  type FoundBodies,
+  PEER_TIMEOUT_MS,
+  type Place,
+  queueNumbers,
+} from '@warren/operations'
+import { keyOf } from '../name-key.ts'
+import type { CarriedSum } from './carried-sums.ts'
+
+export interface SoughtSamples {
+  readonly sought: number
+  readonly found: number
+  /** They are gone, and nobody took them. */
+  readonly missing: number
+}
+
+const NOTHING: SoughtSamples = { sought: 0, found: 0, missing: 0 }
+const AT_ONCE = 8
+
+/** By `keyOf` vhost and queue. */
+export async function soughtSamples(
+  place: Place,
+  sums: readonly CarriedSum[],
+): Promise<ReadonlyMap<string, SoughtSamples>> {
+  const { metadata } = place.app
+  const asked = sums.flatMap(({ vhost, queue, to, samples }) => {
+    const record = metadata.queue(vhost as VhostName, queue as QueueName) // Looked up.
+    return to === 'here' && record !== undefined && samples.length > 0 ? [{ record, samples }] : []
+  })
+  const found = new Map<string, SoughtSamples>()
+  for (let at = 0; at < asked.length; at += AT_ONCE) {
+    const batch = asked.slice(at, at + AT_ONCE)
+    const answers = await Promise.all(batch.map(({ record, samples }) => seek(place, record, samples)))
+    batch.forEach(({ record }, index) => {
+      found.set(keyOf(record.vhost, record.name), answers[index] ?? NOTHING)
+    })
+  }
+  return found
+}
+
+async function seek(place: Place, record: QueueRecord, samples: CarriedSum['samples']): Promise<SoughtSamples> {
+  const answer = await askLeader(place, record, { kind: 'bodies', uid: record.uid, samples, isThorough: false })
+  if (answer === null) return NOTHING
+  const left = samples.filter((_sample, index) => answer[index] !== true)
+  const seen = { sought: samples.length, found: samples.length - left.length, missing: 0 }
+  if (left.length === 0 || !(await isUntouched(place, record))) return seen
+  const again = await askLeader(place, record, { kind: 'bodies', uid: record.uid, samples: left, isThorough: true })
+  // Somebody may have begun to take messages meanwhile.
+  if (again === null || !(await isUntouched(place, record))) return seen
+  const late = again.filter((isThere) => isThere === true).length
+  return { ...seen, found: seen.found + late, missing: again.filter((isThere) => isThere === false).length }
+}
+
+/** All that ever came since it was opened where it is led is still there, and nothing was there before. */
+async function isUntouched(place: Place, record: QueueRecord): Promise<boolean> {
+  const numbers = (await queueNumbers(place, [record], { contents: false, warnings: [] })).get(record.uid)
+  if (numbers === undefined) return false
+  const { messagesReady, messagesUnacknowledged, messagesDelayed = 0, published, delivered, got } = numbers
+  return delivered + got === 0 && published === messagesReady + messagesUnacknowledged + messagesDelayed
+}
+
+async function askLeader(
+  { node, app }: Place,
+  { leader }: { readonly leader: QueueRecord['leader']; readonly uid: QueueUid },
+  query: BodiesQuery,
+): Promise<FoundBodies | null> {
+  if (leader === node.id) return answerBodies(app, query)
+  const answer = await app.askPeer(leader, query, PEER_TIMEOUT_MS)
+  return answer.ok ? (answer.value as FoundBodies | null) : null // Its own answerBodies.
+}

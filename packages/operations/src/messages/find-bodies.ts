@@ -1,0 +1,86 @@
+/** Looks for messages by their content where they lie, on the node that leads their queue. They stay as they are. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import type { MessageLook, SeenMessage } from '@warren/broker'
+import { contentBodyBytes, contentBodyOffset, contentHeaderOffset } from '@warren/codec'
+import type { QueueUid } from '@warren/kernel'
+import { type BodySample, fingerprint } from '@warren/shovel'
+import type { AppControl } from '../node/node-control.ts'
+import { firstArrivedFrom, seen } from './led-messages.ts'
+
+export type BodiesQuery = {
+  readonly kind: 'bodies'
+  readonly uid: number
+  readonly samples: readonly BodySample[]
+  /** From the oldest message on, not only around the time when they came. */
+  readonly isThorough: boolean
+}
+/** By place in `samples`; null: it was not looked through to the end. */
+export type FoundBodies = readonly (boolean | null)[]
+
+const INDEXES_AT_ONCE = 256
+const SLICE_MS = 4
+/** A message arrives when it is sent, or as soon as the broker takes it. */
+const NEAR_MAX = 5_000
+const CLOCK_MS = 50
+const THOROUGH_MS = 5_000
+
+/** Null where the queue is not led here. */
+export async function answerBodies(app: AppControl, query: BodiesQuery): Promise<FoundBodies | null> {
+  const look = app.messages(query.uid as QueueUid) // Looked up only.
+  return look === undefined ? null : ledBodies(look, query)
+}
+
+async function ledBodies(look: MessageLook, { samples, isThorough }: BodiesQuery): Promise<FoundBodies> {
+  if (isThorough) return findAll(look, samples)
+  const found: boolean[] = []
+  for (const sample of samples) {
+    const from = await firstArrivedFrom(look, sample.atMs - CLOCK_MS)
+    const isThere = { value: false }
+    await walk(look, from, NEAR_MAX, (message) => {
+      isThere.value = isLike(message, sample)
+      return !isThere.value
+    })
+    found.push(isThere.value)
+  }
+  return found
+}
+
+async function findAll(look: MessageLook, samples: readonly BodySample[]): Promise<FoundBodies> {
+  const left = new Set(samples)
+  const endMs = performance.now() + THOROUGH_MS
+  const isWhole = await walk(look, 0, Number.POSITIVE_INFINITY, (message) => {
+    for (const sample of left) if (isLike(message, sample)) left.delete(sample)
+    return left.size > 0 && performance.now() < endMs
+  })
+  return samples.map((sample) => !left.has(sample) || (isWhole ? false : null))
+}
+
+/** Until `isNext` says no; true when there is nothing more. */
+async function walk(
+  look: MessageLook,
+  start: number,
+  max: number,
+  isNext: (message: SeenMessage) => boolean,
+): Promise<boolean> {
+  let pauseMs = performance.now() + SLICE_MS
+  let scanned = 0
+  for (let from = start; ; ) {
+    const indexes = look.near(from, false, INDEXES_AT_ONCE)
+    for (const index of indexes) {
+      if (scanned === max || (await seen(look, index, isNext)) === false) return false
+      scanned += 1
+      if (performance.now() < pauseMs) continue
+      await nextTurn() // Clients and heartbeats come in between.
+      pauseMs = performance.now() + SLICE_MS
+    }
+    const last = indexes.at(-1)
+    if (last === undefined || indexes.length < INDEXES_AT_ONCE) return true
+    from = last + 1
+  }
+}
+
+function isLike({ source, contentStart, contentEnd }: SeenMessage, { bytes, hash }: BodySample): boolean {
+  if (contentBodyBytes(source, contentStart) !== bytes) return false
+  const body = contentBodyOffset(source, contentHeaderOffset(source, contentStart))
+  return fingerprint(source, body, contentEnd).hash === hash
+}

@@ -1,0 +1,311 @@
+/**
+ * The Disk port over node:fs. A write with its sync is one callback from the thread pool, without a promise per batch; the rest is
+ * rare and uses promises. A disk is one directory; its files have plain names.
+ */
+
+import { constants, fdatasync, writev } from 'node:fs'
+import { type FileHandle, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { assert, type Disk, type DiskDone, type DiskFile, DiskFullError, type Log } from '@warren/kernel'
+import { whenDescriptorFree } from '../resources/file-descriptors.ts'
+import { freeDiskSpace } from '../resources/free-disk-space.ts'
+import { DiskCounts } from './disk-counts.ts'
+import { fileError, RoomWaiter, readError } from './disk-trouble.ts'
+
+/** Zeroes go to the disk in pieces of this size, each synced: a sync of messages waits behind one of them, not behind a segment. */
+const ZERO_BYTES = 512 * 1024
+/** What takes longer than this is waited for before long: the rest goes in larger pieces. */
+const ZERO_HURRY_MS = 500
+const ZERO_HURRY_BYTES = 4 * 1024 * 1024
+const TEMPORARY = '.tmp'
+
+const openFile = whenDescriptorFree(open)
+const readWhole = whenDescriptorFree((path: string) => readFile(path))
+const listEntries = whenDescriptorFree((path: string) => readdir(path, { withFileTypes: true }))
+
+export class NodeDisk implements Disk {
+  /** Of it and of all directories below it. */
+  readonly counts: DiskCounts
+  readonly #path: string
+  readonly #room: RoomWaiter
+
+  /**
+   * Makes the directory when it is absent; removes what a crash left of replacements under way. Its names, and its own, are durable
+   * then: the process before may have ended between a rename and its sync. `log` is told when there is no room.
+   */
+  static open(path: string, log?: Log): Promise<NodeDisk> {
+    return NodeDisk.#open(path, new RoomWaiter(log), new DiskCounts())
+  }
+
+  static async #open(path: string, room: RoomWaiter, counts: DiskCounts): Promise<NodeDisk> {
+    await mkdir(path, { recursive: true, mode: 0o700 })
+    for (const { name } of await listEntries(path))
+      if (name.endsWith(TEMPORARY)) await rm(join(path, name), { force: true })
+    await syncDirectoryAt(path, counts)
+    await syncDirectoryAt(join(path, '..'), counts)
+    return new NodeDisk(path, room, counts)
+  }
+
+  private constructor(path: string, room: RoomWaiter, counts: DiskCounts) {
+    this.counts = counts
+    this.#path = path
+    this.#room = room
+  }
+
+  async list(): Promise<readonly string[]> {
+    const entries = await listEntries(this.#path)
+    const files = entries.filter((entry) => entry.isFile() && !entry.name.endsWith(TEMPORARY))
+    return files.map((entry) => entry.name).sort()
+  }
+
+  async open(name: string, mode: 'create' | 'existing'): Promise<DiskFile> {
+    const path = this.#pathOf(name)
+    const handle = await openFile(path, mode === 'create' ? 'w+' : 'r+', 0o600).catch((error: unknown) => {
+      throw readError(path, error)
+    })
+    try {
+      const writing = await openFile(path, constants.O_WRONLY | SYNCED_WRITES)
+      return new NodeDiskFile({ path, handle, writing, counts: this.counts })
+    } catch (error) {
+      await handle.close()
+      throw error
+    }
+  }
+
+  async readFile(name: string): Promise<Uint8Array | undefined> {
+    try {
+      const startedMs = performance.now()
+      const content = await readWhole(this.#pathOf(name))
+      this.counts.reads.add(startedMs, content.length)
+      return content
+    } catch (error) {
+      if (hasCode(error, 'ENOENT')) return undefined
+      throw readError(this.#pathOf(name), error)
+    }
+  }
+
+  async replaceFile(name: string, ...parts: readonly Uint8Array[]): Promise<void> {
+    const target = this.#pathOf(name)
+    const temporary = target + TEMPORARY
+    try {
+      const handle = await openFile(temporary, 'w', 0o600)
+      try {
+        const startedMs = performance.now()
+        await handle.writeFile(parts)
+        this.counts.writes.add(startedMs, lengthOf(parts))
+        await syncWhole(handle, this.counts)
+      } finally {
+        await handle.close()
+      }
+      await rename(temporary, target)
+    } catch (error) {
+      await rm(temporary, { force: true }) // The little that was left is for others.
+      throw fileError(target, error)
+    }
+    await this.syncDirectory()
+  }
+
+  async remove(name: string): Promise<void> {
+    await rm(this.#pathOf(name))
+  }
+
+  async syncDirectory(): Promise<void> {
+    await syncDirectoryAt(this.#path, this.counts)
+  }
+
+  async subdirectory(name: string): Promise<Disk> {
+    return NodeDisk.#open(this.#pathOf(name), this.#room, this.counts)
+  }
+
+  roomLater(missing: DiskFullError): Promise<void> {
+    return this.#room.wait(missing)
+  }
+
+  #pathOf(name: string): string {
+    assert(name === basename(name) && name !== '' && name !== '..', `not a plain file name: ${name}`)
+    return join(this.#path, name)
+  }
+}
+
+/** Elsewhere it is not all that `fdatasync` does there: on macOS the drive's cache would not be flushed. */
+const SYNCED_WRITES = process.platform === 'linux' ? constants.O_DSYNC : 0
+
+interface OpenFile {
+  readonly path: string
+  readonly handle: FileHandle
+  readonly writing: FileHandle
+  readonly counts: DiskCounts
+}
+
+/**
+ * Writes go through a second descriptor, with O_DSYNC: each is durable when it is done, by the same steps of the file system as
+ * write and fdatasync, for one hop to the thread pool instead of two. Each of ours is synced anyway.
+ */
+class NodeDiskFile implements DiskFile {
+  readonly name: string
+  readonly #path: string
+  readonly #handle: FileHandle
+  readonly #writing: FileHandle
+  readonly #counts: DiskCounts
+  /** Counts what may have left something that is not durable: at first, what a process before this one wrote. */
+  #soiled = 1
+  /** Up to here of these has been synced. */
+  #cleaned = 0
+  #writesUnderWay = 0
+
+  constructor({ path, handle, writing, counts }: OpenFile) {
+    this.name = basename(path)
+    this.#path = path
+    this.#handle = handle
+    this.#writing = writing
+    this.#counts = counts
+  }
+
+  write(buffers: readonly Uint8Array[], offset: number, done: DiskDone): void {
+    const total = lengthOf(buffers)
+    const startedMs = performance.now()
+    this.#writesUnderWay += 1
+    writev(this.#writing.fd, buffers, offset, (error, written) => {
+      this.#writesUnderWay -= 1
+      if (error !== null || written < total || SYNCED_WRITES === 0) this.#soiled += 1
+      if (error !== null) return done(fileError(this.#path, error))
+      this.#wrote(startedMs, written)
+      if (written === total) return done(undefined)
+      if (written === 0) return done(new Error(`${this.name}: nothing of ${total} bytes was written`))
+      // A short write: beyond 2 GiB, or interrupted. The rest follows; the last part to fail says so.
+      this.write(rest(buffers, written), offset + written, done)
+    })
+  }
+
+  sync(done: DiskDone): void {
+    const soiled = this.#soiled
+    if (this.#cleaned === soiled && this.#writesUnderWay === 0) {
+      done(undefined)
+      return
+    }
+    const startedMs = performance.now()
+    fdatasync(this.#handle.fd, (error) => {
+      if (error !== null) return done(fileError(this.#path, error))
+      this.#cleaned = Math.max(this.#cleaned, soiled)
+      this.#counts.syncs.add(startedMs)
+      done(undefined)
+    })
+  }
+
+  async read(target: Uint8Array, offset: number): Promise<number> {
+    const startedMs = performance.now()
+    let filled = 0
+    while (filled < target.length) {
+      const reading = this.#handle.read(target, filled, target.length - filled, offset + filled)
+      const { bytesRead } = await reading.catch((error: unknown) => {
+        throw readError(this.#path, error)
+      })
+      if (bytesRead === 0) break
+      filled += bytesRead
+    }
+    this.#counts.reads.add(startedMs, filled)
+    return filled
+  }
+
+  async size(): Promise<number> {
+    return (await this.#handle.stat()).size
+  }
+
+  async preallocate(bytes: number): Promise<void> {
+    const from = await this.size()
+    // To find out by filling it would take from others the little that is left: this log's last blocks, Raft's.
+    if (bytes - from > ZERO_BYTES && bytes - from > (await freeBytes(this.#path))) {
+      throw new DiskFullError(`${this.#path}: no room for ${bytes - from} more bytes`, { cause: NO_SPACE })
+    }
+    this.#soiled += 1
+    try {
+      await this.#fillWithZeroes(from, bytes)
+    } catch (error) {
+      await this.#handle.truncate(from) // The little that was left is for others.
+      throw fileError(this.#path, error)
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#writing.close()
+    await this.#handle.close()
+  }
+
+  #wrote(startedMs: number, bytes: number): void {
+    this.#counts.writes.add(startedMs, bytes)
+    if (SYNCED_WRITES !== 0) this.#counts.syncs.add(startedMs)
+  }
+
+  async #fillWithZeroes(from: number, bytes: number): Promise<void> {
+    let zeroes = Buffer.alloc(Math.min(ZERO_BYTES, bytes))
+    const hurriesAtMs = performance.now() + ZERO_HURRY_MS
+    for (let at = from; at < bytes; ) {
+      if (zeroes.length === ZERO_BYTES && performance.now() > hurriesAtMs) zeroes = Buffer.alloc(ZERO_HURRY_BYTES)
+      const startedMs = performance.now()
+      const { bytesWritten } = await this.#writing.write(zeroes, 0, Math.min(zeroes.length, bytes - at), at)
+      this.#wrote(startedMs, bytesWritten)
+      at += bytesWritten
+    }
+    // fsync, not fdatasync: later data syncs must find no metadata of the file dirty.
+    await syncWhole(this.#handle, this.#counts)
+  }
+}
+
+/** As the system would say it. */
+const NO_SPACE = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' })
+
+/** What this process may take of the file system. */
+async function freeBytes(path: string): Promise<number> {
+  const space = await freeDiskSpace(path)
+  if (space === undefined) return Number.POSITIVE_INFINITY
+  return process.getuid?.() === 0 ? space.freeBytes : space.availableBytes
+}
+
+function lengthOf(buffers: readonly Uint8Array[]): number {
+  let bytes = 0
+  for (const buffer of buffers) bytes += buffer.length
+  return bytes
+}
+
+/** With its metadata. */
+async function syncWhole(handle: FileHandle, counts: DiskCounts): Promise<void> {
+  const startedMs = performance.now()
+  await handle.sync()
+  counts.syncs.add(startedMs)
+}
+
+/** What remains of `buffers` behind the first `written` bytes. */
+function rest(buffers: readonly Uint8Array[], written: number): Uint8Array[] {
+  const remaining: Uint8Array[] = []
+  let skipped = written
+  for (const buffer of buffers) {
+    if (skipped >= buffer.length) skipped -= buffer.length
+    else {
+      remaining.push(buffer.subarray(skipped))
+      skipped = 0
+    }
+  }
+  return remaining
+}
+
+/** Where a directory cannot be read (one above ours), or the file system knows no sync of one (EINVAL), nothing more can be done. */
+async function syncDirectoryAt(path: string, counts: DiskCounts): Promise<void> {
+  let handle: FileHandle
+  try {
+    handle = await openFile(path, 'r')
+  } catch (error) {
+    if (hasCode(error, 'EACCES')) return
+    throw error
+  }
+  try {
+    await syncWhole(handle, counts)
+  } catch (error) {
+    if (!hasCode(error, 'EINVAL')) throw error
+  } finally {
+    await handle.close()
+  }
+}
+
+function hasCode(error: unknown, code: string): boolean {
+  return error instanceof Error && 'code' in error && error.code === code
+}

@@ -1,0 +1,171 @@
+/** kernel's `Log` over pino: one line per event, as text (`time level scope text key=value`) or as JSON. */
+import { type Log, type LogFields, redact } from '@warren/kernel'
+import { type Logger, pino, stdTimeFunctions } from 'pino'
+import { LogOutput } from './log-output.ts'
+import { RecentLines } from './recent-lines.ts'
+
+export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
+export type LogFormat = 'text' | 'json'
+
+export interface LogSink {
+  write(line: string): void
+}
+
+/** What can be asked of the log and changed while it is written. */
+export class LogControl {
+  /** The least important sort of event that is logged. */
+  level: LogLevel
+  readonly recent = new RecentLines()
+
+  constructor(level: LogLevel) {
+    this.level = level
+  }
+}
+
+/** The names of the nodes that this process has heard of, by their ids. */
+export class NodeNames {
+  readonly #names = new Map<string, string>()
+
+  learn(nodes: Iterable<{ readonly id: string; readonly name: string }>): void {
+    for (const { id, name } of nodes) {
+      this.#names.delete(id) // So that the first in the map is who was heard of longest ago.
+      this.#names.set(id, name)
+    }
+    for (const id of this.#names.keys()) {
+      if (this.#names.size <= NAMES_MAX) break
+      this.#names.delete(id)
+    }
+  }
+
+  /** Node ids in the fields of an event, as names; beside the `node` that it is about, an `id` is meant as such. */
+  shown(name: string, value: unknown, fields: LogFields): unknown {
+    if (name === 'id' && 'node' in fields) return value
+    if (Array.isArray(value)) return value.map((item) => this.#nameOf(item))
+    return this.#nameOf(value)
+  }
+
+  #nameOf(value: unknown): unknown {
+    return typeof value === 'string' ? (this.#names.get(value) ?? value) : value
+  }
+}
+
+export interface LogOptions {
+  /** Or, where it may change, `control`. */
+  readonly level?: LogLevel
+  readonly control?: LogControl
+  readonly format: LogFormat
+  /** Of scopes that have a level of their own. */
+  readonly scopeLevels?: Readonly<Record<string, LogLevel>>
+  /** Fields that every line carries; the node's name. */
+  readonly base?: LogFields
+  /** By which node ids become names: people know no others. */
+  readonly names?: NodeNames
+  /** Standard output when absent. */
+  readonly sink?: LogSink
+}
+
+/** Nodes that are no more are forgotten some time. */
+const NAMES_MAX = 1000
+
+/** Fields that hold the line itself: an event's own fields of these names get a trailing underscore. */
+const RESERVED = new Set(['time', 'level', 'scope', 'text'])
+
+export function openLog(options: LogOptions): Log {
+  const sink =
+    options.sink ??
+    new LogOutput((lines) => logger.warn({ lines }, 'log lines were dropped because the log output was blocked'))
+  const { format, control = new LogControl(options.level ?? 'info') } = options
+  const target: LogSink = {
+    write(line) {
+      const shown = format === 'json' ? line : textLine(line)
+      control.recent.add(shown)
+      sink.write(shown)
+    },
+  }
+  const logger: Logger = pino(
+    {
+      level: LEAST, // PinoLog drops what is not wanted: that can change.
+      base: options.base === undefined ? {} : { ...options.base },
+      timestamp: stdTimeFunctions.isoTime,
+      messageKey: 'text',
+      formatters: { level: (label) => ({ level: label }) },
+    },
+    target,
+  )
+  return new PinoLog(logger, logger, { scopeLevels: {}, names: new NodeNames(), ...options, control, scope: '' })
+}
+
+const LEAST = 'debug'
+const WEIGHTS: { readonly [level in LogLevel]: number } = { debug: 0, info: 1, warn: 2, error: 3, silent: 4 }
+
+interface PinoLogOptions extends Required<Pick<LogOptions, 'scopeLevels' | 'names' | 'control'>> {
+  readonly scope: string
+}
+
+class PinoLog implements Log {
+  readonly #root: Logger
+  readonly #logger: Logger
+  readonly #options: PinoLogOptions
+
+  constructor(root: Logger, logger: Logger, options: PinoLogOptions) {
+    this.#root = root
+    this.#logger = logger
+    this.#options = options
+  }
+
+  debug(text: string, fields?: LogFields): void {
+    if (this.#lets('debug')) this.#logger.debug(this.#plain(fields), text)
+  }
+  info(text: string, fields?: LogFields): void {
+    if (this.#lets('info')) this.#logger.info(this.#plain(fields), text)
+  }
+  warn(text: string, fields?: LogFields): void {
+    if (this.#lets('warn')) this.#logger.warn(this.#plain(fields), text)
+  }
+  error(text: string, fields?: LogFields): void {
+    if (this.#lets('error')) this.#logger.error(this.#plain(fields), text)
+  }
+  scope(name: string): Log {
+    return new PinoLog(this.#root, this.#root.child({ scope: name }), { ...this.#options, scope: name })
+  }
+
+  #lets(level: LogLevel): boolean {
+    const { scopeLevels, scope, control } = this.#options
+    return WEIGHTS[level] >= WEIGHTS[scopeLevels[scope] ?? control.level]
+  }
+
+  #plain(fields: LogFields = {}): Record<string, unknown> {
+    const plain: Record<string, unknown> = {}
+    for (const [name, value] of Object.entries(fields)) {
+      plain[RESERVED.has(name) ? `${name}_` : name] = plainValue(this.#options.names.shown(name, value, fields))
+    }
+    return plain
+  }
+}
+
+/** Turns an error into one line with its causes and a bigint into digits, and removes credentials from text. */
+function plainValue(value: unknown): unknown {
+  if (typeof value === 'bigint') return value.toString()
+  if (typeof value === 'string') return redact(value)
+  if (Array.isArray(value)) return value.map(plainValue)
+  if (!(value instanceof Error)) return value
+  const cause = value.cause === undefined ? '' : `: ${String(plainValue(value.cause))}`
+  return `${redact(value.message)}${cause}`
+}
+
+/** pino's JSON line as text. The scope is `-` where none was given. */
+function textLine(line: string): string {
+  const { time, level, scope, text, ...fields } = JSON.parse(line) as Record<string, unknown> // pino wrote an object.
+  const pairs = Object.entries(fields).map(([name, value]) => ` ${name}=${showValue(value)}`)
+  return `${String(time)} ${String(level).padEnd(5)} ${String(scope ?? '-')} ${showText(String(text))}${pairs.join('')}\n`
+}
+
+/** Bare when it is one word, else as JSON: a value can neither break the line nor be taken for another field. */
+function showValue(value: unknown): string {
+  const isWord = typeof value === 'string' && /^[^\s"=\u0000-\u001f\u007f]+$/.test(value)
+  return isWord ? value : JSON.stringify(value)
+}
+
+function showText(text: string): string {
+  return /[\u0000-\u001f\u007f]/.test(text) ? JSON.stringify(text) : text
+}

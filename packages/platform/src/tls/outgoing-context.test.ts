@@ -1,0 +1,61 @@
+import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { createServer } from 'node:https'
+import type { AddressInfo } from 'node:net'
+import { promisify } from 'node:util'
+import { Authority } from '@warren/testkit/certificates'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { configOf } from '../../../auth-backends/test-support/backend-harness.ts'
+import type { OutgoingTls } from '../../../config/src/tls/outgoing-tls.ts'
+import { HttpClient } from '../http/http-client.ts'
+
+const LIMITS = { timeoutMs: 20_000, bodyBytesMax: 100 }
+const authority = new Authority()
+authority.issue('between', { isAuthority: true })
+authority.issue('server', { issuer: 'between', alternativeNames: 'DNS:auth.example.org,IP:127.0.0.1' })
+const read = (name: string): string => readFileSync(authority.file(name), 'utf8')
+const server = createServer(
+  { cert: read('server') + read('between'), key: read('server-key') },
+  (request, response) => {
+    if (request.url === '/down') response.writeHead(307, { location: url.replace('https:', 'http:') })
+    response.end('allow')
+  },
+)
+let url = ''
+
+beforeAll(async () => {
+  await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening))
+  url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`
+})
+afterAll(() => {
+  server.close().closeAllConnections()
+  authority.remove()
+})
+
+const tlsOf = (...lines: readonly string[]): OutgoingTls =>
+  configOf(lines.map((line) => `auth_http.ssl_options.${line}`)).httpBackend.tls
+
+test.each([
+  ['depth = 1', '/', 'allow'],
+  ['depth = 0', '/', '1 intermediate CAs, but depth is 0'],
+  ['sni = auth.example.org', '/', 'allow'],
+  ['sni = other.example.org', '/', 'does not match'],
+  ['verify = verify_peer', '/down', 'from HTTPS to HTTP'],
+])('with %s a request for %s ends with: %s', async (line, path, expected) => {
+  const client = new HttpClient(tlsOf(`cacertfile = ${authority.file('ca')}`, line), LIMITS)
+  expect(await client.request(url + path).then(({ text }) => text, String)).toContain(expected)
+  client.close()
+})
+
+test.runIf(process.platform === 'linux')('without cacertfile the CAs of the operating system are trusted', async () => {
+  await expect(new HttpClient(tlsOf(), LIMITS).request(url)).rejects.toThrow('issuer certificate')
+  // OpenSSL reads the system's CAs once per process, from SSL_CERT_FILE if that is set.
+  const script = `
+    const { HttpClient } = await import(${JSON.stringify(new URL('../http/http-client.ts', import.meta.url).href)})
+    const client = new HttpClient(${JSON.stringify(tlsOf())}, ${JSON.stringify(LIMITS)})
+    console.log((await client.request('${url}')).text)
+    client.close()`
+  const env = { SSL_CERT_FILE: authority.file('ca') }
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script], { env })
+  expect(stdout).toBe('allow\n')
+})

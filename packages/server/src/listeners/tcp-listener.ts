@@ -1,0 +1,236 @@
+/**
+ * Accepts TCP connections and feeds them to the broker. All sockets read into one shared buffer: libuv fills it and calls
+ * back within one step, and a connection keeps nothing of a chunk beyond the call. That saves a 64 KiB buffer and its
+ * garbage a read (1.5-1.8x less CPU at 1 KiB a message). net.Server offers no `onread`, so an accepted handle is wrapped
+ * again; where a runtime no longer shows the handle, ordinary 'data' events serve. They do for TLS: what it decrypts has buffers of its own.
+ */
+import { createServer, type Server, Socket } from 'node:net'
+import type { Broker, Connection } from '@warren/amqp'
+import type { TlsFacts } from '@warren/broker'
+import type { Log } from '@warren/kernel'
+import type { CertificateKeeper, Fence } from '@warren/platform'
+import { RepeatedLines } from '@warren/platform'
+import type { PreLoginLimiter } from './pre-login-limiter.ts'
+import type { Endpoints } from './proxy-header.ts'
+import { takeProxyHeader } from './proxy-reader.ts'
+import { SocketTransport } from './socket-transport.ts'
+import { type ListenerTls, TlsAcceptor } from './tls-acceptor.ts'
+
+const READ_BYTES = 262_144
+/** Clients that wait to be accepted: as many as the system allows (`net.core.somaxconn`). */
+const BACKLOG = 65_535
+const NO_BYTES = Buffer.alloc(0)
+
+/** What all ports for clients share. */
+export interface Reception {
+  readonly broker: Broker
+  readonly log: Log
+  readonly fence: Fence
+  readonly preLoginLimiter: PreLoginLimiter
+  /** How long a load balancer may take to say whom it speaks for; undefined: clients come by themselves. */
+  readonly proxyTimeoutMs: number | undefined
+}
+
+export interface ListenerOptions extends Reception {
+  readonly host: string | undefined
+  readonly port: number
+  /** Undefined: without TLS. */
+  readonly tls?: ListenerTls | undefined
+}
+
+/** Who has come, before there is a connection for it. */
+export interface Newcomer {
+  readonly endpoints: Endpoints
+  /** It has logged in, or gone. */
+  readonly settled: () => void
+}
+
+/** The socket's callbacks exist before the connection does. */
+type Client = { connection: Connection | undefined; transport: SocketTransport | undefined }
+
+export class TcpListener {
+  readonly host: string | undefined
+  /** Undefined: without TLS. */
+  readonly certificates: CertificateKeeper | undefined
+  readonly #server: Server
+  readonly #reception: Reception
+  readonly #refusals: RepeatedLines
+  readonly #readBuffer = Buffer.allocUnsafeSlow(READ_BYTES)
+  readonly #tls: TlsAcceptor | undefined
+
+  private constructor({ host, tls, ...reception }: ListenerOptions) {
+    const { log } = reception
+    this.host = host
+    this.certificates = tls?.keeper
+    this.#reception = reception
+    this.#refusals = new RepeatedLines(log)
+    this.#server = createServer({ pauseOnConnect: true, noDelay: true, allowHalfOpen: false })
+    this.#server.on('connection', (accepted) => this.#arrive(accepted))
+    this.#server.on('drop', (facts) => log.warn('connection dropped at the listener', { peer: facts?.remoteAddress }))
+    this.#tls = tls && new TlsAcceptor(tls, log, (socket, newcomer, facts) => this.#begin(socket, newcomer, facts))
+  }
+
+  /** Resolves once the port accepts; rejects with the system's error (EADDRINUSE, EACCES, ...). */
+  static async listen(options: ListenerOptions): Promise<TcpListener> {
+    const listener = new TcpListener(options)
+    await new Promise<void>((resolve, reject) => {
+      listener.#server.once('error', reject)
+      const host = options.host === undefined ? {} : { host: options.host }
+      listener.#server.listen({ port: options.port, backlog: BACKLOG, ...host }, () => {
+        listener.#server.off('error', reject)
+        // After this an error is one accept that failed (for instance no file descriptor left): the listener goes on.
+        listener.#server.on('error', (error) => options.log.error('accept failed', { reason: error.message }))
+        resolve()
+      })
+    })
+    return listener
+  }
+
+  get port(): number {
+    const address = this.#server.address()
+    return typeof address === 'object' && address !== null ? address.port : 0
+  }
+
+  /** Stops accepting; open connections go on. */
+  close(): void {
+    this.#server.close()
+    this.#tls?.close()
+  }
+
+  #arrive(accepted: Socket): void {
+    const { proxyTimeoutMs, preLoginLimiter } = this.#reception
+    const own = endpointsOf(accepted)
+    if (own === undefined) {
+      accepted.destroy() // The client was gone before it could be looked at.
+      return
+    }
+    if (proxyTimeoutMs === undefined) {
+      this.#enter(accepted, own, NO_BYTES)
+      return
+    }
+    const settled = preLoginLimiter.admit(undefined)
+    if (settled === undefined) {
+      this.#turnAway(accepted, own)
+      return
+    }
+    accepted.once('close', settled)
+    takeProxyHeader(accepted, proxyTimeoutMs, {
+      taken: (endpoints, rest) => {
+        settled()
+        this.#enter(accepted, endpoints ?? own, rest)
+      },
+      refused: (reason) => this.#refusals.warn('connection refused', `${own.peerHost}:${own.peerPort}`, reason),
+    })
+  }
+
+  /** `rest`: what the client has said already. */
+  #enter(accepted: Socket, endpoints: Endpoints, rest: Buffer): void {
+    const settled = this.#reception.preLoginLimiter.admit(endpoints.peerHost)
+    if (settled === undefined) {
+      this.#turnAway(accepted, endpoints)
+      return
+    }
+    accepted.once('close', settled)
+    const newcomer = { endpoints, settled }
+    if (this.#tls === undefined) this.#accept(accepted, newcomer, rest)
+    else this.#tls.accept(accepted, newcomer, rest)
+  }
+
+  #turnAway(accepted: Socket, { peerHost, peerPort }: Endpoints): void {
+    accepted.destroy()
+    this.#refusals.warn('connection refused', `${peerHost}:${peerPort}`, 'too many unauthenticated connections')
+  }
+
+  #accept(accepted: Socket, newcomer: Newcomer, rest: Buffer): void {
+    const client: Client = { connection: undefined, transport: undefined }
+    const socket = this.#withSharedBuffer(accepted, client)
+    // Its server counts it until it closes.
+    if (socket !== accepted) socket.once('close', () => accepted.destroy())
+    this.#connect(socket, client, newcomer, undefined)
+    if (rest.length > 0 && !socket.destroyed) this.#received(client, rest, rest.length)
+    if (socket === accepted) this.#listenTo(socket, client)
+    socket.resume()
+  }
+
+  /** With TLS. */
+  #begin(socket: Socket, newcomer: Newcomer, tls: TlsFacts): void {
+    const client: Client = { connection: undefined, transport: undefined }
+    this.#connect(socket, client, newcomer, tls)
+    this.#listenTo(socket, client)
+    socket.resume()
+  }
+
+  #connect(socket: Socket, client: Client, { endpoints, settled }: Newcomer, tls: TlsFacts | undefined): void {
+    socket.setNoDelay(true)
+    let failure: Error | undefined
+    socket.on('error', (error) => {
+      failure = error
+    })
+    socket.on('close', () => client.connection?.transportClosed(failure))
+    const facts = Object.freeze(tls === undefined ? endpoints : { ...endpoints, tls })
+    client.transport = new SocketTransport(socket, this.#reception.fence, facts, settled)
+    client.connection = this.#reception.broker.accept(client.transport)
+  }
+
+  #listenTo(socket: Socket, client: Client): void {
+    socket.on('data', (chunk: Buffer) => this.#received(client, chunk, chunk.length))
+  }
+
+  #received({ connection, transport }: Client, chunk: Buffer, bytes: number): void {
+    const { fence } = this.#reception
+    transport?.countRead(bytes)
+    if (!fence.holdsInput) {
+      connection?.receive(chunk, bytes)
+      return
+    }
+    const held = Buffer.from(chunk.subarray(0, bytes)) // The shared buffer is filled again after this call.
+    transport?.holdReading()
+    const goOn = () => transport?.goOnReading()
+    fence.waitWithInput(() => {
+      connection?.receive(held, held.length)
+      goOn()
+    }, goOn)
+  }
+
+  /** The same connection as a socket that reads into the shared buffer, or `accepted` itself. */
+  #withSharedBuffer(accepted: Socket, client: Client): Socket {
+    const handle: unknown = Reflect.get(accepted, '_handle')
+    if (typeof handle !== 'object' || handle === null) return accepted
+    try {
+      const options = {
+        handle,
+        pauseOnCreate: true,
+        onread: {
+          buffer: this.#readBuffer,
+          callback: (bytes: number) => {
+            this.#received(client, this.#readBuffer, bytes)
+            return true
+          },
+        },
+      }
+      // The declared options know `handle` only as a class that does not exist at run time.
+      const socket = new Socket(options as unknown as ConstructorParameters<typeof Socket>[0])
+      Reflect.set(accepted, '_handle', null) // The new socket owns the handle now.
+      return socket
+    } catch (error) {
+      this.#reception.log.debug('shared read buffer unavailable: using data events', { reason: String(error) })
+      return accepted
+    }
+  }
+}
+
+/** Undefined when the client has gone already. */
+function endpointsOf({ remoteAddress, remotePort, localAddress, localPort }: Socket): Endpoints | undefined {
+  if (remoteAddress === undefined) return undefined
+  return {
+    peerHost: plainAddress(remoteAddress),
+    peerPort: remotePort ?? 0,
+    host: plainAddress(localAddress ?? 'unknown'),
+    port: localPort ?? 0,
+  }
+}
+
+/** `::ffff:127.0.0.1` is an IPv4 client on a socket of both families. */
+function plainAddress(address: string): string {
+  return address.startsWith('::ffff:') ? address.slice('::ffff:'.length) : address
+}

@@ -1,0 +1,2 @@
+/** Exports spans to an OpenTelemetry collector. */
+export { openExporter, type SpanOutlet } from './open-exporter.ts'
