@@ -37,7 +37,7 @@ export type { QueueWaits } from './queues/local/contents/message-waits.ts'
 export type { LocalQueue } from './queues/local/local-queue.ts'
 export type { PumpedQueue, WatchEndings } from './queues/local/queue-pump.ts'
 export type { MessageLook, SeenMessage } from './queues/look/message-look.ts'
-export type { MessageDispatcher } from './queues/message-dispatcher.ts'
+export type { MessageDispatcher, QueueHandle } from './queues/message-dispatcher.ts'
 export { QueueDirectory } from './queues/queue-directory.ts'
 export type {
   CancelReason,
@@ -47,7 +47,6 @@ export type {
   ConsumerSink,
   GotMessage,
   QueueError,
-  QueueHandle,
   QueueStatistics,
   SettleOutcome,
 } from './queues/queue-handle.ts'

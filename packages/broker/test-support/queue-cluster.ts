@@ -26,6 +26,7 @@ import { FEATURE_FLAG_NAMES as featureFlags, type QueueRecord } from '@warren/mo
 import { MessageLog } from '@warren/storage'
 import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import type { ConfirmParts } from '../src/queues/confirm-parts.ts'
+import type { QueueHandle } from '../src/queues/message-dispatcher.ts'
 import { QueueDirectory } from '../src/queues/queue-directory.ts'
 import type {
   ConsumeOptions,
@@ -33,7 +34,6 @@ import type {
   ConsumerSink,
   GotMessage,
   QueueError,
-  QueueHandle,
 } from '../src/queues/queue-handle.ts'
 import { Turn } from '../src/turn.ts'
 import { LaneNetwork, type LanePort } from './lane-network.ts'

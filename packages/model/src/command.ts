@@ -383,3 +383,22 @@ export interface Proposal {
   readonly floor: number
   readonly command: Command
 }
+
+/** Commands that add or set something. The others keep the cluster running, or free space. */
+const GROWING_COMMANDS: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
+  'declareExchange',
+  'declareQueue',
+  'bind',
+  'addVhost',
+  'addUser',
+  'setPermissions',
+  'setTopicPermissions',
+  'setPolicy',
+  'setOperatorPolicy',
+  'setParameter',
+])
+
+/** Whether the command makes the metadata grow, so that a node with a full disk refuses it. */
+export function needsRoom({ kind }: Command): boolean {
+  return GROWING_COMMANDS.has(kind)
+}

@@ -17,7 +17,6 @@ export * from './metadata.ts'
 export * from './metadata-event.ts'
 export { faithfulReplicas, isBelowMinimum, replicasMin } from './mirroring/quorum.ts'
 export * from './names.ts'
-export { needsRoom } from './needs-room.ts'
 export {
   DEFAULT_QUEUE_TYPE,
   LIMITS_NAME,
@@ -36,6 +35,7 @@ export type { PolicyPreview, PreviewedQueue } from './policies/policy-preview.ts
 export type { PolicyProblem } from './policies/policy-problem.ts'
 export type { PolicySubject } from './policies/policy-table.ts'
 export { proposerName } from './proposer-sessions.ts'
+export * from './queue-types.ts'
 export * from './record.ts'
 export { hashText } from './routing/chosen/text-hash.ts'
 export type { ExplainedMessage, ExplainedRoute, RouteStep } from './routing/explained/explain-route.ts'

@@ -6,6 +6,7 @@
  * creation, which a snapshot keeps. I3 a refused or repeated proposal changes nothing but the memory of proposals. I4 records never
  * change in place. I5 the routing tables are the state itself, so they cannot disagree with it.
  */
+
 import {
   assert,
   type ExchangeName,
@@ -39,6 +40,7 @@ import { DEFAULT_QUEUE_TYPE } from './parameters/parameter.ts'
 import { type PolicyPreview, previewPolicy } from './policies/policy-preview.ts'
 import type { PolicySubject } from './policies/policy-table.ts'
 import { parseProposer } from './proposer-sessions.ts'
+import { QUEUE_TYPE_NAMES } from './queue-types.ts'
 import type {
   BindingRecord,
   ExchangeRecord,
@@ -301,7 +303,8 @@ export class Metadata {
   defaultQueueType(vhost: VhostName): QueueType | undefined {
     const place = { component: DEFAULT_QUEUE_TYPE, vhost, name: DEFAULT_QUEUE_TYPE }
     const value = this.#state.parameters.get(parameterKey(place))?.value
-    return value === undefined ? undefined : value === '"quorum"' ? 'quorum' : 'classic'
+    if (value === undefined) return undefined
+    return QUEUE_TYPE_NAMES.find((type) => value === JSON.stringify(type)) ?? 'classic'
   }
 
   /** What the policies of a queue make together; undefined when it has none. */

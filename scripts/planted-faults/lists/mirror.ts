@@ -40,7 +40,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/quorum-queue-confirms-in-a-minority',
     file: 'packages/broker/src/queues/mirror/mirror-leader.ts',
-    original: "if (record.settings.type !== 'quorum' || !isBelowMinimum(record)) this.#safe",
+    original: 'if (!needsMajority(record) || !isBelowMinimum(record)) this.#safe',
     faulty: 'this.#safe',
     test: 'packages/broker/src/queues/mirror/transcript.test.ts',
   },

@@ -6,8 +6,7 @@ import { type MessageRef, NO_TTL } from '@warren/kernel'
 import { isDelayQueue } from '@warren/model'
 import type { ConfirmParts } from '../queues/confirm-parts.ts'
 import type { FlowGate } from '../queues/flow-gate.ts'
-import type { MessageDispatcher } from '../queues/message-dispatcher.ts'
-import type { QueueHandle } from '../queues/queue-handle.ts'
+import type { MessageDispatcher, QueueHandle } from '../queues/message-dispatcher.ts'
 
 /** Whether the `delayFor` its headers has to be found for `publishDelayed`. */
 export function isAnyDelaying(targets: readonly QueueHandle[]): boolean {

@@ -9,8 +9,7 @@ import { type HeadersSource, isDelayQueue, type QueueRecord } from '@warren/mode
 import { takeContent } from '../message/take-content.ts'
 import type { ConfirmParts } from '../queues/confirm-parts.ts'
 import type { FlowGate, GateWaiter } from '../queues/flow-gate.ts'
-import type { MessageDispatcher } from '../queues/message-dispatcher.ts'
-import type { QueueHandle } from '../queues/queue-handle.ts'
+import type { MessageDispatcher, QueueHandle } from '../queues/message-dispatcher.ts'
 import { routingPart } from '../routing/routing-part.ts'
 
 /** Where a message goes, and who wants to know what became of it. */

@@ -1,16 +1,18 @@
 /** Takes a routed message to the queues it was routed to, and sees to it that the publisher's tracker hears of each part. */
 import type { FieldTable } from '@warren/codec'
 import type { MessageRef } from '@warren/kernel'
-import { delayOf } from '@warren/model'
+import { delayOf, QUEUE_TYPES } from '@warren/model'
 import type { ConfirmParts } from './confirm-parts.ts'
 import type { FlowGate } from './flow-gate.ts'
 import { isWritten } from './local/admission.ts'
 import type { LocalPublisher } from './local/local-publisher.ts'
 import type { LocalQueue } from './local/local-queue.ts'
 import type { PeerClient } from './peers/peer-client.ts'
-import type { QueueHandle } from './queue-handle.ts'
 import type { RemoteQueue } from './remote-queue.ts'
 import type { ResendBuffer } from './resend/resend-buffer.ts'
+
+/** Every implementation of `QueueOperations`, told apart by `kind`. */
+export type QueueHandle = LocalQueue | RemoteQueue
 
 export class MessageDispatcher {
   readonly #publisher: LocalPublisher
@@ -59,7 +61,7 @@ export class MessageDispatcher {
     tracker: ConfirmParts | undefined,
     seqNo: number,
   ): FlowGate | undefined {
-    if (!message.isPersistent && isAnyQuorum(targets, targetCount)) message.persist()
+    if (!message.isPersistent && isAnyAlwaysDurable(targets, targetCount)) message.persist()
     if (this.refusesConfirms && message.isPersistent && tracker !== undefined && isAnyDurable(targets, targetCount)) {
       this.#refused += 1
       return refuse(tracker, seqNo)
@@ -72,18 +74,17 @@ export class MessageDispatcher {
     let isAnyAway = false
     for (let i = 0; i < targetCount; i += 1) {
       const target = targets[i] as QueueHandle // i < targetCount.
-      if (target.isLocal) {
-        const queue = target as LocalQueue // The only local handle there is.
-        const admittance = queue.admit(message, tracker !== undefined)
-        if (admittance === 'duplicate') this.#had[hadCount++] = queue
+      if (target.kind === 'local') {
+        const admittance = target.admit(message, tracker !== undefined)
+        if (admittance === 'duplicate') this.#had[hadCount++] = target
         else if (admittance !== 'taken') isAnyRefused = true
         if (admittance === 'unsafe') isAnyAway = true
         if (!isWritten(admittance)) continue
-        this.#localQueues[localCount] = queue
+        this.#localQueues[localCount] = target
         localCount += 1
         continue
       }
-      const { stream } = target as RemoteQueue // The only other handle there is.
+      const { stream } = target
       if (stream !== undefined && target.takesPublishes) {
         this.#streams[streamCount] = stream
         streamCount += 1
@@ -91,7 +92,7 @@ export class MessageDispatcher {
         isAnyAway = true
         this.#refused += 1
       } else {
-        const { link, uid } = target as RemoteQueue // As above.
+        const { link, uid } = target
         if (link.targetCount === 0) {
           this.#links[linkCount] = link
           linkCount += 1
@@ -139,9 +140,11 @@ function refuse(tracker: ConfirmParts, seqNo: number): undefined {
   tracker.partFailed(seqNo)
 }
 
-/** Hot. Quorum queues keep all messages, however they were published. */
-function isAnyQuorum(targets: readonly QueueHandle[], targetCount: number): boolean {
-  for (let i = 0; i < targetCount; i += 1) if (targets[i]?.record.settings.type === 'quorum') return true
+/** Hot. */
+function isAnyAlwaysDurable(targets: readonly QueueHandle[], targetCount: number): boolean {
+  for (let i = 0; i < targetCount; i += 1) {
+    if (QUEUE_TYPES[(targets[i] as QueueHandle).record.settings.type].isAlwaysDurable) return true // i < targetCount.
+  }
   return false
 }
 

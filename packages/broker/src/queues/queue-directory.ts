@@ -21,12 +21,11 @@ import type { LocalQueue } from './local/local-queue.ts'
 import { LocalQueues } from './local/local-queues.ts'
 import { OwnLeadership } from './local/own-leadership.ts'
 import type { WatchEndings } from './local/queue-pump.ts'
-import { MessageDispatcher } from './message-dispatcher.ts'
+import { MessageDispatcher, type QueueHandle } from './message-dispatcher.ts'
 import { MirrorRegistry } from './mirror/mirror-registry.ts'
 import type { Replica } from './mirror/replica.ts'
 import { PeerConnections } from './peers/peer-connections.ts'
 import type { OwnedQueues } from './peers/peer-server.ts'
-import type { QueueHandle } from './queue-handle.ts'
 import { QueueRoles } from './queue-roles.ts'
 import { RemoteQueues } from './remote-queue.ts'
 import type { LedQueues } from './resend/produced-queues.ts'
@@ -65,7 +64,6 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
   readonly messageLog: MessageLog
   readonly turn: Turn
   readonly timers: Timers
-  readonly log: Log
   readonly #nodeId: NodeId
   readonly #leadership: OwnLeadership
   readonly #metadata: MetadataAccess
@@ -83,111 +81,55 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
   #isOpen = false
 
   constructor(options: QueueDirectoryOptions) {
-    this.messageLog = options.messageLog
-    this.turn = options.turn
+    const { recovered, ...settings } = options // The parts must not keep the recovered messages in memory.
+    const { nodeId, metadata, messageLog, turn, clock } = options
+    this.messageLog = messageLog
+    this.turn = turn
     this.timers = options.timers
-    this.log = options.log.scope('queue')
-    this.#nodeId = options.nodeId
-    this.#leadership = new OwnLeadership(options.nodeId, options.incarnation, options.metadata)
-    this.#metadata = options.metadata
-    const isConnected = (node: NodeId) => this.#links.openLane(node) !== undefined
-    this.#unclaimed = new UnclaimedMessages(options.recovered, options.messageLog, options.metadata, isConnected)
-    this.#publisher = new LocalPublisher(options.messageLog, options.turn, options.clock, options.unsyncedBytesMax)
+    this.#nodeId = nodeId
+    this.#metadata = metadata
+    this.#leadership = new OwnLeadership(nodeId, options.incarnation, metadata)
+    this.#publisher = new LocalPublisher(messageLog, turn, clock, options.unsyncedBytesMax)
     this.dispatcher = new MessageDispatcher(this.#publisher)
-    const { lanes, turn, clock, timers, random } = options
-    this.claims = this.#newClaims(options)
-    this.#local = new LocalQueues({
-      claims: this.claims,
-      metadata: options.metadata,
-      messageLog: options.messageLog,
-      turn,
-      clock,
-      timers,
-      log: this.log,
-      nodeId: options.nodeId,
-      limits: options.limits ?? new LimitTable(options.metadata),
-      lead: (queue) => this.#mirrors.lead(queue),
-      opened: (uid) => this.localQueue(uid),
-      watchEndings: options.watchEndings,
-      tracer: options.tracer,
-      publisher: this.#publisher,
-      letters: {
-        metadata: options.metadata,
-        dispatcher: this.dispatcher,
-        messageLog: options.messageLog,
-        clock,
-        timers,
-        log: this.log,
-        handleOf: (queue) => this.get(queue),
-      },
-    })
-    this.#mirrors = new MirrorRegistry({
-      nodeId: options.nodeId,
-      metadata: options.metadata,
-      messageLog: options.messageLog,
-      turn,
-      clock,
-      timers,
-      log: this.log,
-      publisher: this.#publisher,
-      localQueue: (uid) => this.#local.find(uid),
-      localQueues: () => this.#local.all(),
-      leads: (queue) => this.#leadership.covers(queue),
-      claimRecovered: (replica) => {
-        const recovered = this.#unclaimed.claim(replica.uid)
-        if (recovered !== undefined) replica.recover(recovered)
-      },
-    })
-    this.#streams = new ResendBuffers({
-      nodeId: options.nodeId,
-      publisher: this.#publisher,
-      timers,
-      incarnation: options.incarnation ?? options.metadata.metadata.member(options.nodeId)?.incarnation ?? 0,
-      log: this.log,
-      localQueue: (uid) => this.localQueue(uid),
-      peer: (node) => this.#links.openLane(node),
-    })
-    this.#links = new PeerConnections({
-      lanes,
-      owned: this,
-      publisher: this.#publisher,
-      turn,
-      clock,
-      timers,
-      random,
-      log: this.log,
-      lineage: () => this.#metadata.metadata.lineage,
-      onChange: () => this.changed(),
-      mirrors: this.#mirrors,
-      streams: this.#streams,
-    })
-    this.#mirrors.links = this.#links
-    this.#remote = new RemoteQueues(this.#links, this.#streams)
-    this.#roles = new QueueRoles({
-      nodeId: options.nodeId,
-      metadata: options.metadata,
-      messageLog: options.messageLog,
-      log: this.log,
+    // The parts refer to each other through these functions, which none of them calls during construction.
+    const shared = {
+      ...settings,
+      log: options.log.scope('queue'),
+      limits: options.limits ?? new LimitTable(metadata),
       leadership: this.#leadership,
-      links: this.#links,
-      mirrors: this.#mirrors,
       publisher: this.#publisher,
-      streams: this.#streams,
-      local: this.#local,
-      remote: this.#remote,
-      unclaimed: this.#unclaimed,
-      changed: () => this.changed(),
-    })
-    new DamageHandler({
-      nodeId: options.nodeId,
-      metadata: options.metadata,
-      messageLog: options.messageLog,
-      clock,
-      log: this.log,
-      localQueue: (uid) => this.#local.find(uid),
+      dispatcher: this.dispatcher,
+      handleOf: (queue: QueueRecord) => this.get(queue),
+      openLane: (node: NodeId) => this.#links.openLane(node),
+      openQueue: (uid: QueueUid) => this.localQueue(uid),
+      localQueue: (uid: QueueUid) => this.#local.find(uid),
       localQueues: () => this.#local.all(),
-      replica: (uid) => this.#mirrors.replica(uid),
+      replica: (uid: QueueUid) => this.#mirrors.replica(uid),
+      changed: () => this.changed(),
+    }
+    const isConnected = (node: NodeId) => shared.openLane(node) !== undefined
+    const unclaimed = new UnclaimedMessages(recovered, messageLog, metadata, isConnected)
+    const claims = new DeliveryClaims(shared)
+    const local = new LocalQueues({ ...shared, claims, letters: shared, lead: (queue) => this.#mirrors.lead(queue) })
+    const mirrors = new MirrorRegistry({
+      ...shared,
+      leads: (queue) => this.#leadership.covers(queue),
+      claimRecovered: (uid) => unclaimed.claim(uid),
     })
+    const incarnation = options.incarnation ?? metadata.metadata.member(nodeId)?.incarnation ?? 0
+    const streams = new ResendBuffers({ ...shared, incarnation })
+    const lineage = () => metadata.metadata.lineage
+    const links = new PeerConnections({ ...shared, owned: this, lineage, mirrors, streams })
+    const remote = new RemoteQueues(links, streams)
+    this.#roles = new QueueRoles({ ...shared, links, mirrors, streams, local, remote, unclaimed })
+    new DamageHandler(shared)
+    this.claims = claims
+    this.#unclaimed = unclaimed
+    this.#local = local
+    this.#mirrors = mirrors
+    this.#streams = streams
+    this.#links = links
+    this.#remote = remote
   }
 
   /** Grows when a handle that was given out may be outdated, or its `isDown` may have changed: for those who keep handles. */
@@ -298,12 +240,6 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
     this.#streams.close()
     this.#links.close()
-  }
-
-  #newClaims({ nodeId, metadata, clock, timers }: QueueDirectoryOptions): DeliveryClaims {
-    const handleOf = (queue: QueueRecord) => this.get(queue)
-    const openLane = (node: NodeId) => this.#links.openLane(node)
-    return new DeliveryClaims({ nodeId, metadata, clock, timers, log: this.log, handleOf, openLane })
   }
 
   /** For the log's compaction: true only when the queue certainly does not hold the message any more. */

@@ -133,10 +133,11 @@ export interface DeleteOptions {
  * A handle may become outdated (`QueueDirectory.generation` grows): its owner's lane broke. Settle through the handle that
  * delivered, so that it is ignored then; take messages through a new one, for an outdated one answers `ownerDown`.
  */
-export interface QueueHandle {
+export interface QueueOperations {
   /** The metadata as last applied here. */
   readonly record: QueueRecord
-  readonly isLocal: boolean
+  /** `local`: this node leads the queue. `remote`: another node does. */
+  readonly kind: 'local' | 'remote'
   /** Whether the owner is known to be away: such a queue is not routed to, and every operation is answered `ownerDown`. */
   readonly isDown: boolean
   /** A publish is taken in, or kept until it can be: of a mirrored queue also while its leader is replaced. */
@@ -145,8 +146,8 @@ export interface QueueHandle {
   consume(options: ConsumeOptions, done: (result: Result<ConsumerHandle, QueueError>) => void): void
   /** Who is no longer interested when `done` comes must settle the message with 'return' (unless `noAck`). */
   get(noAck: boolean, done: (result: Result<GotMessage | undefined, QueueError>) => void): void
-  /** For statistics: the client of a get needs no acknowledgement, so the channel settles it. Absent on a remote queue. */
-  countGotNoAck?(): void
+  /** For statistics: the client of a get needs no acknowledgement, so the channel settles it. */
+  countGotNoAck(): void
   /** Hot. An index that is not outstanding is ignored, so that late and repeated settles do no harm. */
   settle(index: LogIndex, outcome: SettleOutcome): void
   /** All of them come back, as settled with 'requeue': what one client had outstanding, who has gone. The array is the queue's from now on. */
@@ -154,7 +155,7 @@ export interface QueueHandle {
   /** What has been settled until now takes effect before all that follows: it is delivered, if somebody can take it. */
   deliverNow(): void
   /** Whether what one delivered is held where the other settles: by the same leader, in the same session. */
-  isSameAs(other: QueueHandle): boolean
+  isSameAs(other: QueueOperations): boolean
   /** Drops the ready messages and tells how many. */
   purge(done: (result: Result<number, QueueError>) => void): void
   /** Tells how many messages were ready. `notFound` when it is already gone. */

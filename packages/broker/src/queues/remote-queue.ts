@@ -35,7 +35,7 @@ import type {
   DeleteOptions,
   GotMessage,
   QueueError,
-  QueueHandle,
+  QueueOperations,
   QueueStatistics,
   SettleOutcome,
 } from './queue-handle.ts'
@@ -49,8 +49,8 @@ export interface RemoteQueueFacts {
   stream: ResendBuffer | undefined
 }
 
-export class RemoteQueue implements QueueHandle {
-  readonly isLocal = false
+export class RemoteQueue implements QueueOperations {
+  readonly kind = 'remote'
   readonly uid: QueueUid
   readonly link: PeerClient
   readonly #facts: RemoteQueueFacts
@@ -100,6 +100,9 @@ export class RemoteQueue implements QueueHandle {
     })
   }
 
+  /** Only the leader's own clients are counted. */
+  countGotNoAck(): void {}
+
   settle(index: LogIndex, outcome: SettleOutcome): void {
     if (this.#sessionCount === this.link.sessionCount) this.link.settle(this.#settles, index, outcome)
   }
@@ -112,7 +115,7 @@ export class RemoteQueue implements QueueHandle {
     this.link.writeSettles()
   }
 
-  isSameAs(other: QueueHandle): boolean {
+  isSameAs(other: QueueOperations): boolean {
     return other instanceof RemoteQueue && other.link === this.link && other.#sessionCount === this.#sessionCount
   }
 

@@ -10,7 +10,7 @@ import { type HeadersSource, isHistoryQueue, type Metadata, type QueueRecord, ty
 import { LRUCache } from 'lru-cache'
 import { publishRefusal } from '../auth/authorize.ts'
 import type { Principal } from '../auth/principal.ts'
-import type { QueueHandle } from '../queues/queue-handle.ts'
+import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import { isAnyTraced } from '../tracing/traced-publish.ts'
 import { isReplyName } from './reply-names.ts'
 

@@ -1,10 +1,11 @@
 /** What salvage wants of the node around it. */
+
 import type { LogIndex, MessageRef, NodeId, QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { ConfirmParts } from '../queues/confirm-parts.ts'
 import type { FlowGate } from '../queues/flow-gate.ts'
+import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
-import type { QueueHandle } from '../queues/queue-handle.ts'
 
 export interface SalvagePort {
   /** Publishers of clients are blocked. */

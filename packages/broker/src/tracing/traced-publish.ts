@@ -2,9 +2,10 @@
  * The span of one publish: from its coming until every queue has it where it must be, if its client waits for a confirm. It stands between the
  * queues and the client's tracker, and passes everything on.
  */
+
 import type { FieldTable } from '@warren/codec'
 import type { ConfirmParts } from '../queues/confirm-parts.ts'
-import type { QueueHandle } from '../queues/queue-handle.ts'
+import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import { messageAttributes, publishName } from './message-facts.ts'
 import type { Attributes } from './span.ts'
 import type { SampledMessage, Tracer } from './tracer.ts'

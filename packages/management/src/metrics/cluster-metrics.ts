@@ -1,5 +1,5 @@
 /** What a node knows of the others, who logs in, and how messages end. */
-import type { QueueRecord, QueueType } from '@warren/model'
+import { QUEUE_TYPE_NAMES, type QueueRecord, type QueueType } from '@warren/model'
 import type { NodeControl, NodeTotals, ScrapedFacts } from '@warren/operations'
 import { familyLines, type Labels, labelText, type MetricType, type Sample } from './exposition.ts'
 import { QUEUE_TYPES } from './queue-types.ts'
@@ -13,8 +13,6 @@ const ENDINGS = [
   ['overflow', 'maxlen', 'due to overflow drop-head or reject-publish-dlx'],
   ['deliveryLimit', 'delivery_limit', 'due to delivery-limit exceeded'],
 ] as const
-
-const TYPES = ['classic', 'quorum'] as const
 
 type Family = readonly [name: string, type: MetricType, help: string]
 
@@ -79,14 +77,14 @@ export function* endingLines(prefix: string, { deadLettered, dropped }: ScrapedF
       `Total number of messages dead-lettered ${why}`,
     ]
     // A letter is written until it is safe, whatever the queue asks for.
-    const samples = TYPES.flatMap((type) => [
+    const samples = QUEUE_TYPE_NAMES.flatMap((type) => [
       counted(type, 'at_least_once', deadLettered[type][ending]),
       counted(type, 'disabled', dropped[type][ending]),
     ])
     yield* lines(prefix, family, samples)
   }
   const help = 'Total number of messages dead-lettered and confirmed by target queues'
-  const samples = TYPES.map((type) => {
+  const samples = QUEUE_TYPE_NAMES.map((type) => {
     const confirmed = Object.values(deadLettered[type]).reduce((sum, count) => sum + count, 0)
     return counted(type, 'at_least_once', confirmed)
   })

@@ -16,6 +16,7 @@ import type { DomainError } from '../domain-error.ts'
 import { place, promote, without } from '../mirroring/placement.ts'
 import { replicasMin } from '../mirroring/quorum.ts'
 import type { GrowSyncSet, ShrinkSyncSet, TransferLeader } from '../mirroring/replica-command.ts'
+import { needsMajority } from '../queue-types.ts'
 import type { QueueRecord } from '../record.ts'
 import type { MetadataState } from '../state.ts'
 
@@ -41,7 +42,7 @@ export function decideShrinkSyncSet(state: MetadataState, command: ShrinkSyncSet
   if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })
   const error = objection(state, queue, command)
   if (error !== undefined) return refuse(error)
-  const isNeeded = queue.settings.type === 'quorum' && queue.syncSet.length <= replicasMin(queue)
+  const isNeeded = needsMajority(queue) && queue.syncSet.length <= replicasMin(queue)
   if (isNeeded && queue.syncSet.includes(node)) return keep() // Without it nothing could be confirmed either.
   return change((target) => {
     if (!queue.mirrors.includes(node)) {

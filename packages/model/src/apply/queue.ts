@@ -2,7 +2,7 @@
 import { bool } from '@warren/codec'
 import type { Epoch, NodeId } from '@warren/kernel'
 import { type Difference, differentValue } from '../arguments/argument-equivalence.ts'
-import { checkQueueArguments, queueTypeOf } from '../arguments/queue-arguments.ts'
+import { checkQueueArguments, queueTypeError, queueTypeOf } from '../arguments/queue-arguments.ts'
 import type { ConnectionClosed, DeclareQueue, DeleteQueue } from '../command.ts'
 import type { Change } from '../decision/change.ts'
 import { change, changeTo, type Decision, keep, refuse } from '../decision/decision.ts'
@@ -13,7 +13,6 @@ import { differenceInPlace } from '../in-place/former-queue.ts'
 import type { QueueDeletedReason } from '../metadata-event.ts'
 import { placeGroup, placeNew } from '../mirroring/placement.ts'
 import { withQuorum } from '../mirroring/quorum.ts'
-import { quorumObstacle } from '../mirroring/quorum-obstacle.ts'
 import { isReservedName } from '../names.ts'
 import { queueLimitReached } from '../parameters/parameter.ts'
 import { queueSettings } from '../policies/effective-settings.ts'
@@ -44,10 +43,8 @@ export function decideDeclareQueue(state: MetadataState, command: DeclareQueue):
   if (taken !== undefined) return refuse({ kind: 'queueExists', queue: taken, vhost })
   const problem = checkQueueArguments(command.arguments, state.featureFlags)
   if (problem !== undefined) return refuse({ ...problem, entity: 'queue', name, vhost })
-  const isQuorum = queueTypeOf(command.arguments) === 'quorum'
-  const obstacle = isQuorum
-    ? quorumObstacle(state, { ...command, exclusive: ownerOf(command) !== undefined })
-    : undefined
+  const properties = { ...command, exclusive: ownerOf(command) !== undefined }
+  const obstacle = queueTypeError(state.featureFlags, queueTypeOf(command.arguments), properties)
   if (obstacle !== undefined) return refuse(obstacle)
   if (state.members.size > 0 && !state.isRunning(command.leader)) {
     // Its node was declared down after the proposer had placed the queue there.

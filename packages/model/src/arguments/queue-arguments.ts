@@ -1,8 +1,10 @@
 /** The arguments of queue.declare: which exist for which type of queue, which values pass, and the settings they make (RabbitMQ 3.10). */
+
 import { type FieldTable, type FieldValue, longstr, tableLookup } from '@warren/codec'
-import type { ExchangeName, RoutingKey } from '@warren/kernel'
-import type { ArgumentDetail } from '../domain-error.ts'
+import type { ExchangeName, QueueName, RoutingKey, VhostName } from '@warren/kernel'
+import type { ArgumentDetail, DomainError } from '../domain-error.ts'
 import { DELAYED_RETRY, DROPPED_RETENTION, MESSAGE_GROUPS, MESSAGE_TRACES } from '../feature-flags.ts'
+import { isQueueType, QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../queue-types.ts'
 import type { QueueOverflow, QueueSettings, QueueType } from '../record.ts'
 import {
   type ArgumentCheck,
@@ -59,35 +61,13 @@ const NO_SETTINGS: QueueArgumentSettings = {
 const checkOverflow = checkWord(['drop-head', 'reject-publish', 'reject-publish-dlx'], () => ({
   kind: 'invalidOverflow',
 }))
-const checkQueueType = checkWord(['classic', 'quorum'], (value) => ({ kind: 'unsupportedQueueType', value }))
+const checkQueueType = checkWord(QUEUE_TYPE_NAMES, (value) => ({ kind: 'unsupportedQueueType', value }))
 const checkLeaderLocator = checkWord(['client-local', 'balanced', 'random', 'least-leaders'], () => ({
   kind: 'invalidLocator',
 }))
 
 /** In the order in which RabbitMQ looks: the first failure is the one that is told. */
-const CLASSIC_ARGUMENTS: ReadonlyMap<string, ArgumentCheck> = new Map<string, ArgumentCheck>([
-  ['x-expires', checkExpires],
-  ['x-message-ttl', checkExpiry],
-  [DEAD_LETTER_EXCHANGE, checkString],
-  ['x-dead-letter-routing-key', checkDeadLetterRoutingKey],
-  ['x-max-length', checkCount],
-  ['x-max-length-bytes', checkCount],
-  ['x-max-priority', checkPriority],
-  ['x-overflow', checkOverflow],
-  ['x-queue-mode', checkWord(['default', 'lazy'], (value) => ({ kind: 'unsupportedMode', value }))],
-  ['x-queue-version', checkVersion],
-  ['x-single-active-consumer', checkBool],
-  [QUEUE_TYPE, checkQueueType],
-  ['x-queue-master-locator', checkWord(['client-local', 'min-masters', 'random'], () => ({ kind: 'invalidLocator' }))],
-  ['x-queue-leader-locator', checkLeaderLocator], // RabbitMQ has it for quorum queues and streams only.
-  ['x-delivery-limit', checkCount], // RabbitMQ has it for quorum queues only.
-  ['x-consumer-timeout', checkCount],
-  [GROUP_KEY, checkGroupKey], // Not RabbitMQ's.
-  ...RETRY_ARGUMENTS, // RabbitMQ has them for quorum queues only, as it has these.
-  ...KEEP_DROPPED_ARGUMENTS,
-])
-
-const QUORUM_ARGUMENTS: ReadonlyMap<string, ArgumentCheck> = new Map<string, ArgumentCheck>([
+const ARGUMENTS: ReadonlyMap<string, ArgumentCheck> = new Map<string, ArgumentCheck>([
   ['x-expires', checkExpires],
   ['x-message-ttl', checkExpiry],
   [DEAD_LETTER_EXCHANGE, checkString],
@@ -97,14 +77,19 @@ const QUORUM_ARGUMENTS: ReadonlyMap<string, ArgumentCheck> = new Map<string, Arg
   ['x-max-length-bytes', checkCount],
   ['x-max-in-memory-length', checkCount],
   ['x-max-in-memory-bytes', checkCount],
+  ['x-max-priority', checkPriority],
   ['x-overflow', checkOverflow],
+  ['x-queue-mode', checkWord(['default', 'lazy'], (value) => ({ kind: 'unsupportedMode', value }))],
+  ['x-queue-version', checkVersion],
   ['x-single-active-consumer', checkBool],
   [QUEUE_TYPE, checkQueueType],
   ['x-quorum-initial-group-size', checkPositive],
-  ['x-queue-leader-locator', checkLeaderLocator],
-  ['x-delivery-limit', () => undefined], // RabbitMQ takes whatever it is.
-  [GROUP_KEY, checkGroupKey],
-  ...RETRY_ARGUMENTS,
+  ['x-queue-master-locator', checkWord(['client-local', 'min-masters', 'random'], () => ({ kind: 'invalidLocator' }))],
+  ['x-queue-leader-locator', checkLeaderLocator], // RabbitMQ has it for quorum queues and streams only.
+  ['x-delivery-limit', checkCount], // RabbitMQ has it for quorum queues only.
+  ['x-consumer-timeout', checkCount],
+  [GROUP_KEY, checkGroupKey], // Not RabbitMQ's.
+  ...RETRY_ARGUMENTS, // RabbitMQ has them for quorum queues only, as it has these.
   ...KEEP_DROPPED_ARGUMENTS,
 ])
 
@@ -122,30 +107,6 @@ const UNCOMPARED_ARGUMENTS: ReadonlyMap<string, ArgumentCheck> = new Map([
   [TRACE_ARGUMENT, checkTraceRate],
 ])
 
-const ARGUMENTS_OF = { classic: CLASSIC_ARGUMENTS, quorum: QUORUM_ARGUMENTS } as const
-
-/** Known to other queue types only: refused whatever their value is. */
-const OTHER_ARGUMENTS: Readonly<Record<QueueType, ReadonlySet<string>>> = {
-  classic: new Set([
-    'x-dead-letter-strategy',
-    'x-max-in-memory-length',
-    'x-max-in-memory-bytes',
-    'x-quorum-initial-group-size',
-    'x-max-age',
-    'x-stream-max-segment-size-bytes',
-    'x-initial-cluster-size',
-  ]),
-  quorum: new Set([
-    'x-max-priority',
-    'x-queue-mode',
-    'x-queue-version',
-    'x-queue-master-locator',
-    'x-max-age',
-    'x-stream-max-segment-size-bytes',
-    'x-initial-cluster-size',
-  ]),
-}
-
 /**
  * The first thing wrong with the arguments of a new queue, or undefined. Unknown arguments pass, those among them whose feature flag is not
  * `enabled`.
@@ -160,21 +121,25 @@ export function checkQueueArguments(
     return { kind: 'invalidArgumentType', argument: DEAD_LETTER_EXCHANGE, type: exchange.type }
   }
   const queueType = queueTypeOf(declared)
-  for (const [argument, check] of [...ARGUMENTS_OF[queueType], ...UNCOMPARED_ARGUMENTS]) {
+  const rules = QUEUE_TYPES[queueType].arguments
+  for (const [argument, check] of [...ARGUMENTS, ...UNCOMPARED_ARGUMENTS]) {
+    if (rules.refused.includes(argument) || rules.unvalidated.includes(argument)) continue
     const value = tableLookup(declared, argument)
     const flag = FLAG_OF.get(argument)
     const isKnown = flag === undefined || enabled.has(flag)
     const detail = value === undefined || !isKnown ? undefined : check(value, declared)
     if (detail !== undefined) return { kind: 'invalidArgument', argument, detail }
   }
-  const foreign = declared.find((entry) => OTHER_ARGUMENTS[queueType].has(entry.name))
+  const foreign = declared.find((entry) => rules.refused.includes(entry.name))
   return foreign === undefined ? undefined : { kind: 'argumentOfOtherQueueType', argument: foreign.name, queueType }
 }
 
 /** The first argument that a re-declare gives another value, of those that the queue's type knows. An absent type is `classic`. */
 export function differentQueueArgument(received: FieldTable, current: FieldTable): Difference | undefined {
   if (received.length === 0 && current.length === 0) return undefined
-  for (const argument of ARGUMENTS_OF[queueTypeOf(current)].keys()) {
+  const { refused, uncompared } = QUEUE_TYPES[queueTypeOf(current)].arguments
+  for (const argument of ARGUMENTS.keys()) {
+    if (refused.includes(argument) || uncompared.includes(argument)) continue
     const difference = differentArgument(argument, received, current)
     if (difference === undefined) continue
     if (argument !== QUEUE_TYPE || differentValue(argument, typeValue(received), typeValue(current)) !== undefined) {
@@ -222,20 +187,46 @@ export function queueArgumentSettings(declared: FieldTable): QueueArgumentSettin
   }
 }
 
-/** `classic` unless it says `quorum`: that another one is refused is the business of `checkQueueArguments`. */
+/** `classic` if the type is absent, or unknown: `checkQueueArguments` refuses an unknown one. */
 export function queueTypeOf(declared: FieldTable): QueueType {
-  return stringOf(declared, QUEUE_TYPE) === 'quorum' ? 'quorum' : 'classic'
+  const name = stringOf(declared, QUEUE_TYPE)
+  return isQueueType(name) ? name : 'classic'
 }
 
 /** With the type that the vhost wants, if the arguments name none, and there can be such a queue of that type (RabbitMQ). */
-export function withDefaultType(
-  declared: FieldTable,
-  type: QueueType | undefined,
-  queue: { readonly durable: boolean; readonly exclusive: boolean; readonly autoDelete: boolean },
-): FieldTable {
-  const isFit = type === 'quorum' && queue.durable && !queue.exclusive && !queue.autoDelete
+export function withDefaultType(declared: FieldTable, type: QueueType | undefined, queue: QueueProperties): FieldTable {
+  const isFit = type !== undefined && type !== 'classic' && refusedProperty(type, queue) === undefined
   if (!isFit || tableLookup(declared, QUEUE_TYPE) !== undefined) return declared
   return [...declared, { name: QUEUE_TYPE, value: longstr(type) }]
+}
+
+interface QueueProperties {
+  readonly durable: boolean
+  readonly autoDelete: boolean
+  readonly exclusive: boolean
+}
+
+/** Why `queue` cannot have this type, in the order of RabbitMQ's checks. */
+export function queueTypeError(
+  enabled: ReadonlySet<string>,
+  type: QueueType,
+  queue: QueueProperties & { readonly vhost: VhostName; readonly name: QueueName },
+): DomainError | undefined {
+  const flag = QUEUE_TYPES[type].featureFlags.find((name) => !enabled.has(name))
+  if (flag !== undefined) return { kind: 'featureFlagDisabled', flag }
+  const property = refusedProperty(type, queue)
+  const { name, vhost } = queue
+  return property === undefined ? undefined : { kind: 'invalidQueueProperty', property, entity: 'queue', name, vhost }
+}
+
+function refusedProperty(
+  type: QueueType,
+  queue: QueueProperties,
+): 'auto-delete' | 'exclusive-owner' | 'non-durable' | undefined {
+  if (!QUEUE_TYPES[type].isAlwaysDurable) return undefined
+  if (queue.autoDelete) return 'auto-delete'
+  if (queue.exclusive) return 'exclusive-owner'
+  return queue.durable ? undefined : 'non-durable'
 }
 
 function typeValue(declared: FieldTable): FieldValue {

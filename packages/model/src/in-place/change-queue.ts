@@ -2,11 +2,12 @@
  * Changes a queue in place: its name, its arguments and with them its type. It stays the same queue, with its uid: messages, bindings and
  * consumers are not touched, and whoever leads it puts what waits into the new order.
  */
+
 import { type FieldTable, tableLookup } from '@warren/codec'
 import type { QueueName, QueueUid } from '@warren/kernel'
 import { equalFieldValues } from '../arguments/field-equality.ts'
 import { droppedQueueArguments } from '../arguments/keep-dropped-arguments.ts'
-import { checkQueueArguments, queueTypeOf } from '../arguments/queue-arguments.ts'
+import { checkQueueArguments, queueTypeError, queueTypeOf } from '../arguments/queue-arguments.ts'
 import type { DeclareQueue } from '../command.ts'
 import type { Change } from '../decision/change.ts'
 import { change, type Decision, keep, refuse } from '../decision/decision.ts'
@@ -14,9 +15,9 @@ import { homeNodeDown } from '../decision/refusal.ts'
 import type { DomainError } from '../domain-error.ts'
 import { PORTABLE_QUEUE_CHANGES } from '../feature-flags.ts'
 import { place, placeGroup, withoutMirrors } from '../mirroring/placement.ts'
-import { quorumObstacle } from '../mirroring/quorum-obstacle.ts'
 import { isReservedName } from '../names.ts'
 import { queueSettings } from '../policies/effective-settings.ts'
+import { needsMajority } from '../queue-types.ts'
 import type { QueueRecord } from '../record.ts'
 import { droppedQueueName } from '../routing/kept/dropped-queue.ts'
 import type { MetadataState } from '../state.ts'
@@ -97,8 +98,7 @@ export function changedQueue(
   const settings = queueSettings(command.arguments, state.definitionFor({ vhost, policy, operatorPolicy }), false)
   const named = { ...before, name: command.name, arguments: command.arguments, policy, operatorPolicy, settings }
   const queue = { ...named, former: formerOf(before, named, index, command.forgets) }
-  if (type === 'quorum')
-    return before.settings.type === 'quorum' ? place(state, queue, index) : placeGroup(state, queue, index)
+  if (needsMajority(queue)) return needsMajority(before) ? place(state, queue, index) : placeGroup(state, queue, index)
   const free = before.quorum.length === 0 ? queue : { ...queue, quorum: [] }
   return settings.mirroring === undefined ? withoutMirrors(free, index) : place(state, free, index)
 }
@@ -126,6 +126,5 @@ function objection(state: MetadataState, queue: QueueRecord, command: ChangeQueu
   if (holder !== undefined && holder.uid !== queue.uid) return { kind: 'queueExists', queue: name, vhost }
   const problem = checkQueueArguments(command.arguments, state.featureFlags)
   if (problem !== undefined) return { ...problem, ...facts }
-  if (queueTypeOf(command.arguments) !== 'quorum') return undefined
-  return quorumObstacle(state, { ...queue, exclusive: false })
+  return queueTypeError(state.featureFlags, queueTypeOf(command.arguments), { ...queue, exclusive: false })
 }

@@ -7,13 +7,14 @@
  * Q3  Each member of `QueueRecord.quorum` has all that was ever confirmed: it is the last sync set that was such a majority. Of them, and of those in
  *     step with the leader, one that runs may lead; so a majority of the group's disks is enough, whichever it is.
  */
+
 import type { NodeId } from '@warren/kernel'
+import { needsMajority } from '../queue-types.ts'
 import type { QueueRecord } from '../record.ts'
 
 /** With fewer in the sync set nothing is confirmed, of whatever type the queue is. */
 export function replicasMin(queue: QueueRecord): number {
-  const { mirroring, type } = queue.settings
-  if (type !== 'quorum') return mirroring?.minInSync ?? 0
+  if (!needsMajority(queue)) return queue.settings.mirroring?.minInSync ?? 0
   const known = queue.mirrors.filter((node) => queue.syncSet.includes(node) || queue.parted.includes(node))
   return Math.floor((1 + known.length) / 2) + 1 // Q1
 }
@@ -25,7 +26,7 @@ export function isBelowMinimum(queue: QueueRecord): boolean {
 
 /** `queue` with its `quorum` as it is now (Q3). `parted` is up to date already. */
 export function withQuorum(queue: QueueRecord): QueueRecord {
-  if (queue.settings.type !== 'quorum') return queue
+  if (!needsMajority(queue)) return queue
   const quorum = isBelowMinimum(queue) ? queue.quorum.filter((node) => isReplica(queue, node)) : queue.syncSet
   const isSame = quorum.length === queue.quorum.length && quorum.every((node, i) => node === queue.quorum[i])
   return isSame ? queue : { ...queue, quorum }

@@ -1,6 +1,8 @@
 /** Replicas that an operator adds to quorum queues, and takes out of them. */
+
 import { change, type Decision, keep, refuse } from '../decision/decision.ts'
 import { homeNodeDown } from '../decision/refusal.ts'
+import { needsMajority } from '../queue-types.ts'
 import type { QueueRecord } from '../record.ts'
 import type { MetadataState } from '../state.ts'
 import { place, promote, without } from './placement.ts'
@@ -39,5 +41,5 @@ export function decideRemoveReplica(state: MetadataState, { uid, node }: RemoveR
 
 function quorumQueue(state: MetadataState, uid: AddReplica['uid']): QueueRecord | undefined {
   const queue = state.queueByUid(uid)
-  return queue?.settings.type === 'quorum' ? queue : undefined
+  return queue !== undefined && needsMajority(queue) ? queue : undefined
 }

@@ -1,4 +1,5 @@
 /** Arguments and policy merged: of numbers the smaller one holds, of everything else the argument (RabbitMQ). */
+
 import type { FieldTable } from '@warren/codec'
 import type { ExchangeName, NodeName, RoutingKey } from '@warren/kernel'
 import { EXPIRY_MS_MAX } from '../arguments/argument-checks.ts'
@@ -8,6 +9,7 @@ import { keepDroppedPolicy, keepDroppedSettings } from '../arguments/keep-droppe
 import { type QueueArgumentSettings, queueArgumentSettings } from '../arguments/queue-arguments.ts'
 import { retrySettings } from '../arguments/retry-arguments.ts'
 import { traceSamplingRate } from '../arguments/trace-argument.ts'
+import { QUEUE_TYPES } from '../queue-types.ts'
 import type {
   DeduplicationSettings,
   ExchangeType,
@@ -87,7 +89,11 @@ function mergedSettings(declared: FieldTable, definition: PolicyDefinition, isEx
         : undefined,
     traceSamplingRate: traceSamplingRate(declared, policy),
     lazy: (own.mode ?? policy['queue-mode']) === 'lazy',
-    mirroring: isExclusive ? undefined : own.type === 'quorum' ? groupSettings(own) : mirroringSettings(policy),
+    mirroring: isExclusive
+      ? undefined
+      : QUEUE_TYPES[own.type].replication === 'majority'
+        ? groupSettings(own)
+        : mirroringSettings(policy),
   }
 }
 

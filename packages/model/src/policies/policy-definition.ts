@@ -1,4 +1,5 @@
 /** A policy's definition, from JSON to what is known to hold (RabbitMQ 3.10's validators, in its order; `min-in-sync` is our own). */
+
 import { fail, ok, type Result } from '@warren/kernel'
 import {
   CACHE_PERSISTENCE,
@@ -11,6 +12,7 @@ import { RETAIN_DROPPED, RETAIN_DROPPED_BYTES } from '../arguments/keep-dropped-
 import { RETRY_TYPES } from '../arguments/retry-arguments.ts'
 import { isTraceRate, TRACE_KEY } from '../arguments/trace-argument.ts'
 import { compilePattern } from '../patterns/pattern.ts'
+import { QUEUE_TYPES } from '../queue-types.ts'
 import type { PolicyDefinition, QueueType } from '../record.ts'
 import { isJsonList, type JsonValue } from './json-value.ts'
 import type { PolicyProblem } from './policy-problem.ts'
@@ -85,27 +87,6 @@ const MIRRORING_KEYS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['ha-promote-on-failure', oneOf(PROMOTIONS)],
   [MIN_IN_SYNC, isPositive],
 ])
-/** Of other queue types: a policy that has one of them applies to no queue of the type at all (RabbitMQ). */
-const FOREIGN_KEYS: Readonly<Record<QueueType, readonly string[]>> = {
-  classic: [
-    'max-age',
-    FILTER_SIZE,
-    'stream-max-segment-size-bytes',
-    'queue-leader-locator',
-    'initial-cluster-size',
-    'dead-letter-strategy',
-    GROUP_SIZE,
-  ],
-  quorum: [
-    'queue-mode',
-    'ha-mode',
-    'queue-master-locator',
-    'max-age',
-    FILTER_SIZE,
-    'stream-max-segment-size-bytes',
-    'initial-cluster-size',
-  ],
-}
 
 const RABBITMQ_4_OPERATOR_KEYS = ['overflow', 'queue-master-locator', 'queue-version']
 /** All that an operator policy may set (RabbitMQ). */
@@ -164,7 +145,7 @@ export function policyDefinitionText(definition: PolicyDefinition): string {
 }
 
 export function isForQueueType(type: QueueType, definition: PolicyDefinition): boolean {
-  return FOREIGN_KEYS[type].every((key) => definition[key] === undefined)
+  return QUEUE_TYPES[type].policies.foreignKeys.every((key) => definition[key] === undefined)
 }
 
 /** One that takes the feature flag `newer_policies`. */

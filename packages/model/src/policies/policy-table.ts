@@ -1,6 +1,8 @@
 /** The policies of one vhost, in the order in which they win. */
+
 import { assert, type PolicyName, type VhostName } from '@warren/kernel'
 import { compilePattern, type Pattern } from '../patterns/pattern.ts'
+import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../queue-types.ts'
 import type { PolicyRecord, QueueType } from '../record.ts'
 import { retainedFrom } from '../routing/kept/dropped-queue.ts'
 import { isDelayQueue } from '../routing/kept/own-queue.ts'
@@ -58,7 +60,7 @@ export class PolicyTable {
 export class Policy {
   readonly record: PolicyRecord
   readonly #pattern: Pattern
-  readonly #isFor: Readonly<Record<PolicySubject, boolean>>
+  readonly #subjects = new Set<PolicySubject>()
 
   constructor(record: PolicyRecord) {
     const pattern = compilePolicyPattern(record.pattern)
@@ -66,24 +68,21 @@ export class Policy {
     this.record = record
     this.#pattern = pattern.value
     const { applyTo, definition } = record
-    const names = (type: QueueType): boolean =>
-      applyTo === 'all' || applyTo === 'queues' || applyTo === `${type}_queues`
-    // The releases of RabbitMQ that know `classic_queues` let that key place them, too.
+    // The RabbitMQ releases that know `classic_queues` accept this key for them too.
     const { 'queue-leader-locator': _, ...withoutLocator } = definition
-    this.#isFor = {
-      exchange: applyTo === 'all' || applyTo === 'exchanges',
-      'new classic': names('classic'),
-      'new quorum': names('quorum'),
-      classic:
-        names('classic') && isForQueueType('classic', applyTo === 'classic_queues' ? withoutLocator : definition),
-      quorum: names('quorum') && isForQueueType('quorum', definition),
+    const keys = applyTo === 'classic_queues' ? withoutLocator : definition
+    if (applyTo === 'all' || applyTo === 'exchanges') this.#subjects.add('exchange')
+    for (const type of QUEUE_TYPE_NAMES) {
+      if (applyTo !== 'all' && applyTo !== 'queues' && applyTo !== QUEUE_TYPES[type].policies.target) continue
+      this.#subjects.add(`new ${type}`)
+      if (isForQueueType(type, keys)) this.#subjects.add(type)
     }
   }
 
   isFor(subject: PolicySubject, name: string): boolean {
-    if (subject === 'exchange') return this.#isFor[subject] && this.#pattern.matches(name)
+    if (subject === 'exchange') return this.#subjects.has(subject) && this.#pattern.matches(name)
     // What a delayed message waits for is its own affair; and a queue that keeps what another one has dropped follows that one.
-    return this.#isFor[subject] && !isDelayQueue(name) && this.#pattern.matches(retainedFrom(name) ?? name)
+    return this.#subjects.has(subject) && !isDelayQueue(name) && this.#pattern.matches(retainedFrom(name) ?? name)
   }
 
   /** Of equal priorities RabbitMQ takes the one that its hash table comes upon first; here it is the first by name. */

@@ -72,9 +72,7 @@ export function defaultQueueTypeCommand(vhost: VhostName, type: QueueType): Comm
   }
 }
 
-export function isQueueType(type: unknown): type is QueueType {
-  return type === 'classic' || type === 'quorum'
-}
+export { isQueueType } from '@warren/model'
 
 /** They take the place of all that it had. */
 export function vhostTagsCommand(vhost: VhostName, tags: readonly string[]): Command {

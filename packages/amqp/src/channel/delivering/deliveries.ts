@@ -225,7 +225,7 @@ export class Deliveries {
   writeGot(queue: QueueHandle, message: GotMessage, noAck: boolean): void {
     if (noAck) {
       this.gotNoAck += 1
-      queue.countGotNoAck?.()
+      queue.countGotNoAck()
     } else this.got += 1
     const tag = this.nextTag(noAck ? undefined : this.#getSource(queue), message.index)
     const { source, contentStart: start, contentEnd: end, redelivered, remaining } = message

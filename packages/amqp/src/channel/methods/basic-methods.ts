@@ -27,7 +27,7 @@ import { Consumer, effectivePrefetch } from '../delivering/consumer.ts'
 import { closeIfUnclaimed, followQueue, mayFollow } from '../delivering/failover.ts'
 import { ReplyConsumer, replyConsumerAlreadySet, replyConsumerCannotAcknowledge } from '../delivering/reply-consumer.ts'
 import type { Transaction } from '../publishing/transaction.ts'
-import { checkQuorumConsumer, isQuorum } from './quorum-queues.ts'
+import { allowed, checkQuorumConsumer } from './quorum-queues.ts'
 
 /** basic.qos; a channel-wide limit applies at once, the other to consumers to come, and it ends the channel-wide one (RabbitMQ 3.10). */
 export function setPrefetch(scope: ChannelScope, method: BasicQos): void {
@@ -65,7 +65,7 @@ export function consume(scope: ChannelScope, method: BasicConsume): void {
       tag,
       channelNumber: scope.number,
       noAck: method.noAck,
-      exclusive: method.exclusive && !isQuorum(queue), // RabbitMQ's quorum queues do not mind.
+      exclusive: method.exclusive && allowed(queue).exclusiveConsumers,
       prefetch: scope.prefetch,
       priority: priorityOf(method.arguments),
       arguments: method.arguments,

@@ -9,6 +9,7 @@ import {
   entityText,
   isDelayQueue,
   isReservedName,
+  QUEUE_TYPES,
   type QueueRecord,
   queueTypeOf,
   stripLineBreaks,
@@ -39,7 +40,8 @@ export function declareQueue(scope: ChannelScope, declare: QueueDeclare): void {
   }
   const isServerNamed = given === ''
   const queueType = queueTypeOf(method.arguments)
-  if (isServerNamed && queueType === 'quorum') throw domainErrorToAmqp({ kind: 'serverNamedQueue', queueType })
+  if (isServerNamed && !QUEUE_TYPES[queueType].allows.serverNaming)
+    throw domainErrorToAmqp({ kind: 'serverNamedQueue', queueType })
   if (isReservedName(given)) throw domainErrorToAmqp({ kind: 'reservedPrefix', entity: 'queue', name: given })
   const name = (isServerNamed ? randomName('amq.gen-', scope.broker.secrets) : given) as QueueName // Not empty.
   const { metadata } = broker.metadata

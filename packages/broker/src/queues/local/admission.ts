@@ -1,6 +1,6 @@
 /** Whether a queue takes a message: asked in this one place by channels, other nodes and resends alike, before anything is written. */
 import type { MessageRef } from '@warren/kernel'
-import { isBelowMinimum, isRetaining, type QueueRecord, type QueueSettings } from '@warren/model'
+import { isBelowMinimum, isRetaining, QUEUE_TYPES, type QueueRecord, type QueueSettings } from '@warren/model'
 import type { QueueRules } from '@warren/queue'
 import { RefusedSources } from '../../dead-letters/refused-sources.ts'
 import {
@@ -148,12 +148,11 @@ export function rulesOf(record: QueueRecord): QueueRules {
     bytesMax: settings.messageBytesMax ?? Number.POSITIVE_INFINITY,
     isRefusing: settings.overflow !== 'drop-head',
     isDeadLettering: settings.deadLetterExchange !== undefined || isRetaining(record),
-    // Those of a quorum queue are always told how often a message has come back.
     returnsMax: settings.deliveryLimit ?? (isCounting(settings) ? Number.POSITIVE_INFINITY : undefined),
     pauses: settings.retry,
   }
 }
 
 function isCounting({ type, retry }: QueueSettings): boolean {
-  return type === 'quorum' || retry !== undefined
+  return QUEUE_TYPES[type].countsDeliveries || retry !== undefined
 }

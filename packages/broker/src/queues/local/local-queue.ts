@@ -12,7 +12,7 @@ import {
   type QueueUid,
   type Result,
 } from '@warren/kernel'
-import { areOrderedAlike, type QueueRecord } from '@warren/model'
+import { areOrderedAlike, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import {
   IndexRuns,
   type MachineOutcome,
@@ -35,7 +35,7 @@ import type {
   DeleteOptions,
   GotMessage,
   QueueError,
-  QueueHandle,
+  QueueOperations,
   QueueStatistics,
 } from '../queue-handle.ts'
 import { noteOf, QueueNotes } from '../queue-notes.ts'
@@ -65,8 +65,8 @@ export interface LocalQueueDependencies extends DeletionDependencies, PumpDepend
   renew(record: QueueRecord): void
 }
 
-export class LocalQueue implements QueueHandle {
-  readonly isLocal = true
+export class LocalQueue implements QueueOperations {
+  readonly kind = 'local'
   /** It is here, so it is up. */
   readonly isDown = false
   readonly takesPublishes = true
@@ -299,7 +299,7 @@ export class LocalQueue implements QueueHandle {
     this.#pump.takeBack(indexes)
   }
 
-  isSameAs(other: QueueHandle): boolean {
+  isSameAs(other: QueueOperations): boolean {
     return other === this
   }
 
@@ -378,7 +378,8 @@ export class LocalQueue implements QueueHandle {
   }
 
   #notePriorities(): void {
-    const isNews = this.#record.settings.type === 'quorum' && this.notes.get(PRIORITIES_NOTE) === undefined
+    const isNews =
+      QUEUE_TYPES[this.#record.settings.type].hasBuiltInPriorities && this.notes.get(PRIORITIES_NOTE) === undefined
     if (isNews) this.note(PRIORITIES_NOTE, '1')
   }
 

@@ -43,9 +43,9 @@ export interface LocalQueuesOptions {
   readonly publisher: LocalPublisher
   readonly claims: DeliveryClaims
   /** Opens the queue, if it leads here. */
-  readonly opened: (uid: QueueUid) => LocalQueue | undefined
-  readonly watchEndings: WatchEndings | undefined
-  readonly tracer: Tracer | undefined
+  readonly openQueue: (uid: QueueUid) => LocalQueue | undefined
+  readonly watchEndings?: WatchEndings
+  readonly tracer?: Tracer | undefined
 }
 
 export class LocalQueues implements LocalQueueDependencies, TimedQueues {
@@ -92,8 +92,8 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
     })
     this.idBudget = new IdBudget(() => this.#idCount(), options.log)
     this.#metadata = options.metadata
-    this.#opened = options.opened
-    this.history = new BindingHistory(options.letters, options.opened)
+    this.#opened = options.openQueue
+    this.history = new BindingHistory(options.letters, options.openQueue)
     this.#watch()
   }
 

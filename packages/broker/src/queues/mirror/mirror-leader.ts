@@ -10,7 +10,7 @@
  * L5 Of a quorum queue nothing becomes safe while fewer than a majority are in step.
  */
 import type { LogIndex, NodeId } from '@warren/kernel'
-import { isBelowMinimum } from '@warren/model'
+import { isBelowMinimum, needsMajority } from '@warren/model'
 import { type IndexRuns, MirrorProgress, type Producer, SettleRanges } from '@warren/queue'
 import type { ConfirmParts } from '../confirm-parts.ts'
 import type { Note } from '../queue-notes.ts'
@@ -293,7 +293,7 @@ export class MirrorLeader {
     for (const node of record.syncSet) safe = Math.min(safe, this.reachedBy(node))
     for (const node of this.#changes.coming()) safe = Math.min(safe, this.reachedBy(node))
     this.known.advance(safe)
-    if (record.settings.type !== 'quorum' || !isBelowMinimum(record)) this.#safe.advance(safe) // L5
+    if (!needsMajority(record) || !isBelowMinimum(record)) this.#safe.advance(safe) // L5
   }
 
   /** What is confirmed waits for it. */

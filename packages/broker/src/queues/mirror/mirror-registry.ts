@@ -5,12 +5,11 @@ import { readU32, readU64 } from '@warren/codec'
 import type { Clock, Epoch, Log, LogIndex, NodeId, QueueUid, Timers } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
-import type { LocatedMessage, MessageLog } from '@warren/storage'
+import type { LocatedMessage, MessageLog, RecoveredQueue } from '@warren/storage'
 import type { Turn } from '../../turn.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
-import type { MirrorRecords } from '../peers/peer-connection.ts'
-import type { PeerConnections } from '../peers/peer-connections.ts'
+import type { MirrorRecords, PeerConnection } from '../peers/peer-connection.ts'
 import {
   KIND_MIRROR_ACK,
   KIND_MIRROR_FILL_ACK,
@@ -54,8 +53,9 @@ export interface MirrorRegistryOptions {
   readonly localQueues: () => Iterable<LocalQueue>
   /** This start of the node leads the queue. */
   readonly leads: (queue: QueueRecord) => boolean
-  /** What the log held of a queue that nobody has claimed, into a replica of it. */
-  readonly claimRecovered: (replica: Replica) => void
+  /** What the log held of a queue at the start, unless it has been claimed before. */
+  readonly claimRecovered: (uid: QueueUid) => RecoveredQueue | undefined
+  readonly openLane: (node: NodeId) => PeerConnection | undefined
 }
 
 export class MirrorRegistry implements ReplicaHost, MirrorRecords {
@@ -69,8 +69,6 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   readonly #leaving = new Map<QueueUid, number>()
   /** Of thousands, those few that have something to tell when the log has synced. */
   readonly #awaitingSync = new Set<Replica>()
-  /** Set once, right after the links are made. */
-  links: PeerConnections | undefined = undefined
 
   constructor(options: MirrorRegistryOptions) {
     this.#options = options
@@ -115,7 +113,8 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     if (replica === undefined) {
       replica = new Replica(record, this)
       this.#replicas.set(record.uid, replica)
-      this.#options.claimRecovered(replica)
+      const recovered = this.#options.claimRecovered(record.uid)
+      if (recovered !== undefined) replica.recover(recovered)
     }
     this.#leaving.delete(record.uid)
     replica.follow(record)
@@ -143,7 +142,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   /** The queue is gone. Consumers here may be about to get what its leader delivered before. */
   deleted(uid: QueueUid): void {
     const leader = this.#replicas.get(uid)?.leader
-    const link = leader === undefined ? undefined : this.links?.openLane(leader)?.link
+    const link = leader === undefined ? undefined : this.#options.openLane(leader)?.link
     if (link === undefined || link.consumerCount === 0) this.drop(uid)
     else this.#dropLater(uid)
   }
@@ -319,7 +318,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   }
 
   #lane(node: NodeId): MirrorLane | undefined {
-    return this.links?.openLane(node)
+    return this.#options.openLane(node)
   }
 
   #propose(command: Command, done: (outcome: 'done' | 'refused' | 'unknown') => void): void {

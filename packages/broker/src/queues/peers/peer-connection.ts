@@ -29,7 +29,7 @@ export interface PeerConnectionOptions {
   readonly random: Random
   readonly log: Log
   /** The session has opened or closed: what was said of the peer's queues may have changed. */
-  readonly onChange: () => void
+  readonly changed: () => void
   readonly mirrors: MirrorRecords
   readonly streams: KeptStreams
 }
@@ -97,11 +97,11 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   }
 
   opened(): void {
-    const { owned, publisher, onChange, log } = this.#options
+    const { owned, publisher, changed, log } = this.#options
     this.#handler = new PeerServer({ lane: this.lane, owned, publisher, mark: this.#mark })
     this.#produced = new ProducedQueues({ lane: this.lane, owned, publisher, mark: this.#mark })
     log.info('queue link to a peer is open', { peer: this.lane.peer })
-    onChange()
+    changed()
     this.#options.mirrors.opened(this.lane.peer)
     this.#options.streams.laneChanged(this.lane.peer)
   }
@@ -113,7 +113,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#produced = undefined
     this.#options.log.info('queue link to a peer is closed', { peer: this.lane.peer })
     // Handles are replaced before anybody is told, so that who asks again gets a new one.
-    this.link.closed(this.#options.onChange)
+    this.link.closed(this.#options.changed)
     handler?.close()
     this.#options.mirrors.closed(this.lane.peer)
     this.#options.streams.laneChanged(this.lane.peer)

@@ -21,9 +21,9 @@ export interface ResendBuffersOptions {
   readonly publisher: LocalPublisher
   readonly timers: Timers
   readonly log: Log
-  readonly localQueue: (uid: QueueUid) => LocalQueue | undefined
+  readonly openQueue: (uid: QueueUid) => LocalQueue | undefined
   /** The way to a peer, if it is open. */
-  readonly peer: (node: NodeId) => PeerConnection | undefined
+  readonly openLane: (node: NodeId) => PeerConnection | undefined
 }
 
 export class ResendBuffers {
@@ -63,11 +63,11 @@ export class ResendBuffers {
   }
 
   localQueue(uid: QueueUid): LocalQueue | undefined {
-    return this.#options.localQueue(uid)
+    return this.#options.openQueue(uid)
   }
 
   peer(node: NodeId): PeerConnection | undefined {
-    return this.#options.peer(node)
+    return this.#options.openLane(node)
   }
 
   uids(): Iterable<QueueUid> {

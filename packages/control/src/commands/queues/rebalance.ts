@@ -1,11 +1,11 @@
 /** rebalance: spreads the leaders of mirrored queues evenly. */
-import type { QueueRecord } from '@warren/model'
+import { QUEUE_TYPE_NAMES, type QueueRecord } from '@warren/model'
 import { rebalanceQueues } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import { type AppContext, done, exactArguments, patternOption } from '../../command.ts'
 import { refused } from '../../failures.ts'
 
-const TYPES: ReadonlySet<string> = new Set(['all', 'classic', 'quorum'])
+const TYPES: ReadonlySet<string> = new Set(['all', ...QUEUE_TYPE_NAMES])
 
 /** Value: the nodes that lead mirrored queues, and how many. */
 export async function rebalance(context: AppContext): Promise<ControlReply> {

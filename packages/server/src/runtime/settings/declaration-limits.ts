@@ -107,7 +107,7 @@ function disabledFeature(limits: DeclarationLimits, metadata: Metadata, command:
       : undefined
   if (command.kind !== 'declareQueue' && command.kind !== 'changeQueue') return undefined
   const type = queueTypeOf(command.arguments)
-  const isEnabled = type === 'quorum' ? limits.allowsQuorumQueues : limits.allowsClassicQueues
+  const isEnabled = { classic: limits.allowsClassicQueues, quorum: limits.allowsQuorumQueues }[type]
   if (command.kind === 'changeQueue') {
     const queue = metadata.queueByUid(command.uid)
     return isEnabled || queue === undefined || queue.settings.type === type

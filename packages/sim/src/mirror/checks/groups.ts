@@ -23,7 +23,7 @@ export class Groups {
 
   /** `holder` is given the message, and has it until `settling`. */
   given(queue: QueueHandle, index: LogIndex, group: string, holder: string): void {
-    if (!queue.isLocal || group === '') return
+    if (queue.kind !== 'local' || group === '') return
     const held = this.#held.get(queue) ?? new Map<LogIndex, Held>()
     this.#held.set(queue, held)
     for (const [other, { group: known, holder: before }] of queue.record.settings.groupKey === undefined ? [] : held) {

@@ -22,7 +22,7 @@ export class HandOuts {
 
   /** One that has been out before, and has come back since, may have been out when the last one went. */
   check(queue: QueueHandle, entry: Entry, redelivered: boolean): void {
-    if (!queue.isLocal) return // Others hear of it in their own time.
+    if (queue.kind !== 'local') return // Others hear of it in their own time.
     const level = levelOf(queue, entry)
     const last = this.#last.get(queue)
     // Of what two leaders have taken it is not known which has it since when.

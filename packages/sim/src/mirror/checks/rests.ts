@@ -1,5 +1,5 @@
 /** What comes back to a queue that says so rests: the leader that has put it aside hands it to nobody before its time, by its own clock. */
-import type { LocalQueue, QueueHandle, SettleOutcome } from '@warren/broker'
+import type { QueueHandle, SettleOutcome } from '@warren/broker'
 import type { LogIndex } from '@warren/kernel'
 import type { QueueSettings } from '@warren/model'
 import type { World } from '../../world.ts'
@@ -24,9 +24,9 @@ export class Rests {
   settling(queue: QueueHandle, index: LogIndex, outcome: SettleOutcome, nowMs: number): void {
     const { settings } = queue.record
     const { retry } = settings
-    if (!queue.isLocal || retry === undefined || (outcome !== 'requeue' && outcome !== 'release')) return
+    if (queue.kind !== 'local' || retry === undefined || (outcome !== 'requeue' && outcome !== 'release')) return
     if (retry.type !== 'all' && (retry.type === 'failed') !== (outcome === 'requeue')) return
-    const { machine } = (queue as LocalQueue).pump // It is local.
+    const { machine } = queue.pump
     if (machine.held.look(index)?.state !== 'unacked') return
     const before = machine.returns.of(index)
     const { firstMs, longestMs, multiplier } = retry

@@ -1,6 +1,6 @@
 /** Who takes messages from a queue that lives here: its consumers as they come and go, and clients that fetch one message at a time. */
 import { fail, ok, type Result } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import type { QueueConsumer } from '@warren/queue'
 import type { ConsumeOptions, GotMessage, QueueError } from '../../queue-handle.ts'
 import type { LocalQueue } from '../local-queue.ts'
@@ -87,8 +87,7 @@ export class ConsumerRegistry {
     }
     pump.mark()
     const { gotIndex: index, gotRedelivered: redelivered } = machine
-    const isQuorum = queue.record.settings.type === 'quorum' // Of which a get always says how often (RabbitMQ).
-    const message = pump.locateGot(isQuorum)
+    const message = pump.locateGot(QUEUE_TYPES[queue.record.settings.type].countsDeliveries)
     const { buffer: source, contentStart, contentEnd } = message
     done(ok({ index, redelivered, source, contentStart, contentEnd, remaining: machine.readyCount }))
     if (noAck) queue.settle(index, 'ack')

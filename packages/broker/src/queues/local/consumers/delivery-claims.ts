@@ -13,13 +13,14 @@
  *
  * Claims live in memory only. An older node answers with an error, which counts as no claims.
  */
+
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, NodeId, QueueUid, Timers } from '@warren/kernel'
 import type { QueueRecord, QueueSettings } from '@warren/model'
+import type { QueueHandle } from '../../message-dispatcher.ts'
 import { readClaims } from '../../peers/peer-codec.ts'
 import type { PeerConnection } from '../../peers/peer-connection.ts'
 import { AnsweredRequest } from '../../peers/requests/peer-requests.ts'
-import type { QueueHandle } from '../../queue-handle.ts'
 import type { LocalQueue } from '../local-queue.ts'
 import type { Claim } from './claimed-messages.ts'
 

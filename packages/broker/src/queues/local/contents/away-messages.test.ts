@@ -2,7 +2,7 @@ import { copyBody } from '@warren/codec'
 import type { ExchangeName, NodeId, PolicyName } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { consume, QueueCluster, TestSink, VHOST } from '../../../../test-support/queue-cluster.ts'
-import type { QueueHandle } from '../../queue-handle.ts'
+import type { QueueHandle } from '../../message-dispatcher.ts'
 
 const COUNT = 200
 /** Of `QueueCluster.paging`. */

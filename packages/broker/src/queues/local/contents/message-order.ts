@@ -1,6 +1,6 @@
 /** What the order of a queue goes by: its settings, and what heads and headers of its messages say. */
 import type { Position } from '@warren/kernel'
-import { isOwnQueue, type QueueRecord } from '@warren/model'
+import { isOwnQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import type { OrderOptions } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import { groupBy } from './message-group.ts'
@@ -11,7 +11,12 @@ export const PRIORITIES_NOTE = 'priorities'
 export function orderOf({ name, settings }: QueueRecord, messageLog: MessageLog): OrderOptions {
   const { groupKey, priorityMax, singleActiveConsumer, type } = settings
   const groupOf = groupKey === undefined ? undefined : groupBy(groupKey, messageLog)
-  return { singleActiveConsumer, priorityMax, groupOf, isQuorum: type === 'quorum' && !isOwnQueue(name) }
+  return {
+    singleActiveConsumer,
+    priorityMax,
+    groupOf,
+    isQuorum: QUEUE_TYPES[type].hasBuiltInPriorities && !isOwnQueue(name),
+  }
 }
 
 /** As its publisher said, whether the queue has had priorities by then or not. */
