@@ -94,7 +94,7 @@ const WITH_FOLDER_CYCLES = new Set<string>([
 const NODE_MODULE_FILES = new Set(['packages/sim/src/main.ts'])
 /** `.arbitrary.ts`: generators of random values for property tests. */
 const TEST_FILE = /\.(?:test|arbitrary)\.ts$/
-const SECOND_ENTRY_POINTS = new Set(['@warren/rpc/client'])
+const SECOND_ENTRY_POINTS = new Set(['@warren/rpc/client', '@warren/operations/types'])
 const IMPORT =
   /(?:^|\n)\s*(?:import|export)\s[^'"\n;]*?(?:\{[^}]*\}[^'"\n;]*?)?from\s*['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]\s*\)|(?:^|\n)\s*import\s*['"]([^'"]+)['"]/g
 const IMPURE_MEMBERS = /\bMath\.random\b|\bglobalThis\.(?:Date|process|crypto|performance)\b/

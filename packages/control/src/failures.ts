@@ -2,8 +2,8 @@
  * What a refused command tells the operator: the text as `ctl` prints it on standard error, and the exit code. Texts and
  * codes are those of RabbitMQ 3.10's command line.
  */
-import type { Unavailable } from '@warren/cluster'
-import { type DomainError, domainErrorText } from '@warren/model'
+import { domainErrorText } from '@warren/model'
+import type { ActionError } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 
 export type Failure = Extract<ControlReply, { kind: 'error' }>
@@ -115,7 +115,7 @@ export function clusterWithItself(node: string): Failure {
 }
 
 /** What a proposed change was refused with. `inPermissions`: the wording of the permission commands. */
-export function changeRefused(error: DomainError | Unavailable, inPermissions = false): Failure {
+export function changeRefused(error: ActionError, inPermissions = false): Failure {
   switch (error.kind) {
     case 'noSuchUser':
       return inPermissions ? refused(`User ${error.user} does not exist`, EXIT_NO_USER) : noSuchUser(error.user)
@@ -143,6 +143,11 @@ export function changeRefused(error: DomainError | Unavailable, inPermissions = 
       return refused(domainErrorText(error).text)
     case 'outcomeUnknown':
       return refused('The change was submitted but not confirmed. Check whether it was applied before retrying.')
+    case 'invalid':
+      return badArgument(error.text)
+    case 'rejected':
+    case 'missing':
+    case 'protected':
     case 'unavailable':
       return refused(error.text)
     default:

@@ -27,7 +27,7 @@ import {
   type QueueRecord,
   validateCommand,
 } from '@warren/model'
-import { type AppControl, Jobs, type LeaderStatistics, type PeerQuery, TakenMessages } from '@warren/operations'
+import { type AppControl, Jobs, type LeaderStatistics, TakenMessages } from '@warren/operations'
 import type { Json } from '@warren/rpc'
 import type { CarriedReport, ShovelStatus } from '@warren/shovel'
 import { BACKGROUND_TIMERS } from '../../platform/src/node-clock.ts'
@@ -70,7 +70,7 @@ export class FakeApp implements AppControl {
     return { leader: NAMES.a, reaches: [NAMES.a, NAMES.b], partition: null, way_out: null }
   }
   /** How the other node answers. */
-  peer: (query: PeerQuery) => Promise<Json> = () => Promise.reject(new Error('no answer'))
+  peer: (query: { readonly kind: string }) => Promise<Json> = () => Promise.reject(new Error('no answer'))
 
   /** Applies at once, as if alone. */
   do(command: Command): Result<CommandOk, DomainError> {
@@ -93,7 +93,7 @@ export class FakeApp implements AppControl {
   partitions(): ReturnType<AppControl['partitions']> {
     return this.partitionList
   }
-  async askPeer(_id: NodeId, query: PeerQuery): Promise<Result<Json, Unavailable>> {
+  async askPeer(_id: NodeId, query: { readonly kind: string }): Promise<Result<Json, Unavailable>> {
     try {
       return ok(JSON.parse(JSON.stringify(await this.peer(query))) as Json)
     } catch (error) {

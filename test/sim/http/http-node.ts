@@ -114,7 +114,7 @@ export class HttpNode {
     return { response: respond(), hangUp: () => void socket.emit('close') }
   }
 
-  #askPeer(peer: NodeId, query: PeerQuery, timeoutMs: number): ReturnType<AppControl['askPeer']> {
+  #askPeer(peer: NodeId, query: { readonly kind: string }, timeoutMs: number): ReturnType<AppControl['askPeer']> {
     return new Promise((resolve) => {
       const done: Parameters<QueueParts['metadata']['request']>[3] = (response) => {
         if (response.ok) resolve(ok(JSON.parse(Buffer.from(response.value).toString()) as Json))

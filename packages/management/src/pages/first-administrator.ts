@@ -8,7 +8,7 @@ import type { Sessions } from '../access/sessions.ts'
 import type { Answer } from '../http/answer.ts'
 import { HttpRefusal } from '../http/refusal.ts'
 import { readBody } from '../http/request-body.ts'
-import { change } from '../routes/change.ts'
+import { change } from '../routes/action-endpoint.ts'
 
 const FORM_BYTES_MAX = 10_000
 const STYLE = `:root{color-scheme:light dark;font:16px/1.5 system-ui,sans-serif}body{display:grid;place-items:center;min-height:90vh;margin:0}

@@ -38,7 +38,7 @@ import { type Call, parameter } from '../http/call.ts'
 import { endpoint, QUERY_FLAG, RATES_QUERY, type Resources, SORT_QUERY, strictEndpoint } from '../http/endpoint.ts'
 import { badRequest, notFound, unavailable } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
-import { change } from './change.ts'
+import { change } from './action-endpoint.ts'
 import { DEPRECATED_FEATURE_ROUTES } from './insight/deprecated-feature-routes.ts'
 import { membersOf, vhostsOf } from './queue-lookup.ts'
 

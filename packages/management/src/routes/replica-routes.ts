@@ -9,7 +9,7 @@ import { type Call, parameter } from '../http/call.ts'
 import { endpoint, type Resources, required } from '../http/endpoint.ts'
 import { badRequest, HttpRefusal, notFound } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
-import { change } from './change.ts'
+import { change } from './action-endpoint.ts'
 import { membersOf, queueOf } from './queue-lookup.ts'
 
 const REPLICA_BODY = z.object({ node: required(z.string()) })

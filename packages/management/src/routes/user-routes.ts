@@ -16,7 +16,7 @@ import { type Call, parameter } from '../http/call.ts'
 import { endpoint, type Resources, required, SORT_QUERY, TAG_LIST } from '../http/endpoint.ts'
 import { badRequest, type HttpRefusal, notFound } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
-import { change } from './change.ts'
+import { change } from './action-endpoint.ts'
 import { isProtected, PROTECTED_USER } from './protected-definitions.ts'
 
 const USER_BODY = z.object({

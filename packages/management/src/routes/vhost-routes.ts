@@ -1,14 +1,15 @@
 /** Virtual hosts. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { UserName, VhostName } from '@warren/kernel'
 import type { Json, QueueType, VhostRecord } from '@warren/model'
 import {
   clusterTotals,
   defaultQueueTypeCommand,
+  deleteVhost,
   gatherRows,
   isQueueDown,
   isQueueType,
-  isVhostProtected,
   messagesIn,
   queueNumbers,
   tracingCommand,
@@ -26,9 +27,9 @@ import { isWanted, selected, withColumns } from '../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
 import { endpoint, RATES_QUERY, type Resources, SORT_QUERY, TAG_LIST } from '../http/endpoint.ts'
-import { badRequest, HttpRefusal, notFound } from '../http/refusal.ts'
+import { badRequest, notFound } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
-import { change } from './change.ts'
+import { actionEndpoint, change } from './action-endpoint.ts'
 import { membersOf, vhostsOf } from './queue-lookup.ts'
 import { flag } from './queue-routes.ts'
 
@@ -47,7 +48,7 @@ export const VHOST_ROUTES: Resources = {
   '/vhosts/:name': {
     GET: endpoint('administrator', 'Get a virtual host', showVhost, { query: RATES_QUERY }),
     PUT: endpoint('administrator', 'Create or update a virtual host', putVhost, { body: VHOST_BODY }),
-    DELETE: endpoint('administrator', 'Delete a virtual host', deleteVhost),
+    DELETE: actionEndpoint(deleteVhost, vhostOf),
   },
   '/vhosts/:name/deletion/protection': {
     POST: endpoint('administrator', 'Protect a virtual host from deletion', (call) => protectVhost(call, true), {
@@ -236,16 +237,6 @@ function startVhost(call: Call): Answer {
   const node = parameter(call, 'node')
   if ([...call.app.metadata.members()].some(({ name, running }) => running && name === node)) return DONE
   throw badRequest(`Request to node ${node} failed with nodedown`)
-}
-
-async function deleteVhost(call: Call): Promise<Answer> {
-  const { name } = vhostOf(call)
-  if (isVhostProtected(call.app.metadata, name)) {
-    const reason = `Refusing to delete virtual host '${name}' because it is protected from deletion`
-    throw new HttpRefusal(412, { error: 'precondition_failed', reason })
-  }
-  await change(call, { kind: 'deleteVhost', name })
-  return DONE
 }
 
 async function protectVhost(call: Call, isProtected: boolean): Promise<Answer> {

@@ -42,7 +42,6 @@ import type { NodeView } from '../cluster/cluster-view.ts'
 import type { QueueSight } from '../findings/queue-findings.ts'
 import type { TakenMessages } from '../messages/taken-messages.ts'
 import type { Jobs } from '../moves/jobs.ts'
-import type { PeerQuery } from '../peers/peer-query.ts'
 import type { ReplicationFacts } from '../queues/replicas.ts'
 import type { NodeSettings } from './node-settings.ts'
 import type { ListenerSnapshot, NodeSnapshot } from './node-snapshot.ts'
@@ -173,6 +172,12 @@ export interface FederationControl {
   restart(id: string): boolean
 }
 
+/** A node whose application is running. */
+export interface Place {
+  readonly node: NodeControl
+  readonly app: AppControl
+}
+
 /** The running application. */
 export interface AppControl {
   /** Of this start; part of the process ids that lists show. */
@@ -188,7 +193,11 @@ export interface AppControl {
   /** What helps, with its commands, where the cluster decides nothing any more; undefined elsewhere. */
   readonly wayOut: string | undefined
   /** Asks another running member, whose ControlCommands answers with `answerPeer`. Fails after `timeoutMs`. */
-  askPeer(id: NodeId, query: PeerQuery, timeoutMs: number): Promise<Result<Json, Unavailable>>
+  askPeer<Query extends { readonly kind: string }>(
+    id: NodeId,
+    query: Query,
+    timeoutMs: number,
+  ): Promise<Result<Json, Unavailable>>
   /** Takes a member out whose application is stopped; durable queues that only it holds are deleted. */
   forgetMember(id: NodeId): Promise<Result<void, ForgetError>>
 

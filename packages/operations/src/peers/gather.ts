@@ -2,16 +2,13 @@
 import type { Json } from '@warren/model'
 import type { Row } from '../lists/columns.ts'
 import { localListRows } from '../lists/live-columns.ts'
-import type { AppControl, NodeControl } from '../node/node-control.ts'
+import type { Place } from '../node/node-control.ts'
 import type { ListQuery } from './peer-query.ts'
 
 /** Well below the time that ctl waits by default, so that one dead node does not cost the whole list. */
 export const PEER_TIMEOUT_MS = 10_000
 
-export interface Place {
-  readonly node: NodeControl
-  readonly app: AppControl
-}
+export type { Place }
 
 export interface Gathered {
   readonly rows: readonly Row[]

@@ -59,8 +59,6 @@ export async function answerPeer(node: NodeControl, question: Json): Promise<Jso
       return ledDamaged(app)
     case 'forgetDamaged':
       return answerForgetDamaged(app, query.uid)
-    case 'endPauses':
-      return app.endPauses(query.uid as QueueUid) // Looked up only.
     case 'mirrorSync':
       return app.mirrorSync(query.uid as QueueUid, query.action) ?? null // Looked up only.
     case 'cookie':

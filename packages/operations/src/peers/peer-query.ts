@@ -34,8 +34,6 @@ export type PeerQuery =
   /** Messages of the queues that it leads that were damaged on disk; forgets those of one. */
   | { readonly kind: 'damaged' }
   | { readonly kind: 'forgetDamaged'; readonly uid: number }
-  /** Of a queue that it leads: what rests is ready now. */
-  | { readonly kind: 'endPauses'; readonly uid: number }
   /** Of a queue that it leads: fill the mirrors that lag, or stop filling them. */
   | { readonly kind: 'mirrorSync'; readonly uid: number; readonly action: 'sync' | 'cancel' }
   /** A step towards another cookie; null, or what stands in the way. */

@@ -1,4 +1,5 @@
 /** Vhosts: how many there may be, their descriptions and tags, the type of their queues, and whether their messages are traced. */
+
 import type { VhostName } from '@warren/kernel'
 import {
   type Command,
@@ -11,7 +12,11 @@ import {
   VHOST_TAGS,
   type VhostRecord,
 } from '@warren/model'
+import { z } from 'zod'
 import type { Place } from '../peers/gather.ts'
+import { defineAction } from '../registry/action.ts'
+import { refusal } from '../registry/action-error.ts'
+import { VHOST } from '../registry/fields.ts'
 
 /** What is shown of a vhost. */
 export interface VhostFacts {
@@ -84,10 +89,21 @@ export function vhostDescriptionCommand(vhost: VhostName, description: string): 
   return { kind: 'setParameter', component: VHOST_DESCRIPTION, vhost, name: VHOST_DESCRIPTION, value }
 }
 
-/** Every entry point refuses to delete a protected vhost. */
-export function isVhostProtected(metadata: Metadata, vhost: VhostName): boolean {
-  return [...metadata.parameters()].some((one) => one.component === VHOST_PROTECTION && one.vhost === vhost)
-}
+export const deleteVhost = defineAction({
+  name: 'deleteVhost',
+  summary: 'Delete a virtual host',
+  input: z.object({ name: VHOST }),
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  async run({ app }, { name }) {
+    const isProtected = [...app.metadata.parameters()].some(
+      (one) => one.component === VHOST_PROTECTION && one.vhost === name,
+    )
+    return isProtected
+      ? refusal('protected', `Refusing to delete virtual host '${name}' because it is protected from deletion`)
+      : app.propose({ kind: 'deleteVhost', name })
+  },
+})
 
 export function vhostProtectionCommand(vhost: VhostName, isProtected: boolean): Command {
   const place = { component: VHOST_PROTECTION, vhost, name: VHOST_PROTECTION }

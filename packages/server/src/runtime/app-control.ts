@@ -30,7 +30,6 @@ import {
   type LeaderStatistics,
   type NodeTotals,
   type NodeView,
-  type PeerQuery,
   type QueueSight,
   type ReplicationFacts,
   type ScrapedFacts,
@@ -131,7 +130,7 @@ export class RunningApp implements AppControl {
     return this.#application.metadata.status().wayOut
   }
 
-  askPeer(id: NodeId, query: PeerQuery, timeoutMs: number): Promise<Result<Json, Unavailable>> {
+  askPeer(id: NodeId, query: { readonly kind: string }, timeoutMs: number): Promise<Result<Json, Unavailable>> {
     const payload = Buffer.from(JSON.stringify(query))
     return new Promise((resolve) => {
       this.#application.metadata.request(

@@ -1,10 +1,11 @@
 /** Virtual hosts: add_vhost delete_vhost set_vhost_tags restart_vhost trace_on trace_off. */
+
 import type { VhostName } from '@warren/kernel'
 import type { QueueType } from '@warren/model'
 import {
   defaultQueueTypeCommand,
+  deleteVhost,
   isQueueType,
-  isVhostProtected,
   tracingCommand,
   vhostDescriptionCommand,
   vhostLimitReached,
@@ -12,6 +13,7 @@ import {
   vhostTagsCommand,
 } from '@warren/operations'
 import type { ControlReply, ControlRequest } from '@warren/rpc'
+import { actionCommand } from '../../action-command.ts'
 import {
   type AppContext,
   argument,
@@ -27,7 +29,11 @@ import { badArgument, changeRefused, noSuchVhost, refused, usage } from '../../f
 
 export const VHOST_COMMANDS: ControlCommandTable = {
   add_vhost: { needs: 'running', run: addVhost },
-  delete_vhost: { needs: 'running', run: deleteVhost },
+  delete_vhost: actionCommand(deleteVhost, {
+    arguments: 1,
+    input: (_, name) => ({ name }),
+    refused: ({ kind }) => (kind === 'protected' ? refused(PROTECTED_TEXT, EXIT_BAD_DATA) : undefined),
+  }),
   enable_vhost_deletion_protection: { needs: 'running', run: (context) => protect(context, true) },
   disable_vhost_deletion_protection: { needs: 'running', run: (context) => protect(context, false) },
   set_vhost_tags: { needs: 'running', run: setTags },
@@ -103,14 +109,6 @@ function queueTypeOption(request: ControlRequest): QueueType | undefined {
 function tagsOption(request: ControlRequest): readonly string[] | undefined {
   const tags = textOption(request, 'tags')?.split(',')
   return tags?.map((tag) => tag.trim()).filter((tag) => tag !== '')
-}
-
-async function deleteVhost({ app, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 1)
-  const name = argument(request, 0) as VhostName // Looked up only.
-  if (isVhostProtected(app.metadata, name)) return refused(PROTECTED_TEXT, EXIT_BAD_DATA)
-  const outcome = await app.propose({ kind: 'deleteVhost', name })
-  return outcome.ok ? DONE : changeRefused(outcome.error)
 }
 
 async function protect({ app, request }: AppContext, isProtected: boolean): Promise<ControlReply> {

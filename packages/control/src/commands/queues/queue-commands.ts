@@ -1,9 +1,11 @@
 /** Queues: change_queue delete_queue end_pauses join_queue purge_queue rebalance spread_queue transfer_leader. */
+
 import type { QueueError } from '@warren/broker'
 import { assertNever, type QueueName, type VhostName, withoutPort } from '@warren/kernel'
 import { isDelayQueue, type QueueRecord } from '@warren/model'
 import { endPauses } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
+import { actionCommand } from '../../action-command.ts'
 import {
   type AppContext,
   type ControlCommandTable,
@@ -23,7 +25,7 @@ export const QUEUE_COMMANDS: ControlCommandTable = {
   [CHANGE_DRY_RUN]: { needs: 'running', run: change },
   delete_queue: { needs: 'running', run: deleteQueue },
   purge_queue: { needs: 'running', run: purgeQueue },
-  end_pauses: { needs: 'running', run: endPausesOf },
+  end_pauses: actionCommand(endPauses, { arguments: 1, input: () => ({}), reply: done }),
   join_queue: { needs: 'running', run: join },
   rebalance: { needs: 'running', run: rebalance },
   spread_queue: { needs: 'running', run: spread },
@@ -49,15 +51,6 @@ async function purgeQueue(context: AppContext): Promise<ControlReply> {
   const outcome = await context.app.purgeQueue(record)
   if (outcome.ok) return DONE
   return outcome.error.kind === 'notFound' ? refused('not_found') : refused(describe(outcome.error, record, context))
-}
-
-/** Messages that came back and rest are ready at once. Not of RabbitMQ's command line. */
-async function endPausesOf(context: AppContext): Promise<ControlReply> {
-  exactArguments(context.request, 1)
-  const record = await findQueue(context)
-  if (record === undefined) return queueRefusal('Queue not found')
-  const ended = await endPauses(context, record)
-  return ended.ok ? done(ended.value) : refused(ended.error.text)
 }
 
 /** To a node that has a synchronised mirror. Not of RabbitMQ's command line. */

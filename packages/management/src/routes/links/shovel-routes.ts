@@ -6,7 +6,7 @@ import { type Call, parameter } from '../../http/call.ts'
 import { endpoint, type Resource, type Resources, SORT_QUERY } from '../../http/endpoint.ts'
 import { notFound } from '../../http/refusal.ts'
 import type { JsonObject } from '../../http/request-body.ts'
-import { change } from '../change.ts'
+import { change } from '../action-endpoint.ts'
 import { vhostsOf } from '../queue-lookup.ts'
 
 const LIST: Resource = {

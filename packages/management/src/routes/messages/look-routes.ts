@@ -3,11 +3,11 @@ import { Readable } from 'node:stream'
 import type { QueueRecord } from '@warren/model'
 import { lookAtMessage, lookAtMessages, MESSAGES_MAX, messageBodyPart } from '@warren/operations'
 import { z } from 'zod'
-import { demandAccess, has } from '../../access/visitor.ts'
 import { type Answer, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
 import { QUERY_NUMBER, QUERY_TEXT, type QueryShape, type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { badRequest, notFound, unavailable } from '../../http/refusal.ts'
+import { permittedQueue } from '../action-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
 import { unpackedBody } from './unpacked-body.ts'
 
@@ -108,15 +108,8 @@ async function rawBody(call: Call, index: number): Promise<Answer> {
   return { kind: 'octets', bytes: first.bodyBytes, parts: parts(), headers }
 }
 
-/** Reading is a matter of permissions, for administrators too; what a connection has for itself is its own. */
-export async function readableQueue(call: Call): Promise<ReturnType<typeof queueOf>> {
-  const record = queueOf(call)
-  await demandAccess(call.app, call.visitor, record, 'read')
-  if (record.exclusiveOwner !== undefined && !has(call.visitor, 'administrator'))
-    throw badRequest(
-      `RESOURCE_LOCKED - cannot obtain exclusive access to locked queue '${record.name}' in vhost '${record.vhost}'`,
-    )
-  return record
+export function readableQueue(call: Call): Promise<QueueRecord> {
+  return permittedQueue(call, 'read')
 }
 
 /** `from`: an index, or a time as in `2026-12-22T14:03:00Z`. */

@@ -1,4 +1,5 @@
 /** Messages that are not available to consumers: retained dropped messages, scheduled messages and retry delays. */
+
 import type { QueueRecord } from '@warren/model'
 import { endPauses, listRetained, moveMessages, restoreRetained, scheduleQueue } from '@warren/operations'
 import { demandAccess } from '../../access/visitor.ts'
@@ -6,7 +7,8 @@ import { selected } from '../../answers/selection.ts'
 import { type Answer, json } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'
 import { PAGE_QUERY, type Resources, strictEndpoint } from '../../http/endpoint.ts'
-import { badRequest, missing, unavailable } from '../../http/refusal.ts'
+import { badRequest, missing } from '../../http/refusal.ts'
+import { strictActionEndpoint } from '../action-endpoint.ts'
 import { exchangeOf, queuesOf } from '../queue-lookup.ts'
 import { MESSAGES_QUERY, messagesPage, readableQueue } from './look-routes.ts'
 import { JOB_BODY, type JobBody, jobOptions, RESTORE_BODY } from './move-input.ts'
@@ -27,9 +29,7 @@ export const WAITING_ROUTES: Resources = {
     }),
   },
   '/queues/:vhost/:name/pauses': {
-    DELETE: strictEndpoint('management', 'End the retry delay of all delayed messages in a queue', endAllPauses, {
-      status: [200],
-    }),
+    DELETE: strictActionEndpoint(endPauses, { answer: (messages) => json({ messages }), status: [200] }),
   },
   '/exchanges/:vhost/:name/scheduled': {
     GET: strictEndpoint(
@@ -58,12 +58,6 @@ async function restore(call: Call, body: JobBody): Promise<Answer> {
   if (outcome.ok) return json(outcome.value)
   if (outcome.error.kind === 'nothingKept') throw missing(`queue '${record.name}' has no retained dropped messages`)
   throw moveRefused(outcome.error)
-}
-
-async function endAllPauses(call: Call): Promise<Answer> {
-  const ended = await endPauses(call, await readableQueue(call))
-  if (!ended.ok) throw unavailable(ended.error.text)
-  return json({ messages: ended.value })
 }
 
 async function cancel(call: Call, body: JobBody): Promise<Answer> {

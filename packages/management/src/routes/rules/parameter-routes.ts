@@ -20,7 +20,7 @@ import { type Call, parameter } from '../../http/call.ts'
 import { endpoint, type Resource, type Resources, type Run, SORT_QUERY, withRequiredKeys } from '../../http/endpoint.ts'
 import { badRequest, escaped, type HttpRefusal, notFound } from '../../http/refusal.ts'
 import { isObject, type JsonObject } from '../../http/request-body.ts'
-import { change } from '../change.ts'
+import { change } from '../action-endpoint.ts'
 import { vhostsOf } from '../queue-lookup.ts'
 import { deletePolicy, POLICY_BODY, policyJson, putPolicy } from './policy-routes.ts'
 

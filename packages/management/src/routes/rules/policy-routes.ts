@@ -10,7 +10,7 @@ import { endpoint, FREE_OBJECT, type Resource, type Resources, SORT_QUERY } from
 import { badRequest, escaped, type HttpRefusal, notFound } from '../../http/refusal.ts'
 import { type JsonObject, textOf } from '../../http/request-body.ts'
 import { withWarnings } from '../../http/warnings.ts'
-import { change } from '../change.ts'
+import { change } from '../action-endpoint.ts'
 import { vhostsOf } from '../queue-lookup.ts'
 
 type Table = 'policies' | 'operatorPolicies'

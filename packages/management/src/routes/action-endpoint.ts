@@ -1,0 +1,104 @@
+/** The adapter between HTTP and the registry of operator actions: a request in, RabbitMQ's statuses and JSON out. */
+import type { Access, Command, CommandOk, DomainError, QueueRecord } from '@warren/model'
+import {
+  type Action,
+  type ActionError,
+  actionErrorText,
+  type Outcome,
+  type QueueAction,
+  runAction,
+  runOnQueue,
+} from '@warren/operations'
+import type { z } from 'zod'
+import { demandAccess, has } from '../access/visitor.ts'
+import { type Answer, DONE } from '../http/answer.ts'
+import type { Call } from '../http/call.ts'
+import { type Endpoint, type EndpointSpec, endpoint, strictEndpoint } from '../http/endpoint.ts'
+import { badRequest, HttpRefusal, missing, unavailable } from '../http/refusal.ts'
+import type { JsonObject } from '../http/request-body.ts'
+import { queueOf } from './queue-lookup.ts'
+
+type RoutedAction<Schema extends z.ZodObject, Output> = Action<Schema, Output> | QueueAction<Schema, Output>
+
+/** Returns RabbitMQ's response where a route has its own, and undefined for the usual one. */
+export type Wording = (error: ActionError) => HttpRefusal | undefined
+
+interface Mapping<Output> extends Omit<EndpointSpec, 'body'> {
+  /** Default: the action's. */
+  readonly summary?: string
+  /** Default: 204. */
+  readonly answer?: (value: Output, call: Call) => Answer
+  readonly refused?: Wording
+}
+
+/** One of RabbitMQ's routes. The path of a queue action has `:vhost` and `:name`. */
+export function actionEndpoint<Schema extends z.ZodObject, Output>(
+  action: RoutedAction<Schema, Output>,
+  input: (call: Call, body: JsonObject) => NoInfer<z.input<Schema>>,
+  mapping: Mapping<NoInfer<Output>> & { readonly body?: z.ZodObject } = {},
+): Endpoint {
+  const { summary = action.summary, answer = () => DONE, refused, ...spec } = mapping
+  const run = async (call: Call, body: JsonObject) =>
+    answer(await perform(call, action, input(call, body), refused), call)
+  return endpoint(action.permission.tag, summary, run, spec)
+}
+
+/** One of Warren's own routes, whose body is the input of the action. */
+export function strictActionEndpoint<Schema extends z.ZodObject, Output>(
+  action: RoutedAction<Schema, Output>,
+  mapping: Mapping<NoInfer<Output>> = {},
+): Endpoint {
+  const { summary = action.summary, answer = () => DONE, refused, ...spec } = mapping
+  const run = async (call: Call, body: unknown) =>
+    answer(await perform(call, action, body as z.input<Schema>, refused), call) // Parsed by the same schema.
+  const hasBody = Object.keys(action.input.shape).length > 0
+  return strictEndpoint(action.permission.tag, summary, run, hasBody ? { ...spec, body: action.input.strict() } : spec)
+}
+
+/** Checks the permission on the queue and runs the action. The route checks the tag. Throws HttpRefusal. */
+export async function perform<Schema extends z.ZodObject, Output>(
+  call: Call,
+  action: RoutedAction<Schema, Output>,
+  input: NoInfer<z.input<Schema>>,
+  refused?: Wording,
+): Promise<Output> {
+  const outcome = await ('takesQueue' in action
+    ? runOnQueue(call, action, await permittedQueue(call, action.permission.queue), input)
+    : runAction(call, action, input))
+  return accepted(outcome, refused)
+}
+
+/** Throws HttpRefusal for an error. */
+export function accepted<Value>(outcome: Outcome<Value>, refused?: Wording): Value {
+  if (outcome.ok) return outcome.value
+  throw refused?.(outcome.error) ?? refusalOf(outcome.error)
+}
+
+function refusalOf(error: ActionError): HttpRefusal {
+  const reason = actionErrorText(error)
+  if (error.kind === 'unavailable') return unavailable(reason)
+  if (error.kind === 'protected') return new HttpRefusal(412, { error: 'precondition_failed', reason })
+  return error.kind === 'missing' ? missing(reason) : badRequest(reason)
+}
+
+/** Administrators need the permission too, but only they may read another connection's exclusive queue. */
+export async function permittedQueue(call: Call, access: Access | undefined): Promise<QueueRecord> {
+  const queue = queueOf(call)
+  if (access !== undefined) await demandAccess(call.app, call.visitor, queue, access)
+  if (access === 'read' && queue.exclusiveOwner !== undefined && !has(call.visitor, 'administrator')) {
+    throw badRequest(
+      `RESOURCE_LOCKED - cannot obtain exclusive access to locked queue '${queue.name}' in vhost '${queue.vhost}'`,
+    )
+  }
+  return queue
+}
+
+export async function change(
+  { app }: Pick<Call, 'app'>,
+  command: Command,
+  refuse?: (error: DomainError) => HttpRefusal,
+): Promise<CommandOk> {
+  const outcome = await app.propose(command)
+  if (outcome.ok) return outcome.value
+  throw (outcome.error.kind === 'unavailable' ? undefined : refuse?.(outcome.error)) ?? refusalOf(outcome.error)
+}

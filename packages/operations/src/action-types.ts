@@ -1,0 +1,2 @@
+/** The entry point for the console, which runs in a browser: types only, such as `ActionOutput<typeof endPauses>`. */
+export type * from './index.ts'

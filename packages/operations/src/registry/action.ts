@@ -1,0 +1,74 @@
+/**
+ * An operator action is declared once, with its input schema, its permission and the node that runs it. ctl commands
+ * and HTTP routes only translate arguments and results. `run-action.ts` validates the input and forwards the action.
+ */
+import type { QueueUid, Result } from '@warren/kernel'
+import type { Access, QueueRecord } from '@warren/model'
+import type { z } from 'zod'
+import type { Place } from '../node/node-control.ts'
+import type { ActionError } from './action-error.ts'
+
+export type Outcome<Value> = Result<Value, ActionError>
+type Returned<Value> = Outcome<Value> | Promise<Outcome<Value>>
+
+/** What an HTTP user needs. ctl has proved that it knows the Erlang cookie, and may run every action. */
+export interface Permission {
+  readonly tag: 'management' | 'monitoring' | 'policymaker' | 'administrator'
+  /** The permission that the user needs on the queue of a queue action. */
+  readonly queue?: Access
+}
+
+interface Declaration<Schema extends z.ZodObject> {
+  /** The `kind` of the query between nodes. The name, input and result of a released forwarded action are fixed. */
+  readonly name: string
+  readonly summary: string
+  /** The input of a forwarded action is JSON and is parsed on both nodes, so its schema must not transform values. */
+  readonly input: Schema
+  readonly permission: Permission
+}
+
+type NodeChoice = 'thisNode' | 'namedNode' | 'allNodes'
+
+export interface Action<Schema extends z.ZodObject, Output, On extends NodeChoice = 'thisNode'>
+  extends Declaration<Schema> {
+  readonly runsOn: On
+  run(place: Place, input: z.output<Schema>): Returned<Output>
+}
+
+/** Works on one queue, which the caller has looked up. */
+interface LocalQueueAction<Schema extends z.ZodObject, Output> extends Declaration<Schema> {
+  readonly runsOn: 'thisNode'
+  run(place: Place, input: z.output<Schema>, queue: QueueRecord): Returned<Output>
+}
+
+/** The queue may have been deleted, or may have another leader, by the time the action runs. */
+interface LeaderAction<Schema extends z.ZodObject, Output> extends Declaration<Schema> {
+  readonly runsOn: 'queueLeader'
+  run(place: Place, input: z.output<Schema>, uid: QueueUid): Returned<Output>
+}
+
+type QueueDeclaration<Schema extends z.ZodObject, Output> =
+  | LocalQueueAction<Schema, Output>
+  | LeaderAction<Schema, Output>
+export type QueueAction<Schema extends z.ZodObject, Output> = QueueDeclaration<Schema, Output> & {
+  readonly takesQueue: true
+}
+export type AnyAction = Action<z.ZodObject, unknown, NodeChoice> | QueueAction<z.ZodObject, unknown>
+
+export type ActionInput<Of extends { readonly input: z.ZodObject }> = z.input<Of['input']>
+export type ActionOutput<Of extends { run(...given: never[]): unknown }> = Extract<
+  Awaited<ReturnType<Of['run']>>,
+  { readonly ok: true; readonly value: unknown }
+>['value']
+
+export function defineAction<Schema extends z.ZodObject, Output, On extends NodeChoice>(
+  action: Action<Schema, Output, On>,
+): Action<Schema, Output, On> {
+  return action
+}
+
+export function defineQueueAction<Schema extends z.ZodObject, Output>(
+  action: QueueDeclaration<Schema, Output>,
+): QueueAction<Schema, Output> {
+  return { ...action, takesQueue: true }
+}

@@ -1,0 +1,117 @@
+/**
+ * Validates the input of an action and runs it on the node that it declares.
+ *
+ * A query between nodes is `{ kind: <name>, ...input }`, with `uid` for a queue. The answer is the bare result, or
+ * `{ actionError }`. A node fails a query that it does not know, and the caller sees that node as unavailable.
+ */
+import { fail, type NodeId, ok } from '@warren/kernel'
+import type { Json, MemberRecord, QueueRecord } from '@warren/model'
+import { z } from 'zod'
+import type { Place } from '../node/node-control.ts'
+import type { Action, AnyAction, Outcome, QueueAction } from './action.ts'
+import { type ActionError, actionErrorText, refusal } from './action-error.ts'
+import { QUEUE_UID } from './fields.ts'
+
+/** Well below ctl's default timeout, so that one dead node does not cost a whole list. */
+const PEER_TIMEOUT_MS = 10_000
+
+const QUERY = z.object({ kind: z.string() })
+const QUEUE_QUERY = z.object({ uid: QUEUE_UID })
+
+export async function runAction<Schema extends z.ZodObject, Output>(
+  place: Place,
+  action: Action<Schema, Output>,
+  input: z.input<Schema>,
+): Promise<Outcome<Output>> {
+  const parsed = parse(action.input, input)
+  return parsed.ok ? action.run(place, parsed.value) : parsed
+}
+
+export async function runOnQueue<Schema extends z.ZodObject, Output>(
+  place: Place,
+  action: QueueAction<Schema, Output>,
+  queue: QueueRecord,
+  input: z.input<Schema>,
+): Promise<Outcome<Output>> {
+  const parsed = parse(action.input, input)
+  if (!parsed.ok) return parsed
+  if (action.runsOn === 'thisNode') return action.run(place, parsed.value, queue)
+  if (queue.leader === place.node.id) return action.run(place, parsed.value, queue.uid)
+  return forward(place, queue.leader, { kind: action.name, uid: queue.uid, ...parsed.value })
+}
+
+export async function runOnNode<Schema extends z.ZodObject, Output>(
+  place: Place,
+  action: Action<Schema, Output, 'namedNode' | 'allNodes'>,
+  node: NodeId,
+  input: z.input<Schema>,
+): Promise<Outcome<Output>> {
+  const parsed = parse(action.input, input)
+  if (!parsed.ok) return parsed
+  if (node === place.node.id) return action.run(place, parsed.value)
+  return forward(place, node, { kind: action.name, ...parsed.value })
+}
+
+export interface NodeAnswers<Output> {
+  /** In the order of the members. */
+  readonly answers: readonly { readonly member: MemberRecord; readonly value: Output }[]
+  /** One for each node that refused or did not respond. */
+  readonly warnings: readonly string[]
+}
+
+/** Runs the action on this node and on every other running member, in parallel. */
+export async function runOnAllNodes<Schema extends z.ZodObject, Output>(
+  place: Place,
+  action: Action<Schema, Output, 'allNodes'>,
+  input: z.input<Schema>,
+): Promise<NodeAnswers<Output>> {
+  const members = [...place.app.metadata.members()].filter(({ id, running }) => running || id === place.node.id)
+  const outcomes = await Promise.all(
+    members.map(async (member) => ({ member, outcome: await runOnNode(place, action, member.id, input) })),
+  )
+  return {
+    answers: outcomes.flatMap(({ member, outcome }) => (outcome.ok ? [{ member, value: outcome.value }] : [])),
+    warnings: outcomes.flatMap(({ outcome }) => (outcome.ok ? [] : [actionErrorText(outcome.error)])),
+  }
+}
+
+async function forward<Output>(
+  { app }: Place,
+  node: NodeId,
+  query: { readonly kind: string },
+): Promise<Outcome<Output>> {
+  const answer = await app.askPeer(node, query, PEER_TIMEOUT_MS)
+  if (!answer.ok) {
+    const text = `node ${app.metadata.member(node)?.name ?? node} did not answer: ${answer.error.text}`
+    return fail({ kind: 'unavailable', text })
+  }
+  // The other node is an authenticated member, and has run the same action.
+  const { value } = answer
+  const isError = typeof value === 'object' && value !== null && 'actionError' in value
+  return isError ? fail(value['actionError'] as ActionError) : ok(value as Output)
+}
+
+/** Runs an action that another node has forwarded. Rejects a query that is unknown, invalid or not for forwarding. */
+export async function answerQuery(place: Place, actions: readonly AnyAction[], query: unknown): Promise<Json> {
+  const { kind } = demand(QUERY, query)
+  const action = actions.find(({ name }) => name === kind)
+  if (action === undefined || action.runsOn === 'thisNode') throw new Error(`unknown query '${kind}'`)
+  const input = demand(action.input, query)
+  const outcome = await (action.runsOn === 'queueLeader'
+    ? action.run(place, input, demand(QUEUE_QUERY, query).uid)
+    : action.run(place, input))
+  return (outcome.ok ? (outcome.value ?? null) : { actionError: outcome.error }) as Json
+}
+
+function parse<Schema extends z.ZodObject>(schema: Schema, input: unknown): Outcome<z.output<Schema>> {
+  const parsed = schema.safeParse(input)
+  if (parsed.success) return ok(parsed.data)
+  const [issue] = parsed.error.issues
+  return refusal('invalid', `invalid field "${issue?.path.join('.')}": ${issue?.message}`)
+}
+
+function demand<Schema extends z.ZodObject>(schema: Schema, query: unknown): z.output<Schema> {
+  const parsed = parse(schema, query)
+  if (parsed.ok) return parsed.value
+  throw new Error(actionErrorText(parsed.error))
+}
