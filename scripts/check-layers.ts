@@ -79,16 +79,11 @@ const WITH_FOLDER_CYCLES = new Set<string>([
   'control',
   'ctl',
   'management',
-  'migration',
   'model',
   'operations',
-  'perf',
   'queue',
-  'raft',
   'rpc',
-  'server',
   'sim',
-  'storage',
 ])
 /** Only the simulator's command line and its tests touch the operating system. */
 const NODE_MODULE_FILES = new Set(['packages/sim/src/main.ts'])

@@ -1,6 +1,6 @@
 import { fail, ok } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { brokerConfig } from '../../server/src/runtime/settings/broker-settings.ts'
+import { brokerConfig } from '../../server/src/settings/broker-settings.ts'
 import { loadConfig } from './load-config.ts'
 
 test.each(['client-local', 'min-masters', 'random'])('queue_master_locator = %s reaches the broker', (locator) => {

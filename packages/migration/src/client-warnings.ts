@@ -1,9 +1,9 @@
 /** Names each queue whose clients will notice the migration, with the consequence and the remedy. */
 import { gatherRows, isOwnConsumer, type Place, queueNumbers } from '@warren/operations'
 import { isOwnRow, isWaitQueue } from './carrying/carried-queue.ts'
-import type { NamedQueue } from './carrying/way-exchanges.ts'
-import { keyOf } from './name-key.ts'
 import type { OldConsumer, OldQueue } from './rabbitmq/old-broker.ts'
+import { keyOf } from './state/name-key.ts'
+import type { NamedQueue } from './state/way-exchanges.ts'
 
 export type ClientWarning = {
   readonly kind: string

@@ -2,6 +2,6 @@
 export { MigrationSupervisor } from './carrying/migration-supervisor.ts'
 export * from './migrate.ts'
 export type { MigrationPlan } from './migration-plan.ts'
-export { migrationOf, type Side } from './migration-record.ts'
 export { type MigrationStatus, migrationStatus } from './migration-status.ts'
-export { type MigrationProof, verifyMigration } from './verifying/verify-migration.ts'
+export { migrationOf, type Side } from './state/migration-record.ts'
+export { type MigrationProof, verifyMigration } from './verify-migration.ts'

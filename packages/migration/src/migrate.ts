@@ -7,10 +7,12 @@ import { carriedQueues } from './carrying/carried-queue.ts'
 import { clearWays } from './carrying/clear-ways.ts'
 import { tryLogin } from './carrying/login-trial.ts'
 import { clearShovels, setShovels } from './carrying/migration-shovels.ts'
-import { wayDefinitions } from './carrying/way-exchanges.ts'
 import { stateOfFile } from './definitions/definitions-file.ts'
 import { newDefinitions, ownDefinitions } from './definitions/new-definitions.ts'
 import { type MigrationPlan, type PlannedMigration, planDefinitions, planMigration } from './migration-plan.ts'
+import { migrationStatus } from './migration-status.ts'
+import type { ApiAddress } from './rabbitmq/api-address.ts'
+import { OldBroker } from './rabbitmq/old-broker.ts'
 import {
   type MigrationRecord,
   migrationOf,
@@ -18,14 +20,12 @@ import {
   NO_QUORUM,
   type Side,
   storeMigration,
-} from './migration-record.ts'
-import { amqpAddressProblem, exclusionBy, type MigrationRequest, queueRules } from './migration-request.ts'
-import { migrationStatus } from './migration-status.ts'
-import type { ApiAddress } from './rabbitmq/api-address.ts'
-import { OldBroker } from './rabbitmq/old-broker.ts'
-import { verifyMigration } from './verifying/verify-migration.ts'
+} from './state/migration-record.ts'
+import { amqpAddressProblem, exclusionBy, type MigrationRequest, queueRules } from './state/migration-request.ts'
+import { wayDefinitions } from './state/way-exchanges.ts'
+import { verifyMigration } from './verify-migration.ts'
 
-export type { MigrationRequest } from './migration-request.ts'
+export type { MigrationRequest } from './state/migration-request.ts'
 
 /** `queues`: the number of queues whose messages are moved from now on; 0 when the plan has obstacles. */
 export type StartedMigration = { readonly plan: MigrationPlan; readonly goal: Side; readonly queues: number }

@@ -6,11 +6,11 @@ import type { Row } from '@warren/operations'
 import { gatherRows, listShovels, messagesIn, type Place, queueNumbers } from '@warren/operations'
 import { carriedQueues, isWaitQueue, shovelName } from './carrying/carried-queue.ts'
 import { type ConsumerCounts, countConsumers } from './carrying/consumer-counts.ts'
-import { type NamedQueue, UNROUTED } from './carrying/way-exchanges.ts'
-import { type MigrationRecord, migrationOf, NO_MIGRATION, type Side } from './migration-record.ts'
-import { exclusionBy } from './migration-request.ts'
-import { keyOf } from './name-key.ts'
 import { OldBroker, type OldQueue } from './rabbitmq/old-broker.ts'
+import { type MigrationRecord, migrationOf, NO_MIGRATION, type Side } from './state/migration-record.ts'
+import { exclusionBy } from './state/migration-request.ts'
+import { keyOf } from './state/name-key.ts'
+import { type NamedQueue, UNROUTED } from './state/way-exchanges.ts'
 
 export type MigratedQueue = {
   readonly vhost: string

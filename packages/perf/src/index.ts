@@ -1,5 +1,5 @@
+export { LoadError } from './client/load-error.ts'
 export { LoadRun } from './load/load-run.ts'
-export { LoadError } from './load-error.ts'
 export type { LoadOptions } from './options/load-options.ts'
 export { parseOptions } from './options/parse-options.ts'
 export { Histogram } from './report/histogram.ts'

@@ -1,6 +1,7 @@
 /** The command: options in, load out. Exit code 0 when the run did what was asked, 1 when something failed. */
+
+import { LoadError } from './client/load-error.ts'
 import { LoadRun } from './load/load-run.ts'
-import { LoadError } from './load-error.ts'
 import { parseOptions } from './options/parse-options.ts'
 import { JsonReport } from './report/json-report.ts'
 import { TextReport } from './report/text-report.ts'

@@ -1,5 +1,5 @@
 export * from './protocol/configuration.ts'
 export * from './protocol/message.ts'
 export * from './protocol/ready.ts'
-export * from './raft-limits.ts'
 export * from './raft-node.ts'
+export * from './state/raft-limits.ts'

@@ -12,7 +12,7 @@ import { Leadership, type NewEntry } from './leader/leadership.ts'
 import { isVoter, type PeerId, quorumOf } from './protocol/configuration.ts'
 import type { Message, ReadIndex, RequestVote, RequestVoteReply } from './protocol/message.ts'
 import type { ReadIndexError, Role } from './protocol/ready.ts'
-import type { RaftState } from './raft-state.ts'
+import type { RaftState } from './state/raft-state.ts'
 
 type RoleState =
   | { readonly kind: 'follower'; readonly follower: Follower }

@@ -23,7 +23,6 @@
  * A learner grants votes when asked: who asks takes it for a voter, from a configuration it may not have heard of yet.
  */
 import { assert, fail, type Random, type Result } from '@warren/kernel'
-import { EntryLog } from './entry-log.ts'
 import type { Leadership } from './leader/leadership.ts'
 import { Member } from './member.ts'
 import type { Configuration, ConfigurationChange, PeerId } from './protocol/configuration.ts'
@@ -39,8 +38,9 @@ import type {
   RoleChange,
   TransferError,
 } from './protocol/ready.ts'
-import { DEFAULT_RAFT_LIMITS, type RaftLimits } from './raft-limits.ts'
-import { RaftState } from './raft-state.ts'
+import { EntryLog } from './state/entry-log.ts'
+import { DEFAULT_RAFT_LIMITS, type RaftLimits } from './state/raft-limits.ts'
+import { RaftState } from './state/raft-state.ts'
 
 export type RaftOptions = {
   readonly id: PeerId

@@ -6,8 +6,8 @@ import { assert, present, type Random } from '@warren/kernel'
 import type { Configuration, PeerId } from '../src/protocol/configuration.ts'
 import type { Entry, HardState, Message, Snapshot } from '../src/protocol/message.ts'
 import type { Ready } from '../src/protocol/ready.ts'
-import type { RaftLimits } from '../src/raft-limits.ts'
 import { RaftNode } from '../src/raft-node.ts'
+import type { RaftLimits } from '../src/state/raft-limits.ts'
 import { messageInWords } from './message-in-words.ts'
 
 const NO_DICE: Random = { next: () => 0, below: () => 0 }

@@ -3,9 +3,9 @@ import { hostname } from 'node:os'
 import { FILES, loadConfig, VERSION } from '@warren/config'
 import { redact } from '@warren/kernel'
 import { homeDirectory } from '@warren/rpc'
-import { memoryBytes } from './runtime/resource-monitor.ts'
-import { runNode } from './runtime/run-node.ts'
-import { DETACHED_FLAGS, startDetached } from './runtime/service/detach.ts'
+import { memoryBytes } from './application/resource-monitor.ts'
+import { DETACHED_FLAGS, startDetached } from './process/detach.ts'
+import { runNode } from './process/run-node.ts'
 
 const EXIT_SOFTWARE = 70
 

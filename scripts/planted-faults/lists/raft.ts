@@ -11,7 +11,7 @@ export const RAFT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'raft/forgets-its-vote-on-restart',
-    file: 'packages/raft/src/raft-state.ts',
+    file: 'packages/raft/src/state/raft-state.ts',
     original: 'this.#votedFor = this.#saved.term === term ? votedFor : undefined',
     faulty: 'this.#votedFor = undefined',
     test: 'packages/raft/src/raft-node.test.ts',
@@ -39,7 +39,7 @@ export const RAFT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'raft/acknowledges-entries-before-the-sync',
-    file: 'packages/raft/src/raft-state.ts',
+    file: 'packages/raft/src/state/raft-state.ts',
     original: 'return message.accepted',
     faulty: 'return false',
     test: 'packages/raft/src/transcript.test.ts',
@@ -67,21 +67,21 @@ export const RAFT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'raft/write-in-flight-hides-a-truncation',
-    file: 'packages/raft/src/entry-log.ts',
+    file: 'packages/raft/src/state/entry-log.ts',
     original: 'this.#persistingTo = Math.min(this.#persistingTo, index - 1)',
     faulty: '',
     test: 'packages/raft/src/raft-node.test.ts',
   },
   {
     name: 'raft/stores-a-commit-index-ahead-of-the-log',
-    file: 'packages/raft/src/raft-state.ts',
+    file: 'packages/raft/src/state/raft-state.ts',
     original: 'Math.min(this.log.commitIndex, durableIndex)',
     faulty: 'this.log.commitIndex',
     test: 'packages/raft/src/raft-node.test.ts',
   },
   {
     name: 'raft/demoted-leader-never-campaigns-again',
-    file: 'packages/raft/src/entry-log.ts',
+    file: 'packages/raft/src/state/entry-log.ts',
     original: 'if (placed.index <= this.#commitIndex) return false',
     faulty: 'return false',
     test: 'packages/raft/src/membership.test.ts',

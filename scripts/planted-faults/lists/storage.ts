@@ -4,14 +4,14 @@ import type { PlantedFault } from '../planted-fault.ts'
 export const STORAGE_FAULTS: readonly PlantedFault[] = [
   {
     name: 'storage/message-log-skips-the-sync',
-    file: 'packages/storage/src/messages/group-commit.ts',
+    file: 'packages/storage/src/messages/writing/group-commit.ts',
     original: 'handle.sync((syncError) => {',
     faulty: '((done) => done(undefined))((syncError) => {',
     test: 'packages/storage/src/messages/durability.test.ts',
   },
   {
     name: 'storage/message-log-ignores-a-failed-sync',
-    file: 'packages/storage/src/messages/group-commit.ts',
+    file: 'packages/storage/src/messages/writing/group-commit.ts',
     original:
       "if (syncError !== undefined) return this.#putAgain('syncing the log failed', syncError, handle, parts, block)",
     faulty: '',
@@ -26,14 +26,14 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'storage/retires-a-segment-before-its-copies-are-synced',
-    file: 'packages/storage/src/messages/segments/segment-retirement.ts',
+    file: 'packages/storage/src/messages/upkeep/segment-retirement.ts',
     original: 'if (this.#options.durableSequence() < this.#barrier) return',
     faulty: '',
-    test: 'packages/storage/src/messages/segments/segment-retirement.test.ts',
+    test: 'packages/storage/src/messages/upkeep/segment-retirement.test.ts',
   },
   {
     name: 'storage/compaction-revives-settled-messages',
-    file: 'packages/storage/src/messages/compaction.ts',
+    file: 'packages/storage/src/messages/upkeep/compaction.ts',
     original: 'if (isSettled === undefined || !isSettled(uid, index)) this.#kept',
     faulty: 'this.#kept',
     test: 'packages/storage/src/messages/message-log.test.ts',

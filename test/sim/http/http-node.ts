@@ -11,7 +11,7 @@ import type { MirrorNode, QueueParts } from '@warren/sim'
 import type { Call } from '../../../packages/management/src/http/call.ts'
 import { HttpRefusal } from '../../../packages/management/src/http/refusal.ts'
 import { CLIENT_MESSAGE_ROUTES } from '../../../packages/management/src/routes/messages/client-routes.ts'
-import { connectInside } from '../../../packages/server/src/runtime/management/inner-transport.ts'
+import { connectInside } from '../../../packages/server/src/listeners/inner-transport.ts'
 
 export interface Request {
   readonly method: 'POST' | 'DELETE'

@@ -6,8 +6,8 @@ import type { Result } from '@warren/kernel'
 import { ok } from '@warren/kernel'
 import type { Place } from '@warren/operations'
 import { queueNumbers } from '@warren/operations'
-import { keyOf } from '../name-key.ts'
 import type { OldBroker } from '../rabbitmq/old-broker.ts'
+import { keyOf } from '../state/name-key.ts'
 
 /** Messages by `keyOf` vhost and queue. */
 export type Backlogs = ReadonlyMap<string, number>

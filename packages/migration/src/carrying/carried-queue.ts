@@ -13,8 +13,8 @@ import {
   migrationShovel,
 } from '@warren/operations'
 import { ON_DEMAND } from '@warren/shovel'
-import type { MigrationRecord, Side } from '../migration-record.ts'
-import { UNROUTED, wayExchange } from './way-exchanges.ts'
+import type { MigrationRecord, Side } from '../state/migration-record.ts'
+import { UNROUTED, wayExchange } from '../state/way-exchanges.ts'
 
 export interface CarriedQueue {
   readonly vhost: VhostName

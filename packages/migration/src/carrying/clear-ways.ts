@@ -3,11 +3,11 @@ import { type ExchangeName, fail, ok, type QueueName, type Result, type VhostNam
 import type { Place } from '@warren/operations'
 import { sectionOf } from '@warren/operations'
 import { ownDefinitions } from '../definitions/new-definitions.ts'
-import { type MigrationRecord, NO_QUORUM } from '../migration-record.ts'
-import { keyOf } from '../name-key.ts'
 import { OldBroker } from '../rabbitmq/old-broker.ts'
+import { type MigrationRecord, NO_QUORUM } from '../state/migration-record.ts'
+import { keyOf } from '../state/name-key.ts'
+import { isWay, type NamedQueue, UNROUTED } from '../state/way-exchanges.ts'
 import { clearShovels } from './migration-shovels.ts'
-import { isWay, type NamedQueue, UNROUTED } from './way-exchanges.ts'
 
 const AT_ONCE = 16
 const ROUNDS_MAX = 3

@@ -1,8 +1,8 @@
 /** How many consumers of clients a queue has on each side of a migration. */
 import { ok, type Result } from '@warren/kernel'
 import { gatherRows, isOwnConsumer, type Place } from '@warren/operations'
-import { keyOf } from '../name-key.ts'
 import type { OldBroker } from '../rabbitmq/old-broker.ts'
+import { keyOf } from '../state/name-key.ts'
 import { isOwnRow } from './carried-queue.ts'
 
 export type ConsumerCounts = (vhost: string, queue: string) => { readonly here: number; readonly there: number }

@@ -4,7 +4,7 @@ import type { VhostName } from '@warren/kernel'
 import type { Place } from '@warren/operations'
 import { componentCommand, listShovels, TRIAL_PREFIX } from '@warren/operations'
 import { SHOVEL } from '@warren/shovel'
-import { NO_QUORUM } from '../migration-record.ts'
+import { NO_QUORUM } from '../state/migration-record.ts'
 import { addressWithin } from './carried-queue.ts'
 
 const TRIAL_MS = 15_000

@@ -15,10 +15,10 @@ import {
   sectionOf,
   withObjects,
 } from '@warren/operations'
-import { withoutWays } from '../carrying/way-exchanges.ts'
-import { keyOf } from '../name-key.ts'
 import type { OldState } from '../rabbitmq/old-broker.ts'
 import { isRefusedArgument } from '../rabbitmq/release.ts'
+import { keyOf } from '../state/name-key.ts'
+import { withoutWays } from '../state/way-exchanges.ts'
 import { adaptPolicy } from './adapted-policy.ts'
 import { argumentsOf, typeOf } from './definitions-file.ts'
 

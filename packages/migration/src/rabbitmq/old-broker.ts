@@ -3,8 +3,8 @@
 import { fail, ok, parseTrustedJson, type Result, stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { isJsonObject, type JsonObject } from '@warren/operations'
-import type { NamedQueue } from '../carrying/way-exchanges.ts'
-import { keyOf } from '../name-key.ts'
+import { keyOf } from '../state/name-key.ts'
+import type { NamedQueue } from '../state/way-exchanges.ts'
 import { type ApiAddress, parseApiAddress } from './api-address.ts'
 
 export interface OldQueue {

@@ -3,8 +3,8 @@
 import { PEER_TIMEOUT_MS, type Place } from '@warren/operations'
 import type { BodySample, CarriedReport } from '@warren/shovel'
 import { queueOfShovel } from '../carrying/carried-queue.ts'
-import type { Side } from '../migration-record.ts'
-import { keyOf } from '../name-key.ts'
+import type { Side } from '../state/migration-record.ts'
+import { keyOf } from '../state/name-key.ts'
 
 export interface CarriedSum {
   readonly vhost: string

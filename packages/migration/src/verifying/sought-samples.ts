@@ -10,7 +10,7 @@ import {
   type Place,
   queueNumbers,
 } from '@warren/operations'
-import { keyOf } from '../name-key.ts'
+import { keyOf } from '../state/name-key.ts'
 import type { CarriedSum } from './carried-sums.ts'
 
 export interface SoughtSamples {

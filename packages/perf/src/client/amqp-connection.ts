@@ -12,9 +12,9 @@ import {
   type MethodKind,
   PROTOCOL_HEADER,
 } from '@warren/codec'
-import { LoadError, socketErrorText } from '../load-error.ts'
 import { type AmqpUri, addressText } from '../options/amqp-uri.ts'
 import { FrameDispatcher } from './frame-dispatcher.ts'
+import { LoadError, socketErrorText } from './load-error.ts'
 
 const READ_BYTES = 262144 // Several times what the kernel hands over at once.
 const LOGIN_MS_MAX = 10_000

@@ -1,7 +1,7 @@
 /** One consumer: one connection, one channel, one or more queues. It counts, measures and acknowledges. */
 import { SETTLEMENT_FRAME_BYTES, writeAck } from '@warren/codec'
 import type { AmqpConnection, ConnectionListener } from '../client/amqp-connection.ts'
-import type { LoadError } from '../load-error.ts'
+import type { LoadError } from '../client/load-error.ts'
 import type { Measurements } from '../report/measurements.ts'
 import { nowUs, STAMP_BYTES, stampRun, stampUs } from './stamp.ts'
 

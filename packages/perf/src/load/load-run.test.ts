@@ -1,7 +1,7 @@
 import type { Method } from '@warren/codec'
 import { afterEach, describe, expect, test } from 'vitest'
 import { FakeBroker, type FakeBrokerOptions } from '../../test-support/fake-broker.ts'
-import { LoadError } from '../load-error.ts'
+import { LoadError } from '../client/load-error.ts'
 import { parseOptions } from '../options/parse-options.ts'
 import type { Measurements } from '../report/measurements.ts'
 import { LoadRun, shareOf } from './load-run.ts'

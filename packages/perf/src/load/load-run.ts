@@ -1,7 +1,7 @@
 /** One run: declares, connects, starts, measures by the second, and takes everything down again, whatever happened. */
 import { present } from '@warren/kernel'
 import { AmqpConnection } from '../client/amqp-connection.ts'
-import type { LoadError } from '../load-error.ts'
+import type { LoadError } from '../client/load-error.ts'
 import type { AmqpUri } from '../options/amqp-uri.ts'
 import type { LoadOptions } from '../options/load-options.ts'
 import { Measurements } from '../report/measurements.ts'

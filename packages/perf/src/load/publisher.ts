@@ -3,7 +3,7 @@
  * a free slot in its ring; so the socket's own pace is the back-pressure.
  */
 import type { AmqpConnection, ConnectionListener } from '../client/amqp-connection.ts'
-import type { LoadError } from '../load-error.ts'
+import type { LoadError } from '../client/load-error.ts'
 import type { Measurements } from '../report/measurements.ts'
 import { ConfirmWindow } from './confirm-window.ts'
 import { Pace } from './pace.ts'

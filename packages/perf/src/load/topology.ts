@@ -5,7 +5,7 @@
 import type { Method } from '@warren/codec'
 import { present } from '@warren/kernel'
 import { AmqpConnection } from '../client/amqp-connection.ts'
-import { LoadError } from '../load-error.ts'
+import { LoadError } from '../client/load-error.ts'
 import type { LoadOptions } from '../options/load-options.ts'
 
 const CHANNEL = 1

@@ -3,7 +3,7 @@ import { fail, ok, type Result } from '@warren/kernel'
 import { isVoter, type PeerId, quorumOf } from '../protocol/configuration.ts'
 import type { AppendEntries, Heartbeat, InstallSnapshot, ReadIndexReply } from '../protocol/message.ts'
 import type { ReadIndexError } from '../protocol/ready.ts'
-import type { RaftState } from '../raft-state.ts'
+import type { RaftState } from '../state/raft-state.ts'
 import { SnapshotReceiver } from './snapshot-receiver.ts'
 
 export class Follower {

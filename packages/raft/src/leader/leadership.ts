@@ -1,6 +1,5 @@
 /** What exists only while this server leads: replication, commit, reads, hand-over, and the rules for proposing. */
 import { assert, fail, ok, type Result } from '@warren/kernel'
-import { entryBytes } from '../entry-log.ts'
 import {
   type Configuration,
   type ConfigurationChange,
@@ -10,7 +9,8 @@ import {
 } from '../protocol/configuration.ts'
 import type { AppendEntriesReply, Entry, EntryKind, HeartbeatReply, InstallSnapshotReply } from '../protocol/message.ts'
 import type { ConfigurationError, Proposed, ProposeError, ReadIndexError, TransferError } from '../protocol/ready.ts'
-import type { RaftState } from '../raft-state.ts'
+import { entryBytes } from '../state/entry-log.ts'
+import type { RaftState } from '../state/raft-state.ts'
 import { ReadQueue } from './read-queue.ts'
 import { Replication } from './replication.ts'
 

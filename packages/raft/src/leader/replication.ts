@@ -7,7 +7,7 @@
 import { present } from '@warren/kernel'
 import { type Configuration, isVoter, type PeerId, quorumOf } from '../protocol/configuration.ts'
 import type { AppendEntriesReply, HeartbeatReply, InstallSnapshotReply, Snapshot } from '../protocol/message.ts'
-import type { RaftState } from '../raft-state.ts'
+import type { RaftState } from '../state/raft-state.ts'
 import { Progress, type SnapshotTransfer } from './progress.ts'
 
 const TRANSFER_TIMEOUTS_MAX = 4 // Election timeouts without any progress before a transfer is given up.

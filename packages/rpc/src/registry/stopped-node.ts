@@ -5,7 +5,7 @@ import { fail, ok, type Result } from '@warren/kernel'
 import { textOf } from './file-claim.ts'
 import { LOCK_FILE, lifeOf, parseHolder } from './lock-holder.ts'
 
-/** Written by the server (packages/server/src/runtime/membership/identity.ts). */
+/** Written by the server (packages/server/src/membership/identity.ts). */
 const IDENTITY_FILE = 'node.json'
 
 export interface StoppedNode {

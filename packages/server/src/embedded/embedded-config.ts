@@ -2,7 +2,7 @@
 
 import { type Config, loadConfig } from '@warren/config'
 import { fail, ok } from '@warren/kernel'
-import { memoryBytes } from '../runtime/resource-monitor.ts'
+import { memoryBytes } from '../application/resource-monitor.ts'
 import type { BrokerOptions } from './api.ts'
 
 export interface NodePlace {

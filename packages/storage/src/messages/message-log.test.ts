@@ -11,9 +11,9 @@ import {
 import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { ownerOf } from '../file-header.ts'
+import type { MessageLogOptions } from '../message-log-options.ts'
 import { NO_ENTRIES, sealEntryBlock } from './entries/entry-block.ts'
 import { MessageLog } from './message-log.ts'
-import type { MessageLogOptions } from './message-log-options.ts'
 import type { RecoveredQueues } from './recovery/recovered-queues.ts'
 
 const EPOCH = 1 as Epoch

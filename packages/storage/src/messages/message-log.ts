@@ -22,8 +22,7 @@
  */
 import { assert, type Epoch, type LogIndex, type Position, type QueueUid } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES } from '../block.ts'
-import { type Block, BlockQueue } from './block-queue.ts'
-import type { IsSettled } from './compaction.ts'
+import type { MessageLogOptions } from '../message-log-options.ts'
 import { DamagedMessages } from './damage/damaged-messages.ts'
 import {
   FLAG_NUMBERED,
@@ -35,20 +34,21 @@ import {
   writePrefix,
   writeTarget,
 } from './entries/entry.ts'
-import { QueueEntries } from './entries/queue-entries.ts'
-import { GroupCommit } from './group-commit.ts'
-import { type LocatedMessage, MessageMemory } from './memory/message-memory.ts'
-import { MESSAGE_BYTES_MIN, Page } from './memory/page.ts'
-import type { MessageLogOptions } from './message-log-options.ts'
-import type { NoteTable } from './note-table.ts'
-import type { HeadFacts } from './paging/away-messages.ts'
 import { Paging } from './paging/paging.ts'
-import type { QueueTable } from './queue-table.ts'
 import { LOG_UID, type OpenedLog, openLog } from './recovery/log-recovery.ts'
 import type { RecoveredQueue, RecoveredQueues } from './recovery/recovered-queues.ts'
+import type { HeadFacts } from './segments/away-messages.ts'
+import { type LocatedMessage, MessageMemory } from './segments/message-memory.ts'
+import { MESSAGE_BYTES_MIN, Page } from './segments/page.ts'
 import type { SegmentFiles } from './segments/segment-files.ts'
-import { SegmentRetirement } from './segments/segment-retirement.ts'
-import { Upkeep } from './upkeep.ts'
+import type { NoteTable } from './tables/note-table.ts'
+import type { QueueTable } from './tables/queue-table.ts'
+import type { IsSettled } from './upkeep/compaction.ts'
+import { SegmentRetirement } from './upkeep/segment-retirement.ts'
+import { Upkeep } from './upkeep/upkeep.ts'
+import { type Block, BlockQueue } from './writing/block-queue.ts'
+import { GroupCommit } from './writing/group-commit.ts'
+import { QueueEntries } from './writing/queue-entries.ts'
 
 export class MessageLog {
   /** Where the record of the message just begun goes: `recordBytes` from `recordOffset`. It stays there until the turn's end. */

@@ -6,8 +6,8 @@
  *    held.
  */
 import type { Position } from '@warren/kernel'
-import type { MessageMemory } from '../memory/message-memory.ts'
-import type { EvictedPage } from '../paging/evicted-page.ts'
+import type { EvictedPage } from '../segments/evicted-page.ts'
+import type { MessageMemory } from '../segments/message-memory.ts'
 import type { DamagedTarget } from './damaged-target.ts'
 
 export interface DamagedMessage {

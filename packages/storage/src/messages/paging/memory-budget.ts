@@ -6,9 +6,9 @@
  */
 
 import { ENTRY_LAYOUT } from '../entries/entry.ts'
-import type { Page } from '../memory/page.ts'
-import type { PageStore } from '../memory/page-store.ts'
-import type { PassingFiles } from './passing-files.ts'
+import type { Page } from '../segments/page.ts'
+import type { PageStore } from '../segments/page-store.ts'
+import type { PassingFiles } from '../segments/passing-files.ts'
 
 /** In one step: some 50 µs each. A block that is written has no more. */
 const LEAVING_MAX = 16

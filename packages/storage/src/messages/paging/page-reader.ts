@@ -10,10 +10,10 @@ import type { DamagedMessages, DamagedOffsets } from '../damage/damaged-messages
 import { type DamagedTarget, targetsAt } from '../damage/damaged-target.ts'
 import { logGap, readAround } from '../damage/failing-medium.ts'
 import { ENTRY_KIND, ENTRY_PREFIX_BYTES, isEntryIntact } from '../entries/entry.ts'
-import type { MessageMemory } from '../memory/message-memory.ts'
-import type { Page } from '../memory/page.ts'
+import type { EvictedPage } from '../segments/evicted-page.ts'
+import type { MessageMemory } from '../segments/message-memory.ts'
+import type { Page } from '../segments/page.ts'
 import type { SegmentFile, SegmentFiles } from '../segments/segment-files.ts'
-import type { EvictedPage } from './evicted-page.ts'
 import { AWAITED_CALLS } from './memory-budget.ts'
 import { type Read, RunReader } from './run-reader.ts'
 

@@ -8,13 +8,13 @@
  */
 import type { Log, Position } from '@warren/kernel'
 import type { DamagedMessages } from '../damage/damaged-messages.ts'
-import type { DiskPlace, LocatedMessage, MessageMemory } from '../memory/message-memory.ts'
+import type { EvictedPage } from '../segments/evicted-page.ts'
+import type { DiskPlace, LocatedMessage, MessageMemory } from '../segments/message-memory.ts'
+import { PassingFiles } from '../segments/passing-files.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
-import type { EvictedPage } from './evicted-page.ts'
 import { MemoryBudget } from './memory-budget.ts'
 import { PageReader } from './page-reader.ts'
 import { Passages } from './passages.ts'
-import { PassingFiles } from './passing-files.ts'
 import { SpotReader } from './spot-reader.ts'
 
 /** Of the budget, for what is read ahead of consumers. */

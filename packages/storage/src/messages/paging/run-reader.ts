@@ -1,6 +1,7 @@
 /** Puts a chunk together from the runs in which it lies in its file, with as few reads as the gaps between them allow. */
-import type { Page } from '../memory/page.ts'
-import type { EvictedPage } from './evicted-page.ts'
+
+import type { EvictedPage } from '../segments/evicted-page.ts'
+import type { Page } from '../segments/page.ts'
 
 /** Read over, rather than begun anew behind it. */
 const GAP_BYTES_MAX = 65536

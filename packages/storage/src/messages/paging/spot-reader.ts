@@ -12,7 +12,7 @@ import {
   TARGET_BYTES,
   viewOf,
 } from '../entries/entry.ts'
-import type { LocatedMessage, MessageMemory } from '../memory/message-memory.ts'
+import type { LocatedMessage, MessageMemory } from '../segments/message-memory.ts'
 import type { PageReader } from './page-reader.ts'
 
 /** Most messages are smaller; the rest of a larger one takes a second read. */

@@ -3,10 +3,10 @@
  * when this version came upon them first is the best that can be said.
  */
 import { assert, MessageRef } from '@warren/kernel'
+import type { TakeContent } from '../../message-log-options.ts'
 import { KIND_MESSAGE, MESSAGE_TARGETS, TARGET_BYTES, writePrefix } from '../entries/entry.ts'
 import { LAYOUT_1 } from '../entries/entry-format-1.ts'
-import type { Page } from '../memory/page.ts'
-import type { TakeContent } from '../message-log-options.ts'
+import type { Page } from '../segments/page.ts'
 
 export class Format1Messages {
   readonly #message = new MessageRef()

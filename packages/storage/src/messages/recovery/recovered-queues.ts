@@ -1,6 +1,6 @@
 /** What recovery found of the queues: numbers in typed arrays, no object per message. */
 import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
-import type { Notes } from '../note-table.ts'
+import type { Notes } from '../tables/note-table.ts'
 
 export interface RecoveredQueue {
   /** Where the live messages lie, in the order of `indexes`. Each counts one reference: the queue releases it. */

@@ -21,9 +21,9 @@ import {
   TARGET_BYTES,
   viewOf,
 } from '../entries/entry.ts'
-import { NoteTable } from '../note-table.ts'
-import { QueueTable } from '../queue-table.ts'
-import { forEachRecord, type SummarizedBlocks } from '../summaries/segment-summary.ts'
+import { forEachRecord, type SummarizedBlocks } from '../segments/segment-summary.ts'
+import { NoteTable } from '../tables/note-table.ts'
+import { QueueTable } from '../tables/queue-table.ts'
 import { endOfDamaged, readStretch } from './damaged-stretch.ts'
 
 /** The uid, epoch and operation index of a settle or note. */

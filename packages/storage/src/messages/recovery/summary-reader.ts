@@ -4,7 +4,7 @@
  */
 import type { Segment } from '../segments/segment.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
-import type { ReadSummary } from '../summaries/segment-summary.ts'
+import type { ReadSummary } from '../segments/segment-summary.ts'
 
 export class SummaryReader {
   readonly #files: SegmentFiles

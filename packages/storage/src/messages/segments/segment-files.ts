@@ -10,8 +10,8 @@ import { type Disk, type DiskFile, DiskFullError, type Log, UnreadableError } fr
 import type { BlockOwner } from '../../block.ts'
 import type { Crc32 } from '../../crc32.ts'
 import { encodeFileHeader, FILE_HEADER_BYTES, ownerOf } from '../../file-header.ts'
-import { type ReadSummary, readSummary, SegmentSummary } from '../summaries/segment-summary.ts'
 import { type Segment, segmentOf } from './segment.ts'
+import { type ReadSummary, readSummary, SegmentSummary } from './segment-summary.ts'
 
 const FILE_NAME = /^messages-(\d{1,15})\.segment$/
 const SUMMARY_NAME = /^messages-(\d{1,15})\.summary$/

@@ -5,10 +5,10 @@ import { FILE_HEADER_BYTES, type FileHeader, ownerOf } from '../../file-header.t
 import { ENTRY_LAYOUT, type EntryLayout } from '../entries/entry.ts'
 import { isEntryBlockIntact } from '../entries/entry-block.ts'
 import { LAYOUT_1 } from '../entries/entry-format-1.ts'
-import type { Page } from '../memory/page.ts'
-import type { EvictedPage } from '../paging/evicted-page.ts'
-import type { SegmentSummary } from '../summaries/segment-summary.ts'
+import type { EvictedPage } from './evicted-page.ts'
+import type { Page } from './page.ts'
 import type { SegmentFile } from './segment-files.ts'
+import type { SegmentSummary } from './segment-summary.ts'
 
 export class Segment {
   readonly id: number

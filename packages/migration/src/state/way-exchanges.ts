@@ -1,0 +1,65 @@
+/**
+ * What carried messages go through, on both sides: an exchange for each queue, so that a message keeps its routing key, which a shovel to a
+ * queue would replace. What finds its queue deleted is kept by a queue of its own: nothing is lost.
+ */
+
+import { isJsonObject, type JsonObject, sectionOf } from '@warren/operations'
+import { keyOf } from './name-key.ts'
+
+export interface NamedQueue {
+  readonly vhost: string
+  readonly name: string
+}
+
+export const UNROUTED = 'migrate-unrouted'
+const PREFIX = 'migrate-to-'
+const NAME_BYTES_MAX = 255
+/** Whatever the default of the vhost is: a quorum queue cannot be deleted on the condition that it is empty. */
+const CLASSIC = { 'x-queue-type': 'classic' } as const
+const FANOUT = { type: 'fanout', durable: true, auto_delete: false, internal: false } as const
+
+/** Undefined for a queue whose name leaves no room for it: its messages get its name as their key. */
+export function wayExchange(queue: string): string | undefined {
+  const name = `${PREFIX}${queue}`
+  return Buffer.byteLength(name) > NAME_BYTES_MAX ? undefined : name
+}
+
+export function wayDefinitions(carried: readonly NamedQueue[]): JsonObject {
+  const vhosts = [...new Set(carried.map(({ vhost }) => vhost))]
+  const ways = carried.flatMap(({ vhost, name }) => {
+    const exchange = wayExchange(name)
+    return exchange === undefined ? [] : [{ vhost, name, exchange }]
+  })
+  const bind = (vhost: string, source: string, destination: string): JsonObject => {
+    return { vhost, source, destination, destination_type: 'queue', routing_key: '', arguments: {} }
+  }
+  return {
+    queues: vhosts.map((vhost) => ({ vhost, name: UNROUTED, durable: true, auto_delete: false, arguments: CLASSIC })),
+    exchanges: [
+      ...vhosts.map((vhost) => ({ vhost, name: UNROUTED, ...FANOUT, arguments: {} })),
+      ...ways.map(({ vhost, exchange: name }) => {
+        return { vhost, name, ...FANOUT, arguments: { 'alternate-exchange': UNROUTED } }
+      }),
+    ],
+    bindings: [
+      ...vhosts.map((vhost) => bind(vhost, UNROUTED, UNROUTED)),
+      ...ways.map(({ vhost, name, exchange }) => bind(vhost, exchange, name)),
+    ],
+  }
+}
+
+/** Definitions as they are without a migration. */
+export function withoutWays(document: JsonObject): JsonObject {
+  const exchanges = sectionOf(document, 'exchanges')
+  const own = new Set(exchanges.filter(isWay).map(({ vhost, name }) => keyOf(vhost, name)))
+  return {
+    ...document,
+    queues: sectionOf(document, 'queues').filter(({ name }) => name !== UNROUTED),
+    exchanges: exchanges.filter((exchange) => !isWay(exchange)),
+    bindings: sectionOf(document, 'bindings').filter(({ vhost, source }) => !own.has(keyOf(vhost, source))),
+  }
+}
+
+export function isWay({ name, arguments: given }: JsonObject): boolean {
+  return name === UNROUTED || (isJsonObject(given) && given['alternate-exchange'] === UNROUTED)
+}

@@ -1,0 +1,144 @@
+/**
+ * Proves that a migration has lost nothing, while clients go on working. What they publish and take changes the queues all the time, so that
+ * one side's are not compared with the other's. What holds at any moment is this:
+ *
+ * V1 What a side has confirmed to the links has come there by its own count, which is read later, until it has caught up.
+ * V2 In a queue that nobody has taken from, each message is there that the links remember by its content.
+ */
+
+import { ok, type Result } from '@warren/kernel'
+import type { Place } from '@warren/operations'
+import { type MigratedQueue, type MigrationStatus, migrationAt, migrationStatus } from './migration-status.ts'
+import type { OldBroker } from './rabbitmq/old-broker.ts'
+import type { Side } from './state/migration-record.ts'
+import { keyOf } from './state/name-key.ts'
+import { type Arrivals, arrivalsOf } from './verifying/arrivals.ts'
+import { type CarriedSum, carriedSums } from './verifying/carried-sums.ts'
+import { type SoughtSamples, soughtSamples } from './verifying/sought-samples.ts'
+
+export type VerifiedQueue = Pick<MigratedQueue, 'vhost' | 'name' | 'messages_here' | 'messages_there'> & {
+  /** Confirmed to the links by the side that got them. */
+  readonly carried_here: number
+  readonly carried_there: number
+  /** On the links now. */
+  readonly under_way: number
+  /** At most so many have arrived twice. */
+  readonly twice: number
+  readonly missing: number
+  /** Messages that were sought here by their content; the others were taken since. */
+  readonly sought: number
+  readonly found: number
+}
+
+const NUMBERS = [
+  'messages_here',
+  'messages_there',
+  'carried_here',
+  'carried_there',
+  'under_way',
+  'twice',
+  'missing',
+  'sought',
+  'found',
+] as const
+
+export type MigrationProof = Pick<MigrationStatus, 'from' | 'goal' | 'left'> & {
+  /** What was carried before is not counted. */
+  readonly since: number
+  readonly queues: readonly VerifiedQueue[]
+  readonly totals: { readonly [name in (typeof NUMBERS)[number]]: number }
+  /** Messages that are still on the source broker, delayed ones included. They are not missing. */
+  readonly not_moved: number
+  readonly missing: readonly string[]
+  /** What cannot be told, and why. */
+  readonly unknown: readonly string[]
+}
+
+const NO_SAMPLES: SoughtSamples = { sought: 0, found: 0, missing: 0 }
+const SIDES: Readonly<Record<Side, string>> = { here: 'Warren', there: 'RabbitMQ' }
+
+export async function verifyMigration(place: Place): Promise<Result<MigrationProof, string>> {
+  const migration = migrationAt(place)
+  if (!migration.ok) return migration
+  const { old, record } = migration.value
+  const carried = await carriedSums(place, record.sinceMs)
+  const arrivals = await arrivalsOf(place, old, carried)
+  const samples = await soughtSamples(place, carried.sums)
+  const status = await migrationStatus(place)
+  if (!status.ok) return status
+  const { from, goal, left, queues: rows } = status.value
+  const sums = new Map(carried.sums.map((sum) => [keyOf(sum.vhost, sum.queue, sum.to), sum]))
+  const missing: string[] = []
+  const queues = rows.map((row): VerifiedQueue => {
+    const { vhost, name, messages_here, messages_there } = row
+    const [here, there] = (['here', 'there'] as const).map((to) => sums.get(keyOf(vhost, name, to)))
+    const content = samples.get(keyOf(vhost, name)) ?? NO_SAMPLES
+    const lacks = [here, there].flatMap((sum) => lackOf(sum, arrivals))
+    for (const { to, count, confirmed } of lacks)
+      missing.push(
+        `queue "${name}" in vhost "${vhost}": ${count} of ${confirmed} messages that ${SIDES[to]} confirmed are not in its publish count`,
+      )
+    if (content.missing > 0)
+      missing.push(
+        `queue "${name}" in vhost "${vhost}": ${content.missing} messages that Warren confirmed are not in the queue, although no client consumed from it`,
+      )
+    return {
+      vhost,
+      name,
+      messages_here,
+      messages_there,
+      carried_here: here?.confirmed ?? 0,
+      carried_there: there?.confirmed ?? 0,
+      under_way: (here?.open ?? 0) + (there?.open ?? 0),
+      twice: (here?.doubtful ?? 0) + (there?.doubtful ?? 0),
+      missing: Math.max(
+        content.missing,
+        lacks.reduce((sum, { count }) => sum + count, 0),
+      ),
+      sought: content.sought,
+      found: content.found,
+    }
+  })
+  const total = (name: (typeof NUMBERS)[number]): number => queues.reduce((sum, queue) => sum + queue[name], 0)
+  return ok({
+    from,
+    goal,
+    left,
+    since: carried.sinceMs,
+    queues,
+    missing,
+    not_moved: status.value.delayed_exchanges.reduce(
+      (sum, { messages }) => sum + messages,
+      total(goal === 'here' ? 'messages_there' : 'messages_here'),
+    ),
+    totals: Object.fromEntries(NUMBERS.map((name) => [name, total(name)])) as MigrationProof['totals'], // All of them.
+    unknown: [
+      ...carried.missing.map((node) => `messages moved by node ${node}: the node does not respond`),
+      ...Object.entries(arrivals.problems).map(
+        ([side, problem]) => `messages moved to ${SIDES[side as Side]}: ${problem}`,
+      ),
+      ...(goal === 'here' ? await uncountedDelays(old) : []),
+    ],
+  })
+}
+
+/** The delayed-message plugin stores messages per node, and the HTTP API counts only those of the node that answers. */
+async function uncountedDelays(old: OldBroker): Promise<readonly string[]> {
+  const exchanges = await old.delayedExchanges()
+  if (exchanges.ok && exchanges.value.length === 0) return []
+  const nodes = exchanges.ok ? await old.nodeCount() : exchanges
+  if (!nodes.ok) return [`messages in delayed-message exchanges: ${nodes.error}`]
+  if (nodes.value <= 1) return []
+  return [
+    `messages in delayed-message exchanges on the other nodes of RabbitMQ: check messages_delayed in /api/exchanges on each of its ${nodes.value} nodes`,
+  ]
+}
+
+function lackOf(
+  sum: CarriedSum | undefined,
+  arrivals: Arrivals,
+): readonly { readonly to: Side; readonly count: number; readonly confirmed: number }[] {
+  const arrived = sum && arrivals.of(sum)
+  if (sum === undefined || arrived === undefined || arrived >= sum.confirmed) return []
+  return [{ to: sum.to, count: sum.confirmed - arrived, confirmed: sum.confirmed }]
+}

@@ -1,0 +1,149 @@
+/** The shovels and federation links of a running application, over its metadata, its broker and Node's sockets. */
+import type { Broker } from '@warren/amqp'
+import type { QueueConsumerFacts, QueueError, QueueStatistics } from '@warren/broker'
+import type { MetadataService } from '@warren/cluster'
+import type { Log, NodeId, QueueName, Result, VhostName } from '@warren/kernel'
+import type { Metadata, MetadataEvent } from '@warren/model'
+import { COMPONENTS } from '@warren/operations'
+import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '@warren/platform'
+import {
+  type ByteStream,
+  type Dialer,
+  FederationLinks,
+  Shovels,
+  type StaticShovel,
+  type StreamOwner,
+} from '@warren/shovel'
+import { connectInside } from '../listeners/inner-transport.ts'
+import { DueTurn } from './due-turn.ts'
+import { InnerStream } from './inner-stream.ts'
+import { SocketStream } from './socket-stream.ts'
+
+/** Clients may declare thousands of queues a second. */
+const TOPOLOGY_MS = 200
+
+export interface NodeShovelsOptions {
+  readonly metadata: MetadataService
+  readonly broker: Broker
+  readonly self: NodeId
+  readonly staticShovels: readonly StaticShovel[]
+  readonly log: Log
+}
+
+export interface NodeShovels {
+  readonly shovels: Shovels
+  readonly federationLinks: FederationLinks
+  stop(): void
+}
+
+/** For a node that the others know as running: whoever ran its shovels until now has let them go by then. */
+export function startShovels({ metadata, broker, self, staticShovels, log }: NodeShovelsOptions): NodeShovels {
+  const mayRun = (): boolean => !metadata.status().isPaused
+  const connect = (client: Parameters<typeof connectInside>[1]) =>
+    mayRun() ? connectInside(broker, client, NODE_TIMERS) : undefined
+  const dialer: Dialer = {
+    dial: (address, owner) =>
+      address.host === undefined
+        ? new InnerStream(connect, address, owner)
+        : dialed(owner, () => new SocketStream(address, owner)),
+  }
+  const parts = {
+    dialer,
+    clock: NODE_CLOCK,
+    timers: NODE_TIMERS,
+    random: NODE_RANDOM,
+    self,
+    mayRun,
+    clusterName: () => metadata.metadata.clusterName,
+    metadata: () => metadata.metadata,
+  }
+  const shovels = new Shovels({
+    ...parts,
+    log: log.scope('shovel'),
+    staticShovels,
+    finished: ({ component, vhost, name }) =>
+      metadata.propose({ kind: 'clearParameter', component, vhost, name }, (outcome) => {
+        if (!outcome.ok)
+          log.scope('shovel').warn('a finished shovel is still defined', { vhost, name, ...outcome.error })
+      }),
+  })
+  const federationLinks = new FederationLinks({
+    ...parts,
+    log: log.scope('federation'),
+    isHungry: (vhost, queue) => isHungry(broker, metadata.metadata, vhost, queue),
+  })
+  const dueTurn = new DueTurn(() => {
+    shovels.follow()
+    federationLinks.follow()
+  })
+  const follow = (): void => dueTurn.within(0)
+  const unsubscribe = [
+    metadata.onEvents((events) => {
+      if (events.some(isConcerned)) follow()
+      else if (federationLinks.isNeeded && events.some(isTopology)) dueTurn.within(TOPOLOGY_MS)
+    }),
+    metadata.onRestored(follow),
+    metadata.onPartition(follow),
+  ]
+  return {
+    shovels,
+    federationLinks,
+    stop: () => {
+      for (const end of unsubscribe) end()
+      shovels.stop()
+      federationLinks.stop()
+    },
+  }
+}
+
+function isConcerned(event: MetadataEvent): boolean {
+  switch (event.kind) {
+    case 'parameterSet':
+    case 'parameterCleared':
+      return COMPONENTS.includes(event.parameter.component)
+    case 'policySet':
+    case 'policyCleared':
+    case 'nodeUp':
+    case 'nodeDown':
+    case 'memberChanged':
+    case 'memberRemoved':
+      return true
+    default:
+      return false
+  }
+}
+
+/** What federated exchanges and queues there are, and how they are bound. */
+function isTopology({ kind }: MetadataEvent): boolean {
+  return /^(?:exchange|queue)(?:Declared|Changed|Deleted)$|^(?:un)?bound$/.test(kind)
+}
+
+/** Consumers of its own wait, and there is nothing for them: those of other links have a priority below 0, and do not count. */
+async function isHungry(broker: Broker, metadata: Metadata, vhost: string, name: string): Promise<boolean> {
+  const record = metadata.queue(vhost as VhostName, name as QueueName) // Looked up only.
+  if (record === undefined) return false
+  const queue = broker.directory.get(record)
+  const statistics = await new Promise<Result<QueueStatistics, QueueError>>((resolve) => queue.statistics(resolve))
+  if (!statistics.ok || statistics.value.messagesReady > 0 || statistics.value.consumers === 0) return false
+  const consumers = await new Promise<Result<readonly QueueConsumerFacts[], QueueError>>((resolve) =>
+    queue.consumers(resolve),
+  )
+  return consumers.ok && consumers.value.some(({ priority }) => priority >= 0)
+}
+
+/** A file that cannot be read is told as a connection that failed. */
+function dialed(owner: StreamOwner, dial: () => ByteStream): ByteStream {
+  try {
+    return dial()
+  } catch (error) {
+    let isOver = false
+    setImmediate(() => {
+      if (!isOver) owner.closed(error instanceof Error ? error.message : String(error))
+    })
+    const nothing = (): void => undefined
+    const destroy = (): void => {
+      isOver = true
+    }
+    return { unsentBytes: 0, write: nothing, pause: nothing, resume: nothing, destroy }
+  }
+}

@@ -1,0 +1,95 @@
+/** The AMQP listeners: closed while the node may not serve, and opened again on the same ports. */
+import type { Address } from '@warren/config'
+import { openWhenFree } from '@warren/platform'
+import { type ListenerOptions, type Reception, TcpListener } from './tcp-listener.ts'
+import type { ListenerTls } from './tls-acceptor.ts'
+
+/** A port for clients; with TLS or without. */
+export type ListenerAddress = Address & { readonly tls?: ListenerTls }
+
+/** Nobody is let in while the cluster cannot be reached, while the node is drained or its listeners are suspended, or once it stops. */
+export type Closure = 'paused' | 'drained' | 'suspended' | 'stopped'
+
+export class ClientListeners {
+  readonly #doors: readonly ListenerAddress[]
+  readonly #reception: Reception
+  #listeners: readonly TcpListener[] = []
+  /** Open already, while the next port is being opened. */
+  #underWay: TcpListener[] | undefined = undefined
+  readonly #closures = new Set<Closure>()
+  /** The newest of the openings, which come one after the other. */
+  #opening: Promise<void> = Promise.resolve()
+
+  constructor(doors: readonly ListenerAddress[], reception: Reception) {
+    this.#doors = doors
+    this.#reception = reception
+  }
+
+  get listeners(): readonly TcpListener[] {
+    return this.#listeners
+  }
+
+  get isClosed(): boolean {
+    return this.#closures.size > 0
+  }
+
+  /**
+   * `closure` holds no longer; the ports are opened if no other one does. Rejects with a text for the operator when one cannot be
+   * opened; those that were opened are closed again.
+   */
+  open(closure?: Closure): Promise<void> {
+    if (closure !== undefined) this.#closures.delete(closure)
+    const opening = this.#opening.then(() => this.#listen())
+    this.#opening = opening.catch(() => undefined) // Whoever asked for it hears of its failure.
+    return opening
+  }
+
+  /** Connections that are open go on. */
+  close(closure: Closure): void {
+    this.#closures.add(closure)
+    for (const listener of [...this.#listeners, ...(this.#underWay ?? [])]) listener.close()
+    this.#listeners = []
+    this.#underWay = undefined
+  }
+
+  async #listen(): Promise<void> {
+    if (this.isClosed || this.#listeners.length > 0) return
+    const opened: TcpListener[] = []
+    this.#underWay = opened
+    try {
+      for (const { host, port, tls } of this.#doors) {
+        const options = { host, port, tls, ...this.#reception }
+        const listener = await listen(options, () => this.#underWay === opened)
+        // Closed meanwhile: whoever opens it again waits for this to end.
+        if (this.#underWay !== opened) return listener.close()
+        opened.push(listener)
+      }
+      this.#listeners = opened
+    } catch (error) {
+      for (const listener of opened) listener.close()
+      throw error
+    } finally {
+      if (this.#underWay === opened) this.#underWay = undefined
+    }
+  }
+}
+
+async function listen(options: ListenerOptions, isWanted: () => boolean): Promise<TcpListener> {
+  try {
+    return await openWhenFree({ ...options, isWanted }, () => TcpListener.listen(options))
+  } catch (error) {
+    const code = error instanceof Error && 'code' in error ? error.code : undefined
+    const where = options.host === undefined ? `port ${options.port}` : `${options.host}:${options.port}`
+    if (code === 'EADDRINUSE') {
+      throw new Error(
+        `AMQP ${where} is in use; stop what listens there or choose another with ${options.tls === undefined ? '--amqp-port' : 'listeners.ssl'}`,
+        {
+          cause: error,
+        },
+      )
+    }
+    throw new Error(`AMQP ${where} cannot be opened: ${error instanceof Error ? error.message : String(error)}`, {
+      cause: error,
+    })
+  }
+}

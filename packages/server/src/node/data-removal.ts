@@ -1,0 +1,29 @@
+/** What a node that is reset, or follows another history, removes of its data directory. */
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { NodeDisk } from '@warren/platform'
+import { LOCK_FILE } from '@warren/rpc'
+import { IDENTITY_FILE } from '../membership/identity.ts'
+import type { IdentityFiles } from '../membership/identity-keeper.ts'
+
+/** In the data directory. A detached node has no terminal to log to. */
+export const DETACHED_LOG_FILE = 'warren.log'
+const KEPT_FILES: readonly string[] = [IDENTITY_FILE, DETACHED_LOG_FILE]
+
+/** Durable when they are done: the identity says so next. */
+export function removals(
+  directory: string,
+  disk: NodeDisk,
+  pidFile?: string,
+): Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
+  const isKept = (name: string): boolean =>
+    name.startsWith(LOCK_FILE) || KEPT_FILES.includes(name) || join(directory, name) === pidFile
+  const remove = async (names: readonly string[]): Promise<void> => {
+    for (const name of names) await rm(join(directory, name), { recursive: true, force: true })
+    await disk.syncDirectory()
+  }
+  return {
+    wipe: async () => remove((await readdir(directory)).filter((name) => !isKept(name))),
+    forgetRaft: () => remove(['raft']),
+  }
+}

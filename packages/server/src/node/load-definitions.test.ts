@@ -1,0 +1,40 @@
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { SILENT_LOG } from '@warren/kernel'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import type { Config } from '../../../config/src/load-config.ts'
+import { foundCluster } from '../../../control/test-support/fake-cluster.ts'
+import { FakeNode } from '../../../control/test-support/fake-node.ts'
+import { applyConfiguredTopology } from './load-definitions.ts'
+
+let folder = ''
+let node: FakeNode
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'warren-definitions-'))
+  node = new FakeNode()
+  foundCluster(node)
+})
+afterEach(() => rmSync(folder, { recursive: true, force: true }))
+
+function load(): Promise<void> {
+  return applyConfiguredTopology(node, { definitionsFile: folder } as Config, SILENT_LOG)
+}
+
+test('the files of a Kubernetes volume are imported by name, whatever their extension and encoding', async () => {
+  mkdirSync(join(folder, '..data'))
+  writeFileSync(join(folder, '..data', 'vhosts'), Buffer.from('\uFEFF{"vhosts":[{"name":"größe"}]}', 'utf16le'))
+  symlinkSync(join('..data', 'vhosts'), join(folder, '1-vhosts'))
+  writeFileSync(join(folder, '2-queues.json'), '\uFEFF{"queues":[{"vhost":"größe","name":"q"}]}')
+  writeFileSync(join(folder, 'README'), 'Not JSON.')
+  await load()
+  expect([...node.running.metadata.queues()]).toMatchObject([{ vhost: 'größe', name: 'q', durable: true }])
+})
+
+test.each([
+  ['{\n"queues": [],\n}', /bad\.json: .* line 3/],
+  ['{"queues":[{"vhost":"none","name":"q"}]}', /bad\.json: queue 'q' in vhost 'none': virtual host 'none' does not/],
+])('an error names the file, and the line or the object (%#)', async (content, text) => {
+  writeFileSync(join(folder, 'bad.json'), content)
+  await expect(load()).rejects.toThrow(text)
+})

@@ -1,0 +1,161 @@
+/**
+ * One node as a part of a process: its inter-node port, its runtime, its ports for HTTP. Locks, signals, exit codes and everything else
+ * that a process has once are the caller's: a program has one node, a test may have three.
+ */
+
+import type { Config } from '@warren/config'
+import { describeConfig, PATTERN_LIBRARY } from '@warren/config'
+import { ControlCommands } from '@warren/control'
+import { type Disk, type Log, type NodeName, nodeHost, type Result } from '@warren/kernel'
+import type { Invitation } from '@warren/management'
+import { MigrationSupervisor } from '@warren/migration'
+import type { ListenerSnapshot, StartRefusal } from '@warren/operations'
+import type { LogControl, LoopMonitor, NodeNames } from '@warren/platform'
+import { CertificateKeeper, openWhenFree } from '@warren/platform'
+import { type ControlHandler, Cookie, type Json, PeerEndpoint, type TlsIdentity } from '@warren/rpc'
+import { AuditLog } from '../auditing/audit-log.ts'
+import { probePeer } from '../formation/peer-probe.ts'
+import { CookieKeeper } from '../membership/cookie-keeper.ts'
+import { type Identity, newIdentity, readIdentity, writeIdentity } from '../membership/identity.ts'
+import type { IdentityFiles } from '../membership/identity-keeper.ts'
+import type { InterNode } from '../membership/inter-node.ts'
+import { RunningSettings } from '../operator/running-settings.ts'
+import { openHttpPorts } from './http-ports.ts'
+import { invite } from './invite.ts'
+import { applyConfiguredTopology } from './load-definitions.ts'
+import { NodeRuntime } from './node-runtime.ts'
+import { EXIT_UNAVAILABLE, StartError } from './start-error.ts'
+
+export interface NodeDependencies extends Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
+  readonly config: Config
+  readonly disk: Disk
+  readonly cookie: Uint8Array
+  readonly tls: TlsIdentity | undefined
+  readonly log: Log
+  readonly logControl: LogControl
+  readonly names: NodeNames
+  readonly loopMonitor: LoopMonitor
+  /** The node has ended for good: it was told to, or its disk has failed (then not with 0). */
+  readonly onEnd: (exitCode: number) => void
+}
+
+export interface OpenNode {
+  readonly runtime: NodeRuntime
+  readonly clusterPort: number
+  /** Also loads the definitions that the configuration names. */
+  start(): Promise<Result<void, StartRefusal>>
+  /** Closes the ports; the application has stopped before, unless its disk failed. */
+  close(): Promise<void>
+}
+
+/** Throws a StartError when a port cannot be had. */
+export async function openNode(dependencies: NodeDependencies): Promise<OpenNode> {
+  const { config, disk, tls, log, names, loopMonitor, wipe, forgetRaft, onEnd } = dependencies
+  const cookie = new Cookie(dependencies.cookie)
+  const keeper = { file: config.cookieFile, isGiven: config.cookie !== undefined }
+  const identity = await ownIdentity(disk, config)
+  names.learn([identity, ...identity.contacts])
+  // The endpoint needs the commands, they need the runtime, and it needs the endpoint.
+  const parts: { commands?: ControlCommands; invitation?: Invitation | undefined } = {}
+  const endpoint = await openEndpoint({ ...dependencies, cookie }, identity, () => parts.commands)
+  const otherListeners: ListenerSnapshot[] = []
+  const { auditDirectory } = config
+  const audit = auditDirectory === undefined ? undefined : new AuditLog(auditDirectory, config.nodeName, log)
+  const clientTls = keeperOf(config, log.scope('connection'))
+  const runtime = new NodeRuntime({
+    config,
+    clientTls,
+    noteLogin: audit?.login,
+    identity,
+    disk,
+    log,
+    environment: describeConfig(config),
+    loopMonitor,
+    otherListeners,
+    cookie: new CookieKeeper(cookie, keeper),
+    wipe,
+    forgetRaft,
+    onEnd,
+    settings: new RunningSettings(config, dependencies.logControl),
+    probePeer: (peer) => probePeer({ cookie: cookie.secret, tls, self: config.nodeName }, peer),
+    interNode: interNodeOf(endpoint, config.nodeName, names),
+    onMembers: (members) => names.learn(members),
+    answerPeer: (query: Json) => parts.commands?.answerPeer(query) ?? Promise.reject(new Error('the node is starting')),
+  })
+  parts.commands = new ControlCommands({ node: runtime, log, audited: audit?.command })
+  const migration = new MigrationSupervisor(runtime, log)
+  const http = await openHttpPorts(config, {
+    node: runtime,
+    log: log.scope('http'),
+    listeners: otherListeners,
+    secret: () => cookie.secret,
+    audited: audit?.request,
+    invitation: () => parts.invitation,
+  })
+  return {
+    runtime,
+    clusterPort: endpoint.port,
+    start: async () => {
+      const isFirstBoot = runtime.isBlank
+      const started = await runtime.startApp()
+      if (started.ok) await applyConfiguredTopology(runtime, config, log)
+      if (started.ok && isFirstBoot) parts.invitation = invite(runtime, config, { listeners: otherListeners, log })
+      return started
+    },
+    close: async () => {
+      migration.stop()
+      http.close()
+      clientTls?.close()
+      await endpoint.close()
+      await audit?.flush()
+    },
+  }
+}
+
+function keeperOf({ clientTls: config }: Config, log: Log): CertificateKeeper | undefined {
+  return config && new CertificateKeeper({ config, purpose: 'AMQP listener', log })
+}
+
+async function ownIdentity(disk: Disk, config: Config): Promise<Identity> {
+  const known = await readIdentity(disk, config.nodeName)
+  if (known !== undefined) return known
+  const identity = newIdentity(config.nodeName)
+  await writeIdentity(disk, identity)
+  return identity
+}
+
+function interNodeOf(endpoint: PeerEndpoint, self: NodeName, names: NodeNames): InterNode {
+  const { control, data, port } = endpoint
+  const identify: InterNode['identify'] = (identity) => {
+    names.learn([identity])
+    endpoint.setIdentity(identity)
+  }
+  return { control, data, port, advertisedHost: nodeHost(self), identify }
+}
+
+async function openEndpoint(
+  { config, cookie, tls, log }: Pick<NodeDependencies, 'config' | 'tls' | 'log'> & { readonly cookie: Cookie },
+  { id, name, incarnation }: Identity,
+  commands: () => ControlCommands | undefined,
+): Promise<PeerEndpoint> {
+  const controlHandler: ControlHandler = {
+    execute: async (request, emitRow, client) =>
+      commands()?.execute(request, emitRow, client) ?? {
+        kind: 'error',
+        exitCode: EXIT_UNAVAILABLE,
+        text: 'the node is starting',
+      },
+  }
+  try {
+    const place = { host: config.clusterHost, port: config.clusterPort, log }
+    const keepaliveMs = (config.netTicktimeSeconds * 1000) / 2
+    const identity = { id, name, incarnation }
+    return await openWhenFree(place, () =>
+      PeerEndpoint.open({ ...place, patterns: PATTERN_LIBRARY, cookie, tls, controlHandler, identity, keepaliveMs }),
+    )
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error)
+    const text = `the inter-node port ${config.clusterPort} cannot be opened: ${reason}; stop what listens there or choose another with --cluster-port`
+    throw new StartError(text, EXIT_UNAVAILABLE)
+  }
+}

@@ -1,0 +1,364 @@
+/** What ctl commands ask of the running application, over Raft's service and the broker; callbacks become promises here. */
+import {
+  type ChannelConsumerFacts,
+  type ChannelFacts,
+  type ConnectionFacts,
+  type Credentials,
+  type ExchangeCount,
+  forgetLost,
+  type HeldDelivery,
+  IDLE_STATISTICS,
+  type LocalQueue,
+  type LoginError,
+  type MessageLook,
+  type MessageMover,
+  type OwnerUsage,
+  type Principal,
+  type QueueConsumerFacts,
+  type QueueError,
+  type QueueStatistics,
+} from '@warren/broker'
+import type { ForgetError, MetadataService, Peer, Unavailable } from '@warren/cluster'
+import { fail, type Incarnation, type NodeId, type NodeName, ok, type QueueUid, type Result } from '@warren/kernel'
+import type { Command, CommandOk, DomainError, Metadata, QueueRecord, UserRecord } from '@warren/model'
+import {
+  type AppControl,
+  type ClientLink,
+  type FederationControl,
+  type InnerClient,
+  Jobs,
+  type LeaderStatistics,
+  type NodeTotals,
+  type NodeView,
+  type QueueSight,
+  type ReplicationFacts,
+  type ScrapedFacts,
+  type ShovelControl,
+  TakenMessages,
+} from '@warren/operations'
+import { BACKGROUND_TIMERS } from '@warren/platform'
+import type { Json } from '@warren/rpc'
+import { type Application, awaited } from '../application/application.ts'
+import { connectInside } from '../listeners/inner-transport.ts'
+import { nodeTotals } from './node-totals.ts'
+import { PeerSilences } from './peer-silences.ts'
+import { sightOf } from './queue-sight.ts'
+import { scrapedFacts } from './scraped-facts.ts'
+
+/** The name of ctl's questions between members. */
+const CTL_REQUEST = 'ctl'
+const BARRIER_MS = 2_000
+
+export interface RunningAppOptions {
+  readonly application: Application
+  readonly incarnation: Incarnation
+  readonly self: NodeId
+  readonly answerPeer: (query: Json) => Promise<Json>
+}
+
+export class RunningApp implements AppControl {
+  readonly incarnation: Incarnation
+  readonly jobs = new Jobs()
+  readonly timers = BACKGROUND_TIMERS
+  readonly taken = new TakenMessages(this.timers)
+  readonly #application: Application
+  readonly #self: NodeId
+  readonly #silences: PeerSilences
+
+  constructor({ application, incarnation, self, answerPeer }: RunningAppOptions) {
+    this.incarnation = incarnation
+    this.#application = application
+    this.#self = self
+    this.#silences = new PeerSilences(application.metadata, Date.now)
+    application.metadata.handle(CTL_REQUEST, (_from, payload, answer) => {
+      // Parsing the query, answering it and encoding a very large answer may all throw.
+      const asked = async () => JSON.stringify(await answerPeer(JSON.parse(Buffer.from(payload).toString()) as Json))
+      asked().then(
+        (json) => answer(ok(Buffer.from(json))),
+        (error: unknown) => answer(fail(error instanceof Error ? error.message : String(error))),
+      )
+    })
+  }
+
+  get metadata(): Metadata {
+    return this.#application.metadata.metadata
+  }
+
+  propose(command: Command): Promise<Result<CommandOk, DomainError | Unavailable>> {
+    return new Promise((resolve) => this.#application.metadata.propose(command, resolve))
+  }
+
+  barrier(): Promise<Result<void, Unavailable>> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(
+        () => resolve(fail({ kind: 'unavailable', text: 'no leader answered in time' })),
+        BARRIER_MS,
+      )
+      this.#application.metadata.barrier((error) => {
+        clearTimeout(timer)
+        resolve(error === undefined ? ok(undefined) : fail(error))
+      })
+    })
+  }
+
+  partitions(): readonly { readonly node: NodeName; readonly cannotReach: readonly NodeName[] }[] {
+    const { members, partitioned, isPaused } = this.#application.metadata.status()
+    const self = members.find(({ record }) => record.id === this.#self)
+    // Who was declared down is gone, or on another side: heard of there, or unknown to a node that hears too few to tell.
+    const cannotReach = members
+      .filter(({ record, reachable }) => !reachable && (record.running || isPaused || partitioned.includes(record.id)))
+      .map(({ record }) => record.name)
+    return self === undefined || cannotReach.length === 0 ? [] : [{ node: self.record.name, cannotReach }]
+  }
+
+  view(): NodeView {
+    const { leader, members, isPaused, servesAlone, wayOut } = this.#application.metadata.status()
+    const missed = members.flatMap(({ record, reachable }) => {
+      const sinceMs = reachable ? undefined : this.#silences.sinceMs(record.id)
+      return sinceMs === undefined ? [] : [[record.name, sinceMs] as const]
+    })
+    return {
+      leader: members.find(({ record }) => record.id === leader)?.record.name ?? null,
+      reaches: members.filter(({ reachable }) => reachable).map(({ record }) => record.name),
+      misses_since: Object.fromEntries(missed),
+      partition: isPaused ? 'paused' : servesAlone ? 'alone' : null,
+      way_out: wayOut ?? null,
+    }
+  }
+
+  get wayOut(): string | undefined {
+    return this.#application.metadata.status().wayOut
+  }
+
+  askPeer(id: NodeId, query: { readonly kind: string }, timeoutMs: number): Promise<Result<Json, Unavailable>> {
+    const payload = Buffer.from(JSON.stringify(query))
+    return new Promise((resolve) => {
+      this.#application.metadata.request(
+        id,
+        CTL_REQUEST,
+        payload,
+        (response) => {
+          if (!response.ok) return resolve(fail({ kind: 'unavailable', text: response.error.text }))
+          resolve(ok(JSON.parse(Buffer.from(response.value).toString()) as Json))
+        },
+        timeoutMs,
+      )
+    })
+  }
+
+  forgetMember(id: NodeId): Promise<Result<void, ForgetError>> {
+    return new Promise((resolve) => this.#application.metadata.forget(id, resolve))
+  }
+
+  login(credentials: Credentials, peerHost: string): Promise<Result<Principal, LoginError>> {
+    return new Promise((done) => this.#application.broker.login(credentials, peerHost, done))
+  }
+
+  admit(user: string, peerHost: string): Result<UserRecord, LoginError> {
+    return this.#application.broker.admit(user, peerHost)
+  }
+
+  totals(): NodeTotals {
+    return nodeTotals(this.#application.broker)
+  }
+
+  scraped(): Promise<ScrapedFacts> {
+    const { broker, metadata, spans } = this.#application
+    return scrapedFacts(broker, metadata.status(), spans.counts)
+  }
+
+  forgetLogins(): void {
+    for (const counts of Object.values(this.#application.broker.counters.logins)) {
+      counts.succeeded = 0
+      counts.failed = 0
+    }
+  }
+
+  get federationLinks(): FederationControl {
+    return this.#application.shovels.federationLinks
+  }
+
+  get shovels(): ShovelControl {
+    return this.#application.shovels.shovels
+  }
+
+  connect(client: InnerClient): ClientLink | undefined {
+    return this.#application.isPaused ? undefined : connectInside(this.#application.broker, client, this.timers)
+  }
+
+  listConnections(serials?: ReadonlySet<number>): Iterable<ConnectionFacts> {
+    return this.#application.broker.eachConnection(serials)
+  }
+
+  listChannels(serials?: ReadonlySet<number>): Iterable<ChannelFacts> {
+    return this.#application.broker.eachChannel(serials)
+  }
+
+  listConsumers(): readonly ChannelConsumerFacts[] {
+    return this.#application.broker.listConsumers()
+  }
+
+  listExchangeCounts(): readonly ExchangeCount[] {
+    return this.#application.broker.listExchangeCounts()
+  }
+
+  listLimitUsage(): readonly OwnerUsage[] {
+    return this.#application.broker.listLimitUsage()
+  }
+
+  lastLogins(): Iterable<readonly [user: string, atMs: number]> {
+    return this.#application.broker.counters.lastLogins.entries()
+  }
+
+  closeConnection(serial: number, reason: string): boolean {
+    return this.#application.broker.closeConnection(serial, reason)
+  }
+
+  closeToClients(): number {
+    return this.#application.closeToClients()
+  }
+
+  openToClients(): Promise<Result<void, Unavailable>> {
+    return opened(this.#application.openToClients())
+  }
+
+  checkResources(): Promise<void> {
+    return this.#application.resources.sample()
+  }
+
+  suspendListeners(): void {
+    this.#application.suspendListeners()
+  }
+
+  resumeListeners(): Promise<Result<void, Unavailable>> {
+    return opened(this.#application.resumeListeners())
+  }
+
+  async queueStatistics(uid: QueueUid, contents: boolean): Promise<LeaderStatistics | undefined> {
+    const record = this.#ledHere(uid)
+    if (record === undefined) return undefined
+    const { directory } = this.#application.broker
+    if (directory.isIdle(record)) return IDLE_STATISTICS
+    const statistics = await new Promise<Result<QueueStatistics, QueueError>>((resolve) => {
+      directory.get(record).statistics(resolve)
+    })
+    if (!statistics.ok) return undefined
+    const queue = directory.localQueue(uid)
+    const syncing = queue?.mirrors?.syncedCount
+    const recent = directory.counts.trends.recent(uid)
+    // Of ten thousand queues for one list: a spread costs several times as much.
+    return Object.assign(
+      Object.assign({}, statistics.value, queue?.pump.waits.facts(), queue?.admission.seen),
+      contents ? queue?.contents() : undefined,
+      syncing === undefined ? undefined : { syncing },
+      recent === undefined ? undefined : { recent },
+      record.settings.type === 'quorum' && queue !== undefined ? { replication: replicationOf(queue) } : undefined,
+    )
+  }
+
+  ledQueue(uid: QueueUid): QueueSight | undefined {
+    const queue = this.#ledHere(uid) && this.#application.broker.directory.localQueue(uid)
+    return queue && sightOf(queue, this.#application.broker)
+  }
+
+  *ledQueues(): Iterable<QueueSight> {
+    const { broker } = this.#application
+    for (const queue of [...broker.directory.localQueues()]) if (!queue.isClosed) yield sightOf(queue, broker)
+  }
+
+  mover(uid: QueueUid): MessageMover | undefined {
+    return this.#ledHere(uid) && this.#application.broker.directory.localQueue(uid)?.pump.mover
+  }
+
+  messages(uid: QueueUid): MessageLook | undefined {
+    const record = this.#ledHere(uid)
+    const { directory } = this.#application.broker
+    return record === undefined || directory.isIdle(record) ? undefined : directory.localQueue(uid)?.pump.look()
+  }
+
+  tellHeld(uid: QueueUid, take: (delivery: HeldDelivery) => void): void {
+    this.#application.broker.tellHeld(uid, take)
+  }
+
+  mirrorSync(uid: QueueUid, action: 'sync' | 'cancel'): number | undefined {
+    const mirrors = this.#application.broker.directory.localQueue(uid)?.mirrors
+    return action === 'sync' ? mirrors?.sync() : mirrors?.cancelSync()
+  }
+
+  endPauses(uid: QueueUid): number {
+    const pump = this.#ledHere(uid) && this.#application.broker.directory.localQueue(uid)?.pump
+    if (pump === undefined) return 0
+    const ended = pump.machine.resting.endPauses()
+    pump.deliverNow()
+    pump.mark()
+    return ended
+  }
+
+  forgetDamaged(uid: QueueUid): number {
+    const queue = this.#ledHere(uid) && this.#application.broker.directory.localQueue(uid)
+    return queue === undefined ? 0 : forgetLost(queue)
+  }
+
+  queueConsumers(record: QueueRecord): Promise<Result<readonly QueueConsumerFacts[], QueueError>> {
+    return new Promise((resolve) => this.#application.broker.directory.get(record).consumers(resolve))
+  }
+
+  deleteQueue(
+    record: QueueRecord,
+    options: { readonly ifUnused: boolean; readonly ifEmpty: boolean },
+  ): Promise<Result<number, QueueError>> {
+    return new Promise((resolve) => this.#application.broker.directory.get(record).delete(options, resolve))
+  }
+
+  purgeQueue(record: QueueRecord): Promise<Result<number, QueueError>> {
+    return new Promise((resolve) => this.#application.broker.directory.get(record).purge(resolve))
+  }
+
+  /** While the application stops it leads nothing: jobs end by that. */
+  #ledHere(uid: QueueUid): QueueRecord | undefined {
+    if (this.#application.isStopping) return undefined
+    const record = this.metadata.queueByUid(uid)
+    return record?.leader === this.#self ? record : undefined
+  }
+}
+
+async function opened(opening: Promise<void>): Promise<Result<void, Unavailable>> {
+  try {
+    await opening
+    return ok(undefined)
+  } catch (error) {
+    return fail({ kind: 'unavailable', text: error instanceof Error ? error.message : String(error) })
+  }
+}
+
+/** What the application goes through: stopped -> booting -> running -> stopping -> stopped. */
+export type AppLife =
+  | { readonly kind: 'stopped' }
+  /** The service comes a moment after the start; who wants to stop before that leaves word. */
+  | {
+      readonly kind: 'booting'
+      service: MetadataService | undefined
+      readonly stopAsked: AbortController
+      /** What the formation of the cluster waits for. */
+      waitsFor: string | undefined
+    }
+  | { readonly kind: 'running'; readonly application: Application; readonly control: AppControl }
+  | { readonly kind: 'stopping' }
+
+/** What a start waits for, in words; undefined when that is no other node. `contacts`: the other members, as last seen. */
+export function awaitedBy(
+  { service, waitsFor }: Extract<AppLife, { kind: 'booting' }>,
+  contacts: readonly Peer[],
+): string | undefined {
+  if (service !== undefined) return awaited(service, contacts)
+  return waitsFor === undefined ? undefined : `waiting for ${waitsFor}`
+}
+
+function replicationOf({ lastIndex, mirrors, record }: LocalQueue): ReplicationFacts {
+  const reached = record.mirrors.map((node) => [node, mirrors?.reachedBy(node) ?? 0] as const)
+  return {
+    last: lastIndex,
+    safe: Math.min(lastIndex, mirrors?.safe ?? lastIndex),
+    reached: Object.fromEntries(reached),
+  }
+}

@@ -1,0 +1,99 @@
+/** What `status` shows of this process and its machine. Read on demand; what a system does not tell is 0. */
+
+import { availableParallelism, release, type } from 'node:os'
+import type { Config } from '@warren/config'
+import { RABBITMQ_VERSION, VERSION } from '@warren/config'
+import type { Disk } from '@warren/kernel'
+import type { ListenerSnapshot, NodeSnapshot } from '@warren/operations'
+import type { LoopMonitor } from '@warren/platform'
+import { clientSocketsMax, descriptorLimit, memoryUsage, NodeDisk, openDescriptors } from '@warren/platform'
+import type { Application } from '../application/application.ts'
+import { diskFreeLimitBytes, memoryLimitBytes, type ResourceLimits } from '../application/resource-monitor.ts'
+import { shownKeptAside } from '../partitions/kept-aside.ts'
+
+export interface SnapshotSources {
+  readonly config: Config
+  readonly disk: Disk
+  /** Undefined while it is stopped. */
+  readonly application: Application | undefined
+  readonly interNode: { readonly port: number }
+  /** Besides those for AMQP clients and for the other nodes. */
+  readonly otherListeners: readonly ListenerSnapshot[]
+  readonly loopMonitor: LoopMonitor
+  readonly settings: ResourceLimits
+}
+
+export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
+  const { config, disk, application, interNode, loopMonitor, otherListeners, settings } = sources
+  const connections = application?.broker.connectionCount ?? 0
+  const loopDelays = loopMonitor.read()
+  return {
+    name: config.nodeName,
+    osProcessId: process.pid,
+    operatingSystem: `${type()} ${release()}`,
+    uptimeSeconds: Math.floor(process.uptime()),
+    version: VERSION,
+    rabbitmqVersion: config.reportedVersion ?? RABBITMQ_VERSION,
+    runtimeVersion: process.version,
+    dataDirectory: config.dataDirectory,
+    configFiles: config.configFiles,
+    logFiles: ['<stdout>'],
+    alarms: application?.resources.alarms ?? [],
+    alarmsSinceMs: application?.resources.alarmsSinceMs ?? {},
+    listeners: [...listeners(config, application, interNode.port), ...otherListeners],
+    memory: memory(application),
+    memoryLimitBytes: memoryLimitBytes(settings),
+    diskFreeBytes: application?.resources.diskFreeBytes ?? 0,
+    diskFreeLimitBytes: diskFreeLimitBytes(settings),
+    ...(disk instanceof NodeDisk ? { disk: disk.counts.snapshot() } : {}),
+    fileDescriptors: {
+      total: openDescriptors(),
+      totalLimit: descriptorLimit(),
+      sockets: connections,
+      socketsLimit: clientSocketsMax() ?? 0,
+    },
+    netTicktimeSeconds: config.netTicktimeSeconds,
+    authMechanisms: config.authMechanisms,
+    processors: availableParallelism(),
+    connectionCount: connections,
+    targetClusterSize: config.targetClusterSize,
+    loopDelayMsBySecond: loopDelays.maxMsBySecond,
+    loopDelayCpuMsBySecond: loopDelays.maxCpuMsBySecond,
+    keptAside: shownKeptAside(config.dataDirectory, application?.salvager.facts()),
+  }
+}
+
+function listeners(config: Config, application: Application | undefined, clusterPort: number): ListenerSnapshot[] {
+  const found: ListenerSnapshot[] = [
+    {
+      interface: shownHost(config.clusterHost),
+      port: clusterPort,
+      protocol: 'clustering',
+      purpose: 'inter-node and CLI tool communication',
+    },
+  ]
+  for (const { host, port, certificates } of application?.listeners ?? []) {
+    const place = { interface: shownHost(host), port }
+    if (certificates === undefined) found.push({ ...place, protocol: 'amqp', purpose: 'AMQP 0-9-1' })
+    else {
+      const { expiresAtMs } = certificates.current
+      found.push({ ...place, protocol: 'amqp/ssl', purpose: 'AMQP 0-9-1 over TLS', expiresAtMs })
+    }
+  }
+  return found
+}
+
+function shownHost(host: string | undefined): string {
+  return host ?? '[::]'
+}
+
+function memory(application: Application | undefined): NodeSnapshot['memory'] {
+  const { rss, heapUsed, external, arrayBuffers } = memoryUsage()
+  const parts: (readonly [string, number])[] = [
+    ['heap', heapUsed],
+    ['external', external - arrayBuffers],
+    ['buffers', arrayBuffers],
+  ]
+  if (application !== undefined) parts.push(['messages', application.messageLog.memoryBytes])
+  return { totalBytes: rss, parts }
+}

@@ -1,0 +1,55 @@
+/** What an operator has changed since the process started, over what its configuration says. */
+
+import type { Config } from '@warren/config'
+import { passwordProblem } from '@warren/config'
+import type { Amount, LogLevelName, NodeSettings } from '@warren/operations'
+import type { LogControl } from '@warren/platform'
+import { collectGarbage } from '@warren/platform'
+import { memoryBytes, type ResourceLimits } from '../application/resource-monitor.ts'
+
+export class RunningSettings implements NodeSettings, ResourceLimits {
+  memoryRelative: number
+  memoryAbsolute: number | undefined
+  diskFreeBytesMin: number
+  readonly dataDirectory: string
+  readonly vhostsMax: number | undefined
+  readonly defaultQueueType: NodeSettings['defaultQueueType']
+  readonly passwordProblem: NodeSettings['passwordProblem']
+  readonly #log: LogControl
+
+  constructor(config: Config, log: LogControl) {
+    this.memoryRelative = config.memoryRelative
+    this.memoryAbsolute = config.memoryAbsolute
+    this.diskFreeBytesMin = config.diskFreeBytesMin
+    this.dataDirectory = config.dataDirectory
+    this.vhostsMax = config.vhostsMax
+    this.defaultQueueType = config.defaultQueueType
+    this.passwordProblem = (password) => passwordProblem(config, password)
+    this.#log = log
+  }
+
+  setMemoryLimit(amount: Amount): void {
+    this.memoryAbsolute = amount.kind === 'absolute' ? amount.bytes : undefined
+    if (amount.kind === 'relative') this.memoryRelative = amount.factor
+  }
+
+  setDiskFreeLimit(amount: Amount): void {
+    this.diskFreeBytesMin = amount.kind === 'absolute' ? amount.bytes : Math.floor(amount.factor * memoryBytes())
+  }
+
+  setLogLevel(level: LogLevelName): void {
+    this.#log.level = level
+  }
+
+  collectGarbage(): void {
+    collectGarbage()
+  }
+
+  logTail(lines: number): readonly string[] {
+    return this.#log.recent.last(lines)
+  }
+
+  onLogLine(listener: (line: string) => void): () => void {
+    return this.#log.recent.listen(listener)
+  }
+}

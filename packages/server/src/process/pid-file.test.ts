@@ -1,0 +1,33 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { SILENT_LOG } from '@warren/kernel'
+import { LOCK_FILE } from '@warren/rpc'
+import { expect, onTestFinished, test } from 'vitest'
+import { NodeDisk } from '../../../platform/src/disk/node-disk.ts'
+import { removals } from '../node/data-removal.ts'
+import { writePidFile } from './pid-file.ts'
+
+function temporaryDirectory(): string {
+  const directory = mkdtempSync(join(tmpdir(), 'pid-file-'))
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }))
+  return directory
+}
+
+test('the lock of the data directory is not overwritten when it is named as the PID file', () => {
+  const dataDirectory = temporaryDirectory()
+  const lockFile = join(dataDirectory, LOCK_FILE)
+  const holder = JSON.stringify({ pid: process.pid, token: 'token' })
+  writeFileSync(lockFile, holder)
+  writePidFile(lockFile, { dataDirectory, isKept: true, log: SILENT_LOG })
+  expect(readFileSync(lockFile, 'utf8')).toBe(holder)
+})
+
+test('a PID file in the data directory survives a reset', async () => {
+  const dataDirectory = temporaryDirectory()
+  const pidFile = join(dataDirectory, 'rabbit.pid')
+  writePidFile(pidFile, { dataDirectory, isKept: true, log: SILENT_LOG })
+  writeFileSync(join(dataDirectory, 'data'), '')
+  await removals(dataDirectory, await NodeDisk.open(dataDirectory, SILENT_LOG), pidFile).wipe()
+  expect(readdirSync(dataDirectory)).toEqual(['rabbit.pid'])
+})

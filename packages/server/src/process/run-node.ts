@@ -1,0 +1,218 @@
+/** From a configuration to a running node, and from a signal to exit 0. */
+import { mkdirSync } from 'node:fs'
+import { isIP } from 'node:net'
+import type { Config } from '@warren/config'
+import { readOrCreateCookie, useCookie, VERSION } from '@warren/config'
+import { type Log, nodeHost, type Result } from '@warren/kernel'
+import {
+  CalmCollection,
+  type DirectoryLock,
+  directoryLockErrorText,
+  diskAdvice,
+  GrowthAllowance,
+  inlineMore,
+  keepYoungGenerationSmall,
+  LogControl,
+  LoopMonitor,
+  lockDirectory,
+  NodeDisk,
+  NodeNames,
+  openLog,
+  troubleText,
+  withPath,
+} from '@warren/platform'
+import {
+  findRegisteredNode,
+  type RegisteredNode,
+  type Registration,
+  readTlsFiles,
+  registerNode,
+  startOf,
+  type TlsFiles,
+  type TlsIdentity,
+} from '@warren/rpc'
+import { applyRename, renameWithMachine } from '../membership/rename.ts'
+import { removals } from '../node/data-removal.ts'
+import { openNode } from '../node/open-node.ts'
+import { EXIT_CONFIG, EXIT_UNAVAILABLE, StartError, startRefusalText } from '../node/start-error.ts'
+import { reportReachable } from './detach.ts'
+import { writePidFile } from './pid-file.ts'
+import { notifySystemdReady } from './systemd.ts'
+
+/** A stop that takes longer is broken off: everything confirmed is on disk already. */
+const STOP_MS = 60_000
+const READY_POLL_MS = 60_000
+const EXPIRES_SOON_MS = 30 * 24 * 3_600_000
+
+/** Runs until a signal or `ctl stop`; a node that cannot start says why in one line and sets the exit code. */
+export async function runNode(config: Config): Promise<void> {
+  const names = new NodeNames()
+  const logControl = new LogControl(config.logLevel)
+  const log = openLog({
+    names,
+    control: logControl,
+    format: config.logFormat,
+    scopeLevels: config.scopeLevels,
+    base: { node: config.nodeName },
+  })
+  // Node itself would write it to standard error, and wait for whoever reads that.
+  process
+    .removeAllListeners('warning')
+    .on('warning', ({ message }) => log.warn('the runtime warns', { reason: message }))
+  try {
+    await start(config, log, names, logControl)
+  } catch (error) {
+    if (!(error instanceof Error)) throw error
+    for (const line of troubleText(error).split('\n')) console.error(`warren: ${line}`)
+    process.exit(error instanceof StartError ? error.exitCode : EXIT_UNAVAILABLE)
+  }
+}
+
+async function start(config: Config, log: Log, names: NodeNames, logControl: LogControl): Promise<void> {
+  keepYoungGenerationSmall()
+  inlineMore()
+  // For the first names Node compiles patterns, and for the second ones better, for 10 ms: now rather than among others' heartbeats.
+  for (let i = 0; i < 2; i += 1) isIP(nodeHost(config.nodeName))
+  const cookie = cookieOf(config, log)
+  if (!cookie.ok) throw new StartError(cookie.error, EXIT_CONFIG)
+  const tls = readTls(config, log)
+  const lock = await takeDirectory(config)
+  if (config.pidFile !== undefined)
+    writePidFile(config.pidFile, { dataDirectory: config.dataDirectory, isKept: config.keepsPidFile, log })
+  const disk = await NodeDisk.open(config.dataDirectory, log)
+  await applyRename(config.dataDirectory, disk, config.nodeName, log)
+  if (!config.isNodeNamed) await renameWithMachine(disk, config.nodeName, log)
+  logStart(config, log)
+  const node = await openNode({
+    config,
+    disk,
+    cookie: cookie.value,
+    tls,
+    log,
+    logControl,
+    names,
+    loopMonitor: new LoopMonitor(log),
+    ...removals(config.dataDirectory, disk, config.pidFile),
+    onEnd: (exitCode) => void end(exitCode),
+  })
+  const registration = await register(config, node.clusterPort, log)
+
+  let isEnding = false
+  const end = async (exitCode: number): Promise<void> => {
+    if (isEnding) return
+    isEnding = true
+    setTimeout(() => process.exit(1), STOP_MS).unref()
+    // After a failed disk nothing more may be written or confirmed.
+    if (exitCode === 0) await node.runtime.stopApp()
+    await registration.close()
+    await node.close()
+    await lock.release()
+    log.info('warren stopped', { exitCode })
+    process.exit(exitCode)
+  }
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
+    process.on(signal, () => {
+      log.info('stopping on a signal', { signal })
+      void end(0)
+    })
+  }
+  process.on('uncaughtException', (error) => crash(log, error))
+  process.on('unhandledRejection', (reason) => crash(log, reason))
+  new GrowthAllowance()
+  new CalmCollection()
+  reportReachable()
+  const started = await node.start()
+  if (isEnding) return
+  if (started.ok || started.error.kind === 'stopped') {
+    // After `stop_app` or `force_boot` has interrupted the first start, a later one makes the node ready.
+    while (node.runtime.appState !== 'running') await node.runtime.awaitRunning(READY_POLL_MS)
+    notifySystemdReady(log)
+    return
+  }
+  const text = startRefusalText(started.error, config.nodeName)
+  await registration.close()
+  await lock.release()
+  throw new StartError(text, EXIT_UNAVAILABLE)
+}
+
+function cookieOf(
+  { cookie, cookieFile: file, isCookieFileNamed: isFileNamed }: Config,
+  log: Log,
+): Result<Buffer, string> {
+  if (cookie === undefined) return readOrCreateCookie(file)
+  return useCookie({ cookie, file, isFileNamed }, (reason) => {
+    log.warn('ctl needs RABBITMQ_ERLANG_COOKIE as well', { reason })
+  })
+}
+
+function logStart(config: Config, log: Log): void {
+  const { pid, version } = process
+  log.info('warren starts', { version: VERSION, data: config.dataDirectory, process: pid, runtime: version })
+  for (const what of config.warnings) log.warn('configuration warning', { what })
+}
+
+async function takeDirectory(config: Config): Promise<DirectoryLock> {
+  try {
+    mkdirSync(config.dataDirectory, { recursive: true, mode: 0o700 })
+  } catch (error) {
+    const exitCode = diskAdvice(error) === undefined ? EXIT_CONFIG : EXIT_UNAVAILABLE
+    throw new StartError(`the data directory cannot be made: ${troubleText(error)}`, exitCode)
+  }
+  const lock = await lockDirectory(config.dataDirectory, config.nodeName).catch((error: unknown) => {
+    throw withPath(config.dataDirectory, error)
+  })
+  if (!lock.ok) throw new StartError(directoryLockErrorText(lock.error), EXIT_UNAVAILABLE)
+  const other = await findRegisteredNode(config.nodeName)
+  if (other === undefined) return lock.value
+  await lock.value.release()
+  throw nameTaken(other)
+}
+
+function readTls({ interNodeTls, nodeName }: Config, log: Log): TlsIdentity | undefined {
+  if (interNodeTls === undefined) return undefined
+  const nowMs = Date.now()
+  const read = readTlsFiles(interNodeTls, { ownHost: nodeHost(nodeName), nowMs })
+  if (!read.ok) throw new StartError(read.error.map((text) => `TLS between nodes: ${text}`).join('\n'), EXIT_CONFIG)
+  const { expiresAtMs } = read.value
+  const expires = new Date(expiresAtMs).toISOString()
+  log.info('nodes and ctl connect with TLS', { certificate: interNodeTls.certFile, expires })
+  if (expiresAtMs < nowMs + EXPIRES_SOON_MS) {
+    log.warn('the certificate for TLS between nodes expires soon', { certificate: interNodeTls.certFile, expires })
+  }
+  return read.value
+}
+
+/** So that ctl finds the node, and no other one gets its name. */
+async function register(config: Config, clusterPort: number, log: Log): Promise<Registration> {
+  const { nodeName: name, dataDirectory, cookieFile, interNodeTls } = config
+  const started = await startOf(process.pid)
+  const entry = { name, pid: process.pid, started, dataDirectory, host: loopbackHost(config), clusterPort, cookieFile }
+  const registration = await registerNode({
+    node: interNodeTls === undefined ? entry : { ...entry, tls: withoutPassword(interNodeTls) },
+    onMissing: (reason) => log.warn('ctl finds this node by its port only', { port: clusterPort, reason }),
+  })
+  if (!registration.ok) throw nameTaken(registration.error)
+  return registration.value
+}
+
+function nameTaken({ name, pid, dataDirectory }: RegisteredNode): StartError {
+  const where = dataDirectory === undefined ? '' : `, data in ${dataDirectory}`
+  const text = `a node with the name ${name} runs on this machine already (process ${pid}${where}): stop it, or give this one another name with --name`
+  return new StartError(text, EXIT_UNAVAILABLE)
+}
+
+function withoutPassword({ caCertFile, certFile, keyFile, checksHost }: TlsFiles): Omit<TlsFiles, 'password'> {
+  return { caCertFile, certFile, keyFile, checksHost }
+}
+
+/** Where ctl on this machine reaches the port. */
+function loopbackHost(config: Config): string {
+  const host = config.clusterHost
+  return host === undefined || host === '::' || host === '0.0.0.0' ? '127.0.0.1' : host
+}
+
+/** A bug: what the process holds in memory can no longer be trusted, what it confirmed is on disk. */
+function crash(log: Log, reason: unknown): void {
+  log.error('the node crashed', { reason: reason instanceof Error ? (reason.stack ?? reason.message) : String(reason) })
+  process.exit(70)
+}

@@ -1,0 +1,83 @@
+/** Which files of a message log hold which segments. Their ids have no gap: they are retired from the oldest on. */
+import type { Log } from '@warren/kernel'
+import { CorruptLogError } from '../../corrupt-log-error.ts'
+import type { Crc32 } from '../../crc32.ts'
+import { encodeFileHeader, FILE_HEADER_BYTES, type FileHeader, parseFileHeader } from '../../file-header.ts'
+import { type Segment, segmentOf } from '../segments/segment.ts'
+import { type SegmentFile, type SegmentFiles, sync, write } from '../segments/segment-files.ts'
+import { findLostHeader } from './lost-header.ts'
+
+export interface SegmentSearch {
+  readonly files: SegmentFiles
+  readonly nodeId: string
+  readonly crc32: Crc32
+  readonly log: Log
+}
+
+/** Oldest first, with their files open. Files that hold none are given back, once it is clear that none is missing. */
+export async function findSegments(search: SegmentSearch): Promise<Segment[]> {
+  const { files, crc32 } = search
+  const { headers, unused } = await readHeaders(search)
+  const segments = Array.from(headers, ([file, header]) => {
+    files.adopt(file)
+    return Object.assign(segmentOf(header, file.bytes, crc32), { file })
+  }).sort((a, b) => a.id - b.id)
+  for (const [i, segment] of segments.entries()) {
+    const before = segments[i - 1]
+    if (before === undefined || before.id + 1 === segment.id) continue
+    throw new CorruptLogError(
+      segment.file.name,
+      0,
+      `holds segment ${segment.id}, but the one before it is ${before.id}`,
+    )
+  }
+  // Where the oldest ones are missing no gap tells of it.
+  for (const file of files.summarizedBut([...headers.keys()])) {
+    search.log.error('a file of the message log is gone, and what it held', { file })
+  }
+  for (const file of unused) {
+    // Without any segment the ids begin again at 1, and with them the seeds: old blocks might look valid.
+    if (segments.length === 0) file.bytes = 0
+    await files.adoptUnused(file)
+  }
+  return segments
+}
+
+async function readHeaders(search: SegmentSearch) {
+  const { files, nodeId, crc32 } = search
+  const headers = new Map<SegmentFile, FileHeader>()
+  const unused: SegmentFile[] = []
+  /** With what is wrong; undefined for zeroes. */
+  const headerless = new Map<SegmentFile, string | undefined>()
+  for (const name of await files.list()) {
+    const file = await files.openFile(name)
+    const sector = Buffer.alloc(FILE_HEADER_BYTES)
+    const parsed = parseFileHeader('segment', sector.subarray(0, (await file.handle?.read(sector, 0)) ?? 0), crc32)
+    if (parsed.kind !== 'valid') headerless.set(file, parsed.kind === 'invalid' ? parsed.reason : undefined)
+    else if (parsed.header.isPassing) unused.push(file)
+    else if (parsed.header.nodeId === nodeId) headers.set(file, parsed.header)
+    else throw new CorruptLogError(name, 0, `belongs to node ${parsed.header.nodeId}, not to ${nodeId}`)
+  }
+  for (const [file, reason] of headerless) {
+    const facts = { file, isZeroed: reason === undefined, hasSummary: files.hasSummary(file) }
+    const header = await findLostHeader(facts, { whole: [...headers.values()], nodeId, crc32 })
+    if (header !== undefined) headers.set(file, await writeAgain(file, header, search))
+    else if (reason === undefined) unused.push(file)
+    else throw new CorruptLogError(file.name, 0, reason)
+  }
+  return { headers, unused }
+}
+
+async function writeAgain(file: SegmentFile, header: FileHeader, { crc32, log }: SegmentSearch): Promise<FileHeader> {
+  log.error('part of the message log is damaged', {
+    file: file.name,
+    offset: 0,
+    bytes: FILE_HEADER_BYTES,
+    mended: true,
+  })
+  if (file.handle !== undefined) {
+    await write(file.handle, [encodeFileHeader('segment', header, crc32)], 0)
+    await sync(file.handle)
+  }
+  return header
+}

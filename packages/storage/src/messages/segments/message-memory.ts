@@ -1,0 +1,346 @@
+/** The live messages, in memory or away: which chunk the next entry goes to, who still refers to a message, when memory is free. */
+import {
+  assert,
+  contentStartOf,
+  headArrival,
+  headPriority,
+  headTtlMs,
+  NO_TTL,
+  NumberMap,
+  type Position,
+} from '@warren/kernel'
+import { ENTRY_COUNT, ENTRY_FLAGS, FLAG_NUMBERED, MESSAGE_TARGETS, TARGET_BYTES } from '../entries/entry.ts'
+import type { HeadFacts } from './away-messages.ts'
+import type { EvictedPage } from './evicted-page.ts'
+import type { Page } from './page.ts'
+import type { PageStore } from './page-store.ts'
+import type { Segment } from './segment.ts'
+import type { SegmentFile } from './segment-files.ts'
+
+const OUTLIVED = 'a position outlived its message'
+
+/** Where `locate` found a message; one object, overwritten by each call. */
+export interface LocatedMessage {
+  buffer: Buffer
+  /** Where its head begins; the content follows it. */
+  recordStart: number
+  contentStart: number
+  contentEnd: number
+}
+
+/** `bytesMax`: it is no longer; `seed`: of its checksum. */
+export interface DiskSpot {
+  readonly file: SegmentFile
+  readonly offset: number
+  readonly bytesMax: number
+  readonly seed: number
+}
+
+export interface DiskPlace {
+  readonly file: string
+  readonly offset: number
+}
+
+export interface MessageMemoryOptions {
+  readonly pages: PageStore
+  /** Position -> references beyond the first. */
+  readonly extraReferences: NumberMap
+  readonly liveMessages: number
+  readonly liveBytes: number
+}
+
+export class MessageMemory {
+  readonly located: LocatedMessage = { buffer: Buffer.alloc(0), recordStart: 0, contentStart: 0, contentEnd: 0 }
+  /** What `readHead` found. */
+  readonly head: HeadFacts = { arrivalMs: 0, ttlMs: NO_TTL, priority: 0, flags: 0 }
+  readonly #pages: PageStore
+  readonly #extraReferences: NumberMap
+  /** Of messages that were moved: first position -> present one, and back. */
+  readonly #movedTo = new NumberMap()
+  readonly #movedFrom = new NumberMap()
+  #diskPage: Page | undefined = undefined
+  #memoryPage: Page | undefined = undefined
+  #liveMessages: number
+  #liveBytes: number
+
+  constructor(options: MessageMemoryOptions) {
+    this.#pages = options.pages
+    this.#extraReferences = options.extraReferences
+    this.#liveMessages = options.liveMessages
+    this.#liveBytes = options.liveBytes
+  }
+
+  get liveMessages(): number {
+    return this.#liveMessages
+  }
+
+  get liveBytes(): number {
+    return this.#liveBytes
+  }
+
+  get pages(): PageStore {
+    return this.#pages
+  }
+
+  /** A chunk with room for the entry at `used`, for entries of `segment` only, or of none (undefined). */
+  pageFor(segment: Segment | undefined, entryBytes: number): Page {
+    if (entryBytes > this.#pages.sharedRecordBytesMax) {
+      const page = this.#pages.takeExact(entryBytes, segment, 'single')
+      page.sealed = true
+      return page
+    }
+    const page = segment === undefined ? this.#memoryPage : this.#diskPage
+    if (page !== undefined) {
+      if (page.segment === segment && page.used + entryBytes <= page.buffer.length) return page
+      page.sealed = true
+      this.#pages.freeIfDone(page)
+    }
+    const fresh = this.#pages.take(segment)
+    if (segment === undefined) this.#memoryPage = fresh
+    else this.#diskPage = fresh
+    return fresh
+  }
+
+  positionOf(page: Page, start: number): Position {
+    return this.#pages.positionOf(page, start)
+  }
+
+  /** The message at `start` to `end` is complete and has one reference. */
+  add(page: Page, start: number, end: number): void {
+    page.used = end
+    this.#markLive(page, start, end - start)
+    this.#liveMessages += 1
+    this.#liveBytes += end - start
+  }
+
+  retain(position: Position, extraReferences: number): void {
+    if (extraReferences <= 0) return
+    const now = this.#resolve(position)
+    const page = this.#pages.find(now) ?? this.#awayAt(now)
+    page.markShared(this.#pages.offsetIn(page, now))
+    this.#extraReferences.set(now, (this.#extraReferences.get(now) ?? 0) + extraReferences)
+  }
+
+  release(position: Position): void {
+    let now = position
+    let page = this.#pages.find(position)
+    if (page === undefined || !page.isLive(this.#pages.offsetIn(page, position))) {
+      now = this.#resolve(position)
+      page = this.#pages.find(now)
+      if (page === undefined) {
+        this.#releaseAway(this.#awayAt(now), position, now)
+        return
+      }
+    }
+    const start = this.#pages.offsetIn(page, now)
+    if (page.isShared(start) && this.#releaseExtra(now)) return
+    const bytes = page.view.getUint32(start)
+    this.#markDead(page, start, bytes)
+    this.#ended(position, now, bytes)
+    if (page.liveMessages === 0) this.#pages.freeIfDone(page)
+  }
+
+  /** Whether `locate` finds the message: not while its contents are only on disk. */
+  isHere(position: Position): boolean {
+    if (!this.#pages.hasAway) return true
+    const page = this.#pages.find(position)
+    if (page?.isLive(this.#pages.offsetIn(page, position))) return true
+    return this.#pages.find(this.#resolve(position)) !== undefined
+  }
+
+  /** Its chunk does not count as looked at. */
+  isAway(position: Position): boolean {
+    return this.#pages.findAway(this.#resolve(position)) !== undefined
+  }
+
+  /** Where its contents are that are not here; undefined when they are, or nobody has the message any more. */
+  evictedPageOf(position: Position): EvictedPage | undefined {
+    const now = this.#resolve(position)
+    return this.#pages.find(now) === undefined ? this.#pages.findAway(now) : undefined
+  }
+
+  locate(position: Position): void {
+    let now = position
+    let page = this.#pages.find(position)
+    if (page === undefined || !page.isLive(this.#pages.offsetIn(page, position))) {
+      now = this.#resolve(position)
+      page = this.#pageAt(now)
+    }
+    const start = this.#pages.offsetIn(page, now)
+    assert(page.isLive(start), OUTLIVED)
+    const view = page.view
+    const located = this.located
+    const recordStart = start + MESSAGE_TARGETS + view.getUint16(start + ENTRY_COUNT) * TARGET_BYTES
+    located.buffer = page.buffer
+    located.recordStart = recordStart
+    located.contentStart = contentStartOf(page.buffer, recordStart)
+    located.contentEnd = start + view.getUint32(start)
+  }
+
+  placeOnDisk(position: Position): DiskPlace | undefined {
+    const away = this.evictedPageOf(position)
+    const file = (away?.passing ?? away?.segment)?.file
+    if (away === undefined || file === undefined) return undefined
+    const start = this.#pages.offsetIn(away, this.#resolve(position))
+    return { file: file.name, offset: away.place.offsetOf(start) }
+  }
+
+  /** As `placeOnDisk`, for who reads that one message. Undefined for a damaged one, too. */
+  spotOf(position: Position): DiskSpot | undefined {
+    const away = this.evictedPageOf(position)
+    const { file, owner } = away?.passing ?? away?.segment ?? {}
+    if (away === undefined || away.isDamaged || file === undefined || owner === undefined) return undefined
+    const start = this.#pages.offsetIn(away, this.#resolve(position))
+    return { file, offset: away.place.offsetOf(start), bytesMax: away.endOf(start) - start, seed: owner.seed }
+  }
+
+  /** Fills `head`, of a live message wherever it is. */
+  readHead(position: Position): void {
+    const now = this.#resolve(position)
+    const page = this.#pages.find(now)
+    const { head } = this
+    if (page === undefined) {
+      const away = this.#awayAt(now)
+      away.readHead(this.#pages.offsetIn(away, now), head)
+      return
+    }
+    const start = this.#pages.offsetIn(page, now)
+    assert(page.isLive(start), OUTLIVED)
+    const { buffer, view } = page
+    const at = start + MESSAGE_TARGETS + view.getUint16(start + ENTRY_COUNT) * TARGET_BYTES
+    head.arrivalMs = headArrival(buffer, at)
+    head.ttlMs = headTtlMs(buffer, at)
+    head.priority = headPriority(buffer, at)
+    head.flags = view.getUint8(start + ENTRY_FLAGS)
+  }
+
+  /** Whether the producer of a live message has numbered it. */
+  isNumbered(position: Position): boolean {
+    this.readHead(position)
+    return (this.head.flags & FLAG_NUMBERED) !== 0
+  }
+
+  /** The contents of `away` are in `page`. */
+  comeBack(away: EvictedPage, page: Page): void {
+    const { segment, liveBytes } = away
+    this.#pages.comeBack(away, page)
+    away.forEachLive((offset, isShared) => {
+      page.markLive(offset, page.view.getUint32(offset))
+      if (isShared) page.markShared(offset)
+    })
+    // What was released while it was away counted by the average.
+    this.#liveBytes += page.liveBytes - liveBytes
+    if (segment !== undefined) segment.liveBytes += page.liveBytes - liveBytes
+  }
+
+  /**
+   * The live message at `start` of `from` now is the entry at `toStart` of `to`, complete there. Its position remains
+   * valid: it is looked up from now on.
+   */
+  move(from: Page, start: number, to: Page, toStart: number, toBytes: number): void {
+    const fromBytes = from.view.getUint32(start)
+    const isShared = from.isShared(start)
+    this.#markLive(to, toStart, toBytes)
+    this.#markDead(from, start, fromBytes)
+    this.#liveBytes += toBytes - fromBytes
+    if (isShared) to.markShared(toStart)
+    this.#moved(this.#pages.positionOf(from, start), this.#pages.positionOf(to, toStart), isShared)
+  }
+
+  /** These messages of a chunk are damaged: they do not come back with the others. Their positions remain valid. */
+  setApart(away: EvictedPage, offsets: readonly number[]): EvictedPage {
+    const apart = this.#pages.setApart(away, offsets)
+    for (const offset of offsets) {
+      const { pages } = this
+      this.#moved(pages.positionOf(away, offset), pages.positionOf(apart, offset), apart.isShared(offset))
+    }
+    return apart
+  }
+
+  /** The position that was given out for the message that lies there now. */
+  firstPositionOf(page: { readonly number: number }, offset: number): Position {
+    const now = this.#pages.positionOf(page, offset)
+    return (this.#movedFrom.get(now) ?? now) as Position
+  }
+
+  /** A write that read from this chunk has ended. */
+  written(page: Page): void {
+    page.unsyncedExtents -= 1
+    this.#pages.freeIfDone(page)
+  }
+
+  #releaseAway(away: EvictedPage, position: Position, now: Position): void {
+    const start = this.#pages.offsetIn(away, now)
+    if (away.isShared(start) && this.#releaseExtra(now)) return
+    const bytes = away.markDead(start)
+    if (away.segment !== undefined) {
+      away.segment.liveMessages -= 1
+      away.segment.liveBytes -= bytes
+    }
+    this.#ended(position, now, bytes)
+    this.#pages.releasedAway(away, bytes)
+  }
+
+  /** False when there is only one reference left. */
+  #releaseExtra(now: Position): boolean {
+    const extra = this.#extraReferences.get(now)
+    if (extra === undefined) return false
+    if (extra > 1) this.#extraReferences.set(now, extra - 1)
+    else this.#extraReferences.delete(now)
+    return true
+  }
+
+  #ended(position: Position, now: Position, bytes: number): void {
+    this.#liveMessages -= 1
+    this.#liveBytes -= bytes
+    if (now === position) return
+    this.#movedTo.delete(position)
+    this.#movedFrom.delete(now)
+  }
+
+  #moved(old: Position, now: Position, isShared: boolean): void {
+    const extra = isShared ? this.#extraReferences.get(old) : undefined
+    if (extra !== undefined) {
+      this.#extraReferences.delete(old)
+      this.#extraReferences.set(now, extra)
+    }
+    const original = this.#movedFrom.get(old) ?? old
+    this.#movedFrom.delete(old)
+    this.#movedFrom.set(now, original)
+    this.#movedTo.set(original, now)
+  }
+
+  #markLive(page: Page, start: number, bytes: number): void {
+    page.markLive(start, bytes)
+    const segment = page.segment
+    if (segment === undefined) return
+    segment.liveMessages += 1
+    segment.liveBytes += bytes
+  }
+
+  #markDead(page: Page, start: number, bytes: number): void {
+    page.markDead(start, bytes)
+    const segment = page.segment
+    if (segment === undefined) return
+    segment.liveMessages -= 1
+    segment.liveBytes -= bytes
+  }
+
+  /** Where the message lies now that had this position when it was appended. */
+  #resolve(position: Position): Position {
+    return (this.#movedTo.get(position) ?? position) as Position
+  }
+
+  #pageAt(position: Position): Page {
+    const page = this.#pages.find(position)
+    if (page !== undefined) return page
+    assert(this.#pages.findAway(position) === undefined, 'the message is not here yet')
+    assert(false, OUTLIVED)
+  }
+
+  #awayAt(position: Position): EvictedPage {
+    const away = this.#pages.findAway(position)
+    assert(away !== undefined, OUTLIVED)
+    return away
+  }
+}
