@@ -2,7 +2,13 @@
 import { assertNever, type Log } from '@warren/kernel'
 import { type AppState, answerPeer, type NodeControl } from '@warren/operations'
 import type { ControlHandler, ControlReply, ControlRequest, Json } from '@warren/rpc'
-import { type CommandContext, CommandRefusal, type ControlCommand, type ControlCommandTable } from './command.ts'
+import {
+  type CommandContext,
+  CommandRefusal,
+  type ControlCommand,
+  type ControlCommandTable,
+} from './adapter/command.ts'
+import { internalError, processRuns, unknownCommand, wrongState } from './adapter/failures.ts'
 import { PERMISSION_COMMANDS } from './commands/access/permission-commands.ts'
 import { USER_COMMANDS } from './commands/access/user-commands.ts'
 import { VHOST_COMMANDS } from './commands/access/vhost-commands.ts'
@@ -36,7 +42,6 @@ import { PARAMETER_COMMANDS } from './commands/queues/parameter-commands.ts'
 import { POLICY_COMMANDS } from './commands/queues/policy-commands.ts'
 import { QUEUE_COMMANDS } from './commands/queues/queue-commands.ts'
 import { QUORUM_COMMANDS } from './commands/queues/quorum-commands.ts'
-import { internalError, processRuns, unknownCommand, wrongState } from './failures.ts'
 import { LIST_COMMANDS } from './lists/list-commands.ts'
 
 export interface CommandFact {

@@ -1,5 +1,5 @@
-export { CommandRefusal } from './command.ts'
+export { CommandRefusal } from './adapter/command.ts'
+export { wrongState } from './adapter/failures.ts'
 export { FORMATION_STATE } from './commands/cluster/lifecycle-commands.ts'
 export type { CommandFact } from './control-commands.ts'
 export { ControlCommands } from './control-commands.ts'
-export { wrongState } from './failures.ts'

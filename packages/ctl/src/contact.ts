@@ -1,10 +1,10 @@
 /** Whom to ask, and as whom. */
 import { fail, ok, type Result } from '@warren/kernel'
 import type { ControlFailure, ExecuteOptions, NodeLocation } from '@warren/rpc/client'
-import type { Invocation } from './commands/command-spec.ts'
 import { findCookie } from './invocation/cookie.ts'
 import { findTls } from './invocation/tls.ts'
 import type { CtlRun } from './run/ctl-run.ts'
+import type { Invocation } from './spec/command-spec.ts'
 
 export type Contact = Omit<ExecuteOptions, 'request' | 'timeoutMs' | 'onRow'>
 type CommandFailure = Extract<ControlFailure, { kind: 'commandFailed' }>

@@ -1,8 +1,8 @@
 /** `wait`: until the application of a node runs whose process is given by its id, or by a file that has it. */
 import { fail, ok, type Result } from '@warren/kernel'
 import type { ControlFailure, Json } from '@warren/rpc/client'
-import type { Invocation } from './commands/command-spec.ts'
-import { type ProcessWatch, processIdIn } from './process-end.ts'
+import { type ProcessWatch, processIdIn } from './invocation/process-end.ts'
+import type { Invocation } from './spec/command-spec.ts'
 
 export interface NodeWait {
   readonly processes: ProcessWatch

@@ -1,7 +1,9 @@
 export { SHOVEL } from '@warren/shovel'
 export * from './actions.ts'
+export { snapshotsOf } from './cluster/cluster-nodes.ts'
 export * from './cluster/cluster-view.ts'
-export { commandsFor } from './definitions/commands/commands-for.ts'
+export * from './cluster/health.ts'
+export { commandsFor } from './definitions/commands-for.ts'
 export * from './definitions/compare-definitions.ts'
 export * from './definitions/definition-document.ts'
 export { definitionDocument, definitionSections } from './definitions/export-definitions.ts'
@@ -11,8 +13,10 @@ export { clusterAttention, diagnoseQueue } from './findings/diagnosis.ts'
 export type { Finding } from './findings/finding.ts'
 export type { QueueSight } from './findings/queue-findings.ts'
 export * from './lists/applications.ts'
+export { closeClientConnection } from './lists/close-connection.ts'
 export * from './lists/columns.ts'
 export * from './lists/feature-flag-states.ts'
+export { type Gathered, gatherRows, localRows, PEER_TIMEOUT_MS } from './lists/gather.ts'
 export {
   CHANNEL_COLUMNS,
   CONNECTION_COLUMNS,
@@ -30,9 +34,7 @@ export * from './messages/look-at-messages.ts'
 export * from './messages/message-properties.ts'
 export type * from './messages/message-query.ts'
 export type { MessageFilter, MessageHolder, MessageView } from './messages/message-view.ts'
-export * from './messages/taken-messages.ts'
 export { jobShortfall } from './moves/job-shortfall.ts'
-export { Jobs } from './moves/jobs.ts'
 export {
   findJob,
   isInvalidMove,
@@ -42,18 +44,19 @@ export {
   moveRefusalText,
   stopJob,
 } from './moves/move-messages.ts'
-export type * from './moves/move-order.ts'
 export { parseSelection } from './moves/move-selection.ts'
 export { listRetained, type RetainedRow, restoreRetained } from './moves/retained-messages.ts'
 export { scheduleQueue } from './moves/scheduled-messages.ts'
 export { enforceResourceLimits } from './node/enforce-limits.ts'
-export * from './node/health.ts'
+export { Jobs } from './node/jobs.ts'
+export type * from './node/move-order.ts'
 export type * from './node/node-control.ts'
 export type { AppControl, NodeControl } from './node/node-control.ts'
 export type * from './node/node-settings.ts'
 export type * from './node/node-snapshot.ts'
 export type * from './node/node-totals.ts'
 export type * from './node/scraped-facts.ts'
+export * from './node/taken-messages.ts'
 export * from './parameters/components.ts'
 export * from './parameters/limit-usage.ts'
 export * from './parameters/limits.ts'
@@ -65,10 +68,7 @@ export {
   shownParameterValue,
   TRIAL_PREFIX,
 } from './parameters/migration-shovel.ts'
-export { closeClientConnection } from './peers/close-connection.ts'
-export { snapshotsOf } from './peers/cluster-snapshots.ts'
 export { clusterTotals } from './peers/cluster-totals.ts'
-export { type Gathered, gatherRows, localRows, PEER_TIMEOUT_MS } from './peers/gather.ts'
 export { localStatistics, type StatisticsJson } from './peers/peer-answers.ts'
 export type * from './peers/peer-query.ts'
 export { previewQueueChange } from './previews/change-preview.ts'

@@ -1,6 +1,6 @@
 /** Which columns a list is to have. */
-import { CommandRefusal } from '../command.ts'
-import { usage } from '../failures.ts'
+import { CommandRefusal } from '../adapter/command.ts'
+import { usage } from '../adapter/failures.ts'
 
 /** The columns asked for, or `preset`. Throws CommandRefusal when there is an unknown one. */
 export function chosenColumns(

@@ -12,7 +12,7 @@ import {
   type Row,
 } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
-import { type AppContext, type ControlCommandTable, DONE, done, vhostOption } from '../command.ts'
+import { type AppContext, type ControlCommandTable, DONE, done, vhostOption } from '../adapter/command.ts'
 import { chosenColumns } from './columns.ts'
 import { listFeatureFlags } from './list-feature-flags.ts'
 import { listQueues } from './list-queues.ts'

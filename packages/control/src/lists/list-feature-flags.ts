@@ -1,7 +1,7 @@
 /** Feature flags as RabbitMQ's command line shows them. */
 import type { Metadata } from '@warren/model'
 import { type Columns, type FeatureFlagFacts, featureFlagFacts, type Row, toRow } from '@warren/operations'
-import type { AppContext } from '../command.ts'
+import type { AppContext } from '../adapter/command.ts'
 import { chosenColumns } from './columns.ts'
 import type { Listed } from './list-commands.ts'
 

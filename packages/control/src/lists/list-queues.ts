@@ -28,7 +28,7 @@ import {
   typedTable,
 } from '@warren/operations'
 import type { Json } from '@warren/rpc'
-import { type AppContext, flagOption, vhostOption } from '../command.ts'
+import { type AppContext, flagOption, vhostOption } from '../adapter/command.ts'
 import { chosenColumns } from './columns.ts'
 import type { Listed } from './list-commands.ts'
 

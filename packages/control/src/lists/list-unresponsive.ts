@@ -10,7 +10,7 @@ import {
   toRow,
   typedTable,
 } from '@warren/operations'
-import { type AppContext, flagOption, vhostOption } from '../command.ts'
+import { type AppContext, flagOption, vhostOption } from '../adapter/command.ts'
 import { chosenColumns } from './columns.ts'
 import type { Listed } from './list-commands.ts'
 

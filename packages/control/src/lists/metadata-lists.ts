@@ -30,8 +30,8 @@ import {
   vhostFacts,
 } from '@warren/operations'
 import type { Json } from '@warren/rpc'
-import { type AppContext, CommandRefusal, exactArguments, vhostOption } from '../command.ts'
-import { noSuchUserTerm, noSuchVhost } from '../failures.ts'
+import { type AppContext, CommandRefusal, exactArguments, vhostOption } from '../adapter/command.ts'
+import { noSuchUserTerm, noSuchVhost } from '../adapter/failures.ts'
 import { chosenColumns } from './columns.ts'
 import type { Listed } from './list-commands.ts'
 

@@ -1,7 +1,13 @@
 /** Commands that change who belongs to a cluster, beside join_cluster and reset. */
 import { withoutPort } from '@warren/kernel'
 import { factText, isFacts } from '../output/facts.ts'
-import { type ArgumentRefusal, type CommandSpec, type Invocation, type OptionSpec, quoted } from './command-spec.ts'
+import {
+  type ArgumentRefusal,
+  type CommandSpec,
+  type Invocation,
+  type OptionSpec,
+  quoted,
+} from '../spec/command-spec.ts'
 
 const AWAIT_NODES_SECONDS = 300
 const EXIT_BAD_DATA = 65

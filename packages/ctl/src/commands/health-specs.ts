@@ -1,8 +1,8 @@
 /** Health checks, as of rabbitmq-diagnostics, and the report for support. */
 import { listenerText } from '../output/cluster-status-text.ts'
 import { type Facts, factList, factText, isFacts } from '../output/facts.ts'
+import type { CommandSpec, Invocation } from '../spec/command-spec.ts'
 import { positiveInteger } from './cluster-specs.ts'
-import type { CommandSpec, Invocation } from './command-spec.ts'
 import { list } from './list-specs.ts'
 
 const CHECK_TIMEOUT_SECONDS = 60

@@ -1,6 +1,6 @@
 /** The list_* commands, with RabbitMQ's columns. */
 import type { CellKind } from '../output/cell.ts'
-import type { ArgumentSpec, CommandSpec, Invocation, OptionSpec, Section } from './command-spec.ts'
+import type { ArgumentSpec, CommandSpec, Invocation, OptionSpec, Section } from '../spec/command-spec.ts'
 
 const LIST_TIMEOUT_SECONDS = 60
 const LOCAL: OptionSpec = { flags: '--local', text: 'lists only objects on the target node' }

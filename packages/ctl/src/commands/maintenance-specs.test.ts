@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Invocation } from './command-spec.ts'
+import type { Invocation } from '../spec/command-spec.ts'
 import { findCommand } from './command-table.ts'
 
 test.each([

@@ -1,6 +1,6 @@
 /** Before and after a node is stopped for a while: what rabbitmq-upgrade and rabbitmq-queues do in RabbitMQ. */
 import { factText, isFacts } from '../output/facts.ts'
-import type { CommandSpec } from './command-spec.ts'
+import type { CommandSpec } from '../spec/command-spec.ts'
 
 const AWAIT_SECONDS = 120
 const CHECK_TIMEOUT_SECONDS = 60

@@ -5,7 +5,7 @@ import { showTerm } from '../output/erlang-term.ts'
 import { factText, isFacts } from '../output/facts.ts'
 import { factsTerm } from '../output/facts-term.ts'
 import { statusText, UNITS, type Unit } from '../output/status-text.ts'
-import type { ArgumentRefusal, CommandSpec, Invocation } from './command-spec.ts'
+import type { ArgumentRefusal, CommandSpec, Invocation } from '../spec/command-spec.ts'
 
 const STATUS_TIMEOUT_SECONDS = 60
 const SHUTDOWN_TIMEOUT_SECONDS = 120

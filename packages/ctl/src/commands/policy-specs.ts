@@ -1,5 +1,5 @@
 /** Policies, and those of the operator. */
-import { type CommandSpec, quoted } from './command-spec.ts'
+import { type CommandSpec, quoted } from '../spec/command-spec.ts'
 
 const NAME = { name: 'name', text: 'policy name (identifier)' } as const
 

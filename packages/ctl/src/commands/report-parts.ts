@@ -1,5 +1,5 @@
 /** What `report` is made of: other commands with all their columns, one after the other. */
-import type { CommandSpec, Invocation } from './command-spec.ts'
+import type { CommandSpec, Invocation } from '../spec/command-spec.ts'
 import { COMMANDS } from './command-table.ts'
 
 const OF_THE_NODE = ['status', 'cluster_status', 'environment', 'list_connections', 'list_channels']

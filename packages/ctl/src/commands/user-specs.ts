@@ -1,6 +1,6 @@
 /** Commands on users, permissions and virtual hosts. */
 import { factText, isFacts } from '../output/facts.ts'
-import { type ArgumentSpec, type CommandSpec, type Invocation, type OptionSpec, quoted } from './command-spec.ts'
+import { type ArgumentSpec, type CommandSpec, type Invocation, type OptionSpec, quoted } from '../spec/command-spec.ts'
 
 const USER: ArgumentSpec = { name: 'username', text: 'Name of the user' }
 const PASSWORD: ArgumentSpec = {

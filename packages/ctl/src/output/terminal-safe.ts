@@ -1,5 +1,5 @@
 /** Names, arguments, payloads and log lines come from clients. Their control characters must never reach a terminal. */
-import type { Output } from '../result-writer.ts'
+import type { Output } from '../run/result-writer.ts'
 
 /** C0 and C1 control characters and DEL, except tab and line feed, which lay out ctl's own output. */
 const CONTROL = /[^\P{Cc}\t\n]/gu

@@ -1,9 +1,9 @@
 /** Runs the commands of rabbitmq-plugins. Without a running node, the plugins of ctl's own release are reported. */
 import { BUILT_IN_PLUGINS, type BuiltInPlugin, EVENT_EXCHANGE_PLUGIN, type Result } from '@warren/kernel'
 import type { ControlFailure, Json } from '@warren/rpc/client'
-import type { Invocation } from '../commands/command-spec.ts'
 import { factList, factText, isFacts } from '../output/facts.ts'
-import type { Output } from '../result-writer.ts'
+import type { Output } from '../run/result-writer.ts'
+import type { Invocation } from '../spec/command-spec.ts'
 
 export interface PluginRun {
   readonly output: Output

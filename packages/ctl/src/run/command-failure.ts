@@ -1,11 +1,11 @@
 /** What is said when a command was not carried out. */
 import { assertNever } from '@warren/kernel'
 import type { ControlFailure } from '@warren/rpc/client'
-import type { Invocation } from '../commands/command-spec.ts'
+import { usageTail } from '../command-line/help-text.ts'
 import { type Caller, diagnosticsText } from '../output/diagnostics.ts'
-import { usageTail } from '../output/help-text.ts'
+import type { Invocation } from '../spec/command-spec.ts'
+import { EXIT_SOFTWARE, EXIT_TIMEOUT, EXIT_UNAVAILABLE, EXIT_USAGE } from '../spec/exit-code.ts'
 import type { CtlRun } from './ctl-run.ts'
-import { EXIT_SOFTWARE, EXIT_TIMEOUT, EXIT_UNAVAILABLE, EXIT_USAGE } from './exit-code.ts'
 import { limitSeconds } from './node-request.ts'
 
 /** How far a run has come. `watched`: the process whose end is waited for. */

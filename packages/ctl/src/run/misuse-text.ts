@@ -1,10 +1,10 @@
 /** What is said to somebody whose command line cannot be understood. */
 import { assertNever } from '@warren/kernel'
+import type { Misuse } from '../command-line/command-line.ts'
+import { generalHelp, usageTail } from '../command-line/help-text.ts'
 import { insteadOf } from '../commands/absent-commands.ts'
-import type { Misuse } from '../invocation/command-line.ts'
-import { generalHelp, usageTail } from '../output/help-text.ts'
+import { EXIT_USAGE } from '../spec/exit-code.ts'
 import type { CtlRun } from './ctl-run.ts'
-import { EXIT_USAGE } from './exit-code.ts'
 
 /** Returns the exit code. */
 export function showMisuse(misuse: Misuse, { argv, output, program }: CtlRun): number {

@@ -1,7 +1,7 @@
 /** Which node a command is for. */
-import type { Invocation } from '../commands/command-spec.ts'
+import type { Invocation } from '../spec/command-spec.ts'
+import { EXIT_USAGE } from '../spec/exit-code.ts'
 import type { CtlRun } from './ctl-run.ts'
-import { EXIT_USAGE } from './exit-code.ts'
 
 /**
  * Without -n: the node of the usual name, else the only one that runs here, and the exit code when there are several. A name without a host also

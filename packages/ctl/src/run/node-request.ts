@@ -1,7 +1,7 @@
 /** A command line as the node is told it. */
 import type { ControlRequest } from '@warren/rpc/client'
-import type { Invocation } from '../commands/command-spec.ts'
 import { completeNodeName } from '../invocation/node-name.ts'
+import type { Invocation } from '../spec/command-spec.ts'
 import type { CtlRun } from './ctl-run.ts'
 
 /** Commands without a limit of their own: nobody waits longer than this for one. */

@@ -1,7 +1,7 @@
 /** Passwords that are not on the command line come from standard input. */
-import type { Invocation } from '../commands/command-spec.ts'
-import type { ResultWriter } from '../result-writer.ts'
+import type { Invocation } from '../spec/command-spec.ts'
 import type { CtlRun } from './ctl-run.ts'
+import type { ResultWriter } from './result-writer.ts'
 
 /** The password, undefined when the command takes none here, or the exit code when there is none to be had. */
 export async function askPassword(

@@ -2,10 +2,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { NodeId } from '@warren/kernel'
 import { isBelowMinimum, type Json, type MemberRecord, replicasMin } from '@warren/model'
+import { PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
 import type { AppControl } from '../node/node-control.ts'
 import type { NodeSnapshot } from '../node/node-snapshot.ts'
-import { snapshotsOf } from '../peers/cluster-snapshots.ts'
-import { PEER_TIMEOUT_MS, type Place } from '../peers/gather.ts'
+import { snapshotsOf } from './cluster-nodes.ts'
 
 /** What one node says of the others. */
 export type NodeView = {

@@ -9,10 +9,10 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Unavailable } from '@warren/cluster'
 import { fail, ok, type Result } from '@warren/kernel'
 import { type DomainError, domainErrorText, validateCommand } from '@warren/model'
-import type { Place } from '../peers/gather.ts'
-import { commandsFor } from './commands/commands-for.ts'
-import type { ImportOptions } from './commands/import-context.ts'
+import type { Place } from '../lists/gather.ts'
+import { commandsFor } from './commands-for.ts'
 import { definitionLabel, type JsonObject, type Section } from './definition-document.ts'
+import type { ImportOptions } from './import-context.ts'
 import { type PreparedImport, prepareImport } from './prepare-import.ts'
 
 export type { ImportOptions }

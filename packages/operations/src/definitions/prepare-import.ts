@@ -1,6 +1,5 @@
 /** The steps that concern a definitions file as a whole, before its objects are imported or compared. */
 import type { Json, Metadata } from '@warren/model'
-import type { ImportOptions } from './commands/import-context.ts'
 import {
   definitionLabel,
   isJsonObject,
@@ -13,6 +12,7 @@ import {
   sectionOf,
   withObjects,
 } from './definition-document.ts'
+import type { ImportOptions } from './import-context.ts'
 import { translatePolicy } from './rabbitmq-policy.ts'
 
 export interface PreparedImport {

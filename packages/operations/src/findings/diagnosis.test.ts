@@ -1,7 +1,7 @@
 import { ok } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { expect, test } from 'vitest'
-import type { Place } from '../peers/gather.ts'
+import type { Place } from '../lists/gather.ts'
 import { clusterAttention, diagnoseQueue } from './diagnosis.ts'
 
 const QUEUE = {

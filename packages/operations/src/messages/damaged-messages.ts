@@ -2,8 +2,8 @@
 import type { Unavailable } from '@warren/cluster'
 import { ok, type QueueUid, type Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import { type Gathered, PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
 import type { AppControl } from '../node/node-control.ts'
-import { type Gathered, PEER_TIMEOUT_MS, type Place } from '../peers/gather.ts'
 
 /** Neighbours in their queue. */
 export type DamagedRow = {

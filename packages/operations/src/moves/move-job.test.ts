@@ -1,9 +1,9 @@
 import type { MessageMover } from '@warren/broker'
 import type { QueueRecord } from '@warren/model'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import type { MoveOrder } from '../node/move-order.ts'
 import type { AppControl } from '../node/node-control.ts'
 import { MoveJob } from './move-job.ts'
-import type { MoveOrder } from './move-order.ts'
 
 const MESSAGES = 10_000
 

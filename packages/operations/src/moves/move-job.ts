@@ -4,9 +4,9 @@ import type { MessageLook, MessageMover, MoveOutcome, SeenMessage } from '@warre
 import type { LogIndex } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
 import { isWanted } from '../messages/message-view.ts'
+import type { Job } from '../node/jobs.ts'
+import type { JobFacts, JobState, MoveForecast, MoveObstacle, MoveOrder, SkipReason } from '../node/move-order.ts'
 import type { AppControl } from '../node/node-control.ts'
-import type { Job } from './jobs.ts'
-import type { JobFacts, JobState, MoveForecast, MoveObstacle, MoveOrder, SkipReason } from './move-order.ts'
 import { type MovePlan, planMove } from './move-plan.ts'
 
 const INDEXES_AT_ONCE = 256

@@ -11,10 +11,10 @@ import {
   type Result,
 } from '@warren/kernel'
 import { type Json, NAME_BYTES_MAX, type QueueRecord } from '@warren/model'
+import { PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
+import type { JobFacts, MoveForecast, MoveOrder } from '../node/move-order.ts'
 import type { AppControl } from '../node/node-control.ts'
-import { PEER_TIMEOUT_MS, type Place } from '../peers/gather.ts'
 import { forecastMove, MoveJob } from './move-job.ts'
-import type { JobFacts, MoveForecast, MoveOrder } from './move-order.ts'
 
 export type MoveRefusal =
   | { readonly kind: 'noTarget' | 'sameQueue' | 'internalExchange'; readonly name: string }

@@ -1,11 +1,11 @@
 /** What queues keep of the messages that they have dropped: listed by queue, and brought back. */
 import { fail, type Result } from '@warren/kernel'
 import { droppedQueueName, type QueueRecord, retainedFrom } from '@warren/model'
-import type { Place } from '../peers/gather.ts'
+import type { Place } from '../lists/gather.ts'
+import type { JobFacts, MoveForecast, MoveOrder } from '../node/move-order.ts'
 import { queueNumbers } from '../queues/queue-numbers.ts'
 import { messagesIn } from '../queues/queue-view.ts'
 import { type MoveRefusal, moveMessages } from './move-messages.ts'
-import type { JobFacts, MoveForecast, MoveOrder } from './move-order.ts'
 
 export type RetainedRow = {
   readonly vhost: string

@@ -1,5 +1,5 @@
 /** Puts a changed memory or disk limit into force without waiting for the next periodic sample. */
-import { PEER_TIMEOUT_MS, type Place } from '../peers/gather.ts'
+import { PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
 
 /**
  * An alarm blocks publishers on every node. The heartbeat that reports it is sent on the same ordered connection as the

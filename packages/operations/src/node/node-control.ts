@@ -40,13 +40,13 @@ import type {
 import type { CarriedReport, FederationLinkStatus, ShovelStatus } from '@warren/shovel'
 import type { NodeView } from '../cluster/cluster-view.ts'
 import type { QueueSight } from '../findings/queue-findings.ts'
-import type { TakenMessages } from '../messages/taken-messages.ts'
-import type { Jobs } from '../moves/jobs.ts'
 import type { ReplicationFacts } from '../queues/replicas.ts'
+import type { Jobs } from './jobs.ts'
 import type { NodeSettings } from './node-settings.ts'
 import type { ListenerSnapshot, NodeSnapshot } from './node-snapshot.ts'
 import type { NodeTotals } from './node-totals.ts'
 import type { ScrapedFacts } from './scraped-facts.ts'
+import type { TakenMessages } from './taken-messages.ts'
 
 /** `expect`: takes the next cookie besides its own; `use`: turns to it; `settle` and `giveUp`: takes one alone. */
 export type CookieStep = 'expect' | 'use' | 'settle' | 'giveUp'

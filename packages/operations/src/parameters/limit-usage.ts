@@ -3,8 +3,8 @@ import { grouped, type VhostName } from '@warren/kernel'
 import { type Json, type Metadata, USER_LIMITS, VHOST_LIMITS } from '@warren/model'
 import type { JsonObject } from '../definitions/definition-document.ts'
 import type { Row } from '../lists/columns.ts'
+import { gatherRows, type Place } from '../lists/gather.ts'
 import { USAGE_COLUMNS } from '../lists/live-columns.ts'
-import { gatherRows, type Place } from '../peers/gather.ts'
 import { LIMIT_NAMES, type LimitOwner, parsedLimits } from './limits.ts'
 
 export type LimitUsage = {

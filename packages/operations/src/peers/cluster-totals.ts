@@ -1,6 +1,7 @@
 /** The totals of every node that runs. */
+
+import { PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
 import type { NodeTotals } from '../node/node-totals.ts'
-import { PEER_TIMEOUT_MS, type Place } from './gather.ts'
 
 /** By the node's name; without those that do not answer. */
 export async function clusterTotals({ app, node }: Place): Promise<ReadonlyMap<string, NodeTotals>> {

@@ -5,9 +5,9 @@
 
 import type { BodiesQuery } from '../messages/find-bodies.ts'
 import type { BodyQuery, HoldersQuery, MessagesQuery } from '../messages/message-query.ts'
-import type { TakenAnswer } from '../messages/taken-messages.ts'
-import type { MoveOrder } from '../moves/move-order.ts'
+import type { MoveOrder } from '../node/move-order.ts'
 import type { CookieStep } from '../node/node-control.ts'
+import type { TakenAnswer } from '../node/taken-messages.ts'
 
 export type PeerQuery =
   | JobQuery

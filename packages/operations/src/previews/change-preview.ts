@@ -2,7 +2,7 @@
 import { tableToPlain } from '@warren/codec'
 import { ok, type Result } from '@warren/kernel'
 import type { DomainError, Json, QueueRecord } from '@warren/model'
-import type { Place } from '../peers/gather.ts'
+import type { Place } from '../lists/gather.ts'
 import { changeCommand, type QueueWishes } from '../queues/change-queue.ts'
 import { queueNumbers } from '../queues/queue-numbers.ts'
 import { queueEffects } from './queue-effects.ts'

@@ -11,7 +11,7 @@ import {
   type PreviewedQueue,
   type SetPolicy,
 } from '@warren/model'
-import type { Place } from '../peers/gather.ts'
+import type { Place } from '../lists/gather.ts'
 import { queueNumbers } from '../queues/queue-numbers.ts'
 import { isQueueDown } from '../queues/queue-view.ts'
 import { queueEffects } from './queue-effects.ts'

@@ -1,7 +1,7 @@
 /** Who holds how many messages of a queue: consumers that have not acknowledged them, wherever they are connected. */
 import type { QueueUid } from '@warren/kernel'
+import { PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
 import type { AppControl } from '../node/node-control.ts'
-import { PEER_TIMEOUT_MS, type Place } from '../peers/gather.ts'
 
 /** Of one node. */
 const HOLDERS_MAX = 500

@@ -2,7 +2,7 @@
 import type { ExchangeName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { Row } from '../lists/columns.ts'
-import { gatherRows, type Place } from '../peers/gather.ts'
+import { gatherRows, type Place } from '../lists/gather.ts'
 
 const COLUMNS = ['pid', 'name', 'user', 'vhost', 'published', 'last_exchange', 'last_routing_key']
 

@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { NodeId, QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import { PEER_TIMEOUT_MS, type Place } from '../peers/gather.ts'
+import { PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
 import { localStatistics, type StatisticsJson } from '../peers/peer-answers.ts'
 
 /** Queues in one question: some 10 KiB asked and some 400 KiB answered. */

@@ -2,7 +2,7 @@
 import { type FieldTable, tableLookup, tableToPlain } from '@warren/codec'
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import { type BindingRecord, isBelowMinimum, type Json, type QueueRecord } from '@warren/model'
-import type { Place } from '../peers/gather.ts'
+import type { Place } from '../lists/gather.ts'
 import type { StatisticsJson } from '../peers/peer-answers.ts'
 import { queueNumbers } from '../queues/queue-numbers.ts'
 import { isQueueDown } from '../queues/queue-view.ts'

@@ -1,7 +1,7 @@
 /** Finds objects of all kinds by a part of their names. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { VhostName } from '@warren/kernel'
-import { gatherRows, type Place } from '../peers/gather.ts'
+import { gatherRows, type Place } from '../lists/gather.ts'
 
 export type FoundKind = 'queue' | 'exchange' | 'policy' | 'vhost' | 'user' | 'node' | 'connection'
 

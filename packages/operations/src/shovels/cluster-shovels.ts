@@ -1,7 +1,7 @@
 /** The shovels and federation links of all nodes: each runs on one. */
 import type { Json, MemberRecord } from '@warren/model'
 import { type FederationLinkStatus, NO_VHOST, type ShovelStatus } from '@warren/shovel'
-import { PEER_TIMEOUT_MS, type Place } from '../peers/gather.ts'
+import { PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
 import type { PeerQuery } from '../peers/peer-query.ts'
 
 export type ListedShovel = ShovelStatus & { readonly node: string; readonly type: 'static' | 'dynamic' }

@@ -13,7 +13,7 @@ import {
   type VhostRecord,
 } from '@warren/model'
 import { z } from 'zod'
-import type { Place } from '../peers/gather.ts'
+import type { Place } from '../lists/gather.ts'
 import { defineAction } from '../registry/action.ts'
 import { refusal } from '../registry/action-error.ts'
 import { VHOST } from '../registry/fields.ts'

@@ -1,8 +1,8 @@
 // Requests for the ctl commands, as a node receives them, each with an awkward argument or option.
 import type { Random } from '@warren/kernel'
 import type { ControlRequest } from '@warren/rpc/client'
-import type { CommandSpec } from '../../../ctl/src/commands/command-spec.ts'
 import { COMMANDS } from '../../../ctl/src/commands/command-table.ts'
+import type { CommandSpec } from '../../../ctl/src/spec/command-spec.ts'
 import { awkwardText, mutated, pick, toJson } from './awkward-values.ts'
 import { definitions, QUEUES, sections, USER, VHOST } from './valid-documents.ts'
 

@@ -15,8 +15,8 @@ import {
   done,
   exactArguments,
   nameArgument,
-} from '../../command.ts'
-import { changeRefused, noSuchUserTerm, notAuthenticated, refused } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { changeRefused, noSuchUserTerm, notAuthenticated, refused } from '../../adapter/failures.ts'
 
 /** From where everybody may log in. */
 const LOOPBACK = '127.0.0.1'

@@ -13,7 +13,7 @@ import {
   vhostTagsCommand,
 } from '@warren/operations'
 import type { ControlReply, ControlRequest } from '@warren/rpc'
-import { actionCommand } from '../../action-command.ts'
+import { actionCommand } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   argument,
@@ -24,8 +24,8 @@ import {
   nameArgument,
   textOption,
   vhostOption,
-} from '../../command.ts'
-import { badArgument, changeRefused, noSuchVhost, refused, usage } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { badArgument, changeRefused, noSuchVhost, refused, usage } from '../../adapter/failures.ts'
 
 export const VHOST_COMMANDS: ControlCommandTable = {
   add_vhost: { needs: 'running', run: addVhost },

@@ -15,10 +15,17 @@ import {
   flagOption,
   numberOption,
   positiveArgument,
-} from '../../command.ts'
-import { changeRefused, type Failure, notClusterNode, onlyDiscNode, refused, wrongState } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import {
+  changeRefused,
+  type Failure,
+  notClusterNode,
+  onlyDiscNode,
+  refused,
+  wrongState,
+} from '../../adapter/failures.ts'
 import { featureFlagRows } from '../../lists/list-feature-flags.ts'
-import { alarmFact, listenerFact, quorumLossWarnings } from '../../status-facts.ts'
+import { alarmFact, listenerFact, quorumLossWarnings } from '../node/status-facts.ts'
 import { forgetFromOffline, onlineWithOfflineFlag } from './recovery-commands.ts'
 
 export const CLUSTER_COMMANDS: ControlCommandTable = {

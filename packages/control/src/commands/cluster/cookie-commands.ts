@@ -1,8 +1,8 @@
 /** rotate_cookie: another secret for all nodes, while they run. */
 import { type CookieStep, PEER_TIMEOUT_MS } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { type AppContext, type ControlCommandTable, DONE, exactArguments } from '../../command.ts'
-import { refused } from '../../failures.ts'
+import { type AppContext, type ControlCommandTable, DONE, exactArguments } from '../../adapter/command.ts'
+import { refused } from '../../adapter/failures.ts'
 
 export const COOKIE_COMMANDS: ControlCommandTable = { rotate_cookie: { needs: 'running', run: rotateCookie } }
 

@@ -2,8 +2,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { definitionDocument, importDefinitions, parseDefinitions } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { type AppContext, type ControlCommandTable, DONE, exactArguments } from '../../command.ts'
-import { refused } from '../../failures.ts'
+import { type AppContext, type ControlCommandTable, DONE, exactArguments } from '../../adapter/command.ts'
+import { refused } from '../../adapter/failures.ts'
 
 export const DEFINITION_COMMANDS: ControlCommandTable = {
   export_definitions: { needs: 'running', run: exportDefinitions },

@@ -11,7 +11,7 @@ import {
   done,
   exactArguments,
   flagOption,
-} from '../../command.ts'
+} from '../../adapter/command.ts'
 import {
   badArgument,
   clusterWithItself,
@@ -21,7 +21,7 @@ import {
   refusedTerm,
   unsupportedName,
   wrongState,
-} from '../../failures.ts'
+} from '../../adapter/failures.ts'
 import { describeLocalData } from './local-data.ts'
 
 /** Between nodes: what a blank node asks the nodes of its list before it founds a cluster. */

@@ -13,7 +13,7 @@ import {
   done,
   exactArguments,
   flagOption,
-} from '../../command.ts'
+} from '../../adapter/command.ts'
 import {
   clusterWithItself,
   type Failure,
@@ -21,7 +21,7 @@ import {
   refused,
   refusedTerm,
   unsupportedName,
-} from '../../failures.ts'
+} from '../../adapter/failures.ts'
 
 export const RECOVERY_COMMANDS: ControlCommandTable = {
   update_cluster_nodes: { needs: 'stopped', run: updateClusterNodes },

@@ -11,8 +11,8 @@ import {
   numberOption,
   textOption,
   vhostOption,
-} from '../../command.ts'
-import { refused } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { refused } from '../../adapter/failures.ts'
 
 export const CLUSTER_INSIGHT: ControlCommandTable = {
   cluster: {

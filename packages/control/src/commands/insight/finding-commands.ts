@@ -1,8 +1,8 @@
 /** What needs somebody's attention, and why a queue grows: attention diagnosis. */
 import { clusterAttention, diagnoseQueue, type Finding } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { type AppContext, type ControlCommandTable, DONE, exactArguments } from '../../command.ts'
-import { queueRefusal, refused } from '../../failures.ts'
+import { type AppContext, type ControlCommandTable, DONE, exactArguments } from '../../adapter/command.ts'
+import { queueRefusal, refused } from '../../adapter/failures.ts'
 import { findQueue } from '../queues/queue-commands.ts'
 
 export const FINDING_COMMANDS: ControlCommandTable = {

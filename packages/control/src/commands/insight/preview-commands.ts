@@ -26,8 +26,8 @@ import {
   flagOption,
   textOption,
   vhostOption,
-} from '../../command.ts'
-import { badArgument, noSuchVhost, queueRefusal, refused } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { badArgument, noSuchVhost, queueRefusal, refused } from '../../adapter/failures.ts'
 import { policyRule } from '../queues/policy-commands.ts'
 import { findQueue } from '../queues/queue-commands.ts'
 

@@ -1,8 +1,8 @@
 /** federation_status restart_federation_link */
 import { type ListedLink, listFederationLinks, restartFederationLink } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { type AppContext, type ControlCommandTable, DONE, exactArguments, flagOption } from '../../command.ts'
-import { refused } from '../../failures.ts'
+import { type AppContext, type ControlCommandTable, DONE, exactArguments, flagOption } from '../../adapter/command.ts'
+import { refused } from '../../adapter/failures.ts'
 
 export const FEDERATION_COMMANDS: ControlCommandTable = {
   federation_status: { needs: 'running', run: showLinks },

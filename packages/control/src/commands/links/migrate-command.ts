@@ -12,8 +12,15 @@ import {
 } from '@warren/migration'
 import { parseDefinitions } from '@warren/operations'
 import type { ControlReply, ControlRequest, Json } from '@warren/rpc'
-import { type AppContext, type ControlCommandTable, done, flagOption, textOption, vhostOption } from '../../command.ts'
-import { badArgument, refused, usage } from '../../failures.ts'
+import {
+  type AppContext,
+  type ControlCommandTable,
+  done,
+  flagOption,
+  textOption,
+  vhostOption,
+} from '../../adapter/command.ts'
+import { badArgument, refused, usage } from '../../adapter/failures.ts'
 
 export const MIGRATE_COMMANDS: ControlCommandTable = { migrate: { needs: 'running', run: migrate } }
 

@@ -10,8 +10,8 @@ import {
   DONE,
   exactArguments,
   vhostOption,
-} from '../../command.ts'
-import { changeRefused, refused } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { changeRefused, refused } from '../../adapter/failures.ts'
 
 export const SHOVEL_COMMANDS: ControlCommandTable = {
   shovel_status: { needs: 'running', run: showShovels },

@@ -1,8 +1,8 @@
 /** Messages that were damaged on disk: list_damaged_messages forget_damaged_messages. */
 import { forgetDamaged, listDamaged } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { type AppContext, type ControlCommandTable, done, exactArguments } from '../../command.ts'
-import { queueRefusal, refused } from '../../failures.ts'
+import { type AppContext, type ControlCommandTable, done, exactArguments } from '../../adapter/command.ts'
+import { queueRefusal, refused } from '../../adapter/failures.ts'
 import { findQueue } from '../queues/queue-commands.ts'
 
 export const DAMAGE_COMMANDS: ControlCommandTable = {

@@ -16,8 +16,8 @@ import {
   numberOption,
   textOption,
   vhostOption,
-} from '../../command.ts'
-import { badArgument, queueRefusal, refused } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { badArgument, queueRefusal, refused } from '../../adapter/failures.ts'
 import { findQueue } from '../queues/queue-commands.ts'
 
 export const MESSAGE_COMMANDS: ControlCommandTable = {

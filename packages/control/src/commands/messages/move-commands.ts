@@ -27,8 +27,8 @@ import {
   done,
   exactArguments,
   flagOption,
-} from '../../command.ts'
-import { badArgument, queueRefusal, refused } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { badArgument, queueRefusal, refused } from '../../adapter/failures.ts'
 import { findQueue } from '../queues/queue-commands.ts'
 import { findScheduleQueue } from './message-commands.ts'
 import { DESTINATION_OPTIONS, destinationOf, JOB_OPTIONS, jobOptions } from './move-options.ts'

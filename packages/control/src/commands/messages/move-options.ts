@@ -1,8 +1,8 @@
 /** Reads the options of the commands that start a job. Each function throws CommandRefusal for contradictory options. */
 import { type MessageFilter, type MoveDestination, type MoveOrder, parseSelection } from '@warren/operations'
 import type { ControlRequest } from '@warren/rpc'
-import { CommandRefusal, flagOption, numberOption, textOption } from '../../command.ts'
-import { badArgument } from '../../failures.ts'
+import { CommandRefusal, flagOption, numberOption, textOption } from '../../adapter/command.ts'
+import { badArgument } from '../../adapter/failures.ts'
 import { headerOf } from './message-commands.ts'
 
 const FILTER_OPTIONS = ['contains', 'routing-key', 'header']

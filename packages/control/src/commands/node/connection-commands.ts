@@ -11,8 +11,8 @@ import {
   flagOption,
   numberOption,
   vhostOption,
-} from '../../command.ts'
-import { refused } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { refused } from '../../adapter/failures.ts'
 
 export const CONNECTION_COMMANDS: ControlCommandTable = {
   close_connection: { needs: 'running', run: closeOne },

@@ -4,8 +4,8 @@
  */
 import type { MemberRecord } from '@warren/model'
 import type { ControlReply } from '@warren/rpc'
-import { type AppContext, argument, type ControlCommandTable, done, exactArguments } from '../../command.ts'
-import { refused } from '../../failures.ts'
+import { type AppContext, argument, type ControlCommandTable, done, exactArguments } from '../../adapter/command.ts'
+import { refused } from '../../adapter/failures.ts'
 
 export const EVAL_COMMANDS: ControlCommandTable = { eval: { needs: 'running', run: evaluate } }
 

@@ -13,9 +13,9 @@ import {
   done,
   exactArguments,
   positiveArgument,
-} from '../../command.ts'
-import { failure, refused } from '../../failures.ts'
-import { listenerFact } from '../../status-facts.ts'
+} from '../../adapter/command.ts'
+import { failure, refused } from '../../adapter/failures.ts'
+import { listenerFact } from './status-facts.ts'
 
 export const HEALTH_COMMANDS: ControlCommandTable = {
   check_running: { needs: 'anything', run: checkRunning },

@@ -8,7 +8,7 @@ import {
   done,
   exactArguments,
   numberOption,
-} from '../../command.ts'
+} from '../../adapter/command.ts'
 
 export const LOG_COMMANDS: ControlCommandTable = {
   log_tail: { needs: 'anything', run: logTail },

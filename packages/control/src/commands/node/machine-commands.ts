@@ -15,8 +15,8 @@ import {
   exactArguments,
   nameArgument,
   textOption,
-} from '../../command.ts'
-import { refused } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { refused } from '../../adapter/failures.ts'
 
 export const MACHINE_COMMANDS: ControlCommandTable = {
   os_env: { needs: 'anything', run: lines(ownVariables) },

@@ -5,8 +5,15 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { mirrorCriticalQueues, quorumCriticalQueues } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { type AppContext, type ControlCommandTable, DONE, done, exactArguments, numberOption } from '../../command.ts'
-import { changeRefused, type Failure, failure, refused, wrongState } from '../../failures.ts'
+import {
+  type AppContext,
+  type ControlCommandTable,
+  DONE,
+  done,
+  exactArguments,
+  numberOption,
+} from '../../adapter/command.ts'
+import { changeRefused, type Failure, failure, refused, wrongState } from '../../adapter/failures.ts'
 
 import { rebalance } from '../queues/rebalance.ts'
 

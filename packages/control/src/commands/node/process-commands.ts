@@ -20,8 +20,8 @@ import {
   flagOption,
   numberOption,
   textOption,
-} from '../../command.ts'
-import { changeRefused, refused, usage, wrongState } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { changeRefused, refused, usage, wrongState } from '../../adapter/failures.ts'
 
 export const PROCESS_COMMANDS: ControlCommandTable = {
   server_version: {

@@ -11,8 +11,8 @@ import {
   exactArguments,
   flagOption,
   vhostOption,
-} from '../../command.ts'
-import { badArgument, refused } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { badArgument, refused } from '../../adapter/failures.ts'
 
 export const READINESS_COMMANDS: ControlCommandTable = {
   check_if_metadata_store_is_initialized: { needs: 'anything', run: checkMetadataStore },

@@ -10,8 +10,8 @@ import {
   type ControlCommandTable,
   DONE,
   exactArguments,
-} from '../../command.ts'
-import { badArgument, refused } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { badArgument, refused } from '../../adapter/failures.ts'
 
 export const SETTING_COMMANDS: ControlCommandTable = {
   set_vm_memory_high_watermark: { needs: 'running', run: setMemoryWatermark },

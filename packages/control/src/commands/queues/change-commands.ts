@@ -20,8 +20,8 @@ import {
   exactArguments,
   flagOption,
   textOption,
-} from '../../command.ts'
-import { badArgument, queueRefusal, refused } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { badArgument, queueRefusal, refused } from '../../adapter/failures.ts'
 import { doubleQuoted } from './policy-commands.ts'
 import { findQueue } from './queue-commands.ts'
 

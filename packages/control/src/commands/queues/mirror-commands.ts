@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { QueueRecord } from '@warren/model'
 import { askLeader } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { type AppContext, type ControlCommandTable, DONE, done } from '../../command.ts'
-import { refused, wrongState } from '../../failures.ts'
+import { type AppContext, type ControlCommandTable, DONE, done } from '../../adapter/command.ts'
+import { refused, wrongState } from '../../adapter/failures.ts'
 import { findQueue } from './queue-commands.ts'
 
 export const MIRROR_COMMANDS: ControlCommandTable = {

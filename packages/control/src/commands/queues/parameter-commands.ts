@@ -13,8 +13,8 @@ import {
   flagOption,
   textOption,
   vhostOption,
-} from '../../command.ts'
-import { changeRefused, noSuchUserTerm, noSuchVhost, refused } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { changeRefused, noSuchUserTerm, noSuchVhost, refused } from '../../adapter/failures.ts'
 
 export const PARAMETER_COMMANDS: ControlCommandTable = {
   set_parameter: { needs: 'running', run: setParameter },

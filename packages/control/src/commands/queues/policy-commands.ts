@@ -11,8 +11,8 @@ import {
   exactArguments,
   textOption,
   vhostOption,
-} from '../../command.ts'
-import { changeRefused, usage } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { changeRefused, usage } from '../../adapter/failures.ts'
 
 export const POLICY_COMMANDS: ControlCommandTable = {
   set_policy: { needs: 'running', run: (context) => setPolicy(context, 'setPolicy') },

@@ -5,7 +5,7 @@ import { assertNever, type QueueName, type VhostName, withoutPort } from '@warre
 import { isDelayQueue, type QueueRecord } from '@warren/model'
 import { endPauses } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { actionCommand } from '../../action-command.ts'
+import { actionCommand } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   type ControlCommandTable,
@@ -15,8 +15,8 @@ import {
   flagOption,
   nameArgument,
   vhostOption,
-} from '../../command.ts'
-import { changeRefused, notClusterNode, queueRefusal, refused } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { changeRefused, notClusterNode, queueRefusal, refused } from '../../adapter/failures.ts'
 import { CHANGE_DRY_RUN, change, join, spread } from './change-commands.ts'
 import { rebalance } from './rebalance.ts'
 

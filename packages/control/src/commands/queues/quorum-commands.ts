@@ -24,8 +24,8 @@ import {
   patternOption,
   positiveArgument,
   vhostOption,
-} from '../../command.ts'
-import { badArgument, changeRefused, refused } from '../../failures.ts'
+} from '../../adapter/command.ts'
+import { badArgument, changeRefused, refused } from '../../adapter/failures.ts'
 import { findQueue } from './queue-commands.ts'
 
 export const QUORUM_COMMANDS: ControlCommandTable = {

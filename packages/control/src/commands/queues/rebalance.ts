@@ -2,8 +2,8 @@
 import { QUEUE_TYPE_NAMES, type QueueRecord } from '@warren/model'
 import { rebalanceQueues } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { type AppContext, done, exactArguments, patternOption } from '../../command.ts'
-import { refused } from '../../failures.ts'
+import { type AppContext, done, exactArguments, patternOption } from '../../adapter/command.ts'
+import { refused } from '../../adapter/failures.ts'
 
 const TYPES: ReadonlySet<string> = new Set(['all', ...QUEUE_TYPE_NAMES])
 

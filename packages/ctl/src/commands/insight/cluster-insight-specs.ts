@@ -1,7 +1,7 @@
 /** The cluster as its nodes see it, and the way of a message before it is sent. Not of RabbitMQ's command line. */
 import type { Json } from '@warren/rpc/client'
 import { isFacts } from '../../output/facts.ts'
-import type { CommandSpec } from '../command-spec.ts'
+import type { CommandSpec } from '../../spec/command-spec.ts'
 
 export const CLUSTER_INSIGHT_SPECS: readonly CommandSpec[] = [
   {

@@ -1,5 +1,5 @@
 /** Commands that report problems. RabbitMQ has no equivalent commands. */
-import type { CommandSpec } from '../command-spec.ts'
+import type { CommandSpec } from '../../spec/command-spec.ts'
 import { list } from '../list-specs.ts'
 import { named } from '../user-specs.ts'
 

@@ -1,5 +1,5 @@
 /** What a change would do, before anybody makes it; and objects by their names. Not of RabbitMQ's command line. */
-import type { CommandSpec, OptionSpec } from '../command-spec.ts'
+import type { CommandSpec, OptionSpec } from '../../spec/command-spec.ts'
 import { list } from '../list-specs.ts'
 import { indented } from '../messages/message-specs.ts'
 import { named } from '../user-specs.ts'

@@ -1,5 +1,5 @@
 /** Federation, as RabbitMQ's plugin has it on its command line. */
-import type { CommandSpec } from '../command-spec.ts'
+import type { CommandSpec } from '../../spec/command-spec.ts'
 import { list } from '../list-specs.ts'
 
 export const FEDERATION_SPECS: readonly CommandSpec[] = [

@@ -1,5 +1,5 @@
 /** `ctl migrate`, which RabbitMQ's command line does not have. */
-import type { CommandSpec } from '../command-spec.ts'
+import type { CommandSpec } from '../../spec/command-spec.ts'
 import { migrationExitCode, migrationText } from './migration-text.ts'
 
 const BANNERS: ReadonlyMap<string, string> = new Map([

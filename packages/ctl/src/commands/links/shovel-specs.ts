@@ -1,5 +1,5 @@
 /** Shovels, as RabbitMQ's plugin has them on its command line. */
-import type { CommandSpec } from '../command-spec.ts'
+import type { CommandSpec } from '../../spec/command-spec.ts'
 import { list } from '../list-specs.ts'
 
 const NAME = [{ name: 'name', text: 'Name of the shovel' }] as const

@@ -1,6 +1,6 @@
 /** Commands that show messages without consuming them. RabbitMQ has no equivalent commands. */
 import type { Json } from '@warren/rpc/client'
-import type { CommandSpec, OptionSpec } from '../command-spec.ts'
+import type { CommandSpec, OptionSpec } from '../../spec/command-spec.ts'
 import { list } from '../list-specs.ts'
 import { named } from '../user-specs.ts'
 

@@ -1,7 +1,7 @@
 /** Commands that move or delete messages in a background job. RabbitMQ has no equivalent commands. */
 import { isFacts } from '../../output/facts.ts'
-import { EXIT_UNAVAILABLE } from '../../run/exit-code.ts'
-import type { CommandSpec, Invocation, OptionSpec } from '../command-spec.ts'
+import type { CommandSpec, Invocation, OptionSpec } from '../../spec/command-spec.ts'
+import { EXIT_UNAVAILABLE } from '../../spec/exit-code.ts'
 import { list } from '../list-specs.ts'
 import { named } from '../user-specs.ts'
 import { FILTER_OPTIONS, indented } from './message-specs.ts'

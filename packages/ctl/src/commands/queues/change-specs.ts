@@ -1,5 +1,5 @@
 /** Commands that change a queue while it is in use. RabbitMQ has no equivalent commands. */
-import type { CommandSpec } from '../command-spec.ts'
+import type { CommandSpec } from '../../spec/command-spec.ts'
 import { named } from '../user-specs.ts'
 
 export const CHANGE_SPECS: readonly CommandSpec[] = [

@@ -1,6 +1,6 @@
 import type { Json } from '@warren/rpc/client'
 import { expect, test } from 'vitest'
-import type { ShowContext } from '../command-spec.ts'
+import type { ShowContext } from '../../spec/command-spec.ts'
 import { findCommand } from '../command-table.ts'
 
 function shown(command: string, value: Json): string {

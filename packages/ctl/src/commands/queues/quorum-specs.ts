@@ -2,7 +2,7 @@
 import type { Json } from '@warren/rpc/client'
 import { type Facts, isFacts } from '../../output/facts.ts'
 import { listWriter } from '../../output/list-writer.ts'
-import type { CommandSpec } from '../command-spec.ts'
+import type { CommandSpec } from '../../spec/command-spec.ts'
 import { named } from '../user-specs.ts'
 
 const QUEUE = { name: 'queue', text: 'quorum queue name' } as const

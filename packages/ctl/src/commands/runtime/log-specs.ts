@@ -1,6 +1,6 @@
 /** The log of a node, from afar. */
 import { factList, isFacts } from '../../output/facts.ts'
-import type { CommandSpec } from '../command-spec.ts'
+import type { CommandSpec } from '../../spec/command-spec.ts'
 
 const DIAGNOSTICS = 'Monitoring, observability and health checks'
 const PLAIN = { arguments: [], options: [], needs: 'app', result: { kind: 'done' } } as const

@@ -1,6 +1,6 @@
 /** What a node sees of its machine, and who has logged in there. */
 import { type Facts, factList, factText, isFacts } from '../../output/facts.ts'
-import { badArgument, type CommandSpec, type Invocation } from '../command-spec.ts'
+import { badArgument, type CommandSpec, type Invocation } from '../../spec/command-spec.ts'
 import { lines } from './log-specs.ts'
 
 interface Words {

@@ -1,7 +1,7 @@
 /** What a node tells of its process. */
 import { type Facts, factList, factNumber, factsBelow, factText, isFacts } from '../../output/facts.ts'
 import { showAmount, showFloat, UNITS, type Unit } from '../../output/status-text.ts'
-import type { ArgumentRefusal, CommandSpec } from '../command-spec.ts'
+import type { ArgumentRefusal, CommandSpec } from '../../spec/command-spec.ts'
 
 const EXIT_USAGE = 64
 const DIAGNOSTICS = 'Monitoring, observability and health checks'

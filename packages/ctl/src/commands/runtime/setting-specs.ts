@@ -1,6 +1,6 @@
 /** Settings of a running node: memory, disk, log, listeners. */
 import { factText, isFacts } from '../../output/facts.ts'
-import { type ArgumentRefusal, badArgument, type CommandSpec, type Invocation } from '../command-spec.ts'
+import { type ArgumentRefusal, badArgument, type CommandSpec, type Invocation } from '../../spec/command-spec.ts'
 
 const EXIT_USAGE = 64
 const EXIT_BAD_DATA = 65

@@ -1,9 +1,9 @@
 /** Rows of what lives on single nodes (connections, channels, consumers), gathered from all that run. */
 import type { Json } from '@warren/model'
-import type { Row } from '../lists/columns.ts'
-import { localListRows } from '../lists/live-columns.ts'
 import type { Place } from '../node/node-control.ts'
-import type { ListQuery } from './peer-query.ts'
+import type { ListQuery } from '../peers/peer-query.ts'
+import type { Row } from './columns.ts'
+import { localListRows } from './live-columns.ts'
 
 /** Well below the time that ctl waits by default, so that one dead node does not cost the whole list. */
 export const PEER_TIMEOUT_MS = 10_000

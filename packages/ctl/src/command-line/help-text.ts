@@ -1,9 +1,10 @@
 /** Usage texts, in the layout of RabbitMQ's. */
-import type { CommandSpec } from '../commands/command-spec.ts'
-import { SECTIONS } from '../commands/command-spec.ts'
+
 import { commandsOf } from '../commands/command-table.ts'
 import type { Program } from '../invocation/program.ts'
-import { heading, type TextStyle } from './heading.ts'
+import { heading, type TextStyle } from '../output/heading.ts'
+import type { CommandSpec } from '../spec/command-spec.ts'
+import { SECTIONS } from '../spec/command-spec.ts'
 
 const GENERAL_USAGE = '[--node <node>] [--timeout <timeout>] [--longnames] [--quiet] <command> [<command options>]'
 

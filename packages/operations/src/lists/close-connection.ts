@@ -2,8 +2,8 @@
 
 import type { Unavailable } from '@warren/cluster'
 import { ok, type Result } from '@warren/kernel'
-import type { ProcessId } from '../lists/process-id.ts'
 import { PEER_TIMEOUT_MS, type Place } from './gather.ts'
+import type { ProcessId } from './process-id.ts'
 
 /** The client gets 320 `CONNECTION_FORCED - <reason>`. One that is gone is no failure. */
 export async function closeClientConnection(

@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Unavailable } from '@warren/cluster'
 import { ok, type Result, type Timer, type Timers } from '@warren/kernel'
-import { PEER_TIMEOUT_MS, type Place } from '../peers/gather.ts'
+import { PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
 
 /** By the numbers of the messages in their batch; `all` for those that are left. */
 export type TakenTags = readonly number[] | 'all'

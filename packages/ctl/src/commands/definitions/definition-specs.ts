@@ -1,5 +1,5 @@
 /** Definitions as a file. */
-import { badArgument, type CommandSpec, type Invocation } from '../commands/command-spec.ts'
+import { badArgument, type CommandSpec, type Invocation } from '../../spec/command-spec.ts'
 
 /** RabbitMQ also knows Erlang's terms. */
 const FORMAT = { flags: '--format <json>', text: 'only json is supported' } as const

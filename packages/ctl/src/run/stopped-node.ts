@@ -5,8 +5,8 @@
 import { resolve } from 'node:path'
 import { parseNodeName, type Result, withoutPort } from '@warren/kernel'
 import type { BootIntent, StoppedNode, StoppedNodeError } from '@warren/rpc/client'
-import type { Invocation } from './commands/command-spec.ts'
-import { usageTail } from './output/help-text.ts'
+import { usageTail } from '../command-line/help-text.ts'
+import type { Invocation } from '../spec/command-spec.ts'
 import type { Output } from './result-writer.ts'
 
 /** rpc's client. */

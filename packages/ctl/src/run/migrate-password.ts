@@ -1,7 +1,7 @@
 /** Completes the address of `ctl migrate` with a password from a file or a prompt, to keep it out of `ps` and the shell history. */
 import { fail, ok, type Result } from '@warren/kernel'
 import type { ControlRequest } from '@warren/rpc/client'
-import type { CtlRun } from '../../run/ctl-run.ts'
+import type { CtlRun } from './ctl-run.ts'
 
 const OPTION = 'password-file'
 /** An address with a user name and no password. */

@@ -1,7 +1,7 @@
 /** Runtime parameters and limits. */
 import type { Json } from '@warren/rpc/client'
-import { type CommandSpec, quoted } from '../commands/command-spec.ts'
-import { factList, isFacts } from '../output/facts.ts'
+import { factList, isFacts } from '../../output/facts.ts'
+import { type CommandSpec, quoted } from '../../spec/command-spec.ts'
 
 const NAME = { name: 'name', text: 'parameter name (identifier)' } as const
 const VALUE = { name: 'value', text: 'a JSON document' } as const

@@ -1,5 +1,5 @@
 /** The commands of rabbitmq-plugins. What Warren has of RabbitMQ's plugins is built in, so they tell and change nothing. */
-import { type ArgumentRefusal, badArgument, type CommandSpec, type Invocation } from '../commands/command-spec.ts'
+import { type ArgumentRefusal, badArgument, type CommandSpec, type Invocation } from '../../spec/command-spec.ts'
 
 const EXIT_USAGE = 64
 

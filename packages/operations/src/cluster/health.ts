@@ -1,9 +1,9 @@
 /** What health checks find, for whoever says it: ctl by exit codes, the HTTP API by 503. */
 import type { QueueRecord } from '@warren/model'
-import { snapshotsOf } from '../peers/cluster-snapshots.ts'
-import type { Place } from '../peers/gather.ts'
+import type { Place } from '../lists/gather.ts'
+import type { ListenerSnapshot, LocalAlarm, NodeSnapshot } from '../node/node-snapshot.ts'
 import { isMirrored } from '../queues/queue-view.ts'
-import type { ListenerSnapshot, LocalAlarm, NodeSnapshot } from './node-snapshot.ts'
+import { snapshotsOf } from './cluster-nodes.ts'
 
 export interface NodeAlarm {
   readonly node: string

@@ -1,12 +1,12 @@
 /** The command line to an Invocation, with commander; what is wrong with it in RabbitMQ's words. */
 import { fail, ok, type Result, withoutPort } from '@warren/kernel'
 import { Argument, Command, CommanderError, InvalidArgumentError, Option } from 'commander'
-import type { CommandSpec, Invocation } from '../commands/command-spec.ts'
 import { commandsOf, findCommand } from '../commands/command-table.ts'
-import { SHELL_SCRIPTS } from '../completion/shell-scripts.ts'
+import { completeNodeName } from '../invocation/node-name.ts'
+import type { Program } from '../invocation/program.ts'
 import { FORMATTERS, type Formatter } from '../output/list-writer.ts'
-import { completeNodeName } from './node-name.ts'
-import type { Program } from './program.ts'
+import type { CommandSpec, Invocation } from '../spec/command-spec.ts'
+import { SHELL_SCRIPTS } from './shell-scripts.ts'
 
 /** What commands without a node need no more than. */
 export type Parsed =

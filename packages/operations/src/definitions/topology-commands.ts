@@ -15,8 +15,8 @@ import {
   stripLineBreaks,
   withDefaultType,
 } from '@warren/model'
-import { eventExchangeCommand } from '../../vhosts/event-exchange.ts'
-import type { JsonObject } from '../definition-document.ts'
+import { eventExchangeCommand } from '../vhosts/event-exchange.ts'
+import type { JsonObject } from './definition-document.ts'
 import { flagField, InvalidDefinition, listField, objectField, tableField, textField } from './definition-fields.ts'
 import { type ImportContext, vhostField } from './import-context.ts'
 

@@ -1,7 +1,7 @@
 /** What the running nodes say of themselves. */
 import type { MemberRecord } from '@warren/model'
+import { PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
 import type { NodeSnapshot } from '../node/node-snapshot.ts'
-import { PEER_TIMEOUT_MS, type Place } from './gather.ts'
 
 /** In the order of `running`; each node that does not answer adds a warning. */
 export async function snapshotsOf(

@@ -1,8 +1,9 @@
 /** What may come next on the command line, for the shells. */
-import type { CommandSpec } from '../commands/command-spec.ts'
+
 import { commandsOf, findCommand } from '../commands/command-table.ts'
 import { programOf } from '../invocation/program.ts'
 import { FORMATTERS } from '../output/list-writer.ts'
+import type { CommandSpec } from '../spec/command-spec.ts'
 
 /** Those of every command; the ones that take a value are marked. */
 const GENERAL_OPTIONS: ReadonlyMap<string, boolean> = new Map([

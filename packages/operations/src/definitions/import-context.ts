@@ -1,8 +1,8 @@
 /** What turning a definition into commands depends on, besides the definition itself. */
 import type { UserName, VhostName } from '@warren/kernel'
 import type { Command } from '@warren/model'
-import type { Place } from '../../peers/gather.ts'
-import type { JsonObject } from '../definition-document.ts'
+import type { Place } from '../lists/gather.ts'
+import type { JsonObject } from './definition-document.ts'
 import { InvalidDefinition, textField } from './definition-fields.ts'
 
 export interface ImportOptions {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fail, ok } from '@warren/kernel'
 import { type BootIntent, type ControlFailure, NO_INTENT, type StoppedNode } from '@warren/rpc/client'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { type CapturedRun, captureRun } from '../test-support/captured-run.ts'
+import { type CapturedRun, captureRun } from '../../test-support/captured-run.ts'
 
 let home: string
 let node: StoppedNode | undefined

@@ -5,10 +5,10 @@
 import { dirname } from 'node:path'
 import { decodeText, fail, ok, parseJson, type Result, stringifyJson } from '@warren/kernel'
 import type { ControlFailure, Json } from '@warren/rpc/client'
-import type { Invocation } from '../commands/command-spec.ts'
-import { withMigrationPassword } from '../commands/links/migrate-password.ts'
 import { isFacts } from '../output/facts.ts'
-import type { CtlRun } from '../run/ctl-run.ts'
+import type { Invocation } from '../spec/command-spec.ts'
+import type { CtlRun } from './ctl-run.ts'
+import { withMigrationPassword } from './migrate-password.ts'
 
 export interface DefinitionFiles {
   /** `-` is standard input. Undefined when it cannot be read. */
