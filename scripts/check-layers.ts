@@ -8,6 +8,7 @@ import { cyclicEdges, type FileImport } from './layers/folder-cycles.ts'
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   kernel: [],
   codec: ['kernel'],
+  'node-files': ['kernel'],
   raft: ['kernel'],
   queue: ['kernel'],
   storage: ['kernel'],
@@ -21,15 +22,28 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   console: [],
   migration: ['kernel', 'codec', 'model', 'broker', 'shovel', 'operations', 'platform'],
   management: ['kernel', 'codec', 'model', 'broker', 'operations', 'migration', 'console'],
-  rpc: ['kernel', 'cluster', 'broker'],
-  ctl: ['kernel', 'rpc/client'],
+  rpc: ['node-files', 'kernel', 'cluster', 'broker'],
+  ctl: ['node-files', 'config/plugins', 'kernel', 'rpc/client'],
   perf: ['kernel', 'codec'],
-  config: ['kernel', 'codec', 'model', 'cluster', 'broker', 'shovel', 'rpc'],
-  control: ['kernel', 'codec', 'model', 'cluster', 'broker', 'shovel', 'operations', 'migration', 'rpc', 'config'],
+  config: ['node-files', 'kernel', 'codec', 'model', 'cluster', 'broker', 'shovel', 'rpc'],
+  control: [
+    'node-files',
+    'kernel',
+    'codec',
+    'model',
+    'cluster',
+    'broker',
+    'shovel',
+    'operations',
+    'migration',
+    'rpc',
+    'config',
+  ],
   platform: ['kernel', 'broker', 'rpc', 'config'],
   tracing: ['kernel', 'broker', 'config', 'platform'],
   'auth-backends': ['kernel', 'model', 'broker', 'management', 'config', 'platform'],
   server: [
+    'node-files',
     'auth-backends',
     'migration',
     'platform',
@@ -68,13 +82,12 @@ const WITH_NODE_MODULES = new Set([
   'platform',
   'tracing',
   'auth-backends',
+  'node-files',
 ])
 /** Temporary: packages that still have folder cycles. Remove a package once it has none, and never add one. */
 const WITH_FOLDER_CYCLES = new Set<string>([
   'amqp',
   'broker',
-  'cluster',
-  'config',
   'console',
   'control',
   'ctl',
@@ -82,14 +95,13 @@ const WITH_FOLDER_CYCLES = new Set<string>([
   'model',
   'operations',
   'queue',
-  'rpc',
   'sim',
 ])
 /** Only the simulator's command line and its tests touch the operating system. */
 const NODE_MODULE_FILES = new Set(['packages/sim/src/main.ts'])
 /** `.arbitrary.ts`: generators of random values for property tests. */
 const TEST_FILE = /\.(?:test|arbitrary)\.ts$/
-const SECOND_ENTRY_POINTS = new Set(['@warren/rpc/client', '@warren/operations/types'])
+const SECOND_ENTRY_POINTS = new Set(['@warren/config/plugins', '@warren/rpc/client', '@warren/operations/types'])
 const IMPORT =
   /(?:^|\n)\s*(?:import|export)\s[^'"\n;]*?(?:\{[^}]*\}[^'"\n;]*?)?from\s*['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]\s*\)|(?:^|\n)\s*import\s*['"]([^'"]+)['"]/g
 const IMPURE_MEMBERS = /\bMath\.random\b|\bglobalThis\.(?:Date|process|crypto|performance)\b/

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { findRegisteredNode } from '@warren/rpc/client'
+import { findRegisteredNode } from '@warren/node-files'
 import { freeClusterPorts, LocalNode, portTaken } from '@warren/testkit/nodes'
 import { buildConsole } from '../packages/console/build-console.js'
 

@@ -9,7 +9,7 @@ const root = resolve(import.meta.dirname, '..')
 const UNIT = ['packages/*/src/**/*.test.ts', 'scripts/**/*.test.ts']
 /** These replace modules or the global clock, so they cannot share a process with other test files. */
 const MOCKING = [
-  'packages/rpc/src/registry/node-registry.test.ts',
+  'packages/node-files/src/node-registry.test.ts',
   'packages/control/src/commands/links/migrate-command.test.ts',
   'packages/control/src/control-commands.test.ts',
   'packages/platform/src/sockets/fence.test.ts',

@@ -1,21 +1,30 @@
 export type { Configuration as RaftConfiguration, Entry as RaftEntry, Message as RaftMessage } from '@warren/raft'
 export { foundCluster } from './consensus/found-cluster.ts'
 export { MemoryRaftStore } from './consensus/memory-raft-store.ts'
-export type { ProposeDone, ProposeOutcome, Unavailable } from './consensus/proposals/proposal-book.ts'
-export * from './control.ts'
-export * from './lane.ts'
+export * from './interfaces/control.ts'
+export * from './interfaces/lane.ts'
+export type {
+  ProposeDone,
+  ProposeOutcome,
+  RequestDone,
+  RequestError,
+  RequestHandler,
+  Unavailable,
+} from './interfaces/metadata-access.ts'
+export * from './interfaces/metadata-access.ts'
+export * from './interfaces/raft-store.ts'
+export type { Unsubscribe } from './interfaces/subscription.ts'
 export { type AskMembersError, askMembers } from './membership/ask-members.ts'
 export type { ForgetError } from './membership/forget-member.ts'
 export * from './membership/join-cluster.ts'
 export * from './membership/leave-cluster.ts'
 export * from './membership/membership-rules.ts'
-export * from './metadata-access.ts'
+export type { DeclaredDown } from './membership/own-standing.ts'
 export { MetadataService, type StartRefusal } from './metadata-service.ts'
 export { endOfHistory } from './partition/end-of-history.ts'
 export { encodeLostDefinitions, mergeLostDefinitions } from './partition/lost-definitions.ts'
 export { effectiveHandling, type PartitionHandling } from './partition/partition-handling.ts'
-export type { Superseded } from './partition/partition-merge.ts'
-export type { RequestDone, RequestError, RequestHandler } from './peers/peer-requests.ts'
-export type { Unsubscribe } from './peers/subscription.ts'
-export * from './raft-store.ts'
-export type { DeclaredDown, MetadataServiceOptions, PartitionEvent, ProposalFilter } from './service-options.ts'
+export type { PartitionEvent } from './partition/partition-news.ts'
+export type { JoinRefusal, LeaveRefusal } from './protocol/membership-messages.ts'
+export type { Superseded } from './protocol/partition-messages.ts'
+export type { MetadataServiceOptions, ProposalFilter } from './service-options.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../test-support/test-cluster.ts'
-import type { ControlMessage } from './control.ts'
+import type { ControlMessage } from './interfaces/control.ts'
 
 function vhosts(node: TestNode): readonly string[] {
   return [...node.service.metadata.vhosts()].map((vhost) => vhost.name).sort()

@@ -19,34 +19,33 @@
  */
 import { fail, type Lineage, type NodeId, type Result } from '@warren/kernel'
 import { type Command, drawLineage, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
-import { type ClusterHost, makeClusterHost } from './cluster-host.ts'
-import { clusterStatus } from './cluster-status.ts'
+import { type ClusterHost, clusterStatus, makeClusterHost } from './cluster-host.ts'
 import { whyNotForced } from './consensus/forced-start.ts'
 import { type LoneStart, MetadataReplica } from './consensus/metadata-replica.ts'
-import type { ProposeDone } from './consensus/proposals/proposal-book.ts'
-import type { BarrierDone } from './consensus/read-barrier.ts'
-import type { Alarm, OwnVitals, Peer, PeerVitals } from './control.ts'
-import { type ForgetError, forgetMember } from './membership/forget-member.ts'
-import { stopGracefully } from './membership/graceful-stop.ts'
-import { LeaderDuties } from './membership/leader-duties.ts'
-import { MembershipCoordinator } from './membership/membership-coordinator.ts'
-import { MembershipDoubt } from './membership/membership-doubt.ts'
-import { OwnStanding } from './membership/own-standing.ts'
-import { type StartRefusal, StartUp } from './membership/start-up.ts'
+import type { Alarm, OwnVitals, Peer, PeerVitals } from './interfaces/control.ts'
+import type { BarrierDone, ProposeDone, RequestDone, RequestHandler } from './interfaces/metadata-access.ts'
 import {
   type ClusterSettings,
   type ClusterStatus,
   DEFAULT_CLUSTER_SETTINGS,
   type EventsListener,
   type MetadataAccess,
-} from './metadata-access.ts'
+} from './interfaces/metadata-access.ts'
+import { subscribe, type Unsubscribe } from './interfaces/subscription.ts'
+import { type ForgetError, forgetMember } from './membership/forget-member.ts'
+import { stopGracefully } from './membership/graceful-stop.ts'
+import { LeaderDuties } from './membership/leader-duties.ts'
+import { MembershipCoordinator } from './membership/membership-coordinator.ts'
+import { MembershipDoubt } from './membership/membership-doubt.ts'
+import type { DeclaredDown } from './membership/own-standing.ts'
+import { OwnStanding } from './membership/own-standing.ts'
+import { type StartRefusal, StartUp } from './membership/start-up.ts'
 import { PartitionMonitor } from './partition/partition-monitor.ts'
+import type { PartitionEvent } from './partition/partition-news.ts'
 import { PartitionNews } from './partition/partition-news.ts'
 import { fullDisk } from './peers/full-disk.ts'
-import type { RequestDone, RequestHandler } from './peers/peer-requests.ts'
 import { PeerWatch } from './peers/peer-watch.ts'
-import { subscribe, type Unsubscribe } from './peers/subscription.ts'
-import type { DeclaredDown, MetadataServiceOptions, PartitionEvent } from './service-options.ts'
+import type { MetadataServiceOptions } from './service-options.ts'
 import { Ticker } from './ticker.ts'
 
 export type { StartRefusal } from './membership/start-up.ts'
@@ -62,7 +61,7 @@ export class MetadataService implements MetadataAccess {
   readonly #watch: PeerWatch
   readonly #replica: MetadataReplica
   readonly #host: ClusterHost
-  readonly #desk: MembershipCoordinator
+  readonly #coordinator: MembershipCoordinator
   readonly #duties: LeaderDuties
   readonly #doubt: MembershipDoubt
   readonly #standing: OwnStanding
@@ -74,7 +73,7 @@ export class MetadataService implements MetadataAccess {
   #state: 'new' | 'started' | 'stopping' | 'stopped' = 'new'
 
   constructor(options: MetadataServiceOptions) {
-    const { self, store, recovery, contacts, lanes, clock, timers, random, onFailure } = options
+    const { self, contacts, lanes, clock, timers } = options
     const log = options.log.scope('cluster')
     this.#options = options
     this.#settings = { ...DEFAULT_CLUSTER_SETTINGS, ...options.settings }
@@ -93,30 +92,7 @@ export class MetadataService implements MetadataAccess {
       lineage: () => this.#replica.lineage,
       ownVitals: () => this.#ownVitals(),
     })
-    this.#replica = new MetadataReplica({
-      self,
-      store,
-      recovery,
-      requests: this.#watch.requests,
-      clock,
-      timers,
-      random,
-      log: options.log.scope('raft'),
-      settings: this.#settings,
-      lineage: options.lineage ?? FOUNDING_LINEAGE,
-      isOfOurs: (node) => this.#watch.isReachable(node),
-      fullDisk: () => fullDisk(this.#replica.metadata, (node) => this.#alarmsOf(node)),
-      send: (message) => lanes.send(message.to as NodeId, { kind: 'raft', lineage: this.#replica.lineage, message }),
-      tell: (node, message) => lanes.send(node, message),
-      membersChanged: () => this.#membersChanged(),
-      leaderChanged: (leader) => {
-        for (const listener of this.#leaderListeners) listener(leader)
-      },
-      onFailure: (error) => {
-        this.#halt()
-        onFailure(error)
-      },
-    })
+    this.#replica = this.#createReplica()
     this.#host = makeClusterHost({
       options,
       log,
@@ -124,7 +100,7 @@ export class MetadataService implements MetadataAccess {
       watch: this.#watch,
       ownVitals: () => this.#ownVitals(),
       goAlone: (lineage, apart) => this.#goAlone(lineage, { forgotten: [], apart }),
-      isStopping: (node, incarnation) => this.#desk.isStopping(node, incarnation),
+      isStopping: (node, incarnation) => this.#coordinator.isStopping(node, incarnation),
       isYielding: () => this.#partition.isYielding,
       isParted: () => this.#partition.others().length > 0,
     })
@@ -135,7 +111,7 @@ export class MetadataService implements MetadataAccess {
     })
     const { tickMs } = this.#settings
     this.#ticker = new Ticker({ clock, timers, tickMs, onTick: (nowMs, owed) => this.#tick(nowMs, owed) })
-    this.#desk = new MembershipCoordinator(this.#host)
+    this.#coordinator = new MembershipCoordinator(this.#host)
     this.#duties = new LeaderDuties(this.#host)
     this.#doubt = new MembershipDoubt(this.#host, () => this.#standing.declareDown('removed'))
     this.#partitionNews = new PartitionNews({
@@ -149,6 +125,34 @@ export class MetadataService implements MetadataAccess {
       options.partitionHandling ?? { kind: 'auto' },
       this.#partitionNews,
     )
+  }
+
+  #createReplica(): MetadataReplica {
+    const { self, store, recovery, lanes, clock, timers, random, log, lineage, onFailure } = this.#options
+    return new MetadataReplica({
+      self,
+      store,
+      recovery,
+      requests: this.#watch.requests,
+      clock,
+      timers,
+      random,
+      log: log.scope('raft'),
+      settings: this.#settings,
+      lineage: lineage ?? FOUNDING_LINEAGE,
+      isOfOurs: (node) => this.#watch.isReachable(node),
+      fullDisk: () => fullDisk(this.#replica.metadata, (node) => this.#alarmsOf(node)),
+      send: (message) => lanes.send(message.to as NodeId, { kind: 'raft', lineage: this.#replica.lineage, message }),
+      tell: (node, message) => lanes.send(node, message),
+      membersChanged: () => this.#membersChanged(),
+      leaderChanged: (leader) => {
+        for (const listener of this.#leaderListeners) listener(leader)
+      },
+      onFailure: (error) => {
+        this.#halt()
+        onFailure(error)
+      },
+    })
   }
 
   get metadata(): Metadata {
@@ -361,7 +365,7 @@ export class MetadataService implements MetadataAccess {
     const ticks = this.isLeader ? Math.max(1, Math.min(owed, TICKS_OWED_MAX)) : 1
     this.#replica.tick(nowMs, ticks)
     this.#watch.tick(nowMs)
-    this.#desk.tick(nowMs)
+    this.#coordinator.tick(nowMs)
     this.#duties.tick()
     if (this.#state !== 'started') return
     this.#partition.tick(nowMs, this.#standing.isAnnounced)

@@ -3,8 +3,8 @@ import type { Result } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodeBatch, decodeBatchAnswer, encodeBatch } from './consensus/proposals/proposal-batch.ts'
-import * as membership from './membership/membership-messages.ts'
-import * as partition from './partition/partition-messages.ts'
+import * as membership from './protocol/membership-messages.ts'
+import * as partition from './protocol/partition-messages.ts'
 
 const PEER = { id: 'a', name: 'n@a', host: 'a', clusterPort: 1 }
 const UNAVAILABLE = { kind: 'unavailable', text: 'no leader' }

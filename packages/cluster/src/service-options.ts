@@ -2,12 +2,10 @@
 
 import type { Clock, Lineage, Log, NodeId, Random, Timers } from '@warren/kernel'
 import type { Command, Metadata } from '@warren/model'
-import type { ProposeDone } from './consensus/proposals/proposal-book.ts'
-import type { ControlLanes, OwnVitals, Peer } from './control.ts'
-import type { ClusterSettings, LocalMember } from './metadata-access.ts'
+import type { ControlLanes, OwnVitals, Peer } from './interfaces/control.ts'
+import type { ClusterSettings, LocalMember, ProposeDone } from './interfaces/metadata-access.ts'
+import type { RaftRecovery, RaftStore } from './interfaces/raft-store.ts'
 import type { PartitionHandling } from './partition/partition-handling.ts'
-import type { Superseded } from './partition/partition-merge.ts'
-import type { RaftRecovery, RaftStore } from './raft-store.ts'
 
 /** Sees a command before this node proposes it. It calls `next.propose`, or else calls `done` itself, but never at once. */
 export type ProposalFilter = (
@@ -42,16 +40,3 @@ export interface MetadataServiceOptions {
   /** The store failed, so what is durable is unknown: the node must stop. Called once. */
   readonly onFailure: (error: Error) => void
 }
-
-/** down: others heard nothing of us for too long. removed: we are no member any more. */
-export type DeclaredDown = 'down' | 'removed'
-
-/**
- * paused: turn clients away, keep everything else; resumed: serve them again. refusing: nothing can be committed. superseded:
- * the cluster goes on in another history; stop, forget the Raft state and start as a member of that one.
- */
-export type PartitionEvent =
-  | { readonly kind: 'paused' }
-  | { readonly kind: 'resumed' }
-  | { readonly kind: 'refusing'; readonly isRefusing: boolean }
-  | ({ readonly kind: 'superseded' } & Superseded)

@@ -3,7 +3,7 @@
 import { fail, ok, type Result } from '@warren/kernel'
 import { Command, CommanderError, Option } from 'commander'
 import type { SettingsTable } from './schema.ts'
-import type { Family, Setting } from './setting.ts'
+import type { Family, Setting } from './values/setting.ts'
 
 export type CommandLine =
   | { readonly kind: 'help'; readonly text: string }

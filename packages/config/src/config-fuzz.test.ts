@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ADVANCED, type Given, load, MAIN } from '../test-support/config-fixture.ts'
-import { type ErlangTerm, showErlangTerm } from './rabbitmq/erlang-terms.ts'
+import { type ErlangTerm, showErlangTerm } from './erlang/erlang-terms.ts'
 import { settingsTable } from './schema.ts'
 
 const RUNS = { seed: 20_261_226, numRuns: Number(process.env['WARREN_FUZZ_RUNS'] ?? 150) }

@@ -23,6 +23,7 @@ import { type TracingConfig, tracingOf, type tracingSettings } from './settings/
 import { type VhostDefaults, vhostDefaultsOf } from './settings/vhost-default-settings.ts'
 import { type TlsPorts, type tlsPortSettings, tlsPortsOf } from './tls/tls-ports.ts'
 import type { Address } from './values/address.ts'
+import type { Findings } from './values/setting.ts'
 
 type Derived =
   | 'nodeName'
@@ -116,13 +117,6 @@ export interface Dependencies {
   readonly tlsPort: number | undefined
   /** The HTTPS port that environment variables ask for. */
   readonly httpsPort: number | undefined
-}
-
-/** Messages for the operator, one sentence each. */
-export interface Findings {
-  /** Any problem prevents the start. */
-  readonly problems: string[]
-  readonly warnings: string[]
 }
 
 const AMQP_PORT = 5672

@@ -4,15 +4,16 @@ import { mergeErlangSettings, readErlangFile } from './advanced/advanced-config.
 import { readErlangArguments } from './advanced/erlang-arguments.ts'
 import { staticShovelsOf } from './advanced/static-shovels.ts'
 import { parseCommandLine } from './command-line.ts'
-import { assembleConfig, type Config, type Findings } from './config.ts'
+import { assembleConfig, type Config } from './config.ts'
 import { type FileSources, matchingFiles, readConfigFiles, readOptionalFile } from './file/config-files.ts'
 import { findConfigFiles } from './rabbitmq/config-locations.ts'
 import { readEnabledPlugins } from './rabbitmq/enabled-plugins.ts'
-import { reportUnsupported } from './rabbitmq/unsupported-keys.ts'
 import { rabbitmqVariables } from './rabbitmq/variables.ts'
 import { settingsTable } from './schema.ts'
 import { SettingReader } from './setting-source.ts'
 import { withMetricsListener } from './settings/management-settings.ts'
+import { reportUnsupported } from './unsupported-keys.ts'
+import type { Findings } from './values/setting.ts'
 
 export type { Config } from './config.ts'
 

@@ -5,9 +5,9 @@
 import { writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { TAKEN_KEYS } from './rabbitmq/taken-keys.ts'
-import { HAZARDS } from './rabbitmq/unsupported-keys.ts'
 import { settingsTable } from './schema.ts'
-import type { Family, Setting } from './setting.ts'
+import { HAZARDS } from './unsupported-keys.ts'
+import type { Family, Setting } from './values/setting.ts'
 
 export const REFERENCE_FILE = resolve(join(import.meta.dirname, '../CONFIG.md'))
 

@@ -1,16 +1,13 @@
 /** Collects the values of all settings from files, environment and flags, with the problems found on the way. */
 import type { Result } from '@warren/kernel'
-import type { Findings } from './config.ts'
 import type { ConfigEntry } from './file/config-files.ts'
-import { nearestKey } from './nearest-key.ts'
 import { isKnownKey, knownKeysLike } from './rabbitmq/known-keys.ts'
 import { isTaken } from './rabbitmq/taken-keys.ts'
 import type { SettingsTable } from './schema.ts'
-import type { Family, FamilyValue, Setting } from './setting.ts'
+import type { Family, Findings, Setting, ValuesOf } from './values/setting.ts'
 
-type ValueOf<S> = S extends Setting<infer T> ? T : S extends Family<infer Member> ? FamilyValue<Member> : never
 /** The value of every setting, by field. A setting that was not given has its default. */
-export type SettingValues = { readonly [Field in keyof SettingsTable]: ValueOf<SettingsTable[Field]> }
+export type SettingValues = ValuesOf<() => SettingsTable>
 
 type AnySetting = Setting<unknown> | Family<unknown>
 
@@ -173,4 +170,37 @@ export class SettingReader {
 
 function shown(value: string): string {
   return JSON.stringify(value.length > SHOWN_LENGTH_MAX ? `${value.slice(0, SHOWN_LENGTH_MAX)}...` : value)
+}
+
+/** The candidate with the fewest edits, unless more than a third of the word would have to change. */
+export function nearestKey(word: string, candidates: readonly string[]): string | undefined {
+  let best: string | undefined
+  let bestDistance = Math.floor(Math.max(word.length, 3) / 3) + 1
+  for (const candidate of candidates) {
+    if (Math.abs(candidate.length - word.length) >= bestDistance) continue
+    const distance = editDistance(word, candidate)
+    if (distance >= bestDistance) continue
+    best = candidate
+    bestDistance = distance
+  }
+  return best
+}
+
+/** Insertions, deletions, replacements and swaps of neighbours that turn `from` into `to` (optimal string alignment). */
+function editDistance(from: string, to: string): number {
+  let beforePrevious: number[] = []
+  let previous = Array.from({ length: to.length + 1 }, (_, column) => column)
+  for (let row = 1; row <= from.length; row += 1) {
+    const current = [row]
+    for (let column = 1; column <= to.length; column += 1) {
+      const replaced = (previous[column - 1] ?? 0) + (from[row - 1] === to[column - 1] ? 0 : 1)
+      let cost = Math.min((previous[column] ?? 0) + 1, (current[column - 1] ?? 0) + 1, replaced)
+      const isSwap = from[row - 1] === to[column - 2] && from[row - 2] === to[column - 1]
+      if (isSwap && row > 1 && column > 1) cost = Math.min(cost, (beforePrevious[column - 2] ?? 0) + 1)
+      current.push(cost)
+    }
+    beforePrevious = previous
+    previous = current
+  }
+  return previous[to.length] ?? 0
 }

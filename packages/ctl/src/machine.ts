@@ -3,15 +3,8 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from '
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import {
-  addBootIntent,
-  executeControl,
-  findNode,
-  homeDirectory,
-  listRegisteredNodes,
-  readBootIntent,
-  readStoppedNode,
-} from '@warren/rpc/client'
+import { addBootIntent, homeDirectory, listRegisteredNodes, readBootIntent, readStoppedNode } from '@warren/node-files'
+import { executeControl, findNode } from '@warren/rpc/client'
 import type { CtlRun } from './run/ctl-run.ts'
 
 type Machine = Omit<CtlRun, 'program' | 'argv' | 'output' | 'password'>

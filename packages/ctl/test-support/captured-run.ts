@@ -1,5 +1,5 @@
 import { fail, ok } from '@warren/kernel'
-import { NO_INTENT } from '@warren/rpc/client'
+import { NO_INTENT } from '@warren/node-files'
 import type { CtlRun } from '../src/run/ctl-run.ts'
 import { runCtl } from '../src/run-ctl.ts'
 

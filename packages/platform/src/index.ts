@@ -1,6 +1,5 @@
 /** Node.js adapters: clock, disk, TLS, HTTP client, logging, heap and resources. */
 
-export { type DirectoryLock, directoryLockErrorText, lockDirectory } from './disk/directory-lock.ts'
 export { diskAdvice, noRoomToStart, troubleText, whenRoom, withPath } from './disk/disk-trouble.ts'
 export { MemoryDisk } from './disk/memory-disk.ts'
 export { NodeDisk } from './disk/node-disk.ts'

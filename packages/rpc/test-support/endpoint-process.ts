@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Peer } from '@warren/cluster'
-import type { ControlHandler } from '../src/control-handler.ts'
+import type { ControlHandler } from '../src/control/control-handler.ts'
 import { tlsIdentity } from './certificates.ts'
 import { batchOf, heartbeat, openNode } from './endpoints.ts'
 

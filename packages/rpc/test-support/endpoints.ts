@@ -8,7 +8,7 @@ import {
   type PeerIdentity,
 } from '@warren/cluster'
 import type { Lineage, Log, LogFields, NodeId, NodeName } from '@warren/kernel'
-import type { ControlHandler } from '../src/control-handler.ts'
+import type { ControlHandler } from '../src/control/control-handler.ts'
 import { PeerEndpoint, type TlsIdentity } from '../src/index.ts'
 
 const WAIT_MS = 10_000

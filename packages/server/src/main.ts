@@ -2,7 +2,7 @@
 import { hostname } from 'node:os'
 import { FILES, loadConfig, VERSION } from '@warren/config'
 import { redact } from '@warren/kernel'
-import { homeDirectory } from '@warren/rpc'
+import { homeDirectory } from '@warren/node-files'
 import { memoryBytes } from './application/resource-monitor.ts'
 import { DETACHED_FLAGS, startDetached } from './process/detach.ts'
 import { runNode } from './process/run-node.ts'

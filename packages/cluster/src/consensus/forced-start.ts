@@ -1,6 +1,6 @@
 /** Whether a node may go on alone with the metadata that it recovered (force_boot, forget_cluster_node --offline). */
 import { decodeProposal, FORCED_LINEAGE_FLAG, Metadata } from '@warren/model'
-import type { RaftRecovery } from '../raft-store.ts'
+import type { RaftRecovery } from '../interfaces/raft-store.ts'
 import type { MetadataReplica } from './metadata-replica.ts'
 
 /** What stands against it, in words for the log; undefined: nothing. A blank log knows no cluster to go on from. */

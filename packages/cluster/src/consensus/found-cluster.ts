@@ -5,8 +5,8 @@
 import type { DiskDone, Incarnation } from '@warren/kernel'
 import { type Command, encodeProposal, FEATURE_FLAG_NAMES, proposerName } from '@warren/model'
 import type { Entry } from '@warren/raft'
-import type { LocalMember } from '../metadata-access.ts'
-import type { RaftRecovery, RaftStore } from '../raft-store.ts'
+import type { LocalMember } from '../interfaces/metadata-access.ts'
+import type { RaftRecovery, RaftStore } from '../interfaces/raft-store.ts'
 
 /** Incarnations of running nodes begin at 1, so no later proposal has this proposer. */
 const FOUNDING = 0 as Incarnation

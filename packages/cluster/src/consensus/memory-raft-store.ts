@@ -3,7 +3,7 @@
  * restart the leader begins anew with it. The entries themselves are in the RaftNode; nothing needs to be kept here.
  */
 import type { DiskDone, Timers } from '@warren/kernel'
-import type { RaftStore } from '../raft-store.ts'
+import type { RaftStore } from '../interfaces/raft-store.ts'
 
 export class MemoryRaftStore implements RaftStore {
   readonly #timers: Timers

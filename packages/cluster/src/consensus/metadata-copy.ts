@@ -5,9 +5,9 @@
 import { assert, type Lineage, type Log } from '@warren/kernel'
 import { type Applied, decodeProposal, FOUNDING_LINEAGE, Metadata, type Proposal } from '@warren/model'
 import type { Entry, RaftNode, Snapshot } from '@warren/raft'
-import type { EventsListener } from '../metadata-access.ts'
-import { subscribe, type Unsubscribe } from '../peers/subscription.ts'
-import type { RaftRecovery } from '../raft-store.ts'
+import type { EventsListener } from '../interfaces/metadata-access.ts'
+import type { RaftRecovery } from '../interfaces/raft-store.ts'
+import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
 import type { RestoreSteps } from './raft-driver.ts'
 import { isBlank, lineagesOf } from './recovered-node.ts'
 

@@ -16,16 +16,23 @@ import {
   validateCommand,
 } from '@warren/model'
 import type { ConfigurationChange, Entry, Message, RaftNode, Ready } from '@warren/raft'
-import type { AppliedMessage, SeenMessage } from '../control.ts'
-import type { ClusterSettings, EventsListener, LocalMember } from '../metadata-access.ts'
+import type { AppliedMessage, SeenMessage } from '../interfaces/control.ts'
+import type {
+  BarrierDone,
+  ClusterSettings,
+  EventsListener,
+  LocalMember,
+  ProposeDone,
+  ProposeOutcome,
+} from '../interfaces/metadata-access.ts'
+import type { RaftRecovery, RaftStore } from '../interfaces/raft-store.ts'
+import type { Unsubscribe } from '../interfaces/subscription.ts'
 import type { PeerRequests } from '../peers/peer-requests.ts'
-import type { Unsubscribe } from '../peers/subscription.ts'
-import type { RaftRecovery, RaftStore } from '../raft-store.ts'
 import { MetadataCopy } from './metadata-copy.ts'
-import { type PendingProposal, ProposalBook, type ProposeDone, type ProposeOutcome } from './proposals/proposal-book.ts'
+import { type PendingProposal, ProposalBook } from './proposals/proposal-book.ts'
 import { ProposalForwarder } from './proposals/proposal-forwarder.ts'
 import { RaftDriver, type RaftDriverHost } from './raft-driver.ts'
-import { type BarrierDone, ReadBarrier } from './read-barrier.ts'
+import { ReadBarrier } from './read-barrier.ts'
 import { raftNodeOf } from './recovered-node.ts'
 import { type Answer, Visibility } from './visibility/visibility.ts'
 

@@ -1,7 +1,7 @@
 import { type Message, RaftNode } from '@warren/raft'
 import { expect, test } from 'vitest'
 import { VirtualTime } from '../../test-support/virtual-time.ts'
-import type { RaftStore } from '../raft-store.ts'
+import type { RaftStore } from '../interfaces/raft-store.ts'
 import { MemoryRaftStore } from './memory-raft-store.ts'
 import { RaftDriver, type RaftDriverHost } from './raft-driver.ts'
 

@@ -14,7 +14,7 @@
  */
 import type { Clock, Timers } from '@warren/kernel'
 import type { Entry, HardState, Message, RaftNode, Ready, Snapshot } from '@warren/raft'
-import type { RaftStore } from '../raft-store.ts'
+import type { RaftStore } from '../interfaces/raft-store.ts'
 import { CommitPace } from './commit-pace.ts'
 import { DiskPace } from './disk-pace.ts'
 import { SnapshotMaker, type SnapshotParts } from './snapshot-maker.ts'

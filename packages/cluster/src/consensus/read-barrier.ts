@@ -4,9 +4,8 @@
  * before a caller came tells nothing of what was committed since.
  */
 import type { ReadState } from '@warren/raft'
-import type { Unavailable } from './proposals/proposal-book.ts'
+import type { BarrierDone } from '../interfaces/metadata-access.ts'
 
-export type BarrierDone = (error?: Unavailable) => void
 type Waiter = { readonly deadlineMs: number; readonly done: BarrierDone }
 
 export interface ReadBarrierOptions {

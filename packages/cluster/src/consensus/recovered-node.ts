@@ -2,7 +2,7 @@
 import type { Lineage, NodeId, Random } from '@warren/kernel'
 import { decodeProposal, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
 import { RaftNode } from '@warren/raft'
-import type { RaftRecovery } from '../raft-store.ts'
+import type { RaftRecovery } from '../interfaces/raft-store.ts'
 
 /** Its Raft server, with what the store has behind the snapshot. */
 export function raftNodeOf(id: NodeId, recovery: RaftRecovery, random: Random): RaftNode {

@@ -1,6 +1,6 @@
 import type { RaftNode, Snapshot } from '@warren/raft'
 import { expect, test } from 'vitest'
-import type { RaftStore } from '../raft-store.ts'
+import type { RaftStore } from '../interfaces/raft-store.ts'
 import { SnapshotMaker } from './snapshot-maker.ts'
 
 const PIECE_BYTES = 600 * 1024

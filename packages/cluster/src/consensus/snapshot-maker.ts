@@ -5,7 +5,7 @@
  */
 import type { Timers } from '@warren/kernel'
 import type { RaftNode } from '@warren/raft'
-import type { RaftStore } from '../raft-store.ts'
+import type { RaftStore } from '../interfaces/raft-store.ts'
 
 /** The pieces joined are the state as of when it was begun. */
 export interface SnapshotParts {

@@ -1,7 +1,7 @@
 /** Who the members are, as a member says: asked by a node whose application is stopped, and whose own list may be old. */
 import { fail, type NodeId, ok, type Result } from '@warren/kernel'
-import type { AskError, ControlLanes, Peer, PeerAddress } from '../control.ts'
-import { decodeMembershipAnswer, encodeJson, MEMBERSHIP } from './membership-messages.ts'
+import type { AskError, ControlLanes, Peer, PeerAddress } from '../interfaces/control.ts'
+import { decodeMembershipAnswer, encodeJson, MEMBERSHIP } from '../protocol/membership-messages.ts'
 
 export type AskMembersError =
   /** The one that was asked runs, and its cluster does not have this node. */

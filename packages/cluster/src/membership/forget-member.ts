@@ -2,8 +2,8 @@
 import { fail, type NodeId, ok, type Result } from '@warren/kernel'
 import type { RaftNode } from '@warren/raft'
 import type { PeerRequests } from '../peers/peer-requests.ts'
-import { decodeLeaveAnswer, encodeJson, LEAVE, type LeaveQuestion } from './membership-messages.ts'
-import type { LeaveRefusal } from './membership-rules.ts'
+import type { LeaveRefusal } from '../protocol/membership-messages.ts'
+import { decodeLeaveAnswer, encodeJson, LEAVE, type LeaveQuestion } from '../protocol/membership-messages.ts'
 
 export type ForgetError = LeaveRefusal | { readonly kind: 'unavailable'; readonly text: string }
 

@@ -6,10 +6,9 @@
 import type { Clock, Log, NodeId, Timers } from '@warren/kernel'
 import type { Command, Metadata } from '@warren/model'
 import type { RaftNode } from '@warren/raft'
-import type { ProposeDone } from '../consensus/proposals/proposal-book.ts'
-import type { LocalMember } from '../metadata-access.ts'
+import type { LocalMember, ProposeDone } from '../interfaces/metadata-access.ts'
 import type { PeerRequests } from '../peers/peer-requests.ts'
-import { encodeJson, STOPPING, type StoppingQuestion } from './membership-messages.ts'
+import { encodeJson, STOPPING, type StoppingQuestion } from '../protocol/membership-messages.ts'
 
 export interface GracefulStopHost {
   readonly self: LocalMember

@@ -1,10 +1,10 @@
 /** The joining side: one question to the seed. The node's application is stopped meanwhile; it starts as a member. */
 import { fail, type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
-import type { AskError, ControlLanes, Peer, PeerAddress } from '../control.ts'
-import type { LocalMember } from '../metadata-access.ts'
-import { decodeJoinAnswer, encodeJson, JOIN, type JoinQuestion } from './membership-messages.ts'
-import type { JoinRefusal } from './membership-rules.ts'
+import type { AskError, ControlLanes, Peer, PeerAddress } from '../interfaces/control.ts'
+import type { LocalMember } from '../interfaces/metadata-access.ts'
+import type { JoinRefusal } from '../protocol/membership-messages.ts'
+import { decodeJoinAnswer, encodeJson, JOIN, type JoinQuestion } from '../protocol/membership-messages.ts'
 
 export type JoinError =
   | AskError

@@ -6,7 +6,7 @@
 import type { Clock, Log, NodeId } from '@warren/kernel'
 import type { Command, MemberRecord, Metadata } from '@warren/model'
 import type { ConfigurationChange, RaftNode } from '@warren/raft'
-import type { ProposeDone } from '../consensus/proposals/proposal-book.ts'
+import type { ProposeDone } from '../interfaces/metadata-access.ts'
 import type { FailureDetector } from '../peers/failure-detector.ts'
 import { voterToRestore } from './membership-rules.ts'
 

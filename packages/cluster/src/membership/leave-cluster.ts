@@ -1,8 +1,8 @@
 /** The leaving side of `reset`: the application is stopped, so another member is asked to take this node out. */
 import { fail, type NodeId, ok, type Result } from '@warren/kernel'
-import type { ControlLanes, Peer } from '../control.ts'
-import { decodeLeaveAnswer, encodeJson, LEAVE, type LeaveQuestion } from './membership-messages.ts'
-import type { LeaveRefusal } from './membership-rules.ts'
+import type { ControlLanes, Peer } from '../interfaces/control.ts'
+import type { LeaveRefusal } from '../protocol/membership-messages.ts'
+import { decodeLeaveAnswer, encodeJson, LEAVE, type LeaveQuestion } from '../protocol/membership-messages.ts'
 
 export type LeaveError =
   | { readonly kind: 'leaveRefused'; readonly refusal: LeaveRefusal }

@@ -5,9 +5,8 @@
 import { type Clock, type Lineage, type Log, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import { type Command, type Metadata, missingFeatureFlags } from '@warren/model'
 import type { ConfigurationChange, RaftNode } from '@warren/raft'
-import type { ProposeDone, Unavailable } from '../consensus/proposals/proposal-book.ts'
-import type { Peer } from '../control.ts'
-import { decodeRejoinQuestion, REJOIN, type RejoinAnswer } from '../partition/partition-messages.ts'
+import type { Peer } from '../interfaces/control.ts'
+import type { ProposeDone, Unavailable } from '../interfaces/metadata-access.ts'
 import type { PeerRequests } from '../peers/peer-requests.ts'
 import {
   decodeJoinQuestion,
@@ -23,7 +22,8 @@ import {
   type MembershipAnswer,
   STOPPING,
   type StoppingAnswer,
-} from './membership-messages.ts'
+} from '../protocol/membership-messages.ts'
+import { decodeRejoinQuestion, REJOIN, type RejoinAnswer } from '../protocol/partition-messages.ts'
 import { canGoOnWithout, checkJoin, checkLeave, demotionsBeforeStop } from './membership-rules.ts'
 
 export interface MembershipHost {

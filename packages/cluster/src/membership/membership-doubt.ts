@@ -4,8 +4,8 @@
  * one, or that it is not.
  */
 import type { NodeId } from '@warren/kernel'
-import type { ControlLanes, Peer } from '../control.ts'
-import { decodeMembershipAnswer, encodeJson, MEMBERSHIP } from './membership-messages.ts'
+import type { ControlLanes, Peer } from '../interfaces/control.ts'
+import { decodeMembershipAnswer, encodeJson, MEMBERSHIP } from '../protocol/membership-messages.ts'
 
 export interface MembershipDoubtHost {
   readonly self: { readonly id: NodeId }

@@ -2,18 +2,7 @@
 import type { NodeId, NodeName } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
 import type { Configuration } from '@warren/raft'
-
-export type JoinRefusal =
-  /** A member of that name exists with another identity (force_reset there, or a name used twice). */
-  | { readonly kind: 'inconsistentCluster'; readonly thinks: NodeName; readonly clusteredWith: NodeName }
-  /** Enabled in the cluster, and unknown to the joiner's software. */
-  | { readonly kind: 'featureFlagsMissing'; readonly missing: readonly string[] }
-
-export type LeaveRefusal =
-  | { readonly kind: 'onlyDiscNode' }
-  | { readonly kind: 'notMember' }
-  /** forget_cluster_node on a node whose application runs. */
-  | { readonly kind: 'running'; readonly node: NodeName }
+import type { JoinRefusal, LeaveRefusal } from '../protocol/membership-messages.ts'
 
 /** 'member': it is one already. Undefined: it may join. */
 export function checkJoin(

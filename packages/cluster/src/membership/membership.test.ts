@@ -1,9 +1,9 @@
 import type { NodeId } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
-import { decodeRejoinAnswer, REJOIN } from '../partition/partition-messages.ts'
+import { encodeJson } from '../protocol/membership-messages.ts'
+import { decodeRejoinAnswer, REJOIN } from '../protocol/partition-messages.ts'
 import { askMembers } from './ask-members.ts'
-import { encodeJson } from './membership-messages.ts'
 
 type Pair = readonly [TestNode, TestNode]
 type Three = readonly [TestNode, TestNode, TestNode]

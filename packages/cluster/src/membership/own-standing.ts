@@ -1,9 +1,8 @@
 /** How this node stands with the cluster: caught up, announced, or taken for dead or out by the others although it runs. */
 import type { Log } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
-import type { LocalMember } from '../metadata-access.ts'
-import { subscribe, type Unsubscribe } from '../peers/subscription.ts'
-import type { DeclaredDown } from '../service-options.ts'
+import type { LocalMember } from '../interfaces/metadata-access.ts'
+import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
 
 export interface OwnStandingOptions {
   readonly self: LocalMember
@@ -77,3 +76,6 @@ export class OwnStanding {
     for (const listener of this.#listeners) listener(reason)
   }
 }
+
+/** down: others heard nothing of us for too long. removed: we are no member any more. */
+export type DeclaredDown = 'down' | 'removed'

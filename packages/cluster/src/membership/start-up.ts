@@ -3,10 +3,10 @@
  * knows this node. A node that was forgotten while it was away never gets there: the others say so when asked.
  */
 import { fail, type NodeId, type NodeName, ok, type Result, type Timer, type Timers } from '@warren/kernel'
-import type { Unavailable } from '../consensus/proposals/proposal-book.ts'
-import type { Answer, ControlLanes, Peer } from '../control.ts'
-import type { Superseded } from '../partition/partition-merge.ts'
-import { decodeMembershipAnswer, encodeJson, MEMBERSHIP } from './membership-messages.ts'
+import type { Answer, ControlLanes, Peer } from '../interfaces/control.ts'
+import type { Unavailable } from '../interfaces/metadata-access.ts'
+import { decodeMembershipAnswer, encodeJson, MEMBERSHIP } from '../protocol/membership-messages.ts'
+import type { Superseded } from '../protocol/partition-messages.ts'
 
 export type StartRefusal =
   /** `remote` says that this node is not (or no longer) a member of its cluster: reset it, then join again. */

@@ -1,6 +1,6 @@
 /** A node that leaves its history before it has caught up with it: what its Raft log says, committed or not. */
 import { decodeProposal, FEATURE_FLAG_NAMES, type Metadata } from '@warren/model'
-import type { RaftRecovery } from '../raft-store.ts'
+import type { RaftRecovery } from '../interfaces/raft-store.ts'
 
 /**
  * `metadata`, with what the log has after `appliedIndex`; nobody else may use it any more. What the node confirmed, it confirmed after

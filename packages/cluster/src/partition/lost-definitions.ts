@@ -11,8 +11,7 @@ import {
   type MergeDefinition,
   type Metadata,
 } from '@warren/model'
-import type { ProposeOutcome } from '../consensus/proposals/proposal-book.ts'
-import type { MetadataAccess } from '../metadata-access.ts'
+import type { MetadataAccess, ProposeOutcome } from '../interfaces/metadata-access.ts'
 
 /** Under way at once. */
 const PENDING_MAX = 256

@@ -2,8 +2,8 @@
 import type { Clock, Lineage, Log, NodeId, Random } from '@warren/kernel'
 import type { HeardNode, Metadata } from '@warren/model'
 import type { RaftNode } from '@warren/raft'
-import type { Peer, PeerVitals } from '../control.ts'
-import type { LocalMember } from '../metadata-access.ts'
+import type { Peer, PeerVitals } from '../interfaces/control.ts'
+import type { LocalMember } from '../interfaces/metadata-access.ts'
 import type { FailureDetector } from '../peers/failure-detector.ts'
 import type { PeerRequests } from '../peers/peer-requests.ts'
 

@@ -7,7 +7,7 @@
  */
 import type { Lineage, NodeId } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
-import type { ControlResponse, Peer } from '../control.ts'
+import type { ControlResponse, Peer } from '../interfaces/control.ts'
 import {
   decodeJoinAnswer,
   decodeMembershipAnswer,
@@ -16,8 +16,7 @@ import {
   type JoinQuestion,
   MEMBERSHIP,
   type MembershipQuestion,
-} from '../membership/membership-messages.ts'
-import type { PartitionHost } from './partition-host.ts'
+} from '../protocol/membership-messages.ts'
 import {
   decodeRejoinAnswer,
   decodeSideAnswer,
@@ -26,16 +25,12 @@ import {
   type RejoinQuestion,
   SIDE,
   type SideAnswer,
+  type Superseded,
   winsOver,
   YIELD,
   type YieldQuestion,
-} from './partition-messages.ts'
-
-export interface Superseded {
-  readonly lineage: Lineage
-  /** Whom to dial in the history to join. */
-  readonly members: readonly Peer[]
-}
+} from '../protocol/partition-messages.ts'
+import type { PartitionHost } from './partition-host.ts'
 
 export interface PartitionMergeEvents {
   /** The cluster goes on in another history: stop, forget the Raft state, start as a member of that one. Called once. */

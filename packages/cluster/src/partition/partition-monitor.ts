@@ -4,7 +4,7 @@
  */
 import type { NodeId, NodeName } from '@warren/kernel'
 import { drawLineage, FORCED_LINEAGE_FLAG, type HeardNode } from '@warren/model'
-import type { Peer } from '../control.ts'
+import type { Peer } from '../interfaces/control.ts'
 import type { PartitionHandling } from './partition-handling.ts'
 import type { PartitionHost } from './partition-host.ts'
 import { PartitionMerge, type PartitionMergeEvents } from './partition-merge.ts'

@@ -1,14 +1,14 @@
 /** What partitions ask of the application: whoever listens is told, but for a start under way, which is refused. */
 
+import type { LocalMember } from '../interfaces/metadata-access.ts'
+import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
 import type { OwnStanding } from '../membership/own-standing.ts'
 import type { StartUp } from '../membership/start-up.ts'
-import { subscribe, type Unsubscribe } from '../peers/subscription.ts'
-import type { MetadataServiceOptions, PartitionEvent } from '../service-options.ts'
-import type { Superseded } from './partition-merge.ts'
+import type { Superseded } from '../protocol/partition-messages.ts'
 import type { PartitionEvents } from './partition-monitor.ts'
 
 export interface PartitionNewsOptions {
-  readonly self: MetadataServiceOptions['self']
+  readonly self: LocalMember
   readonly standing: OwnStanding
   readonly startUp: () => StartUp | undefined
   /** Nothing can be committed: what waits has no hope. */
@@ -65,3 +65,13 @@ export class PartitionNews implements PartitionEvents {
     for (const listener of this.#listeners) listener(event)
   }
 }
+
+/**
+ * paused: turn clients away, keep everything else; resumed: serve them again. refusing: nothing can be committed. superseded:
+ * the cluster goes on in another history; stop, forget the Raft state and start as a member of that one.
+ */
+export type PartitionEvent =
+  | { readonly kind: 'paused' }
+  | { readonly kind: 'resumed' }
+  | { readonly kind: 'refusing'; readonly isRefusing: boolean }
+  | ({ readonly kind: 'superseded' } & Superseded)

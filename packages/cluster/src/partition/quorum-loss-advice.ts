@@ -3,9 +3,9 @@
  * disc node that knows most go on without them. Looked up while there is no leader, by asking those that are heard how far their logs go.
  */
 import type { NodeId, NodeName } from '@warren/kernel'
-import { encodeJson } from '../membership/membership-messages.ts'
+import { encodeJson } from '../protocol/membership-messages.ts'
+import { decodePositionAnswer, POSITION, type PositionAnswer } from '../protocol/partition-messages.ts'
 import type { PartitionHost } from './partition-host.ts'
-import { decodePositionAnswer, POSITION, type PositionAnswer } from './partition-messages.ts'
 
 /** Elections, and sides that go on by themselves, are over by then. */
 const STUCK_MS = 5_000

@@ -3,9 +3,9 @@
  * hears say that they are cut off too. Where their views differ two may go on; then the sides meet again and are reunited.
  */
 import type { Lineage, NodeId, NodeName } from '@warren/kernel'
-import { encodeJson } from '../membership/membership-messages.ts'
+import { encodeJson } from '../protocol/membership-messages.ts'
+import { decodePositionAnswer, POSITION, type PositionAnswer } from '../protocol/partition-messages.ts'
 import type { PartitionHost } from './partition-host.ts'
-import { decodePositionAnswer, POSITION, type PositionAnswer } from './partition-messages.ts'
 
 const ASK_AGAIN_MS = 500
 const ASK_TIMEOUT_MS = 1000

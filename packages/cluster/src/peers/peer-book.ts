@@ -6,7 +6,7 @@
  */
 import type { NodeId } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
-import type { Peer, PeerAddress } from '../control.ts'
+import type { Peer, PeerAddress } from '../interfaces/control.ts'
 
 type Contact = {
   readonly peer: Peer

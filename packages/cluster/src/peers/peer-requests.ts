@@ -1,17 +1,9 @@
 /** Questions and answers between members over the control lanes: numbered, with a deadline each, answered at most once. */
 import { type Clock, fail, type NodeId, ok, type Result, type Timers } from '@warren/kernel'
-import type { ControlLanes, ControlMessage } from '../control.ts'
+import type { ControlLanes, ControlMessage } from '../interfaces/control.ts'
+import type { RequestDone, RequestError, RequestHandler } from '../interfaces/metadata-access.ts'
 
-export type RequestError = { readonly kind: 'unavailable' | 'timeout' | 'refused'; readonly text: string }
 export type RequestId = number
-export type RequestDone = (response: Result<Uint8Array, RequestError>) => void
-/** Answers once, now or later; later answers are dropped. */
-export type RequestHandler = (
-  from: NodeId,
-  payload: Uint8Array,
-  answer: (response: Result<Uint8Array, string>) => void,
-) => void
-
 export interface PeerRequestsOptions {
   readonly self: NodeId
   readonly lanes: ControlLanes

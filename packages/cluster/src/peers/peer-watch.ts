@@ -22,13 +22,13 @@ import type {
   PeerIdentity,
   PeerVitals,
   SeenMessage,
-} from '../control.ts'
-import { ASKED_BY_STRANGERS } from '../membership/membership-messages.ts'
-import type { LocalMember } from '../metadata-access.ts'
+} from '../interfaces/control.ts'
+import type { LocalMember } from '../interfaces/metadata-access.ts'
+import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
+import { ASKED_BY_STRANGERS } from '../protocol/membership-messages.ts'
 import { FailureDetector, type PeerInput } from './failure-detector.ts'
 import { PeerBook } from './peer-book.ts'
 import { PeerRequests } from './peer-requests.ts'
-import { subscribe, type Unsubscribe } from './subscription.ts'
 
 export interface PeerWatchOptions {
   readonly self: LocalMember

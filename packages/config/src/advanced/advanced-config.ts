@@ -1,6 +1,7 @@
 /** Merges settings in Erlang terms (`advanced.config`, `rabbitmq.config`, VM flags) into those of `rabbitmq.conf`. */
+
+import { isList, propertiesOf, readErlangTerm } from '../erlang/erlang-terms.ts'
 import type { ConfigEntry, ConfigFile, FileSources } from '../file/config-files.ts'
-import { isList, propertiesOf, readErlangTerm } from '../rabbitmq/erlang-terms.ts'
 import { isKnownKey } from '../rabbitmq/known-keys.ts'
 import { ConfigDecrypter } from './config-decrypter.ts'
 import { type ErlangSetting, translateErlangSetting } from './erlang-settings.ts'

@@ -2,9 +2,9 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { advanced, config, type Given, problems } from '../../test-support/config-fixture.ts'
-import { parseErlangTerm } from '../rabbitmq/erlang-terms.ts'
+import { parseErlangTerm } from '../erlang/erlang-terms.ts'
+import { decodeExternalTerm } from '../erlang/external-term.ts'
 import { ConfigDecrypter } from './config-decrypter.ts'
-import { decodeExternalTerm } from './external-term.ts'
 
 const SECRET = 'kaqy/YPBeGT8BYjEudc1mGdfRNpns+AF6rjhAMUNfIunzHKNH8bFYf1qhdL7l3Y0'
 

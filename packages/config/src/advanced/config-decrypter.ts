@@ -5,9 +5,9 @@
 import { createDecipheriv, getCipherInfo, pbkdf2Sync } from 'node:crypto'
 import { resolve } from 'node:path'
 import { fail, ok, type Result } from '@warren/kernel'
+import { type ErlangTerm, isList, parseErlangTerm, propertiesOf, textOf, tupleOf } from '../erlang/erlang-terms.ts'
+import { decodeExternalTerm } from '../erlang/external-term.ts'
 import type { FileSources } from '../file/config-files.ts'
-import { type ErlangTerm, isList, parseErlangTerm, propertiesOf, textOf, tupleOf } from '../rabbitmq/erlang-terms.ts'
-import { decodeExternalTerm } from './external-term.ts'
 
 const SALT_BYTES = 16
 /** RabbitMQ's default is 1 and its documentation suggests 1,000. This many take a few seconds. */

@@ -1,6 +1,7 @@
 /** Reads the flags for the Erlang VM in `RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS` and similar variables. */
-import type { Findings } from '../config.ts'
-import { readErlangTerm } from '../rabbitmq/erlang-terms.ts'
+
+import { readErlangTerm } from '../erlang/erlang-terms.ts'
+import type { Findings } from '../values/setting.ts'
 import { type ErlangSetting, readsApplication } from './erlang-settings.ts'
 
 const VARIABLES = ['RABBITMQ_SERVER_ERL_ARGS', 'RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS', 'RABBITMQ_SERVER_START_ARGS']

@@ -3,8 +3,9 @@
  * By default the names of nested property lists and maps are joined with dots, and the items of a list are numbered.
  * The tables below hold the exceptions.
  */
+
+import { type ErlangTerm, isList, propertiesOf, showErlangTerm, textOf, tupleOf } from '../erlang/erlang-terms.ts'
 import type { ConfigEntry } from '../file/config-files.ts'
-import { type ErlangTerm, isList, propertiesOf, showErlangTerm, textOf, tupleOf } from '../rabbitmq/erlang-terms.ts'
 import { isKnownKey } from '../rabbitmq/known-keys.ts'
 
 export interface ErlangSetting {

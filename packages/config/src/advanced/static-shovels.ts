@@ -2,7 +2,7 @@
 import type { FieldTable, FieldValue } from '@warren/codec'
 import type { Json } from '@warren/model'
 import { type Declaration, readShovel, type StaticShovel, shovelFaults } from '@warren/shovel'
-import { type ErlangTerm, isList, propertiesOf, textOf, tupleOf } from '../rabbitmq/erlang-terms.ts'
+import { type ErlangTerm, isList, propertiesOf, textOf, tupleOf } from '../erlang/erlang-terms.ts'
 import type { ErlangSetting } from './erlang-settings.ts'
 
 const SHORT_STRING_BYTES_MAX = 255

@@ -1,10 +1,8 @@
 /** Peer discovery: how a new node finds its cluster. The keys are those of RabbitMQ's cluster formation. */
 import { fail, type NodeName, ok, parseNodeName } from '@warren/kernel'
-import type { Findings } from '../config.ts'
-import { family, optional, single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { oneOf, type SettingType, wholeNumber } from '../setting-type.ts'
 import { HOST } from '../values/address.ts'
+import { type Findings, family, optional, single, type ValuesOf } from '../values/setting.ts'
+import { oneOf, type SettingType, wholeNumber } from '../values/setting-type.ts'
 import { statefulSetPeers } from './stateful-set.ts'
 
 const BACKENDS = {
@@ -116,7 +114,7 @@ export interface FormationConfig {
   readonly retryIntervalMs: number
 }
 
-type FormationValues = Pick<SettingValues, keyof ReturnType<typeof formationSettings>>
+type FormationValues = ValuesOf<typeof formationSettings>
 
 export function formationOf(
   values: FormationValues,

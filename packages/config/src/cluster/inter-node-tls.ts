@@ -1,9 +1,8 @@
 /** Inter-node TLS, which is on once its files are configured. The options are named like those of RabbitMQ's `ssl_dist_optfile`. */
 import { fail, ok } from '@warren/kernel'
 import type { TlsFiles } from '@warren/rpc'
-import { optional, single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { BOOLEAN, type SettingType, text } from '../setting-type.ts'
+import { optional, single, type ValuesOf } from '../values/setting.ts'
+import { BOOLEAN, type SettingType, text } from '../values/setting-type.ts'
 
 const VERIFY: SettingType<'verify_peer'> = {
   right: 'verify_peer',
@@ -63,7 +62,7 @@ export function interNodeTlsSettings() {
   }
 }
 
-type TlsValues = Pick<SettingValues, keyof ReturnType<typeof interNodeTlsSettings>>
+type TlsValues = ValuesOf<typeof interNodeTlsSettings>
 
 /** Returns undefined if TLS is off. `absolute` resolves a relative path. */
 export function interNodeTlsOf(

@@ -2,9 +2,8 @@
 import type { PartitionHandling } from '@warren/cluster'
 import { fail, type NodeName, ok, parseNodeName } from '@warren/kernel'
 import type { Json } from '@warren/rpc'
-import { family, optional, single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { oneOf, type SettingType } from '../setting-type.ts'
+import { family, optional, single, type ValuesOf } from '../values/setting.ts'
+import { oneOf, type SettingType } from '../values/setting-type.ts'
 
 const HANDLING = {
   auto: 'auto',
@@ -58,7 +57,7 @@ export function partitionSettings() {
   }
 }
 
-export function partitionHandlingOf(values: SettingValues, problems: string[]): PartitionHandling {
+export function partitionHandlingOf(values: ValuesOf<typeof partitionSettings>, problems: string[]): PartitionHandling {
   const { partitionHandlingKind: kind, pauseIfAllDownNodes: nodes, pauseIfAllDownRecover: recover } = values
   if (kind !== 'pauseIfAllDown') return Object.freeze({ kind })
   if (nodes === undefined || nodes.size === 0) {

@@ -1,7 +1,7 @@
 /** Reads configuration files and their includes, and expands `$(<file)`, `$(key)` and `$(VARIABLE)` in their values. */
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
 import { fail, ok, type Result } from '@warren/kernel'
-import { isErlangTerms } from '../rabbitmq/erlang-terms.ts'
+import { isErlangTerms } from '../erlang/erlang-terms.ts'
 import { parseConfigText } from './config-text.ts'
 import { type FileSystem, isAbsent } from './file-system.ts'
 

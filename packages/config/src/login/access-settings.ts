@@ -1,6 +1,6 @@
 /** Restrictions on logins and on the HTTP API that do not belong to one authentication backend. */
-import { single } from '../setting.ts'
-import { BOOLEAN, wholeNumber } from '../setting-type.ts'
+import { single } from '../values/setting.ts'
+import { BOOLEAN, wholeNumber } from '../values/setting-type.ts'
 
 export function accessSettings() {
   const flag = (key: string, text: string) => single({ key, type: BOOLEAN, default: false, text })

@@ -1,8 +1,8 @@
 /** The authentication backends: RabbitMQ's keys `auth_backends.*` and `auth_cache.*`. */
-import { family, single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { BOOLEAN, oneOf } from '../setting-type.ts'
+
 import { duration } from '../values/amount.ts'
+import { family, single, type ValuesOf } from '../values/setting.ts'
+import { BOOLEAN, oneOf } from '../values/setting-type.ts'
 import { accessSettings } from './access-settings.ts'
 
 const KINDS = {
@@ -77,7 +77,7 @@ export function uses(backends: readonly BackendConfig[] | undefined, kind: Backe
 
 /** Returns undefined if only the internal backend is used. */
 export function backendsOf(
-  { backends, cachedBackend }: Pick<SettingValues, 'backends' | 'cachedBackend'>,
+  { backends, cachedBackend }: Pick<ValuesOf<typeof backendSettings>, 'backends' | 'cachedBackend'>,
   problems: string[],
 ): readonly BackendConfig[] | undefined {
   if (backends === undefined || backends.size === 0) return undefined

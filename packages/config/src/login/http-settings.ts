@@ -1,9 +1,9 @@
 /** The `http` backend: RabbitMQ's keys `auth_http.*`. */
-import { single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { oneOf } from '../setting-type.ts'
+
 import { type OutgoingTls, outgoingTlsOf, outgoingTlsSettings } from '../tls/outgoing-tls.ts'
 import { duration } from '../values/amount.ts'
+import { single, type ValuesOf } from '../values/setting.ts'
+import { oneOf } from '../values/setting-type.ts'
 import { ADDRESS } from './oauth2-settings.ts'
 
 export function httpBackendSettings() {
@@ -53,7 +53,10 @@ export interface HttpBackendConfig {
   readonly tls: OutgoingTls
 }
 
-export function httpBackendOf(values: SettingValues, absolute: (file: string) => string): HttpBackendConfig {
+export function httpBackendOf(
+  values: ValuesOf<typeof httpBackendSettings>,
+  absolute: (file: string) => string,
+): HttpBackendConfig {
   const { authHttpUser: user, authHttpVhost: vhost, authHttpResource: resource, authHttpTopic: topic } = values
   return Object.freeze({
     method: values.authHttpMethod,

@@ -1,6 +1,6 @@
 /** The options below a name of the operator's choice, such as `auth_oauth2.oauth_providers.keycloak.*`. */
-import type { Setting } from '../setting.ts'
-import type { SettingType } from '../setting-type.ts'
+import type { Setting } from '../values/setting.ts'
+import type { SettingType } from '../values/setting-type.ts'
 
 type ValuesOf<Settings> = { [Field in keyof Settings]: Settings[Field] extends Setting<infer Value> ? Value : never }
 

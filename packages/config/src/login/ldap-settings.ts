@@ -1,12 +1,11 @@
 /** The `ldap` backend: RabbitMQ's keys `auth_ldap.*`. */
 import { fail, ok } from '@warren/kernel'
-import { type ErlangTerm, parseErlangTerm } from '../rabbitmq/erlang-terms.ts'
-import { family, optional, single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { BOOLEAN, PORT, type SettingType, text, wholeNumber, withWords } from '../setting-type.ts'
+import { type ErlangTerm, parseErlangTerm } from '../erlang/erlang-terms.ts'
 import { type OutgoingTls, outgoingTlsOf, outgoingTlsSettings } from '../tls/outgoing-tls.ts'
 import { HOST } from '../values/address.ts'
 import { duration } from '../values/amount.ts'
+import { family, optional, single, type ValuesOf } from '../values/setting.ts'
+import { BOOLEAN, PORT, type SettingType, text, wholeNumber, withWords } from '../values/setting-type.ts'
 
 const LDAP_PORT = 389
 /** Stands for the name that a client logs in with. */
@@ -189,7 +188,7 @@ export interface LdapConfig {
 
 /** Missing keys are a problem only if the backend is used. */
 export function ldapOf(
-  values: SettingValues,
+  values: ValuesOf<typeof ldapSettings>,
   { absolute, isUsed, problems }: { absolute: (file: string) => string; isUsed: boolean; problems: string[] },
 ): LdapConfig {
   const servers = [...(values.ldapServers?.values() ?? [])]

@@ -1,9 +1,7 @@
 /** SASL mechanisms, and the username in a client certificate. */
 import { AUTH_MECHANISMS, type AuthMechanism } from '@warren/broker'
-import type { Findings } from '../config.ts'
-import { family, single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { oneOf, text, wholeNumber } from '../setting-type.ts'
+import { type Findings, family, single, type ValuesOf } from '../values/setting.ts'
+import { oneOf, text, wholeNumber } from '../values/setting-type.ts'
 
 const NAME_FROM = {
   distinguished_name: 'distinguishedName',
@@ -13,6 +11,8 @@ const NAME_FROM = {
 } as const
 const ALTERNATIVE_NAMES = { dns: 'dns', ip: 'ip', email: 'email', uri: 'uri', other_name: 'otherName' } as const
 const DEFAULT_MECHANISMS: readonly AuthMechanism[] = ['PLAIN', 'AMQPLAIN']
+
+type LoginValues = ValuesOf<typeof loginSettings>
 
 export function loginSettings() {
   return {
@@ -52,15 +52,12 @@ export interface CertificateName {
   readonly index: number
 }
 
-export function certificateNameOf(values: SettingValues): CertificateName {
+export function certificateNameOf(values: LoginValues): CertificateName {
   const { certificateNameFrom: from, alternativeNameType: type, alternativeNameIndex: index } = values
   return Object.freeze({ from, type, index })
 }
 
-export function mechanismsOf(
-  { mechanisms }: SettingValues,
-  { problems, warnings }: Findings,
-): readonly AuthMechanism[] {
+export function mechanismsOf({ mechanisms }: LoginValues, { problems, warnings }: Findings): readonly AuthMechanism[] {
   const asked = [...(mechanisms?.values() ?? [])]
   const known = asked.filter((name): name is AuthMechanism => Object.hasOwn(AUTH_MECHANISMS, name))
   const unknown = asked.filter((name) => !Object.hasOwn(AUTH_MECHANISMS, name)).join(', ')

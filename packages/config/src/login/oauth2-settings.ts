@@ -1,10 +1,9 @@
 /** The `oauth2` backend: RabbitMQ's keys `auth_oauth2.*`. */
 import { fail, ok } from '@warren/kernel'
 import { isKnownKey } from '../rabbitmq/known-keys.ts'
-import { family, optional, single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { BOOLEAN, oneOf, type SettingType, text } from '../setting-type.ts'
 import { type OutgoingTls, outgoingTlsOf, outgoingTlsSettings } from '../tls/outgoing-tls.ts'
+import { family, optional, single, type ValuesOf } from '../values/setting.ts'
+import { BOOLEAN, oneOf, type SettingType, text } from '../values/setting-type.ts'
 import { KeyGroup } from './key-group.ts'
 
 export const ADDRESS: SettingType<string> = {
@@ -26,6 +25,8 @@ export const DISCOVERY_PATH = '.well-known/openid-configuration'
 /** Ignoring these would trust the system's CAs in place of the listed ones. */
 const UNSUPPORTED_TRUST = /\.https\.cacerts\./
 const ENDPOINTS = ['authorization_endpoint', 'token_endpoint', 'end_session_endpoint'] as const
+
+type Oauth2Values = ValuesOf<typeof oauth2Settings>
 
 export function oauth2Settings() {
   return {
@@ -232,7 +233,7 @@ interface Dependencies {
   readonly problems: string[]
 }
 
-export function oauth2Of(values: SettingValues, dependencies: Dependencies): Oauth2Config {
+export function oauth2Of(values: Oauth2Values, dependencies: Dependencies): Oauth2Config {
   const { isUsed, problems } = dependencies
   const groups = (key: string, members: ReadonlyMap<string, string> | undefined): ReadonlyMap<string, KeyGroup> => {
     for (const member of members?.keys() ?? []) {
@@ -268,7 +269,7 @@ function hasKeys({ issuer, keysUrl, signingKeys }: TokenProvider): boolean {
   return issuer !== undefined || keysUrl !== undefined || signingKeys.size > 0
 }
 
-function resourceServer(name: string, group: KeyGroup, values: SettingValues, provider: TokenProvider): ResourceServer {
+function resourceServer(name: string, group: KeyGroup, values: Oauth2Values, provider: TokenProvider): ResourceServer {
   const id = group.get('id', ANY) ?? name
   group.get('scope_pattern_syntax', PATTERN_SYNTAX)
   return {
@@ -284,7 +285,7 @@ function resourceServer(name: string, group: KeyGroup, values: SettingValues, pr
   }
 }
 
-function rootProvider(values: SettingValues, { absolute }: Dependencies): TokenProvider {
+function rootProvider(values: Oauth2Values, { absolute }: Dependencies): TokenProvider {
   return {
     issuer: values.issuer,
     verifiesIssuer: values.verifiesIssuer,
@@ -298,7 +299,7 @@ function rootProvider(values: SettingValues, { absolute }: Dependencies): TokenP
   }
 }
 
-function namedProvider(group: KeyGroup, values: SettingValues, { absolute }: Dependencies): TokenProvider {
+function namedProvider(group: KeyGroup, values: Oauth2Values, { absolute }: Dependencies): TokenProvider {
   const issuer = group.get('issuer', ADDRESS)
   const path = group.get('discovery_endpoint_path', ANY) ?? DISCOVERY_PATH
   return {

@@ -1,8 +1,8 @@
 /** Single sign-on for the console: RabbitMQ's keys `management.oauth_*`. */
-import { family, optional, single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { BOOLEAN, text } from '../setting-type.ts'
+
 import type { OutgoingTls } from '../tls/outgoing-tls.ts'
+import { family, optional, single, type ValuesOf } from '../values/setting.ts'
+import { BOOLEAN, text } from '../values/setting-type.ts'
 import { ADDRESS, DISCOVERY_PATH, discoveryUrl, type Oauth2Config } from './oauth2-settings.ts'
 
 const PARAMETER = text('a text', 'rabbitmq')
@@ -89,7 +89,7 @@ export interface SingleSignOnConfig {
 
 /** Returns undefined if single sign-on is off. `takesTokens`: the `oauth2` backend is used. */
 export function singleSignOnOf(
-  values: SettingValues,
+  values: ValuesOf<typeof singleSignOnSettings> & { readonly refusesHttpPasswords: boolean },
   {
     oauth2,
     takesTokens,

@@ -1,8 +1,9 @@
 /** Reads RabbitMQ's `enabled_plugins` file. Warren's plugins are built in, and all but the event exchange are always on. */
-import { BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN } from '@warren/kernel'
-import type { Findings } from '../config.ts'
+
+import { isList, readErlangTerm } from '../erlang/erlang-terms.ts'
 import type { ConfigFile } from '../file/config-files.ts'
-import { isList, readErlangTerm } from './erlang-terms.ts'
+import type { Findings } from '../values/setting.ts'
+import { BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN } from './built-in-plugins.ts'
 
 /** Returns the names in the file, and warns about a malformed file and about plugins that Warren does not have. */
 export function readEnabledPlugins({ file, text }: ConfigFile, { warnings }: Findings): readonly string[] {

@@ -3,9 +3,9 @@
  * for a setting is listed with that setting; this file handles the others.
  */
 import { resolve } from 'node:path'
-import type { Findings } from '../config.ts'
 import { type ConfigEntry, type FileSources, readOptionalFile } from '../file/config-files.ts'
-import { PORT } from '../setting-type.ts'
+import type { Findings } from '../values/setting.ts'
+import { PORT } from '../values/setting-type.ts'
 import { readShellVariables } from './shell-variables.ts'
 
 type Environment = FileSources['environment']

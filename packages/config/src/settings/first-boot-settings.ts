@@ -1,6 +1,6 @@
 /** The default user and virtual host, which are created when a cluster first starts. */
-import { family, single } from '../setting.ts'
-import { BOOLEAN, PATTERN, text } from '../setting-type.ts'
+import { family, single } from '../values/setting.ts'
+import { BOOLEAN, PATTERN, text } from '../values/setting-type.ts'
 
 export function firstBootSettings() {
   return {

@@ -1,8 +1,7 @@
 /** Options of the HTTP API's responses: path prefix, sessions, CORS, security headers, statistics and the access log. */
 import { fail, ok } from '@warren/kernel'
-import { family, optional, single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { BOOLEAN, type SettingType, text, wholeNumber } from '../setting-type.ts'
+import { family, optional, single, type ValuesOf } from '../values/setting.ts'
+import { BOOLEAN, type SettingType, text, wholeNumber } from '../values/setting-type.ts'
 
 /** As in RabbitMQ, the slashes at either end are optional. `/` alone means no prefix. */
 const PREFIX: SettingType<string> = {
@@ -117,9 +116,7 @@ export interface HttpAnswers {
   readonly sessionMs: number
 }
 
-export function httpAnswersOf(
-  values: Pick<SettingValues, Exclude<keyof ReturnType<typeof httpAnswerSettings>, 'httpLogDirectory'>>,
-): HttpAnswers {
+export function httpAnswersOf(values: Omit<ValuesOf<typeof httpAnswerSettings>, 'httpLogDirectory'>): HttpAnswers {
   const { httpPathPrefix = '', httpOrigins, httpOriginSeconds, isHttpWithoutStatistics, hasHttpQueueTotals } = values
   const headers: (readonly [string, string])[] = [
     ['content-security-policy', values.httpContentPolicy ?? ''],

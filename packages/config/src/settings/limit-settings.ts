@@ -1,7 +1,6 @@
 /** Limits on connections, channels and declarations. Limits for one virtual host or user are set by command. */
-import { family, optional, single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { BOOLEAN, strict, wholeNumber, withWords } from '../setting-type.ts'
+import { family, optional, single, type ValuesOf } from '../values/setting.ts'
+import { BOOLEAN, strict, wholeNumber, withWords } from '../values/setting-type.ts'
 
 const COUNT_MAX = 1e9
 
@@ -99,4 +98,4 @@ function declarationLimitSettings() {
   }
 }
 
-export type DeclarationLimits = Pick<SettingValues, keyof ReturnType<typeof declarationLimitSettings>>
+export type DeclarationLimits = ValuesOf<typeof declarationLimitSettings>

@@ -1,6 +1,6 @@
 /** Log levels, log format and the audit log. */
-import { optional, single } from '../setting.ts'
-import { oneOf, text } from '../setting-type.ts'
+import { optional, single } from '../values/setting.ts'
+import { oneOf, text } from '../values/setting-type.ts'
 
 const LOG_LEVELS = {
   debug: 'debug',

@@ -1,9 +1,9 @@
 /** The listeners of the HTTP API and the Prometheus endpoint, and the definitions to import. */
-import { optional, single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { BOOLEAN, PORT, type SettingType, text, wholeNumber, withWords } from '../setting-type.ts'
+
 import { type Address, HOST, LISTENER } from '../values/address.ts'
 import { duration } from '../values/amount.ts'
+import { optional, single, type ValuesOf } from '../values/setting.ts'
+import { BOOLEAN, PORT, type SettingType, text, wholeNumber, withWords } from '../values/setting-type.ts'
 
 /** `none` disables the listener. */
 export type HttpPort = number | 'none'
@@ -118,7 +118,7 @@ function startupSettings() {
 }
 
 /** Folds `prometheus.tcp.listener` into the host and port of the Prometheus endpoint. */
-export function withMetricsListener(values: SettingValues): SettingValues {
+export function withMetricsListener<Values extends ValuesOf<typeof managementSettings>>(values: Values): Values {
   const { metricsListener: listener, metricsHost, metricsPort } = values
   if (listener === 'none') return { ...values, metricsPort: 'none' }
   return { ...values, metricsHost: metricsHost ?? listener?.host, metricsPort: metricsPort ?? listener?.port }

@@ -1,8 +1,7 @@
 /** Rules for the passwords of internal users: RabbitMQ's credential validators. */
 import { compilePattern } from '@warren/model'
-import { optional, single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { oneOf, PATTERN, wholeNumber } from '../setting-type.ts'
+import { optional, single, type ValuesOf } from '../values/setting.ts'
+import { oneOf, PATTERN, wholeNumber } from '../values/setting-type.ts'
 
 const ANY = 'rabbit_credential_validator_accept_everything'
 const LENGTH = 'rabbit_credential_validator_min_password_length'
@@ -32,7 +31,7 @@ export function passwordSettings() {
   }
 }
 
-export type PasswordRules = Pick<SettingValues, keyof ReturnType<typeof passwordSettings>>
+export type PasswordRules = ValuesOf<typeof passwordSettings>
 
 export function checkPasswordRules({ passwordValidator, passwordPattern }: PasswordRules, problems: string[]): void {
   if (passwordValidator === REGEXP && passwordPattern === undefined)

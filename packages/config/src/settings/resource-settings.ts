@@ -1,8 +1,8 @@
 /** The thresholds of the memory and disk alarms, and the memory for message bodies. */
-import { optional, single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { decimal } from '../setting-type.ts'
+
 import { byteCount } from '../values/amount.ts'
+import { optional, single, type ValuesOf } from '../values/setting.ts'
+import { decimal } from '../values/setting-type.ts'
 
 const MIB = 1024 ** 2
 const DISK_FREE_BYTES_MIN = 50_000_000
@@ -57,7 +57,7 @@ export function resourceSettings() {
   }
 }
 
-type ResourceValues = Pick<SettingValues, keyof ReturnType<typeof resourceSettings>>
+type ResourceValues = ValuesOf<typeof resourceSettings>
 
 export interface ResourceLimits {
   readonly memoryRelative: number

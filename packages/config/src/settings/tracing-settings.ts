@@ -2,10 +2,10 @@
  * The OTLP exporter for the spans of traced queues: OpenTelemetry's variables, and a key for each. These variables are
  * often set for a whole machine, so an invalid value causes a warning and never prevents the start.
  */
-import { optional, single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { text } from '../setting-type.ts'
+
 import { type OutgoingTls, outgoingTlsOf, outgoingTlsSettings } from '../tls/outgoing-tls.ts'
+import { optional, single, type ValuesOf } from '../values/setting.ts'
+import { text } from '../values/setting-type.ts'
 
 const TIMEOUT_MS = 10_000
 const DIGITS = /^\d{1,7}$/
@@ -90,7 +90,7 @@ export interface TracingConfig {
 
 /** Returns undefined if no valid collector address is configured. */
 export function tracingOf(
-  values: SettingValues,
+  values: ValuesOf<typeof tracingSettings>,
   { absolute, warnings }: { readonly absolute: (file: string) => string; readonly warnings: string[] },
 ): TracingConfig | undefined {
   const { otlpTracesEndpoint: own, otlpEndpoint: common, otlpProtocol: protocol, otlpTimeout: timeout } = values

@@ -1,11 +1,10 @@
 /** The limits, operator policies and users that each new virtual host gets: `default_limits`, `default_policies`, `default_users`. */
 import { fail, ok, type PolicyName, type UserName, type VhostName } from '@warren/kernel'
 import { type Command, domainErrorText, FEATURE_FLAG_NAMES, Metadata, validateCommand } from '@warren/model'
-import { family } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { PATTERN, type SettingType, text, wholeNumber } from '../setting-type.ts'
 import { binaryByteCount, duration } from '../values/amount.ts'
-import { passwordProblem } from './password-settings.ts'
+import { family, type ValuesOf } from '../values/setting.ts'
+import { PATTERN, type SettingType, text, wholeNumber } from '../values/setting-type.ts'
+import { type PasswordRules, passwordProblem } from './password-settings.ts'
 
 type Value = string | number
 type Options = Readonly<Record<string, SettingType<Value>>>
@@ -118,7 +117,7 @@ export interface DefaultUser {
 
 /** An entry that the cluster would refuse is a problem now, so that no virtual host is ever created without it. */
 export function vhostDefaultsOf(
-  values: SettingValues,
+  values: ValuesOf<typeof vhostDefaultSettings> & PasswordRules,
   findings: { problems: string[]; warnings: string[] },
 ): VhostDefaults {
   const limits = byName(values.defaultLimits, LIMIT_OPTIONS).map(([, { pattern = '.*', ...options }]) => ({

@@ -1,7 +1,7 @@
 /** TLS for connections from the node to another service: the trusted CAs and the node's client certificate. */
 import { fail, ok } from '@warren/kernel'
-import { optional, single } from '../setting.ts'
-import { oneOf, type SettingType, text, wholeNumber } from '../setting-type.ts'
+import { optional, single } from '../values/setting.ts'
+import { oneOf, type SettingType, text, wholeNumber } from '../values/setting-type.ts'
 
 const VERIFY = { verify_peer: 'verifyPeer', verify_none: 'verifyNone' } as const
 /** Erlang's default. */

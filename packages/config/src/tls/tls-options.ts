@@ -1,8 +1,7 @@
 /** How a port speaks TLS: the same options of RabbitMQ in several groups of keys, `ssl_options.*` and `management.ssl.*` among them. */
 import { getCiphers } from 'node:tls'
-import { family, optional, type Setting, single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { BOOLEAN, oneOf, text, wholeNumber } from '../setting-type.ts'
+import { family, optional, type Setting, single, type ValuesOf } from '../values/setting.ts'
+import { BOOLEAN, oneOf, text, wholeNumber } from '../values/setting-type.ts'
 
 /** The groups by the names that their fields begin with. */
 const GROUPS = {
@@ -73,6 +72,8 @@ export interface TlsConfig {
 export type HostFiles = Pick<TlsConfig, 'certFile' | 'keyFile'>
 
 type Prefixed<Name extends string, Fields> = { [Field in keyof Fields as `${Name}${Field & string}`]: Fields[Field] }
+
+type TlsValues = ValuesOf<typeof tlsSettings<TlsGroup>>
 
 /** The settings of a group. `aliases`: other names of the group. */
 export function tlsSettings<Name extends TlsGroup>(name: Name, aliases: readonly string[] = []) {
@@ -200,7 +201,7 @@ interface Around {
 }
 
 /** Of a port that is to be opened. Undefined, with a problem, when it cannot be. */
-export function tlsOf(group: TlsGroup, values: SettingValues, dependencies: Around): TlsConfig | undefined {
+export function tlsOf(group: TlsGroup, values: TlsValues, dependencies: Around): TlsConfig | undefined {
   const { absolute, problems } = dependencies
   const { key, asked } = GROUPS[group]
   const certFile = values[`${group}CertFile`]
@@ -232,7 +233,7 @@ export function tlsOf(group: TlsGroup, values: SettingValues, dependencies: Arou
 
 function revocationListsOf(
   group: TlsGroup,
-  values: SettingValues,
+  values: TlsValues,
   { absolute, problems, warnings }: Around,
 ): readonly string[] {
   const { key } = GROUPS[group]

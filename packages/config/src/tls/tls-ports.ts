@@ -1,14 +1,21 @@
 /** Which ports speak TLS: those for clients (`listeners.ssl`), the HTTP API's (`management.ssl`) and that of the metrics (`prometheus.ssl`). */
-import { family, optional, single } from '../setting.ts'
-import type { SettingValues } from '../setting-source.ts'
-import { BOOLEAN, PORT } from '../setting-type.ts'
+
 import { type Address, HOST, LISTENER } from '../values/address.ts'
 import { duration } from '../values/amount.ts'
+import { family, optional, single, type ValuesOf } from '../values/setting.ts'
+import { BOOLEAN, PORT } from '../values/setting-type.ts'
 import { type TlsConfig, type TlsGroup, tlsOf, tlsSettings } from './tls-options.ts'
 
 /** RabbitMQ's. */
 const AMQPS_PORT = 5671
 const HTTPS_PORT = 15_671
+
+/** With the settings of the plain ports, whose hosts the TLS ports share. */
+type TlsPortValues = ValuesOf<typeof tlsPortSettings> & {
+  readonly amqpHost: string | undefined
+  readonly httpHost: string | undefined
+  readonly httpPort: number | 'none' | undefined
+}
 
 export function tlsPortSettings() {
   return {
@@ -85,7 +92,7 @@ interface Around {
   readonly warnings: string[]
 }
 
-export function tlsPortsOf(values: SettingValues, dependencies: Around): TlsPorts {
+export function tlsPortsOf(values: TlsPortValues, dependencies: Around): TlsPorts {
   const named = [...(values.tlsListeners?.values() ?? [])]
   const isAsked = values.tlsListeners === undefined && dependencies.fromVariables.clients !== undefined
   const tlsListeners = isAsked
@@ -112,6 +119,6 @@ export function tlsPortsOf(values: SettingValues, dependencies: Around): TlsPort
   }
 }
 
-function plainPort(port: SettingValues['httpPort']): number | undefined {
+function plainPort(port: TlsPortValues['httpPort']): number | undefined {
   return port === 'none' ? undefined : port
 }

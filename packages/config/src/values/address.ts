@@ -1,7 +1,7 @@
 /** The addresses of listeners. */
 import { isIP } from 'node:net'
 import { fail, ok } from '@warren/kernel'
-import { PORT, type SettingType } from '../setting-type.ts'
+import { PORT, type SettingType } from './setting-type.ts'
 
 export interface Address {
   /** Undefined means all interfaces, IPv6 and IPv4. */

@@ -1,5 +1,5 @@
 /** Sizes and durations, with the units of RabbitMQ's configuration files. */
-import { bounded, INTEGER, type SettingType } from '../setting-type.ts'
+import { bounded, INTEGER, type SettingType } from './setting-type.ts'
 
 const AMOUNT = /^([-+]?\d+(?:\.\d+)?)\s*([A-Za-z]*)$/
 const PREFIXES = 'kmgtp'

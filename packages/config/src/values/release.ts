@@ -1,5 +1,5 @@
 import { fail, ok } from '@warren/kernel'
-import type { SettingType } from '../setting-type.ts'
+import type { SettingType } from './setting-type.ts'
 
 const NUMBERS = /^\d{1,3}\.\d{1,3}\.\d{1,3}$/ // Clients compare them as three numbers.
 

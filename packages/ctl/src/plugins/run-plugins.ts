@@ -1,5 +1,7 @@
 /** Runs the commands of rabbitmq-plugins. Without a running node, the plugins of ctl's own release are reported. */
-import { BUILT_IN_PLUGINS, type BuiltInPlugin, EVENT_EXCHANGE_PLUGIN, type Result } from '@warren/kernel'
+
+import { BUILT_IN_PLUGINS, type BuiltInPlugin, EVENT_EXCHANGE_PLUGIN } from '@warren/config/plugins'
+import type { Result } from '@warren/kernel'
 import type { ControlFailure, Json } from '@warren/rpc/client'
 import { factList, factText, isFacts } from '../output/facts.ts'
 import type { Output } from '../run/result-writer.ts'

@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path'
 import { parseNodeName, type Result, withoutPort } from '@warren/kernel'
-import type { BootIntent, StoppedNode, StoppedNodeError } from '@warren/rpc/client'
+import type { BootIntent, StoppedNode, StoppedNodeError } from '@warren/node-files'
 import { usageTail } from '../command-line/help-text.ts'
 import type { Invocation } from '../spec/command-spec.ts'
 import type { Output } from './result-writer.ts'

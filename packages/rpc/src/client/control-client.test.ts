@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest'
 import { openNode, type TestNode } from '../../test-support/endpoints.ts'
-import type { ControlHandler } from '../control-handler.ts'
-import { type ControlRequest, executeControl, type Json } from './control-client.ts'
+import type { ControlHandler, ControlRequest, Json } from '../control/control-handler.ts'
+import { executeControl } from './control-client.ts'
 
 const opened: TestNode[] = []
 

@@ -3,19 +3,10 @@ import { status } from '@grpc/grpc-js'
 import { fail, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import { Cookie } from '../auth/cookie.ts'
 import { type DialError, dial } from '../connect/dial.ts'
+import type { ControlRequest, Json } from '../control/control-handler.ts'
+import { decodeFrame, encodeFrame } from '../control/execute-wire.ts'
 import { type ByteStream, EXECUTE_PATH } from '../streams/byte-stream.ts'
 import type { TlsIdentity } from '../tls/tls-identity.ts'
-import { decodeFrame, encodeFrame } from '../wire/execute-wire.ts'
-
-export type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json }
-
-export interface ControlRequest {
-  readonly command: string
-  readonly vhost?: string
-  readonly arguments: readonly string[]
-  readonly options: Readonly<Record<string, string | number | boolean>>
-  readonly columns?: readonly string[]
-}
 
 /** The command ran and failed there: what to print and the exit code, decided by the server. */
 export interface CommandFailed {

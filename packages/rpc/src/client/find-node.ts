@@ -1,6 +1,6 @@
 /** From a node's name to the address of its control service. */
 import { fail, ok, type Result } from '@warren/kernel'
-import { findRegisteredNode, type RegisteredNode, registryDirectory } from '../registry/node-registry.ts'
+import { findRegisteredNode, type RegisteredNode, registryDirectory } from '@warren/node-files'
 
 export interface NodeLocation extends OwnFiles {
   /** Without the port. */

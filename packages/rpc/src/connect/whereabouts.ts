@@ -3,7 +3,7 @@
  * others its new port; where all have moved nobody can, so each looks for the others.
  */
 import type { Peer, PeerAddress } from '@warren/cluster'
-import { findRegisteredNode } from '../registry/node-registry.ts'
+import { findRegisteredNode } from '@warren/node-files'
 
 /** This very machine, as members of a cluster on one machine call it. */
 const LOOPBACK = /^(?:localhost|127\.[\d.]+|::1)$/

@@ -4,12 +4,10 @@
  */
 import { type ClientHttp2Session, type ClientHttp2Stream, constants, type IncomingHttpHeaders } from 'node:http2'
 import { status } from '@grpc/grpc-js'
+import { UNANSWERED_TEXT } from '../tls/tls-texts.ts'
 import type { ByteStream, ByteStreamListener, StreamEnd } from './byte-stream.ts'
 import { readMessages, writeMessage } from './message-stream.ts'
 import { GRPC_CONTENT_TYPE } from './server-stream.ts'
-
-/** The connection was made, and ended without a word. */
-export const UNANSWERED_TEXT = 'the connection ended without an answer'
 
 export class LaneStream implements ByteStream {
   listener: ByteStreamListener | undefined

@@ -1,7 +1,6 @@
 /** What went wrong between two sides of which at least one uses TLS, from the words of OpenSSL and gRPC. */
 import type { TLSSocket } from 'node:tls'
 import { status } from '@grpc/grpc-js'
-import { UNANSWERED_TEXT } from '../streams/lane-stream.ts'
 
 export const ENDED_HANDSHAKE_TEXT =
   "the other side ended the TLS handshake; it may not accept this node's certificate, which its log would say"
@@ -73,3 +72,6 @@ export function tlsDialText(
 export function oneLine(name: string | undefined): string {
   return (name ?? '').trim().replaceAll('\n', ', ')
 }
+
+/** The connection was made, and ended without a word. */
+export const UNANSWERED_TEXT = 'the connection ended without an answer'

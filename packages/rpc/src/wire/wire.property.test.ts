@@ -3,10 +3,10 @@ import { LANE_ROOM_BYTES } from '@warren/cluster'
 import type { Lineage } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { decodeFrame, encodeFrame } from '../control/execute-wire.ts'
 import { decodeBatch, encodeBatch } from '../lanes/batch-message.ts'
 import { MessageReader, PREFIX_BYTES, writePrefix } from '../streams/message-reader.ts'
 import { decodeControl, encodeControl } from './control-wire.ts'
-import { decodeFrame, encodeFrame } from './execute-wire.ts'
 
 const RUNS = { numRuns: 2_000 }
 const MESSAGE_BYTES_MAX = 1_000

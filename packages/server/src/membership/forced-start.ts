@@ -3,8 +3,8 @@
  * A forced start makes this node's history the cluster's, whatever others may hold: never while one of them runs.
  */
 import { fail, type Log, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
+import { addBootIntent, readBootIntent, writeBootIntent } from '@warren/node-files'
 import type { ForceRefusal } from '@warren/operations'
-import { addBootIntent, readBootIntent, writeBootIntent } from '@warren/rpc'
 import type { PeerState } from '../formation/formation-rules.ts'
 import type { Identity } from './identity.ts'
 

@@ -4,7 +4,7 @@
  */
 import type { MetadataService, Peer } from '@warren/cluster'
 import { type Disk, type Log, type NodeName, nodeHost } from '@warren/kernel'
-import { type BootIntent, readBootIntent, writeBootIntent } from '@warren/rpc'
+import { type BootIntent, readBootIntent, writeBootIntent } from '@warren/node-files'
 import { type Identity, readAnyIdentity, writeIdentity } from './identity.ts'
 
 type Renames = BootIntent['rename']

@@ -1,8 +1,8 @@
 /** What a node that is reset, or follows another history, removes of its data directory. */
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { LOCK_FILE } from '@warren/node-files'
 import type { NodeDisk } from '@warren/platform'
-import { LOCK_FILE } from '@warren/rpc'
 import { IDENTITY_FILE } from '../membership/identity.ts'
 import type { IdentityFiles } from '../membership/identity-keeper.ts'
 

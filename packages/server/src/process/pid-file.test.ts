@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SILENT_LOG } from '@warren/kernel'
-import { LOCK_FILE } from '@warren/rpc'
+import { LOCK_FILE } from '@warren/node-files'
 import { expect, onTestFinished, test } from 'vitest'
 import { NodeDisk } from '../../../platform/src/disk/node-disk.ts'
 import { removals } from '../node/data-removal.ts'

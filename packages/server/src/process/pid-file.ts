@@ -2,8 +2,8 @@
 import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import type { Log } from '@warren/kernel'
+import { LOCK_FILE } from '@warren/node-files'
 import { troubleText } from '@warren/platform'
-import { LOCK_FILE } from '@warren/rpc'
 
 interface PidFileOptions {
   readonly dataDirectory: string

@@ -5,32 +5,30 @@ import type { Config } from '@warren/config'
 import { readOrCreateCookie, useCookie, VERSION } from '@warren/config'
 import { type Log, nodeHost, type Result } from '@warren/kernel'
 import {
-  CalmCollection,
   type DirectoryLock,
   directoryLockErrorText,
+  findRegisteredNode,
+  lockDirectory,
+  type RegisteredNode,
+  type Registration,
+  registerNode,
+  startOf,
+} from '@warren/node-files'
+import {
+  CalmCollection,
   diskAdvice,
   GrowthAllowance,
   inlineMore,
   keepYoungGenerationSmall,
   LogControl,
   LoopMonitor,
-  lockDirectory,
   NodeDisk,
   NodeNames,
   openLog,
   troubleText,
   withPath,
 } from '@warren/platform'
-import {
-  findRegisteredNode,
-  type RegisteredNode,
-  type Registration,
-  readTlsFiles,
-  registerNode,
-  startOf,
-  type TlsFiles,
-  type TlsIdentity,
-} from '@warren/rpc'
+import { readTlsFiles, type TlsFiles, type TlsIdentity } from '@warren/rpc'
 import { applyRename, renameWithMachine } from '../membership/rename.ts'
 import { removals } from '../node/data-removal.ts'
 import { openNode } from '../node/open-node.ts'

@@ -2,14 +2,10 @@
  * The proposals of this node that wait for their outcome. A proposal is numbered once and may be sent many times; the
  * replicated state applies each (proposer, sequence) once. The floor tells it which numbers can never come again.
  */
-import { fail, type Result } from '@warren/kernel'
-import type { Command, CommandOk, DomainError, Proposal } from '@warren/model'
+import { fail } from '@warren/kernel'
+import type { Command, Proposal } from '@warren/model'
+import type { ProposeDone } from '../../interfaces/metadata-access.ts'
 import type { RequestId } from '../../peers/peer-requests.ts'
-
-/** No majority, no leader or no answer before the deadline: the command may or may not take effect later. */
-export type Unavailable = { readonly kind: 'unavailable'; readonly text: string }
-export type ProposeOutcome = Result<CommandOk, DomainError | Unavailable>
-export type ProposeDone = (outcome: ProposeOutcome) => void
 
 export interface PendingProposal {
   readonly sequence: number

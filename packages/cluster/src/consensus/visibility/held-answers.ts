@@ -1,5 +1,5 @@
 /** Answers that wait until the change they are about is seen everywhere, in the order of the changes. */
-import type { Unavailable } from '../proposals/proposal-book.ts'
+import type { Unavailable } from '../../interfaces/metadata-access.ts'
 
 /** Called once: without an error when the change is seen. */
 export type SeenDone = (error?: Unavailable) => void

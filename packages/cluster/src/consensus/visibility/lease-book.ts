@@ -3,16 +3,7 @@
  * member that may serve has applied it. Pure; the times are the leader's own.
  */
 import type { NodeId } from '@warren/kernel'
-
-/** What a member says of itself. */
-export interface AppliedReport {
-  readonly index: number
-  /** Clients there wait for changes from the one index to the other to be seen; 0 and 0: for none. */
-  readonly awaitedFrom: number
-  readonly awaitedTo: number
-  /** When it said so, by its own clock. */
-  readonly stampMs: number
-}
+import type { AppliedReport } from '../../interfaces/control.ts'
 
 export interface Stamp {
   readonly node: NodeId

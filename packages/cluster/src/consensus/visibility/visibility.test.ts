@@ -1,7 +1,7 @@
 import { FEATURE_FLAG_NAMES, SEEN_CHANGES_FLAG } from '@warren/model'
 import { expect, test } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../../test-support/test-cluster.ts'
-import type { ControlMessage } from '../../control.ts'
+import type { ControlMessage } from '../../interfaces/control.ts'
 
 /** Of these tests: two heartbeats. */
 const LEASE_MS = 1000

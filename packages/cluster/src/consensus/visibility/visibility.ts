@@ -19,8 +19,8 @@
 import type { Clock, Incarnation, Lineage, NodeId, Timers } from '@warren/kernel'
 import { type Command, type Metadata, SEEN_CHANGES_FLAG } from '@warren/model'
 import type { RaftNode } from '@warren/raft'
-import type { AppliedMessage, SeenMessage } from '../../control.ts'
-import type { BarrierDone } from '../read-barrier.ts'
+import type { AppliedMessage, SeenMessage } from '../../interfaces/control.ts'
+import type { BarrierDone } from '../../interfaces/metadata-access.ts'
 import { HeldAnswers, type SeenDone } from './held-answers.ts'
 import { LeaseBook, type Stamp } from './lease-book.ts'
 

@@ -1,5 +1,7 @@
 /** What a node tells of its process: server_version plugins memory_breakdown certificates check_certificate_expiration. */
-import { BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN, type VhostName } from '@warren/kernel'
+
+import { BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN } from '@warren/config/plugins'
+import type { VhostName } from '@warren/kernel'
 import {
   type CertifiedListener,
   certifiedListeners,

@@ -1,5 +1,5 @@
 /** The facts of `status`, under the names that RabbitMQ's JSON form gives them. */
-import { BUILT_IN_PLUGINS } from '@warren/kernel'
+import { BUILT_IN_PLUGINS } from '@warren/config/plugins'
 import type { ListenerSnapshot, NodeSnapshot } from '@warren/operations'
 import type { Json } from '@warren/rpc'
 

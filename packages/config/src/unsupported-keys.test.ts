@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { advanced, type Given, problems } from '../../test-support/config-fixture.ts'
+import { advanced, type Given, problems } from '../test-support/config-fixture.ts'
 
 const TLS = '{ssl_listeners, [5671]}, {ssl_options, [{certfile, "/a.pem"}'
 const TLS_LINES = 'listeners.ssl.1 = 5671\nssl_options.certfile = /a.pem'

@@ -1,9 +1,7 @@
 /** What the broker needs of the cluster. `MetadataService` is its one implementation; tests may have a simpler one. */
-import type { Incarnation, Lineage, NodeId, NodeName } from '@warren/kernel'
-import type { Command, MemberRecord, MemberRole, Metadata, MetadataEvent } from '@warren/model'
-import type { ProposeOutcome, Unavailable } from './consensus/proposals/proposal-book.ts'
-import type { RequestDone, RequestHandler } from './peers/peer-requests.ts'
-import type { Unsubscribe } from './peers/subscription.ts'
+import type { Incarnation, Lineage, NodeId, NodeName, Result } from '@warren/kernel'
+import type { Command, CommandOk, DomainError, MemberRecord, MemberRole, Metadata, MetadataEvent } from '@warren/model'
+import type { Unsubscribe } from './subscription.ts'
 
 /** What this node says of itself when it joins and at each boot. */
 export interface LocalMember {
@@ -118,3 +116,23 @@ export const DEFAULT_CLUSTER_SETTINGS: ClusterSettings = {
   snapshotLogBytes: 1024 * 1024,
   turnChangesMax: 50, // A few milliseconds in a process that has just begun.
 }
+
+/** No majority, no leader or no answer before the deadline: the command may or may not take effect later. */
+export type Unavailable = { readonly kind: 'unavailable'; readonly text: string }
+
+export type ProposeOutcome = Result<CommandOk, DomainError | Unavailable>
+
+export type ProposeDone = (outcome: ProposeOutcome) => void
+
+export type BarrierDone = (error?: Unavailable) => void
+
+export type RequestError = { readonly kind: 'unavailable' | 'timeout' | 'refused'; readonly text: string }
+
+export type RequestDone = (response: Result<Uint8Array, RequestError>) => void
+
+/** Answers once, now or later; later answers are dropped. */
+export type RequestHandler = (
+  from: NodeId,
+  payload: Uint8Array,
+  answer: (response: Result<Uint8Array, string>) => void,
+) => void

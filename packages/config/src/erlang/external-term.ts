@@ -1,5 +1,5 @@
 /** Decodes Erlang's external term format (`term_to_binary`), which is what an encrypted configuration value holds. */
-import { binaryText, type ErlangTerm, integerTerm, TERM_DEPTH_MAX } from '../rabbitmq/erlang-terms.ts'
+import { binaryText, type ErlangTerm, integerTerm, TERM_DEPTH_MAX } from './erlang-terms.ts'
 
 const VERSION = 131
 

@@ -1,3 +1,5 @@
+// This file is the entry point `@warren/config/plugins`. It imports nothing, because ctl loads it at every start.
+
 /** The RabbitMQ plugins whose features are built into every node. They are always enabled. */
 export interface BuiltInPlugin {
   readonly name: string

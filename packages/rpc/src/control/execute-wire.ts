@@ -1,9 +1,8 @@
 /** ctl's frames to and from the bytes of one gRPC message; values are JSON inside. */
 
 import { assertNever } from '@warren/kernel'
-import type { ControlRequest, Json } from '../client/control-client.ts'
-import type { ControlReply } from '../control-handler.ts'
 import { warren } from '../generated/control.js'
+import type { ControlReply, ControlRequest, Json } from './control-handler.ts'
 
 export type ExecuteFrame =
   /** `takesRows`: they may come several in a frame; clients of before that take one. */

@@ -7,20 +7,17 @@ import { rm } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { fail, ok, type Result } from '@warren/kernel'
+import { BREAKING_SUFFIX, claimFile, textOf } from './file-claim.ts'
 import {
-  BREAKING_SUFFIX,
-  claimFile,
   type HolderLife,
   LOCK_FILE,
   type LockHolder,
   lifeOf,
   lifeSocketOf,
-  openLifeSocket,
   parseHolder,
   processesHere,
-  startOf,
-  textOf,
-} from '@warren/rpc'
+} from './lock-holder.ts'
+import { openLifeSocket, startOf } from './process-life.ts'
 
 export type DirectoryLockError =
   | { readonly kind: 'held'; readonly path: string; readonly holder: LockHolder; readonly life: HolderLife }

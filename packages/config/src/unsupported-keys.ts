@@ -3,9 +3,10 @@
  * to start if ignoring one would admit a client that RabbitMQ refuses, or would lift a limit.
  */
 import { grouped } from '@warren/kernel'
-import type { Config, Findings } from '../config.ts'
-import type { ConfigEntry } from '../file/config-files.ts'
-import { uses } from '../login/backend-settings.ts'
+import type { Config } from './config.ts'
+import type { ConfigEntry } from './file/config-files.ts'
+import { uses } from './login/backend-settings.ts'
+import type { Findings } from './values/setting.ts'
 
 interface Hazard {
   readonly key: RegExp

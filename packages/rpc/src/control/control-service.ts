@@ -1,10 +1,9 @@
 /** ctl's commands on this node: one stream a command; request, rows, reply. */
 import { status } from '@grpc/grpc-js'
 import type { Log } from '@warren/kernel'
-import type { ControlRequest, Json } from './client/control-client.ts'
-import type { ControlHandler, ControlReply } from './control-handler.ts'
-import type { ByteStream } from './streams/byte-stream.ts'
-import { decodeFrame, type ExecuteFrame, encodeFrame } from './wire/execute-wire.ts'
+import type { ByteStream } from '../streams/byte-stream.ts'
+import type { ControlHandler, ControlReply, ControlRequest, Json } from './control-handler.ts'
+import { decodeFrame, type ExecuteFrame, encodeFrame } from './execute-wire.ts'
 
 const REQUEST_MS = 5000
 const COMMANDS_MAX = 64

@@ -4,7 +4,6 @@
  */
 import type { Lineage, NodeId, NodeName, Result } from '@warren/kernel'
 import type { Message } from '@warren/raft'
-import type { AppliedReport } from './consensus/visibility/lease-book.ts'
 
 /** Where a node listens for its peers. */
 export interface PeerAddress {
@@ -129,4 +128,14 @@ export interface ControlLanes {
   setPeers(peers: readonly Peer[]): void
   /** One question to a node of which only the address is known (joining). Its own connection, closed after the answer. */
   ask(address: PeerAddress, question: Question, done: (answer: Result<Answer, AskError>) => void): void
+}
+
+/** What a member says of itself. */
+export interface AppliedReport {
+  readonly index: number
+  /** Clients there wait for changes from the one index to the other to be seen; 0 and 0: for none. */
+  readonly awaitedFrom: number
+  readonly awaitedTo: number
+  /** When it said so, by its own clock. */
+  readonly stampMs: number
 }

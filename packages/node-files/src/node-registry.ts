@@ -3,10 +3,11 @@
  * truth: files of processes that are gone are ignored, and whoever connects still proves the cookie.
  */
 import { chmod, lstat, mkdir, readdir, readFile, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { TlsFiles } from '../tls/tls-files.ts'
 import { isAlive, startOf } from './process-life.ts'
+
+type RegisteredTls = Readonly<Record<'caCertFile' | 'certFile' | 'keyFile', string>> & { readonly checksHost: boolean }
 
 export interface RegisteredNode {
   readonly name: string
@@ -18,7 +19,7 @@ export interface RegisteredNode {
   readonly dataDirectory?: string | undefined
   readonly cookieFile?: string | undefined
   /** When it speaks TLS: its own files, for whoever may read them. Never the key's password. */
-  readonly tls?: Omit<TlsFiles, 'password'> | undefined
+  readonly tls?: RegisteredTls | undefined
 }
 
 const FILE_SUFFIX = '.json'
@@ -119,5 +120,14 @@ export function parseEntry(text: string): RegisteredNode | undefined {
     return { ...node, tls: { caCertFile, certFile, keyFile, checksHost } }
   } catch {
     return undefined
+  }
+}
+
+/** Of this user; undefined where HOME is not set and the system does not know the user: a bare number in a container, say. */
+export function homeDirectory(): string | undefined {
+  try {
+    return homedir() || undefined
+  } catch {
+    return undefined // It fails for such a user.
   }
 }

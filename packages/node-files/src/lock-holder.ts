@@ -1,8 +1,7 @@
 /** Who has a data directory, as its lock file says, and whether that process still is there. */
 import { readlink, statfs } from 'node:fs/promises'
 import { hostname } from 'node:os'
-import { isAnswered } from './life-socket.ts'
-import { isAlive, startOf } from './process-life.ts'
+import { isAlive, isAnswered, startOf } from './process-life.ts'
 
 export const LOCK_FILE = 'node.pid'
 

@@ -43,6 +43,12 @@ export interface Family<Member> {
 /** The members in the order given, or undefined if none was given. */
 export type FamilyValue<Member> = ReadonlyMap<string, Member> | undefined
 
+type ValueOf<S> = S extends Setting<infer T> ? T : S extends Family<infer Member> ? FamilyValue<Member> : never
+/** The value of each setting that the function `Group` declares, by field. */
+export type ValuesOf<Group extends (...args: never[]) => unknown> = {
+  readonly [Field in keyof ReturnType<Group>]: ValueOf<ReturnType<Group>[Field]>
+}
+
 export function optional<T>(
   setting: Omit<Setting<T>, 'kind' | 'default'> & { readonly defaultText: string },
 ): Setting<T | undefined> {
@@ -55,4 +61,11 @@ export function single<T>(setting: Omit<Setting<T>, 'kind'>): Setting<T> {
 
 export function family<Member>(members: Omit<Family<Member>, 'kind'>): Family<Member> {
   return { kind: 'family', ...members }
+}
+
+/** Messages for the operator, one sentence each. */
+export interface Findings {
+  /** Any problem prevents the start. */
+  readonly problems: string[]
+  readonly warnings: string[]
 }

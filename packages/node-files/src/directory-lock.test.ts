@@ -3,9 +3,10 @@ import { once } from 'node:events'
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { lifeSocketOf, openLifeSocket, startOf } from '@warren/rpc'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { directoryLockErrorText, lockDirectory } from './directory-lock.ts'
+import { lifeSocketOf } from './lock-holder.ts'
+import { openLifeSocket, startOf } from './process-life.ts'
 
 let path = ''
 beforeEach(async () => {

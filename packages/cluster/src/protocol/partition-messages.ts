@@ -1,8 +1,8 @@
 /** What sides of a partition ask one another: rare and small, JSON in a control message's payload. */
 
 import type { Lineage, NodeId, NodeName, Result } from '@warren/kernel'
-import type { Peer } from '../control.ts'
-import { decodeJson, hasMembersAndLineage, isUnavailable } from '../membership/membership-messages.ts'
+import type { Peer } from '../interfaces/control.ts'
+import { decodeJson, hasMembersAndLineage, isUnavailable } from './membership-messages.ts'
 
 /** Of a disc node of the same history that is cut off too: how far is its log? */
 export const POSITION = 'cluster.position'
@@ -75,4 +75,10 @@ export function winsOver(a: SideAnswer, b: SideAnswer): boolean {
   if (a.connections !== b.connections) return a.connections > b.connections
   if (a.nodes !== b.nodes) return a.nodes > b.nodes
   return a.firstName < b.firstName
+}
+
+export interface Superseded {
+  readonly lineage: Lineage
+  /** Whom to dial in the history to join. */
+  readonly members: readonly Peer[]
 }

@@ -1,8 +1,7 @@
 /** Questions about membership and their answers: rare and small, so JSON in a control message's payload. */
 import { fail, type Lineage, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import type { MemberRole, PlaceInHistory } from '@warren/model'
-import type { Peer } from '../control.ts'
-import type { JoinRefusal, LeaveRefusal } from './membership-rules.ts'
+import type { Peer } from '../interfaces/control.ts'
 
 export const JOIN = 'cluster.join'
 export const LEAVE = 'cluster.leave'
@@ -162,3 +161,15 @@ function isNumber(value: unknown): boolean {
 function isOneOf(answer: { readonly kind?: unknown }, kinds: readonly string[]): boolean {
   return typeof answer.kind === 'string' && kinds.includes(answer.kind)
 }
+
+export type JoinRefusal =
+  /** A member of that name exists with another identity (force_reset there, or a name used twice). */
+  | { readonly kind: 'inconsistentCluster'; readonly thinks: NodeName; readonly clusteredWith: NodeName }
+  /** Enabled in the cluster, and unknown to the joiner's software. */
+  | { readonly kind: 'featureFlagsMissing'; readonly missing: readonly string[] }
+
+export type LeaveRefusal =
+  | { readonly kind: 'onlyDiscNode' }
+  | { readonly kind: 'notMember' }
+  /** forget_cluster_node on a node whose application runs. */
+  | { readonly kind: 'running'; readonly node: NodeName }

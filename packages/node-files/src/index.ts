@@ -1,0 +1,14 @@
+/** The files through which nodes and ctl on one machine find and exclude each other. */
+export { addBootIntent, type BootIntent, NO_INTENT, readBootIntent, writeBootIntent } from './boot-intent.ts'
+export { type DirectoryLock, directoryLockErrorText, lockDirectory } from './directory-lock.ts'
+export { LOCK_FILE } from './lock-holder.ts'
+export {
+  findRegisteredNode,
+  homeDirectory,
+  listRegisteredNodes,
+  type RegisteredNode,
+  registryDirectory,
+} from './node-registry.ts'
+export { startOf } from './process-life.ts'
+export { type Registration, registerNode } from './registration.ts'
+export { readStoppedNode, type StoppedNode, type StoppedNodeError } from './stopped-node.ts'

@@ -1,0 +1,20 @@
+/** The commands of ctl and their replies, and the interface that the server implements to run them. */
+
+export type ControlReply =
+  | { readonly kind: 'ok'; readonly value?: Json }
+  | { readonly kind: 'error'; readonly exitCode: number; readonly text: string }
+
+export interface ControlHandler {
+  /** Rows are sent as they are emitted; resolving ends the command. A rejection is answered as an internal error. */
+  execute(request: ControlRequest, emitRow: (row: Json) => void, clientName: string): Promise<ControlReply>
+}
+
+export type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json }
+
+export interface ControlRequest {
+  readonly command: string
+  readonly vhost?: string
+  readonly arguments: readonly string[]
+  readonly options: Readonly<Record<string, string | number | boolean>>
+  readonly columns?: readonly string[]
+}
