@@ -1,8 +1,8 @@
 import { AmqpError, type FieldTable, type FieldValue } from '@warren/codec'
 import type { NodeName, QueueUid } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import type { Command } from './command.ts'
-import type { DomainError } from './domain-error.ts'
+import type { Command } from './schema/command.ts'
+import type { DomainError } from './schema/domain-error.ts'
 import { domainErrorText } from './domain-error-text.ts'
 import {
   bind,

@@ -1,22 +1,22 @@
-export { GROUPS_BY_ROUTING_KEY } from './arguments/argument-checks.ts'
+export { GROUPS_BY_ROUTING_KEY } from './arguments/value-types.ts'
 export { positiveInteger } from './arguments/deduplication-arguments.ts'
 export { isExchangeType } from './arguments/exchange-arguments.ts'
 export { queueArgumentSettings, queueTypeOf, withDefaultType } from './arguments/queue-arguments.ts'
-export * from './command.ts'
-export * from './domain-error.ts'
+export * from './schema/command.ts'
+export * from './schema/domain-error.ts'
 export * from './domain-error-text.ts'
 export * from './encoding/proposal-encoding.ts'
 export type { SnapshotParts } from './encoding/snapshot.ts'
-export * from './feature-flags.ts'
+export * from './schema/feature-flags.ts'
 export { type CommonEpoch, commonEpoch } from './history/common-epoch.ts'
 export { drawLineage, FOUNDING_LINEAGE, type PlaceInHistory } from './history/lineage.ts'
 export { livesAlone } from './history/node-life.ts'
-export type { ChangeQueue } from './in-place/change-queue.ts'
-export { areOrderedAlike, type FormerQueue } from './in-place/former-queue.ts'
+export type { ChangeQueue } from './apply/change-queue.ts'
+export { areOrderedAlike, type FormerQueue } from './arguments/former-queue.ts'
 export * from './metadata.ts'
-export * from './metadata-event.ts'
-export { faithfulReplicas, isBelowMinimum, replicasMin } from './mirroring/quorum.ts'
-export * from './names.ts'
+export * from './schema/metadata-event.ts'
+export { faithfulReplicas, isBelowMinimum, replicasMin } from './schema/quorum.ts'
+export * from './schema/names.ts'
 export {
   DEFAULT_QUEUE_TYPE,
   LIMITS_NAME,
@@ -27,25 +27,25 @@ export {
   VHOST_LIMITS,
   VHOST_PROTECTION,
   VHOST_TAGS,
-} from './parameters/parameter.ts'
+} from './apply/parameter.ts'
 export * from './patterns/pattern.ts'
-export { type JsonValue as Json, jsonTerm as erlangTermOfJson } from './policies/json-value.ts'
+export { type JsonValue as Json, jsonTerm as erlangTermOfJson } from './schema/json-value.ts'
 export { isForQueueType, policyDefinitionText } from './policies/policy-definition.ts'
-export type { PolicyPreview, PreviewedQueue } from './policies/policy-preview.ts'
+export type { PolicyPreview, PreviewedQueue } from './policy-preview.ts'
 export type { PolicyProblem } from './policies/policy-problem.ts'
 export type { PolicySubject } from './policies/policy-table.ts'
-export { proposerName } from './proposer-sessions.ts'
-export * from './queue-types.ts'
-export * from './record.ts'
-export { hashText } from './routing/chosen/text-hash.ts'
-export type { ExplainedMessage, ExplainedRoute, RouteStep } from './routing/explained/explain-route.ts'
-export { delayOf, deliverAtProblem, keptHeaders, routedHeaders } from './routing/kept/delay-headers.ts'
+export { proposerName } from './state/proposer-sessions.ts'
+export * from './schema/queue-types.ts'
+export * from './schema/record.ts'
+export { hashText } from './routing/matchers/text-hash.ts'
+export type { ExplainedMessage, ExplainedRoute, RouteStep } from './routing/explain-route.ts'
+export { delayOf, deliverAtProblem, keptHeaders, routedHeaders } from './routing/delay-headers.ts'
 export {
   declareDroppedQueue,
   droppedQueueName,
   isRetaining,
   retainedFrom,
-} from './routing/kept/dropped-queue.ts'
+} from './arguments/dropped-queue.ts'
 export {
   delayQueueName,
   historyQueueName,

@@ -2,8 +2,8 @@
 
 import type { FieldTable, FieldValue } from '@warren/codec'
 import type { ExchangeName, Incarnation, NodeId, NodeName, QueueName, RoutingKey, VhostName } from '@warren/kernel'
-import type { Command, CommandOk, DeclareExchange, DeclareQueue } from './command.ts'
-import type { DomainError } from './domain-error.ts'
+import type { Command, CommandOk, DeclareExchange, DeclareQueue } from './schema/command.ts'
+import type { DomainError } from './schema/domain-error.ts'
 import {
   DELAYED_EXCHANGE,
   DELAYED_RETRY,
@@ -16,9 +16,9 @@ import {
   MIRRORED_QUEUES,
   QUORUM_QUEUES,
   REPLICA_SUCCESSION,
-} from './feature-flags.ts'
+} from './schema/feature-flags.ts'
 import { type Applied, Metadata } from './metadata.ts'
-import type { BindingDestination, QueueRecord } from './record.ts'
+import type { BindingDestination, QueueRecord } from './schema/record.ts'
 
 const MIRRORING = [
   MIRRORED_QUEUES.name,

@@ -22,25 +22,25 @@ import {
   type UserName,
   type VhostName,
 } from '@warren/kernel'
-import { decide } from './apply/decide.ts'
-import type { Command, CommandOk, MergeDefinition, Proposal, SetOperatorPolicy, SetPolicy } from './command.ts'
-import { Change } from './decision/change.ts'
-import type { DomainError } from './domain-error.ts'
+import { decide } from './decide.ts'
+import type { Command, CommandOk, MergeDefinition, Proposal, SetOperatorPolicy, SetPolicy } from './schema/command.ts'
+import { Change } from './state/change.ts'
+import type { DomainError } from './schema/domain-error.ts'
 import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
 import { StateHash } from './encoding/state-hash.ts'
-import { disabledFlagOf } from './feature-flags.ts'
+import { disabledFlagOf } from './schema/feature-flags.ts'
 import { includes, mayComeYet, type PlaceInHistory, placeOf } from './history/lineage.ts'
-import { asItIs, changesReplacement, noteDefinition } from './history/merge-definition.ts'
-import { partitionRefusal } from './history/partition-rules.ts'
+import { asItIs, changesReplacement, noteDefinition } from './partitions/merge-definition.ts'
+import { partitionRefusal } from './partitions/partition-rules.ts'
 import { memberKey } from './history/recent-definitions.ts'
-import { type ChangeQueue, changedQueue } from './in-place/change-queue.ts'
-import type { MetadataEvent } from './metadata-event.ts'
-import { DEFAULT_QUEUE_TYPE } from './parameters/parameter.ts'
-import { type PolicyPreview, previewPolicy } from './policies/policy-preview.ts'
+import { type ChangeQueue, changedQueue } from './apply/change-queue.ts'
+import type { MetadataEvent } from './schema/metadata-event.ts'
+import { DEFAULT_QUEUE_TYPE } from './apply/parameter.ts'
+import { type PolicyPreview, previewPolicy } from './policy-preview.ts'
 import type { PolicySubject } from './policies/policy-table.ts'
-import { parseProposer } from './proposer-sessions.ts'
-import { QUEUE_TYPE_NAMES } from './queue-types.ts'
+import { parseProposer } from './state/proposer-sessions.ts'
+import { QUEUE_TYPE_NAMES } from './schema/queue-types.ts'
 import type {
   BindingRecord,
   ExchangeRecord,
@@ -55,9 +55,9 @@ import type {
   TopicPermissionRecord,
   UserRecord,
   VhostRecord,
-} from './record.ts'
+} from './schema/record.ts'
 import { Router } from './routing/router.ts'
-import { MetadataState, parameterKey } from './state.ts'
+import { MetadataState, parameterKey } from './state/state.ts'
 import { AccessControl } from './users/access-control.ts'
 import { validateCommand } from './validation/validate-command.ts'
 

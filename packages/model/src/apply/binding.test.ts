@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { Command } from '../command.ts'
+import type { Command } from '../schema/command.ts'
 import {
   bind,
   bootstrapped,

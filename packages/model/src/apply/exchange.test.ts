@@ -1,6 +1,6 @@
 import type { VhostName } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import type { Command } from '../command.ts'
+import type { Command } from '../schema/command.ts'
 import {
   bootstrapped,
   declareExchange,
@@ -12,7 +12,7 @@ import {
   toQueue,
   vhost,
 } from '../metadata.arbitrary.ts'
-import type { MetadataEvent } from '../metadata-event.ts'
+import type { MetadataEvent } from '../schema/metadata-event.ts'
 
 const longstr = (value: string) => ({ type: 'longstr', value }) as const
 const bool = (value: boolean) => ({ type: 'bool', value }) as const

@@ -7,9 +7,9 @@ import {
   isExchangeType,
   isFurtherType,
 } from '../arguments/exchange-arguments.ts'
-import type { DeclareExchange, DeleteExchange } from '../command.ts'
-import { change, type Decision, keep, refuse } from '../decision/decision.ts'
-import type { DomainError } from '../domain-error.ts'
+import type { DeclareExchange, DeleteExchange } from '../schema/command.ts'
+import { change, type Decision, keep, refuse } from '../state/decision.ts'
+import type { DomainError } from '../schema/domain-error.ts'
 import {
   DEDUPLICATION_EXCHANGE,
   DELAYED_EXCHANGE,
@@ -17,12 +17,12 @@ import {
   type FeatureFlag,
   QUORUM_QUEUES,
   RABBITMQ_4_DEFINITIONS,
-} from '../feature-flags.ts'
-import { DEFAULT_EXCHANGE, isReservedName } from '../names.ts'
-import { alternateExchange, exchangeDeduplication } from '../policies/effective-settings.ts'
-import type { ExchangeRecord, ExchangeType } from '../record.ts'
+} from '../schema/feature-flags.ts'
+import { DEFAULT_EXCHANGE, isReservedName } from '../schema/names.ts'
+import { alternateExchange, exchangeDeduplication } from '../arguments/queue-settings.ts'
+import type { ExchangeRecord, ExchangeType } from '../schema/record.ts'
 import { declareOwnQueue, ownQueueName } from '../routing/kept/own-queue.ts'
-import type { MetadataState } from '../state.ts'
+import type { MetadataState } from '../state/state.ts'
 import { removeExchange } from './binding.ts'
 import { addQueue } from './queue.ts'
 

@@ -1,6 +1,6 @@
 import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import type { Command } from '../command.ts'
+import type { Command } from '../schema/command.ts'
 import { clusterOf, hare, mole, type Replica, vole } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 

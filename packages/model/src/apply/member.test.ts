@@ -1,6 +1,6 @@
 import type { NodeId, NodeName } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import type { Command } from '../command.ts'
+import type { Command } from '../schema/command.ts'
 import { clusterOf, hare, mole, vole } from '../metadata.arbitrary.ts'
 
 function rename(id: NodeId, name: string): Command {

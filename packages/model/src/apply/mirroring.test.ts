@@ -1,9 +1,9 @@
 import type { Epoch, Incarnation, NodeId, QueueUid } from '@warren/kernel'
 import fc from 'fast-check'
 import { beforeEach, describe, expect, test } from 'vitest'
-import type { Command, NodeDown } from '../command.ts'
+import type { Command, NodeDown } from '../schema/command.ts'
 import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
-import { FEATURE_FLAG_NAMES, MIRRORED_QUEUES } from '../feature-flags.ts'
+import { FEATURE_FLAG_NAMES, MIRRORED_QUEUES } from '../schema/feature-flags.ts'
 import {
   addMember,
   declareQueue,
@@ -18,7 +18,7 @@ import {
 } from '../metadata.arbitrary.ts'
 import type { GrowSyncSet } from '../mirroring/replica-command.ts'
 import { clearPolicy, setPolicy } from '../policies/policy.arbitrary.ts'
-import type { QueueRecord } from '../record.ts'
+import type { QueueRecord } from '../schema/record.ts'
 
 const MEMBERS = [hare, mole, vole]
 let replica: Replica

@@ -10,15 +10,15 @@
  * Who was in the set and mirrors the queue no more says in the same way that it lets go what it has (mirroring/parted.ts).
  */
 
-import { change, type Decision, keep, refuse } from '../decision/decision.ts'
+import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { homeNodeDown } from '../decision/refusal.ts'
-import type { DomainError } from '../domain-error.ts'
-import { place, promote, without } from '../mirroring/placement.ts'
-import { replicasMin } from '../mirroring/quorum.ts'
+import type { DomainError } from '../schema/domain-error.ts'
+import { place, promote, without } from '../state/placement.ts'
+import { replicasMin } from '../schema/quorum.ts'
 import type { GrowSyncSet, ShrinkSyncSet, TransferLeader } from '../mirroring/replica-command.ts'
-import { needsMajority } from '../queue-types.ts'
-import type { QueueRecord } from '../record.ts'
-import type { MetadataState } from '../state.ts'
+import { needsMajority } from '../schema/queue-types.ts'
+import type { QueueRecord } from '../schema/record.ts'
+import type { MetadataState } from '../state/state.ts'
 
 export function decideGrowSyncSet(state: MetadataState, command: GrowSyncSet): Decision {
   const { uid, node } = command

@@ -1,7 +1,7 @@
 import type { NodeId } from '@warren/kernel'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { Command } from '../command.ts'
+import type { Command } from '../schema/command.ts'
 import {
   addMember,
   clusterOf,
@@ -17,7 +17,7 @@ import {
   vole,
 } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
-import type { MetadataEvent } from '../metadata-event.ts'
+import type { MetadataEvent } from '../schema/metadata-event.ts'
 import { clearPolicy, setPolicy } from '../policies/policy.arbitrary.ts'
 
 function kinds(replica: Replica, command: Command): string[] {

@@ -17,14 +17,14 @@
  * (Their bindings go with them: a binding is as durable as the less durable of its ends.)
  */
 import type { NodeId } from '@warren/kernel'
-import type { NodeDown, NodeUp, SetDraining } from '../command.ts'
-import type { Change } from '../decision/change.ts'
-import { change, type Decision, keep, refuse } from '../decision/decision.ts'
-import { missingFeatureFlags, REPLICA_SUCCESSION } from '../feature-flags.ts'
-import { nextEpoch, place, promote, without, withoutMirrors } from '../mirroring/placement.ts'
-import { faithfulReplicas } from '../mirroring/quorum.ts'
-import type { MemberRecord, QueueRecord } from '../record.ts'
-import type { MetadataState } from '../state.ts'
+import type { NodeDown, NodeUp, SetDraining } from '../schema/command.ts'
+import type { Change } from '../state/change.ts'
+import { change, type Decision, keep, refuse } from '../state/decision.ts'
+import { missingFeatureFlags, REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
+import { nextEpoch, place, promote, without, withoutMirrors } from '../state/placement.ts'
+import { faithfulReplicas } from '../schema/quorum.ts'
+import type { MemberRecord, QueueRecord } from '../schema/record.ts'
+import type { MetadataState } from '../state/state.ts'
 import { removeExchange } from './binding.ts'
 import { removeQueue } from './queue.ts'
 

@@ -6,10 +6,10 @@
 import { fail, ok, type Result, type VhostName } from '@warren/kernel'
 import { RETAIN_DROPPED } from '../arguments/keep-dropped-arguments.ts'
 import { TRACE_KEY } from '../arguments/trace-argument.ts'
-import type { ClearOperatorPolicy, ClearPolicy, SetOperatorPolicy, SetPolicy } from '../command.ts'
-import type { Change } from '../decision/change.ts'
-import { change, type Decision, keep, refuse } from '../decision/decision.ts'
-import type { DomainError } from '../domain-error.ts'
+import type { ClearOperatorPolicy, ClearPolicy, SetOperatorPolicy, SetPolicy } from '../schema/command.ts'
+import type { Change } from '../state/change.ts'
+import { change, type Decision, keep, refuse } from '../state/decision.ts'
+import type { DomainError } from '../schema/domain-error.ts'
 import {
   DELAYED_RETRY,
   DROPPED_RETENTION,
@@ -20,11 +20,11 @@ import {
   MIRRORED_QUEUES,
   NEWER_POLICIES,
   RABBITMQ_4_DEFINITIONS,
-} from '../feature-flags.ts'
-import { areOrderedAlike, formerOf } from '../in-place/former-queue.ts'
-import { place, withoutMirrors } from '../mirroring/placement.ts'
-import { DEFAULT_EXCHANGE } from '../names.ts'
-import { alternateExchange, exchangeDeduplication, queueSettings } from '../policies/effective-settings.ts'
+} from '../schema/feature-flags.ts'
+import { areOrderedAlike, formerOf } from '../arguments/former-queue.ts'
+import { place, withoutMirrors } from '../state/placement.ts'
+import { DEFAULT_EXCHANGE } from '../schema/names.ts'
+import { alternateExchange, exchangeDeduplication, queueSettings } from '../arguments/queue-settings.ts'
 import {
   hasNewerKey,
   hasRabbitmq4Value,
@@ -34,9 +34,9 @@ import {
 } from '../policies/policy-definition.ts'
 import type { PolicyProblem } from '../policies/policy-problem.ts'
 import { compilePolicyPattern, type Policy, type PolicySubject, type PolicyTable } from '../policies/policy-table.ts'
-import type { ExchangeRecord, PolicyDefinition, PolicyRecord, PolicyTarget, QueueRecord } from '../record.ts'
-import type { ExchangeNode } from '../routing/node.ts'
-import type { MetadataState } from '../state.ts'
+import type { ExchangeRecord, PolicyDefinition, PolicyRecord, PolicyTarget, QueueRecord } from '../schema/record.ts'
+import type { ExchangeNode } from '../routing/graph/node.ts'
+import type { MetadataState } from '../state/state.ts'
 
 const NEWER_TARGETS: readonly PolicyTarget[] = ['classic_queues', 'quorum_queues', 'streams']
 const TARGETS: ReadonlySet<string> = new Set<PolicyTarget>(['queues', 'exchanges', 'all', ...NEWER_TARGETS])

@@ -1,8 +1,8 @@
 /** Users of the internal backend. */
-import type { AddUser, ChangePassword, DeleteUser, SetUserTags } from '../command.ts'
-import { change, type Decision, keep, refuse } from '../decision/decision.ts'
-import { USER_LIMITS } from '../parameters/parameter.ts'
-import { type MetadataState, parameterKey } from '../state.ts'
+import type { AddUser, ChangePassword, DeleteUser, SetUserTags } from '../schema/command.ts'
+import { change, type Decision, keep, refuse } from '../state/decision.ts'
+import { USER_LIMITS } from './parameter.ts'
+import { type MetadataState, parameterKey } from '../state/state.ts'
 
 export function decideAddUser(state: MetadataState, command: AddUser): Decision {
   const { name, passwordHash, tags } = command

@@ -3,8 +3,8 @@
  * `x-cache-persistence` changes nothing, for ids are kept as their queue's messages are.
  */
 import { type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
-import type { DeduplicationSettings, PolicyDefinition } from '../record.ts'
-import { type ArgumentCheck, checkBool, checkPositive } from './argument-checks.ts'
+import type { DeduplicationSettings, PolicyDefinition } from '../schema/record.ts'
+import { type ArgumentCheck, checkBool, checkPositive } from './value-types.ts'
 
 /** The type of an exchange, and the argument of a queue. */
 export const MESSAGE_DEDUPLICATION = 'x-message-deduplication'

@@ -1,8 +1,8 @@
 /** What an exchange.declare may carry. */
 import { type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
 import { type ExchangeName, fail, ok, type Result } from '@warren/kernel'
-import type { ExchangeRecord, ExchangeType } from '../record.ts'
-import type { MessageProperty } from '../routing/node.ts'
+import type { ExchangeRecord, ExchangeType } from '../schema/record.ts'
+import type { MessageProperty } from '../routing/graph/node.ts'
 import { type CacheArgumentProblem, checkCacheArguments, MESSAGE_DEDUPLICATION } from './deduplication-arguments.ts'
 
 const EXCHANGE_TYPES: ReadonlySet<string> = new Set<ExchangeType>(['direct', 'fanout', 'topic', 'headers'])

@@ -1,7 +1,7 @@
 import { plainToTable } from '@warren/codec'
 import type { PolicyName, VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import type { SetPolicy } from '../command.ts'
+import type { SetPolicy } from '../schema/command.ts'
 import { bootstrapped, declareQueue, hare, mirroredCluster } from '../metadata.arbitrary.ts'
 
 const declared = (value: string | number, others: object = {}) => ({

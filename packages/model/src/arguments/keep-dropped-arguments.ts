@@ -1,7 +1,7 @@
 /** How long, and how many octets of them, a queue keeps messages that it drops. Not RabbitMQ's. */
 import { type FieldTable, tableLookup } from '@warren/codec'
-import type { KeepDroppedSettings, PolicyDefinition } from '../record.ts'
-import { type ArgumentCheck, checkExpires, checkPositive, EXPIRY_MS_MAX } from './argument-checks.ts'
+import type { KeepDroppedSettings, PolicyDefinition } from '../schema/record.ts'
+import { type ArgumentCheck, checkExpires, checkPositive, EXPIRY_MS_MAX } from './value-types.ts'
 import { integerOf } from './argument-values.ts'
 
 export const RETAIN_DROPPED = 'retain-dropped'

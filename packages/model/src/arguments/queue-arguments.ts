@@ -2,10 +2,10 @@
 
 import { type FieldTable, type FieldValue, longstr, tableLookup } from '@warren/codec'
 import type { ExchangeName, QueueName, RoutingKey, VhostName } from '@warren/kernel'
-import type { ArgumentDetail, DomainError } from '../domain-error.ts'
-import { DELAYED_RETRY, DROPPED_RETENTION, MESSAGE_GROUPS, MESSAGE_TRACES } from '../feature-flags.ts'
-import { isQueueType, QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../queue-types.ts'
-import type { QueueOverflow, QueueSettings, QueueType } from '../record.ts'
+import type { ArgumentDetail, DomainError } from '../schema/domain-error.ts'
+import { DELAYED_RETRY, DROPPED_RETENTION, MESSAGE_GROUPS, MESSAGE_TRACES } from '../schema/feature-flags.ts'
+import { isQueueType, QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../schema/queue-types.ts'
+import type { QueueOverflow, QueueSettings, QueueType } from '../schema/record.ts'
 import {
   type ArgumentCheck,
   checkBool,
@@ -20,7 +20,7 @@ import {
   checkVersion,
   checkWord,
   DEAD_LETTER_EXCHANGE,
-} from './argument-checks.ts'
+} from './value-types.ts'
 import { type Difference, differentArgument, differentValue } from './argument-equivalence.ts'
 import { boolOf, integerOf, stringOf } from './argument-values.ts'
 import { DEDUPLICATION_CHECKS, MESSAGE_DEDUPLICATION } from './deduplication-arguments.ts'

@@ -4,7 +4,7 @@ import { bootstrapped, declareQueue, hare, mirroredCluster } from '../metadata.a
 import { setPolicy } from '../policies/policy.arbitrary.ts'
 import { parsePolicyDefinition } from '../policies/policy-definition.ts'
 import { policyProblemsText } from '../policies/policy-problem.ts'
-import type { PolicyDefinition } from '../record.ts'
+import type { PolicyDefinition } from '../schema/record.ts'
 import { retrySettings } from './retry-arguments.ts'
 
 const YEARS_10_MS = 315_360_000_000

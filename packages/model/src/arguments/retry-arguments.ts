@@ -1,7 +1,7 @@
 /** How long messages rest that have come back: by the names of RabbitMQ 4.3, where there are any (Quorum Queues: Delayed Retry). */
 import type { FieldTable } from '@warren/codec'
-import type { PolicyDefinition, RetrySettings, RetryType } from '../record.ts'
-import { type ArgumentCheck, checkPositive, checkWord, EXPIRY_MS_MAX } from './argument-checks.ts'
+import type { PolicyDefinition, RetrySettings, RetryType } from '../schema/record.ts'
+import { type ArgumentCheck, checkPositive, checkWord, EXPIRY_MS_MAX } from './value-types.ts'
 import { integerOf, stringOf } from './argument-values.ts'
 
 export const RETRY_TYPES: readonly RetryType[] = ['all', 'failed', 'returned', 'disabled']

@@ -1,7 +1,7 @@
 /** How many of its messages a queue is traced by: a share from 0 to 1. The names are our own; RabbitMQ has none. */
 import { type FieldTable, fieldToPlain, tableLookup } from '@warren/codec'
-import type { PolicyDefinition } from '../record.ts'
-import type { ArgumentCheck } from './argument-checks.ts'
+import type { PolicyDefinition } from '../schema/record.ts'
+import type { ArgumentCheck } from './value-types.ts'
 
 export const TRACE_ARGUMENT = 'x-trace-sampling-rate'
 export const TRACE_KEY = 'trace-sampling-rate'

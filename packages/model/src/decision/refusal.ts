@@ -1,7 +1,7 @@
 /** Refusals that several entities share. */
-import type { DomainError, EntityFacts } from '../domain-error.ts'
-import type { QueueRecord } from '../record.ts'
-import type { MetadataState } from '../state.ts'
+import type { DomainError, EntityFacts } from '../schema/domain-error.ts'
+import type { QueueRecord } from '../schema/record.ts'
+import type { MetadataState } from '../state/state.ts'
 
 export function notFound(entity: EntityFacts['entity'], name: string, vhost: string): DomainError {
   return { kind: 'notFound', entity, name, vhost }

@@ -11,7 +11,7 @@ import type {
   UserName,
   VhostName,
 } from '@warren/kernel'
-import type { ClearPolicy, Command, DeclareExchange, DeclareQueue, DeleteQueue, NodeUp, SetPolicy } from '../command.ts'
+import type { ClearPolicy, Command, DeclareExchange, DeclareQueue, DeleteQueue, NodeUp, SetPolicy } from '../schema/command.ts'
 import {
   readApart,
   readBinding,

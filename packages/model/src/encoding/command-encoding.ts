@@ -1,5 +1,5 @@
 /** Commands to their protobuf messages. The oneof's cases are called as the kinds of `Command` are. */
-import type { AddMember, Command, DeclareQueue, NodeUp } from '../command.ts'
+import type { AddMember, Command, DeclareQueue, NodeUp } from '../schema/command.ts'
 import { writeBinding, writeFormer, writeUser, writeVhost } from './record-encoding.ts'
 import { tableToBytes, type Written } from './wire.ts'
 

@@ -15,8 +15,8 @@ import type {
   VhostName,
 } from '@warren/kernel'
 import { alternateExchangeOf, isExchangeType } from '../arguments/exchange-arguments.ts'
-import type { FormerQueue } from '../in-place/former-queue.ts'
-import { alternateExchange, exchangeDeduplication, queueSettings } from '../policies/effective-settings.ts'
+import type { FormerQueue } from '../arguments/former-queue.ts'
+import { alternateExchange, exchangeDeduplication, queueSettings } from '../arguments/queue-settings.ts'
 import { parsePolicyDefinition, policyDefinitionText } from '../policies/policy-definition.ts'
 import type {
   BindingDestination,
@@ -35,8 +35,8 @@ import type {
   TopicPermissionRecord,
   UserRecord,
   VhostRecord,
-} from '../record.ts'
-import type { MetadataState } from '../state.ts'
+} from '../schema/record.ts'
+import type { MetadataState } from '../state/state.ts'
 import { bytesToTable, embedded, MalformedError, type Read, tableToBytes, type Written, wireInteger } from './wire.ts'
 
 export function writeMember(member: MemberRecord): Written<'Member'> {

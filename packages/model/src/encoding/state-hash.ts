@@ -3,7 +3,7 @@
  * and hashed once in its life (records are never changed in place), so that asking again costs a walk over the records.
  */
 import { warren } from '../generated/metadata.js'
-import type { MetadataState } from '../state.ts'
+import type { MetadataState } from '../state/state.ts'
 import {
   writeBinding,
   writeExchange,

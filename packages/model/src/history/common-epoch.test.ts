@@ -1,7 +1,7 @@
 import type { Epoch, NodeId } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { bootstrapped, declareQueue, queueName } from '../metadata.arbitrary.ts'
-import type { EpochRecord, QueueRecord } from '../record.ts'
+import type { EpochRecord, QueueRecord } from '../schema/record.ts'
 import { commonEpoch } from './common-epoch.ts'
 
 const [a, b, c] = ['a', 'b', 'c'] as NodeId[]

@@ -1,6 +1,6 @@
 /** What two histories of one queue have in common. */
 import type { Epoch } from '@warren/kernel'
-import type { EpochRecord, QueueRecord } from '../record.ts'
+import type { EpochRecord, QueueRecord } from '../schema/record.ts'
 
 export interface CommonEpoch {
   /** The last that both histories had: what was numbered in it, or before it, is the same message in both. Perhaps one too early. */

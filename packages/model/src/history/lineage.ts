@@ -3,7 +3,7 @@
  * force_boot): from then on its history is another lineage, and the two may never be mixed.
  */
 import { assert, type Lineage, type QueueUid, type Random } from '@warren/kernel'
-import type { LineageRecord } from '../record.ts'
+import type { LineageRecord } from '../schema/record.ts'
 
 export const FOUNDING_LINEAGE = 0 as Lineage
 /** Lineages are numbers below this. */

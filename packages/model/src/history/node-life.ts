@@ -4,7 +4,7 @@
  * it, and is the same on every replica whenever that is.
  */
 import type { Epoch } from '@warren/kernel'
-import type { EpochRecord, QueueRecord } from '../record.ts'
+import type { EpochRecord, QueueRecord } from '../schema/record.ts'
 
 /**
  * Whether a queue lives on one node, and is to: without replicas, kept or wanted. It is down while the node is, and runs in a new epoch

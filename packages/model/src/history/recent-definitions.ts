@@ -9,8 +9,8 @@
  * those that have gone again are forgotten.
  */
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
-import type { Command } from '../command.ts'
-import { definitionKey, endsOf, keyOf } from './partition-rules.ts'
+import type { Command } from '../schema/command.ts'
+import { definitionKey, endsOf, keyOf } from '../partitions/partition-rules.ts'
 
 export interface RecentDefinition {
   readonly command: Command

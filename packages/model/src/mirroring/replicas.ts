@@ -1,11 +1,11 @@
 /** Replicas that an operator adds to quorum queues, and takes out of them. */
 
-import { change, type Decision, keep, refuse } from '../decision/decision.ts'
+import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { homeNodeDown } from '../decision/refusal.ts'
-import { needsMajority } from '../queue-types.ts'
-import type { QueueRecord } from '../record.ts'
-import type { MetadataState } from '../state.ts'
-import { place, promote, without } from './placement.ts'
+import { needsMajority } from '../schema/queue-types.ts'
+import type { QueueRecord } from '../schema/record.ts'
+import type { MetadataState } from '../state/state.ts'
+import { place, promote, without } from '../state/placement.ts'
 import type { AddReplica, RemoveReplica } from './replica-command.ts'
 
 export function decideAddReplica(state: MetadataState, { uid, node }: AddReplica): Decision {

@@ -4,10 +4,10 @@
  */
 import type { VhostName } from '@warren/kernel'
 import { removeExchange } from '../apply/binding.ts'
-import type { Change } from '../decision/change.ts'
-import { RABBITMQ_4_DEFINITIONS } from '../feature-flags.ts'
-import { EVENT_EXCHANGE } from '../names.ts'
-import { alternateExchange } from '../policies/effective-settings.ts'
+import type { Change } from '../state/change.ts'
+import { RABBITMQ_4_DEFINITIONS } from '../schema/feature-flags.ts'
+import { EVENT_EXCHANGE } from '../schema/names.ts'
+import { alternateExchange } from '../arguments/queue-settings.ts'
 
 export function addEventExchange(target: Change, vhost: VhostName): void {
   const { featureFlags, policies, vhosts } = target.state

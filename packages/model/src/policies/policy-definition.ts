@@ -12,9 +12,9 @@ import { RETAIN_DROPPED, RETAIN_DROPPED_BYTES } from '../arguments/keep-dropped-
 import { RETRY_TYPES } from '../arguments/retry-arguments.ts'
 import { isTraceRate, TRACE_KEY } from '../arguments/trace-argument.ts'
 import { compilePattern } from '../patterns/pattern.ts'
-import { QUEUE_TYPES } from '../queue-types.ts'
-import type { PolicyDefinition, QueueType } from '../record.ts'
-import { isJsonList, type JsonValue } from './json-value.ts'
+import { QUEUE_TYPES } from '../schema/queue-types.ts'
+import type { PolicyDefinition, QueueType } from '../schema/record.ts'
+import { isJsonList, type JsonValue } from '../schema/json-value.ts'
 import type { PolicyProblem } from './policy-problem.ts'
 
 type Fields = ReadonlyMap<string, JsonValue>

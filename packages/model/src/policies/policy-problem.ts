@@ -1,6 +1,6 @@
 /** What can be wrong with a policy, and RabbitMQ 3.10's words for it. */
 import { assertNever } from '@warren/kernel'
-import { binaryTerm, isJsonList, type JsonValue, jsonTerm } from './json-value.ts'
+import { binaryTerm, isJsonList, type JsonValue, jsonTerm } from '../schema/json-value.ts'
 
 export type PolicyProblem =
   // The definition.

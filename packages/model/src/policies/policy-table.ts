@@ -2,9 +2,9 @@
 
 import { assert, type PolicyName, type VhostName } from '@warren/kernel'
 import { compilePattern, type Pattern } from '../patterns/pattern.ts'
-import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../queue-types.ts'
-import type { PolicyRecord, QueueType } from '../record.ts'
-import { retainedFrom } from '../routing/kept/dropped-queue.ts'
+import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../schema/queue-types.ts'
+import type { PolicyRecord, QueueType } from '../schema/record.ts'
+import { retainedFrom } from '../arguments/dropped-queue.ts'
 import { isDelayQueue } from '../routing/kept/own-queue.ts'
 import { isForQueueType } from './policy-definition.ts'
 

@@ -1,7 +1,7 @@
 /** Policies for tests: a given one, and random changes to a few that meet often. */
 import type { PolicyName, VhostName } from '@warren/kernel'
 import fc from 'fast-check'
-import type { Command, SetOperatorPolicy, SetPolicy } from '../command.ts'
+import type { Command, SetOperatorPolicy, SetPolicy } from '../schema/command.ts'
 
 export function setPolicy(
   name: string,

@@ -16,7 +16,7 @@ import {
   toQueue,
   vhost,
 } from '../metadata.arbitrary.ts'
-import type { BindingRecord, ExchangeRecord, ExchangeType, QueueRecord } from '../record.ts'
+import type { BindingRecord, ExchangeRecord, ExchangeType, QueueRecord } from '../schema/record.ts'
 
 function route(replica: Replica, exchange: string, key: string, extraKeys?: readonly string[]): string[] {
   const out: QueueRecord[] = []

@@ -3,12 +3,12 @@
  * none: an object that an earlier release accepted must remain removable and must survive a partition.
  */
 import { type FieldTable, tableLookup } from '@warren/codec'
-import type { Command, DeclareQueue, SetOperatorPolicy, SetParameter, SetPolicy } from '../command.ts'
-import type { InvalidCommand } from '../domain-error.ts'
-import { FORMER_MAX } from '../in-place/former-queue.ts'
-import { isReservedName, NAME_BYTES_MAX, stripLineBreaks } from '../names.ts'
+import type { Command, DeclareQueue, SetOperatorPolicy, SetParameter, SetPolicy } from '../schema/command.ts'
+import type { InvalidCommand } from '../schema/domain-error.ts'
+import { FORMER_MAX } from '../arguments/former-queue.ts'
+import { isReservedName, NAME_BYTES_MAX, stripLineBreaks } from '../schema/names.ts'
 import { PATTERN_LENGTH_MAX } from '../patterns/pattern.ts'
-import { retainedFrom } from '../routing/kept/dropped-queue.ts'
+import { retainedFrom } from '../arguments/dropped-queue.ts'
 import { integerProblem, jsonProblem, lengthProblem } from './value-problems.ts'
 
 /**

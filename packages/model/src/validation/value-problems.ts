@@ -1,6 +1,6 @@
 /** Checks of single values in a command. Each function returns what is wrong, as the end of a sentence, or undefined. */
 import { type FieldTable, type FieldValue, TABLE_DEPTH_MAX } from '@warren/codec'
-import { NAME_BYTES_MAX } from '../names.ts'
+import { NAME_BYTES_MAX } from '../schema/names.ts'
 
 /** The same as for field tables, so that JSON arguments and JSON parameters have one limit. */
 const JSON_DEPTH_MAX = TABLE_DEPTH_MAX

@@ -1,9 +1,9 @@
 /** Queues that exchanges have for themselves, replicated as any quorum queue is. They come and go with their exchange. */
 import { type FieldTable, fieldInteger, longstr, tableLookup } from '@warren/codec'
 import type { ExchangeName, NodeId, QueueName } from '@warren/kernel'
-import type { DeclareQueue } from '../../command.ts'
-import type { ExchangeRecord, ExchangeType } from '../../record.ts'
-import type { MetadataState } from '../../state.ts'
+import type { DeclareQueue } from '../../schema/command.ts'
+import type { ExchangeRecord, ExchangeType } from '../../schema/record.ts'
+import type { MetadataState } from '../../state/state.ts'
 
 /** What an exchange of type `x-recent-history` has kept for bindings to come. */
 const HISTORY = 'amq.recent-history.'

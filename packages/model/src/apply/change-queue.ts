@@ -1,0 +1,130 @@
+/**
+ * Changes a queue in place: its name, its arguments and with them its type. It stays the same queue, with its uid: messages, bindings and
+ * consumers are not touched, and whoever leads it puts what waits into the new order.
+ */
+
+import { type FieldTable, tableLookup } from '@warren/codec'
+import type { QueueName, QueueUid } from '@warren/kernel'
+import { equalFieldValues } from '../arguments/field-equality.ts'
+import { droppedQueueArguments } from '../arguments/keep-dropped-arguments.ts'
+import { checkQueueArguments, queueTypeError, queueTypeOf } from '../arguments/queue-arguments.ts'
+import type { DeclareQueue } from '../schema/command.ts'
+import type { Change } from '../state/change.ts'
+import { change, type Decision, keep, refuse } from '../state/decision.ts'
+import { homeNodeDown } from '../decision/refusal.ts'
+import type { DomainError } from '../schema/domain-error.ts'
+import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
+import { place, placeGroup, withoutMirrors } from '../state/placement.ts'
+import { isReservedName } from '../schema/names.ts'
+import { queueSettings } from '../arguments/queue-settings.ts'
+import { needsMajority } from '../schema/queue-types.ts'
+import type { QueueRecord } from '../schema/record.ts'
+import { droppedQueueName } from '../arguments/dropped-queue.ts'
+import type { MetadataState } from '../state/state.ts'
+import { type FormerQueue, formerOf } from '../arguments/former-queue.ts'
+
+export interface ChangeQueue {
+  readonly kind: 'changeQueue'
+  readonly uid: QueueUid
+  /** From now on; the one that it has, if that is to stay. */
+  readonly name: QueueName
+  /** All that it has from now on. */
+  readonly arguments: FieldTable
+  /** What it was called, and how it was declared, holds no more. */
+  readonly forgets: boolean
+  /** Only in a `mergeDefinition`: the queue as the losing side has it. Absent if that side has deleted the queue. */
+  readonly result?: DeclareQueue
+}
+
+export function decideChangeQueue(state: MetadataState, command: ChangeQueue): Decision {
+  const before = state.queueByUid(command.uid)
+  if (before === undefined) return refuse({ kind: 'noSuchQueue', uid: command.uid })
+  const error = objection(state, before, command)
+  if (error !== undefined) return refuse(error)
+  const isSame = before.name === command.name && areSameTables(before.arguments, command.arguments)
+  const { names = [], declarations = [] } = before.former ?? {}
+  if (isSame && (!command.forgets || names.length + declarations.length === 0)) return keep()
+  return change((target) => performChange(target, before, command))
+}
+
+/**
+ * Makes `before` what `result` is on the losing side of a partition, also if it is down. A name that another queue has
+ * here stays with that queue: the other changes still apply, because a lifted limit must not drop salvaged messages.
+ */
+export function decideMergeChange(state: MetadataState, before: QueueRecord, result: DeclareQueue): Decision {
+  const { uid, vhost } = before
+  const isFree = (name: QueueName): boolean => (state.queue(vhost, name)?.uid ?? uid) === uid
+  const name = isFree(result.name) ? result.name : before.name
+  const command: ChangeQueue = { kind: 'changeQueue', uid, name, arguments: result.arguments, forgets: false }
+  const error = objection(state, { ...before, state: 'running' }, command)
+  if (error !== undefined) return refuse(error)
+  const { names = [], declarations = [] } = result.former ?? {}
+  const known = { names: names.filter((former) => former !== name && isFree(former)), declarations }
+  const isSame = name === before.name && areSameTables(before.arguments, result.arguments)
+  const hasSameNames = JSON.stringify(before.former?.names ?? []) === JSON.stringify(known.names)
+  if (isSame && hasSameNames && (before.former?.declarations.length ?? 0) === declarations.length) return keep()
+  return change((target) => performChange(target, before, command, known))
+}
+
+/** `known` replaces the former names and declarations that the change would leave. */
+function performChange(target: Change, before: QueueRecord, command: ChangeQueue, known?: Partial<FormerQueue>): void {
+  const { state, index } = target
+  const kept = state.queue(before.vhost, droppedQueueName(before.name))
+  const changed = changedQueue(state, before, command, index)
+  target.changeQueue(before, { ...changed, former: changed.former && { ...changed.former, ...known } })
+  if (kept !== undefined) target.changeQueue(kept, changedQueue(state, kept, keptAlike(kept, command), index))
+  if (state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name) && before.name !== command.name) {
+    state.recent.renameDestination(before.vhost, before.name, command.name, index)
+  }
+}
+
+/** What the queue keeps of what it has dropped follows it. */
+function keptAlike({ uid }: QueueRecord, { name, arguments: declared }: ChangeQueue): ChangeQueue {
+  const facts = { name: droppedQueueName(name), arguments: droppedQueueArguments(name, declared) }
+  return { kind: 'changeQueue', uid, ...facts, forgets: true }
+}
+
+/** It follows the policies of its new name and type, and has the replicas that these ask for. */
+export function changedQueue(
+  state: MetadataState,
+  before: QueueRecord,
+  command: ChangeQueue,
+  index: number,
+): QueueRecord {
+  const { vhost } = before
+  const type = queueTypeOf(command.arguments)
+  const policy = state.policies.get(vhost)?.match(type, command.name)?.record.name
+  const operatorPolicy = state.operatorPolicies.get(vhost)?.match(type, command.name)?.record.name
+  const settings = queueSettings(command.arguments, state.definitionFor({ vhost, policy, operatorPolicy }), false)
+  const named = { ...before, name: command.name, arguments: command.arguments, policy, operatorPolicy, settings }
+  const queue = { ...named, former: formerOf(before, named, index, command.forgets) }
+  if (needsMajority(queue)) return needsMajority(before) ? place(state, queue, index) : placeGroup(state, queue, index)
+  const free = before.quorum.length === 0 ? queue : { ...queue, quorum: [] }
+  return settings.mirroring === undefined ? withoutMirrors(free, index) : place(state, free, index)
+}
+
+function areSameTables(left: FieldTable, right: FieldTable): boolean {
+  return (
+    left.length === right.length &&
+    right.every(({ name, value }) => {
+      const known = tableLookup(left, name)
+      return known !== undefined && equalFieldValues(known, value)
+    })
+  )
+}
+
+function objection(state: MetadataState, queue: QueueRecord, command: ChangeQueue): DomainError | undefined {
+  const { vhost } = queue
+  const { name } = command
+  const facts = { entity: 'queue', name: queue.name, vhost } as const
+  if (queue.exclusiveOwner !== undefined) return { kind: 'invalidQueueProperty', property: 'exclusive-owner', ...facts }
+  if (isReservedName(queue.name) || isReservedName(name)) {
+    return { kind: 'reservedPrefix', entity: 'queue', name: isReservedName(name) ? name : queue.name }
+  }
+  if (queue.state === 'down') return homeNodeDown(state, queue)
+  const holder = state.queue(vhost, name)
+  if (holder !== undefined && holder.uid !== queue.uid) return { kind: 'queueExists', queue: name, vhost }
+  const problem = checkQueueArguments(command.arguments, state.featureFlags)
+  if (problem !== undefined) return { ...problem, ...facts }
+  return queueTypeError(state.featureFlags, queueTypeOf(command.arguments), { ...queue, exclusive: false })
+}

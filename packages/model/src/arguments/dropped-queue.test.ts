@@ -1,0 +1,90 @@
+import { type FieldTable, longstr, plainToTable } from '@warren/codec'
+import { beforeEach, expect, test } from 'vitest'
+import {
+  bootstrapped,
+  declareQueue,
+  hare,
+  mirroredCluster,
+  mole,
+  queueName,
+  type Replica,
+  vhost,
+  vole,
+} from '../metadata.arbitrary.ts'
+import { setPolicy } from '../policies/policy.arbitrary.ts'
+import type { QueueRecord } from '../schema/record.ts'
+import { declareDroppedQueue, isRetaining, retainedFrom } from './dropped-queue.ts'
+
+let replica: Replica
+
+beforeEach(() => {
+  replica = mirroredCluster(hare, mole, vole)
+})
+
+function queue(name: string): QueueRecord | undefined {
+  return replica.metadata.queue(vhost, queueName(name))
+}
+
+/** The queue `q`, with these arguments, and the one that has what it keeps. */
+function declareBoth(declared: FieldTable = []): void {
+  replica.do(declareDroppedQueue(replica.declareQueue('q', { arguments: declared })))
+}
+
+test('what is dropped is kept where a durable queue says so, and no dead letter tells of it', () => {
+  const isKept = (declared: object, facts = {}) =>
+    isRetaining(replica.declareQueue(`q${replica.index}`, { arguments: plainToTable({ ...declared }), ...facts }))
+  expect([isKept({}), isKept({ 'x-retain-dropped': 5 }), isKept({ 'x-retain-dropped-bytes': 5 })]).toEqual([
+    ...[false, true, true],
+  ])
+  expect(isKept({ 'x-retain-dropped': 5, 'x-dead-letter-exchange': '' })).toBe(false)
+  expect(isKept({ 'x-retain-dropped': 5 }, { durable: false })).toBe(false)
+  const wrong = declareQueue('q', { arguments: plainToTable({ 'x-retain-dropped': 0 }) })
+  expect(replica.refuse(wrong)).toMatchObject({ kind: 'invalidArgument', argument: 'x-retain-dropped' })
+})
+
+test('of argument and policy the smaller number holds', () => {
+  replica.declareQueue('q', { arguments: plainToTable({ 'x-retain-dropped': 5, 'x-retain-dropped-bytes': 70 }) })
+  replica.do(setPolicy('p', '', { 'retain-dropped': 6, 'retain-dropped-bytes': 60 }))
+  expect(queue('q')?.settings.keepDropped).toEqual({ ms: 5, bytesMax: 60 })
+})
+
+test('it is replicated as its queue is, and obeys no other rule', () => {
+  declareBoth(plainToTable({ 'x-retain-dropped-bytes': 70, 'x-message-ttl': 1 }))
+  const definition = { 'ha-mode': 'all', 'message-ttl': 1, 'max-length': 1, 'retain-dropped-bytes': 60 }
+  replica.do(setPolicy('p', '^q$', definition))
+  expect(queue('amq.dropped.q')).toMatchObject({ durable: true, leader: hare, mirrors: [mole, vole] })
+  expect(queue('amq.dropped.q')?.settings).toMatchObject({
+    messageTtlMs: undefined,
+    messagesMax: undefined,
+    messageBytesMax: 60,
+    keepDropped: undefined,
+  })
+  replica.do(setPolicy('p', '^amq', { 'message-ttl': 1 }))
+  expect(queue('amq.dropped.q')).toMatchObject({ mirrors: [], policy: undefined, settings: { messageBytesMax: 70 } })
+})
+
+test('that of a quorum queue is one, too', () => {
+  declareBoth([{ name: 'x-queue-type', value: longstr('quorum') }])
+  expect(queue('amq.dropped.q')?.settings).toEqual(queue('q')?.settings)
+})
+
+test('it goes with its queue, and is not made without one', () => {
+  const record = replica.declareQueue('q')
+  replica.do(declareDroppedQueue(record))
+  expect(retainedFrom('amq.dropped.q')).toBe('q')
+  replica.do({ kind: 'deleteQueue', vhost, name: queueName('q'), force: false })
+  expect(queue('amq.dropped.q')).toBeUndefined()
+  expect(replica.refuse(declareDroppedQueue(record))).toMatchObject({ kind: 'reservedPrefix' })
+})
+
+test('no limit of a vhost stands in its way', () => {
+  const limits = { kind: 'setParameter', component: 'vhost-limits', vhost, name: 'limits' } as const
+  replica.do({ ...limits, value: '{"max-queues":1}' })
+  declareBoth()
+  expect(queue('amq.dropped.q')?.state).toBe('running')
+})
+
+test('a cluster with older members has no such policy', () => {
+  const policy = setPolicy('p', '', { 'retain-dropped': 5 })
+  expect(bootstrapped().refuse(policy)).toEqual({ kind: 'featureFlagDisabled', flag: 'dropped_retention' })
+})

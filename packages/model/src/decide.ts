@@ -1,0 +1,82 @@
+/** From a command to the entity that decides it. */
+import type { Command } from './schema/command.ts'
+import { type Decision, refuse } from './state/decision.ts'
+import { PORTABLE_QUEUE_CHANGES } from './schema/feature-flags.ts'
+import { decideMergeDefinition, decideSettleDefinitions } from './partitions/merge-definition.ts'
+import { partitionRefusal } from './partitions/partition-rules.ts'
+import { decideChangeQueue } from './apply/change-queue.ts'
+import { decideAddReplica, decideRemoveReplica } from './mirroring/replicas.ts'
+import { decideClearParameter, decideSetParameter } from './apply/parameter.ts'
+import type { MetadataState } from './state/state.ts'
+import { decideBind, decideUnbind } from './apply/binding.ts'
+import { decideBootstrap, decideEnableFeatureFlag, decideSetClusterName, decideStartLineage } from './apply/cluster.ts'
+import { decideDeclareExchange, decideDeleteExchange } from './apply/exchange.ts'
+import { decideAddMember, decideRemoveMember, decideRenameMember, decideSetMemberRole } from './apply/member.ts'
+import { decideGrowSyncSet, decideShrinkSyncSet, decideTransferLeader } from './apply/mirroring.ts'
+import { decideNodeDown, decideNodeUp, decideSetDraining } from './apply/node.ts'
+import {
+  decideClearPermissions,
+  decideClearTopicPermissions,
+  decideSetPermissions,
+  decideSetTopicPermissions,
+} from './apply/permission.ts'
+import { decideClearOperatorPolicy, decideClearPolicy, decideSetOperatorPolicy, decideSetPolicy } from './apply/policy.ts'
+import { decideConnectionClosed, decideDeclareQueue, decideDeleteQueue } from './apply/queue.ts'
+import { decideAddUser, decideChangePassword, decideDeleteUser, decideSetUserTags } from './apply/user.ts'
+import { decideAddVhost, decideDeleteVhost } from './apply/vhost.ts'
+
+type Deciders = {
+  readonly [Kind in Command['kind']]: (state: MetadataState, command: Extract<Command, { kind: Kind }>) => Decision
+}
+
+const DECIDERS: Deciders = {
+  bootstrap: decideBootstrap,
+  declareExchange: decideDeclareExchange,
+  deleteExchange: decideDeleteExchange,
+  declareQueue: decideDeclareQueue,
+  deleteQueue: decideDeleteQueue,
+  changeQueue: decideChangeQueue,
+  bind: decideBind,
+  unbind: decideUnbind,
+  addVhost: decideAddVhost,
+  deleteVhost: decideDeleteVhost,
+  addUser: decideAddUser,
+  deleteUser: decideDeleteUser,
+  changePassword: decideChangePassword,
+  setUserTags: decideSetUserTags,
+  setPermissions: decideSetPermissions,
+  clearPermissions: decideClearPermissions,
+  setTopicPermissions: decideSetTopicPermissions,
+  clearTopicPermissions: decideClearTopicPermissions,
+  setClusterName: decideSetClusterName,
+  addMember: decideAddMember,
+  removeMember: decideRemoveMember,
+  setMemberRole: decideSetMemberRole,
+  nodeUp: decideNodeUp,
+  nodeDown: decideNodeDown,
+  setDraining: decideSetDraining,
+  connectionClosed: decideConnectionClosed,
+  startLineage: decideStartLineage,
+  renameMember: decideRenameMember,
+  growSyncSet: decideGrowSyncSet,
+  shrinkSyncSet: decideShrinkSyncSet,
+  transferLeader: decideTransferLeader,
+  addReplica: decideAddReplica,
+  removeReplica: decideRemoveReplica,
+  setPolicy: decideSetPolicy,
+  clearPolicy: decideClearPolicy,
+  setOperatorPolicy: decideSetOperatorPolicy,
+  clearOperatorPolicy: decideClearOperatorPolicy,
+  setParameter: decideSetParameter,
+  clearParameter: decideClearParameter,
+  enableFeatureFlag: decideEnableFeatureFlag,
+  mergeDefinition: (state, command) => decideMergeDefinition(state, command, decide),
+  settleDefinitions: decideSettleDefinitions,
+}
+
+export function decide(state: MetadataState, command: Command): Decision {
+  const refusal = state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name) ? partitionRefusal(state, command) : undefined
+  if (refusal !== undefined) return refuse(refusal)
+  const decideKind = DECIDERS[command.kind] as (state: MetadataState, command: Command) => Decision // Of its own kind.
+  return decideKind(state, command)
+}

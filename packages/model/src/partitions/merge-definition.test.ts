@@ -1,0 +1,299 @@
+import type { Incarnation, Lineage, NodeId, PolicyName, QueueName, UserName, VhostName } from '@warren/kernel'
+import fc from 'fast-check'
+import { beforeEach, expect, test } from 'vitest'
+import type { Command, MergeDefinition } from '../schema/command.ts'
+import { FEATURE_FLAG_NAMES, MERGED_DEFINITIONS } from '../schema/feature-flags.ts'
+import {
+  addMember,
+  bind,
+  declareExchange,
+  declareQueue,
+  exchangeName,
+  hare,
+  mole,
+  nodeDown,
+  nodeUp,
+  queueName,
+  Replica,
+  toQueue,
+  vhost,
+} from '../metadata.arbitrary.ts'
+import { Metadata } from '../metadata.ts'
+import { clearPolicy, setPolicy } from '../policies/policy.arbitrary.ts'
+import { definitionKey } from './partition-rules.ts'
+
+/** Both have hare and mole; `lost` is mole's side, on which hare is down, and `won` hare's. */
+let lost: Replica
+let won: Replica
+
+function founded(featureFlags: readonly string[] = FEATURE_FLAG_NAMES): Replica {
+  const replica = new Replica()
+  replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags })
+  for (const [i, id] of [hare, mole].entries()) {
+    replica.do({ ...addMember(id), featureFlags: FEATURE_FLAG_NAMES } as Command)
+    replica.do(up(id, 1, i === 0 ? [] : [hare]))
+  }
+  return replica
+}
+const up = (id: NodeId, incarnation: number, hears: readonly NodeId[] = []): Command =>
+  ({ ...nodeUp(id, incarnation, hears), featureFlags: FEATURE_FLAG_NAMES }) as Command
+
+/** mole goes on alone. */
+function part(whole: Replica): void {
+  won = whole
+  lost = new Replica()
+  lost.metadata = Metadata.restore(whole.metadata.snapshot())
+  lost.index = whole.index
+  lost.name = 'lost'
+  lost.do({ kind: 'startLineage', lineage: 7 as Lineage, node: mole, forgotten: [] })
+  won.do(nodeDown(mole, 1))
+}
+/** As a node of the losing side does before it is up. */
+function merge(definitions: Iterable<MergeDefinition> = lost.metadata.recentDefinitions()): void {
+  for (const command of definitions) won.apply(command)
+}
+const remove = (name: string): Command => ({ kind: 'deleteQueue', vhost, name: queueName(name), force: false })
+const user = 'al' as UserName
+
+beforeEach(() => {
+  const whole = founded()
+  whole.declareQueue('old', { leader: mole })
+  whole.declareExchange('x')
+  whole.do({ kind: 'addUser', name: user, passwordHash: 'one', tags: [] })
+  part(whole)
+})
+
+test('what only the losing side has defined is made again; its queues wait for their nodes', () => {
+  const shop = 'shop' as VhostName
+  lost.do({ kind: 'addVhost', name: shop, description: 'd', tags: ['t'] })
+  lost.do({ ...declareQueue('q', { leader: mole }), vhost: shop })
+  lost.declareExchange('y')
+  lost.declareQueue('orders', { leader: mole })
+  lost.bind('y', toQueue('orders'), 'key')
+  lost.do({ kind: 'setPermissions', user, vhost: shop, configure: 'c', write: 'w', read: 'r' })
+  lost.do(setPolicy('ha', '^o', { 'ha-mode': 'all' }))
+  merge()
+  expect(won.metadata.vhost(shop)).toMatchObject({ description: 'd', tags: ['t'] })
+  expect(won.metadata.queue(shop, queueName('q'))).toBeDefined()
+  expect(won.queue('orders')).toMatchObject({ leader: mole, state: 'down', policy: 'ha' })
+  expect(won.metadata.permission(user, shop)).toMatchObject({ configure: 'c', write: 'w', read: 'r' })
+  won.do(up(mole, 2, [hare]))
+  expect(won.queue('orders')).toMatchObject({ leader: mole, state: 'running', mirrors: [hare] })
+  expect(won.bindings()).toEqual(['y -key-> orders'])
+})
+
+test('what it has changed or deleted is so here too, unless it was changed here as well', () => {
+  lost.do({ kind: 'changePassword', name: user, passwordHash: 'two' })
+  lost.do({ kind: 'setUserTags', name: user, tags: ['monitoring'] })
+  lost.do({ kind: 'deleteExchange', vhost, name: exchangeName('x'), ifUnused: false })
+  lost.do({ kind: 'setClusterName', name: 'theirs' })
+  won.do({ kind: 'setClusterName', name: 'ours' })
+  merge()
+  expect(won.metadata.user(user)).toMatchObject({ passwordHash: 'two', tags: ['monitoring'] })
+  expect(won.hasExchange('x')).toBe(false)
+  expect(won.metadata.clusterName).toBe('ours')
+})
+
+test('a queue that was deleted there is gone, and does not come back with its node', () => {
+  lost.do(remove('old'))
+  merge()
+  won.do(up(mole, 2, [hare]))
+  expect(won.queue('old')).toBeUndefined()
+})
+
+test('nor does anything with a node that left that side before', () => {
+  const brief = 'bo' as UserName
+  lost.do({ kind: 'addUser', name: brief, passwordHash: 'one', tags: [] })
+  lost.declareQueue('brief', { leader: mole })
+  lost.declareExchange('y')
+  lost.bind('y', toQueue('brief'), 'key')
+  lost.do(setPolicy('brief', '^b', { 'ha-mode': 'all' }))
+  const before = [...lost.metadata.recentDefinitions()]
+  lost.do({ kind: 'deleteUser', name: brief })
+  lost.do(remove('brief'))
+  lost.do({ kind: 'deleteExchange', vhost, name: exchangeName('y'), ifUnused: false })
+  lost.do(clearPolicy('brief'))
+  merge()
+  merge(before)
+  expect(won.metadata.user(brief)).toBeUndefined()
+  expect(won.queue('brief')).toBeUndefined()
+  expect(won.hasExchange('y')).toBe(false)
+  expect([...won.metadata.policies()]).toEqual([])
+})
+
+test('nor with a node that has crashed there meanwhile, if this side has gone on without it', () => {
+  const whole = founded()
+  const vole = 'vole-id' as NodeId
+  whole.do({ ...addMember(vole), featureFlags: FEATURE_FLAG_NAMES } as Command)
+  whole.do(up(vole, 1, [hare, mole]))
+  whole.declareQueue('old', { leader: vole })
+  part(whole)
+  lost = new Replica()
+  lost.metadata = Metadata.restore(whole.metadata.snapshot())
+  lost.index = whole.index
+  const apart = [mole, vole].map((node) => ({ node, incarnation: 1 as Incarnation }))
+  won.do({ kind: 'startLineage', lineage: 8 as Lineage, node: hare, forgotten: [], apart })
+  lost.do(nodeDown(vole, 1))
+  lost.do({ ...remove('old'), force: true } as Command)
+  merge()
+  expect(won.queue('old')).toBeUndefined()
+})
+
+test('a queue that this side could use meanwhile is not taken from it, nor an exchange that it has bound', () => {
+  const whole = founded()
+  whole.declareQueue('ours', { leader: hare })
+  whole.declareExchange('x')
+  part(whole)
+  lost.do({ ...remove('ours'), force: true } as Command)
+  lost.do({ kind: 'deleteExchange', vhost, name: exchangeName('x'), ifUnused: false })
+  won.bind('x', toQueue('ours'))
+  merge()
+  expect(won.queue('ours')).toMatchObject({ state: 'running' })
+  expect(won.hasExchange('x')).toBe(true)
+})
+
+test('nor one whose node has gone down since, of this side or of theirs', () => {
+  const whole = founded()
+  whole.declareQueue('ours', { leader: hare })
+  part(whole)
+  lost.do({ ...remove('ours'), force: true } as Command)
+  lost.do(remove('old'))
+  const told = [...lost.metadata.recentDefinitions()]
+  won.do(nodeDown(hare, 1))
+  merge(told)
+  expect(won.queue('ours')).toMatchObject({ state: 'down' })
+  won.do(up(mole, 2, [hare]))
+  won.declareQueue('old', { leader: mole })
+  won.do(nodeDown(mole, 2))
+  merge(told)
+  expect(won.queue('old')).toMatchObject({ state: 'down' })
+})
+
+test('a deletion here is not undone by the second node of that side, nor one from before they parted by the first', () => {
+  lost.declareQueue('orders', { leader: mole })
+  const told = [...lost.metadata.recentDefinitions()]
+  merge(told)
+  won.do(up(mole, 2, [hare]))
+  won.do(remove('orders'))
+  merge(told)
+  expect(won.queue('orders')).toBeUndefined()
+  won.do(remove('old'))
+  merge(told)
+  expect(won.queue('old')).toBeUndefined()
+})
+
+test('what was deleted there and made again is another one, without what belonged to the first', () => {
+  lost.do({ kind: 'deleteExchange', vhost, name: exchangeName('x'), ifUnused: false })
+  lost.declareExchange('x', { type: 'fanout' })
+  lost.do({ kind: 'deleteUser', name: user })
+  lost.do({ kind: 'addUser', name: user, passwordHash: 'two', tags: [] })
+  won.do({ kind: 'setPermissions', user, vhost, configure: '', write: '', read: '' })
+  merge()
+  expect(won.metadata.exchange(vhost, exchangeName('x'))).toMatchObject({ type: 'fanout' })
+  expect(won.metadata.permission(user, vhost)).toBeUndefined()
+})
+
+test('what was under way when they parted counts as theirs', () => {
+  const whole = founded()
+  whole.declareQueue('late', { leader: mole })
+  part(whole)
+  won.metadata = Metadata.restore(founded().metadata.snapshot())
+  won.index = won.metadata.appliedIndex
+  merge()
+  expect(won.queue('late')).toMatchObject({ leader: mole })
+})
+
+test('only what lasts is remembered, and that until all members have it', () => {
+  lost.declareQueue('fleeting', { durable: false, leader: mole })
+  lost.declareQueue('own', { exclusive: true, leader: mole })
+  lost.bind('x', toQueue('fleeting'))
+  for (let i = 0; i < 3; i += 1) {
+    lost.declareQueue('again', { leader: mole })
+    lost.bind('x', toQueue('again'))
+    lost.do(remove('again'))
+  }
+  const told = () => Array.from(lost.metadata.recentDefinitions(), ({ command }) => definitionKey(command))
+  const before = told()
+  expect(before).toHaveLength(4) // Three from before they parted.
+  lost.declareQueue('stays', { leader: mole })
+  lost.do({ kind: 'settleDefinitions', upTo: lost.index - 1 })
+  expect(told()).toEqual([definitionKey(declareQueue('stays'))])
+  const restored = Metadata.restore(lost.metadata.snapshot())
+  expect([...restored.recentDefinitions()]).toEqual([...lost.metadata.recentDefinitions()])
+  expect(restored.hash()).toBe(lost.metadata.hash())
+})
+
+test('nothing is remembered before all members know it, nor where one disc node decides', () => {
+  const old = founded(FEATURE_FLAG_NAMES.filter((name) => name !== MERGED_DEFINITIONS.name))
+  old.declareQueue('q', { leader: mole })
+  expect([...old.metadata.recentDefinitions()]).toEqual([])
+  old.do({ kind: 'enableFeatureFlag', name: MERGED_DEFINITIONS.name })
+  old.do({ kind: 'setMemberRole', id: mole, role: 'ram' })
+  old.declareQueue('r', { leader: mole })
+  expect([...old.metadata.recentDefinitions()]).toEqual([])
+})
+
+const names = fc.constantFrom('a', 'b', 'c')
+const changes: fc.Arbitrary<Command> = fc.oneof(
+  names.map((name) => declareExchange(name)),
+  names.map((name): Command => ({ kind: 'deleteExchange', vhost, name: exchangeName(name), ifUnused: false })),
+  names.map((name) => declareQueue(name, { leader: mole })),
+  names.map(remove),
+  fc.tuple(names, names).map(([source, target]) => bind(source, toQueue(target))),
+  fc.tuple(names, names).map(([source, target]): Command => ({ ...bind(source, toQueue(target)), kind: 'unbind' })),
+  names.map((name): Command => ({ kind: 'addUser', name: name as UserName, passwordHash: 'h', tags: [] })),
+  names.map((name): Command => ({ kind: 'deleteUser', name: name as UserName })),
+  fc.tuple(names, names).map(([name, write]): Command => {
+    return { kind: 'setPermissions', user: name as UserName, vhost, configure: '', write, read: '' }
+  }),
+  fc.tuple(names, fc.nat(3)).map(([name, max]) => setPolicy(name, '^a', { 'max-length': max })),
+  names.map((name) => clearPolicy(name)),
+)
+
+/** Names of all there is, with what can change. */
+function shown({ metadata }: Replica): object {
+  return {
+    exchanges: Array.from(metadata.exchanges(vhost), ({ name }) => name).sort(),
+    queues: Array.from(metadata.queues(), ({ name }) => name).sort(),
+    users: Array.from(metadata.users(), ({ name }) => name).sort(),
+    permissions: Array.from(metadata.permissions(), ({ user: who, write }) => `${who} ${write}`).sort(),
+    policies: Array.from(metadata.policies(), ({ name, definition }) => `${name} ${definition['max-length']}`).sort(),
+  }
+}
+
+test('a side that has done nothing since takes over all that the other has done; a side that was idle changes nothing', () => {
+  fc.assert(
+    fc.property(
+      fc.array(changes, { maxLength: 15 }),
+      fc.array(changes, { minLength: 5, maxLength: 40 }),
+      (first, then) => {
+        const whole = founded()
+        for (const command of first) whole.apply(command)
+        part(whole)
+        for (const command of then) lost.apply(command)
+        merge()
+        won.do(up(mole, 2, [hare]))
+        expect(shown(won)).toEqual(shown(lost))
+        const before = won.metadata.hash()
+        merge()
+        const idle = founded()
+        for (const command of first) idle.apply(command)
+        part(idle)
+        for (const command of then) won.apply(command)
+        const own = shown(won)
+        merge()
+        expect(shown(won)).toEqual(own)
+        expect(before).toBeDefined()
+      },
+    ),
+    { numRuns: 100 },
+  )
+})
+
+test('names are parts of keys, whatever is in them', () => {
+  const one = { kind: 'clearPolicy', vhost: 'a","b' as VhostName, name: 'c' as PolicyName } as const
+  const other = { kind: 'clearPolicy', vhost: 'a' as VhostName, name: 'b","c' as PolicyName } as const
+  expect(definitionKey(one)).not.toBe(definitionKey(other))
+  expect(definitionKey({ kind: 'nodeDown', node: hare, incarnation: 1 as never })).toBeUndefined()
+  expect(definitionKey({ kind: 'deleteQueue', vhost, name: 'q' as QueueName, force: true })).toBeDefined()
+})

@@ -1,0 +1,277 @@
+/**
+ * What a side that has lost had defined is made again here, one definition at a time, unless it was changed on this side as well. The nodes
+ * of that side tell each for itself, before they are up: whoever comes second finds it done, or deleted since.
+ */
+
+import { decideBind } from '../apply/binding.ts'
+import { decideMergeQueue } from '../apply/queue.ts'
+import type { Command, DeclareQueue, MergeDefinition, Proposal, SettleDefinitions } from '../schema/command.ts'
+import { change, changeTo, type Decision, keep } from '../state/decision.ts'
+import { MERGED_DEFINITIONS, PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
+import { type ChangeQueue, decideMergeChange } from '../apply/change-queue.ts'
+import type { QueueRecord } from '../schema/record.ts'
+import { bindingIdentity } from '../routing/graph/binding-identity.ts'
+import { type MetadataState, parameterKey } from '../state/state.ts'
+import { includes, placeOfQueue } from '../history/lineage.ts'
+import { definitionKey, keyOf } from './partition-rules.ts'
+import { takesAway } from '../history/recent-definitions.ts'
+
+type Decide = (state: MetadataState, command: Command) => Decision
+
+export function decideMergeDefinition(state: MetadataState, merged: MergeDefinition, decide: Decide): Decision {
+  const { command, seen, isAnew, side } = merged
+  if (command.kind === 'changeQueue') return decideMergedChange(state, command, merged, decide)
+  if (isChangedHere(state, command, seen) || isInUse(state, command, side)) return keep()
+  // To be remembered all the same: a node that left that side before may have it still, and tell of it later.
+  if (takesAway(command) && !isHere(state, command)) return changeTo(() => ({ kind: 'done', changed: false }))
+  const removal = isAnew ? removalOf(command) : undefined
+  if (removal === undefined) return decideMerged(state, command, decide)
+  if (isInUse(state, removal, side)) return keep()
+  const removed = decide(state, removal)
+  if (!removed.ok || removed.kind === 'keep') return decideMerged(state, command, decide)
+  return change((target) => {
+    removed.perform(target)
+    const made = decideMerged(target.state, command, decide)
+    if (made.ok && made.kind === 'change') made.perform(target)
+  })
+}
+
+/** Sets the queue to a state, so merging it again is harmless, and completes a rename whose name has become free. */
+function decideMergedChange(
+  state: MetadataState,
+  command: ChangeQueue,
+  { seen, side, isAnew }: MergeDefinition,
+  decide: Decide,
+): Decision {
+  const { uid, result } = command
+  const lastChange = state.recent.get(definitionKey(command) ?? '')?.seen.at(-1)
+  if (lastChange !== undefined && !seen.includes(lastChange)) return keep()
+  const common = state.queueByUid(uid)
+  if (result === undefined) {
+    if (common === undefined || !waitsFor(state, common, side)) return keep()
+    return decide(state, { kind: 'deleteQueue', vhost: common.vhost, name: common.name, force: true })
+  }
+  if (common !== undefined) return decideMergeChange(state, common, result)
+  if (includes(state.lineages, placeOfQueue(uid))) return keep() // This side has deleted it.
+  // Only that side declared it. Another node of that side may have merged it already, under an earlier name.
+  // Or it replaced a queue of that name, which has lost its messages with the deletion and can become the new one.
+  const merged = [...(result.former?.names ?? []), result.name]
+    .map((name) => state.queue(result.vhost, name))
+    .findLast(
+      (queue) => queue !== undefined && waitsFor(state, queue, side) && (isAnew || isDeclaredSince(state, queue, uid)),
+    )
+  if (merged !== undefined) return decideMergeChange(state, merged, result)
+  return lastChange === seen.at(-1) ? keep() : decideMergeQueue(state, result)
+}
+
+/** False for a queue that both sides had when they parted: that one is not a copy of the queue `uid`. */
+function isDeclaredSince({ recent }: MetadataState, queue: QueueRecord, uid: QueueRecord['uid']): boolean {
+  const declaredAt = placeOfQueue(queue.uid).index
+  const keys = [keyOf('queue', queue.vhost, queue.name), keyOf('queue change', String(uid))]
+  return keys.some((key) => (recent.get(key)?.changedAt ?? 0) >= declaredAt)
+}
+
+function decideMerged(state: MetadataState, command: Command, decide: Decide): Decision {
+  switch (command.kind) {
+    case 'declareQueue':
+      return decideMergeQueue(state, command)
+    case 'deleteQueue': {
+      const { kind, vhost, name, uid } = command // In which epoch it was is a matter of that side.
+      return decide(state, { kind, vhost, name, force: true, ...(uid === undefined ? {} : { uid }) })
+    }
+    case 'bind':
+      return decideBind(state, command, true)
+    case 'addUser': {
+      const { name, passwordHash, tags } = command
+      const known = state.users.get(name)
+      const isSame = known?.passwordHash === passwordHash && known.tags.join() === tags.join()
+      return isSame ? keep() : change((target) => target.putUser({ name, passwordHash, tags }))
+    }
+    default:
+      return decide(state, command)
+  }
+}
+
+/** Of what something else may belong to. */
+function removalOf(command: Command): Command | undefined {
+  switch (command.kind) {
+    case 'declareQueue':
+      return { kind: 'deleteQueue', vhost: command.vhost, name: command.name, force: true }
+    case 'declareExchange':
+      return { kind: 'deleteExchange', vhost: command.vhost, name: command.name, ifUnused: false }
+    case 'addVhost':
+      return { kind: 'deleteVhost', name: command.name }
+    case 'addUser':
+      return { kind: 'deleteUser', name: command.name }
+    default:
+      return undefined
+  }
+}
+
+export function decideSettleDefinitions(state: MetadataState, { upTo }: SettleDefinitions): Decision {
+  return state.recent.size === 0 ? keep() : change(({ state: { recent } }) => recent.settle(upTo))
+}
+
+/** Before `command` is performed, which changes something. Where a single disc node decides, nobody can part from it. */
+export function noteDefinition(state: MetadataState, { command, proposer, sequence }: Proposal, index: number): void {
+  if (!state.featureFlags.has(MERGED_DEFINITIONS.name) || !hasSeveralDiscs(state)) return
+  const isMerged = command.kind === 'mergeDefinition'
+  const definition = isMerged ? command.command : command
+  if (!isLasting(state, definition)) return
+  const isFleeting = takesAway(definition) && !isHere(state, definition)
+  state.recent.note(definition, index, isMerged ? command.seen : [`${proposer} ${sequence}`], isFleeting)
+}
+
+function hasSeveralDiscs({ members }: MetadataState): boolean {
+  let discs = 0
+  for (const { role } of members.values()) if (role === 'disc') discs += 1
+  return discs > 1
+}
+
+/** What is not durable ends on a side that has lost, for its nodes start anew. */
+function isLasting(state: MetadataState, command: Command): boolean {
+  switch (command.kind) {
+    case 'declareQueue':
+      return command.durable && !command.exclusive
+    case 'declareExchange':
+      return command.durable
+    case 'changeQueue':
+      return state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name) && state.queueByUid(command.uid)?.durable !== false
+    case 'deleteQueue':
+      return state.queue(command.vhost, command.name)?.durable !== false
+    case 'deleteExchange':
+      return state.exchange(command.vhost, command.name)?.durable !== false
+    case 'bind':
+    case 'unbind': {
+      const { vhost, source, destination } = command
+      const target = state.vhosts.get(vhost)?.target(destination)?.record
+      if (command.kind === 'unbind' && !isHere(state, command)) return true
+      return target?.durable === true && state.exchange(vhost, source)?.durable === true
+    }
+    default:
+      return true
+  }
+}
+
+/**
+ * The command that makes the definition as it is; undefined where it went without a command of its own, with what it belonged to. Of a user
+ * several commands may have changed parts.
+ */
+export function asItIs(state: MetadataState, command: Command): Command | undefined {
+  switch (command.kind) {
+    case 'changeQueue':
+      return changeAsItIs(state, command)
+    case 'declareQueue': {
+      // A change of the queue carries all of it.
+      const queue = state.queue(command.vhost, command.name)
+      return queue === undefined || state.recent.get(keyOf('queue change', String(queue.uid))) ? undefined : command
+    }
+    case 'addUser':
+    case 'changePassword':
+    case 'setUserTags': {
+      const user = state.users.get(command.name)
+      return user === undefined ? undefined : { kind: 'addUser', ...user }
+    }
+    case 'addMember': // Whoever joined that side asks for itself,
+    case 'removeMember': // and who has returned since is a member.
+      return undefined
+    default:
+      return takesAway(command) || isHere(state, command) ? command : undefined
+  }
+}
+
+function changeAsItIs(state: MetadataState, { result: merged, ...command }: ChangeQueue): ChangeQueue {
+  // A queue that came from a third side has another uid here.
+  const queue = state.queueByUid(command.uid) ?? (merged && state.queue(merged.vhost, merged.name))
+  return queue === undefined ? command : { ...command, result: declarationOf(queue) }
+}
+
+/** True for a change of a queue that was declared after another one of its first name was deleted. */
+export function changesReplacement({ recent }: MetadataState, command: Command): boolean {
+  if (command.kind !== 'changeQueue' || command.result === undefined) return false
+  const { vhost, name, former } = command.result
+  return recent.get(keyOf('queue', vhost, former?.names[0] ?? name))?.isAnew === true
+}
+
+function declarationOf(queue: QueueRecord): DeclareQueue {
+  const { vhost, name, durable, autoDelete, leader, declaredBy, former } = queue
+  return {
+    kind: 'declareQueue',
+    vhost,
+    name,
+    durable,
+    autoDelete,
+    exclusive: false,
+    serverNamed: false,
+    arguments: queue.arguments,
+    leader,
+    mirrors: [],
+    ...(declaredBy === undefined ? {} : { user: declaredBy }),
+    ...(former === undefined ? {} : { former }),
+  }
+}
+
+/** There is what the command makes, changes or takes away. True for what is always there. */
+function isHere(state: MetadataState, command: Command): boolean {
+  switch (command.kind) {
+    case 'declareQueue':
+    case 'deleteQueue':
+      return state.queue(command.vhost, command.name) !== undefined
+    case 'declareExchange':
+    case 'deleteExchange':
+      return state.exchange(command.vhost, command.name) !== undefined
+    case 'bind':
+    case 'unbind': {
+      const target = state.vhosts.get(command.vhost)?.target(command.destination)
+      return target?.inbound.has(bindingIdentity(command)) === true
+    }
+    case 'deleteVhost':
+      return state.vhosts.has(command.name)
+    case 'deleteUser':
+      return state.users.has(command.name)
+    case 'setPermissions':
+    case 'clearPermissions':
+      return state.permission(command.user, command.vhost) !== undefined
+    case 'setTopicPermissions':
+      return state.topicPermission(command.user, command.vhost, command.exchange) !== undefined
+    case 'setPolicy':
+    case 'clearPolicy':
+      return state.policies.get(command.vhost)?.get(command.name) !== undefined
+    case 'setOperatorPolicy':
+    case 'clearOperatorPolicy':
+      return state.operatorPolicies.get(command.vhost)?.get(command.name) !== undefined
+    case 'setParameter':
+    case 'clearParameter':
+      return state.parameters.has(parameterKey(command))
+    default:
+      return true
+  }
+}
+
+/** That side has not seen what was last changed here, or has changed nothing since. */
+function isChangedHere({ recent }: MetadataState, command: Command, seen: readonly string[]): boolean {
+  const key = definitionKey(command)
+  if (key === undefined) return true
+  if (recent.get(key)?.seen.at(-1) === seen.at(-1)) return true
+  for (const change of recent.lastChanges(key)) if (!seen.includes(change)) return true
+  return false
+}
+
+/**
+ * Who deletes a queue or a vhost on one side does not take it from those who work with it on the other: only what has waited since for a
+ * node of that side goes.
+ */
+function isInUse(state: MetadataState, command: Command, side: MergeDefinition['side']): boolean {
+  const isUsed = (queue: QueueRecord | undefined): boolean => queue !== undefined && !waitsFor(state, queue, side)
+  if (command.kind === 'deleteQueue') return isUsed(state.queue(command.vhost, command.name))
+  if (command.kind !== 'deleteVhost') return false
+  return [...(state.vhosts.get(command.name)?.queues.values() ?? [])].some(({ record }) => isUsed(record))
+}
+
+/** Or for one that may have gone on there when this history began, and has crashed since. */
+function waitsFor(state: MetadataState, queue: QueueRecord, side: MergeDefinition['side']): boolean {
+  if (queue.state !== 'down') return false
+  const incarnation = state.members.get(queue.leader)?.incarnation ?? 0
+  if (state.apart().includes(queue.leader)) return true
+  return side.some((there) => there.node === queue.leader && there.incarnation >= incarnation)
+}

@@ -1,0 +1,92 @@
+/** What becomes of each kind of command when the side of a partition that committed it loses. */
+import type { Command } from '../schema/command.ts'
+import type { DomainError } from '../schema/domain-error.ts'
+import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
+import { bindingIdentity } from '../routing/graph/binding-identity.ts'
+import type { MetadataState } from '../state/state.ts'
+
+type Rule<Kind extends Command['kind']> =
+  /** It is remembered under the key that the function returns, and proposed again on the winning side. */
+  | ((command: Extract<Command, { kind: Kind }>) => readonly string[])
+  /** It cannot be merged, so it is not proposed while another side may exist. */
+  | 'refused'
+  /** It is about running nodes or one history. The nodes of the losing side restart, and report their state again. */
+  | 'transient'
+
+/** A new kind of command does not compile until it has an entry. */
+const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
+  declareQueue: ({ vhost, name }) => ['queue', vhost, name],
+  deleteQueue: ({ vhost, name }) => ['queue', vhost, name],
+  changeQueue: ({ uid }) => ['queue change', String(uid)],
+  declareExchange: ({ vhost, name }) => ['exchange', vhost, name],
+  deleteExchange: ({ vhost, name }) => ['exchange', vhost, name],
+  bind: (command) => ['binding', ...endsOf(command), bindingIdentity(command)],
+  unbind: (command) => ['binding', ...endsOf(command), bindingIdentity(command)],
+  addVhost: ({ name }) => ['vhost', name],
+  deleteVhost: ({ name }) => ['vhost', name],
+  addUser: ({ name }) => ['user', name],
+  deleteUser: ({ name }) => ['user', name],
+  changePassword: ({ name }) => ['user', name],
+  setUserTags: ({ name }) => ['user', name],
+  setPermissions: ({ user, vhost }) => ['permissions', user, vhost],
+  clearPermissions: ({ user, vhost }) => ['permissions', user, vhost],
+  setTopicPermissions: ({ user, vhost, exchange }) => ['topic permissions', user, vhost, exchange],
+  clearTopicPermissions: ({ user, vhost, exchange = '' }) => ['topic permissions', user, vhost, exchange],
+  setPolicy: ({ vhost, name }) => ['policy', vhost, name],
+  clearPolicy: ({ vhost, name }) => ['policy', vhost, name],
+  setOperatorPolicy: ({ vhost, name }) => ['operator policy', vhost, name],
+  clearOperatorPolicy: ({ vhost, name }) => ['operator policy', vhost, name],
+  setParameter: ({ component, vhost, name }) => ['parameter', component, vhost, name],
+  clearParameter: ({ component, vhost, name }) => ['parameter', component, vhost, name],
+  setClusterName: () => ['cluster name'],
+  // These two are remembered but not proposed again: a node that joined asks the winning side itself, and a member that
+  // was forgotten belongs to that side. Forgetting is how an operator ends a partition, so it cannot be refused.
+  addMember: ({ id }) => ['member', id],
+  removeMember: ({ id }) => ['member', id],
+
+  addReplica: 'refused',
+  removeReplica: 'refused',
+  enableFeatureFlag: 'refused',
+
+  bootstrap: 'transient',
+  startLineage: 'transient',
+  nodeUp: 'transient',
+  nodeDown: 'transient',
+  setDraining: 'transient',
+  setMemberRole: 'transient',
+  renameMember: 'transient',
+  connectionClosed: 'transient',
+  growSyncSet: 'transient',
+  shrinkSyncSet: 'transient',
+  transferLeader: 'transient',
+  settleDefinitions: 'transient',
+  mergeDefinition: 'transient', // The command inside is remembered under its own key.
+}
+
+/** Identifies what the command defines; undefined if it is not remembered for a merge. */
+export function definitionKey(command: Command): string | undefined {
+  const rule = RULES[command.kind] as ((command: Command) => readonly string[]) | string // The rule of this very kind.
+  return typeof rule === 'string' ? undefined : keyOf(...rule(command))
+}
+
+/**
+ * Checked before a command is proposed, and again when it is applied, because it may have been pending when the side began
+ * to run alone. The second check needs `portable_queue_changes`, so that old logs replay unchanged.
+ */
+export function partitionRefusal(state: MetadataState, { kind }: Command): DomainError | undefined {
+  const isUnmerged = kind === 'changeQueue' && !state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name)
+  const apart = RULES[kind] === 'refused' || isUnmerged ? state.apart() : []
+  return apart.length === 0 ? undefined : { kind: 'partitioned', nodes: apart.map((id) => state.nodeName(id)) }
+}
+
+/** JSON keeps the parts apart, because a name may contain any character. */
+export function keyOf(...parts: readonly string[]): string {
+  return JSON.stringify(parts)
+}
+
+/** The keys of a binding's source and destination; empty for other commands. */
+export function endsOf(command: Command): readonly string[] {
+  if (command.kind !== 'bind' && command.kind !== 'unbind') return []
+  const { vhost, source, destination } = command
+  return [keyOf('exchange', vhost, source), keyOf(destination.kind, vhost, destination.name)]
+}

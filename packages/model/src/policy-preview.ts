@@ -1,0 +1,94 @@
+/** What a policy would do to the queues and exchanges that there are. Nothing changes. */
+import { fail, ok, type Result } from '@warren/kernel'
+import { checkedPolicy } from './apply/policy.ts'
+import type { SetOperatorPolicy, SetPolicy } from './schema/command.ts'
+import type { DomainError } from './schema/domain-error.ts'
+import { place, withoutMirrors } from './state/placement.ts'
+import type { ExchangeRecord, PolicyDefinition, PolicyRecord, QueueRecord } from './schema/record.ts'
+import type { MetadataState } from './state/state.ts'
+import { mergedDefinition, queueSettings } from './arguments/queue-settings.ts'
+import { parseOperatorPolicyDefinition, parsePolicyDefinition } from './policies/policy-definition.ts'
+import { PolicyTable } from './policies/policy-table.ts'
+
+export interface PreviewedQueue {
+  readonly before: QueueRecord
+  readonly after: QueueRecord
+  /** Of both policies together. */
+  readonly definitionBefore: PolicyDefinition | undefined
+  readonly definitionAfter: PolicyDefinition | undefined
+}
+
+export interface PolicyPreview {
+  readonly policy: PolicyRecord
+  /** Those that follow it then, or followed it until now. */
+  readonly queues: readonly PreviewedQueue[]
+  readonly exchanges: readonly { readonly before: ExchangeRecord; readonly policyAfter: PolicyRecord | undefined }[]
+  /** Other policies of the same priority that match some of them: which one holds is a matter of their names. */
+  readonly rivals: readonly PolicyRecord[]
+}
+
+/** O(queues and exchanges of the vhost). */
+export function previewPolicy(
+  state: MetadataState,
+  command: SetPolicy | SetOperatorPolicy,
+): Result<PolicyPreview, DomainError> {
+  const isOperators = command.kind === 'setOperatorPolicy'
+  const parsed = isOperators ? parseOperatorPolicyDefinition : parsePolicyDefinition
+  const checked = checkedPolicy(state, command, parsed(command.definition))
+  if (!checked.ok) return fail(checked.error)
+  const policy = checked.value
+  const tables = isOperators ? state.operatorPolicies : state.policies
+  const table = new PolicyTable(policy.vhost)
+  for (const record of tables.get(policy.vhost)?.records() ?? []) table.put(record)
+  const put = table.put(policy)
+  const topology = state.vhosts.get(policy.vhost)
+  const rivals = new Set<PolicyRecord>()
+  const isConcerned = (
+    subject: Parameters<PolicyTable['match']>[0],
+    name: string,
+    known: string | undefined,
+  ): boolean => {
+    if (put.isFor(subject, name)) {
+      for (const record of table.records()) {
+        const isRival = record.name !== policy.name && record.priority === policy.priority
+        if (isRival && table.get(record.name)?.isFor(subject, name) === true) rivals.add(record)
+      }
+    }
+    return known === policy.name || table.match(subject, name) === put
+  }
+  const queues = Array.from(topology?.queues.values() ?? [], (node) => node.record).flatMap((before) => {
+    const { type } = before.settings
+    const known = isOperators ? before.operatorPolicy : before.policy
+    if (!isConcerned(type, before.name, known)) return []
+    const now = table.match(type, before.name)?.record
+    const own = isOperators ? definitionOf(state.policies, before, before.policy) : now?.definition
+    const operators = isOperators
+      ? now?.definition
+      : definitionOf(state.operatorPolicies, before, before.operatorPolicy)
+    const definitionAfter = mergedDefinition(own, operators)
+    const names = isOperators ? { operatorPolicy: now?.name } : { policy: now?.name }
+    const settings = queueSettings(before.arguments, definitionAfter, before.exclusiveOwner !== undefined)
+    const changed = { ...before, ...names, settings }
+    const isUnmirrored = before.settings.mirroring !== undefined && settings.mirroring === undefined
+    const index = state.appliedIndex + 1
+    const after = isUnmirrored ? withoutMirrors(changed, index) : place(state, changed, index)
+    return [{ before, after, definitionBefore: state.definitionFor(before), definitionAfter }]
+  })
+  const exchanges = isOperators ? [] : Array.from(topology?.exchanges.values() ?? [], (node) => node.record)
+  return ok({
+    policy,
+    queues,
+    exchanges: exchanges
+      .filter(({ name, policy: known }) => isConcerned('exchange', name, known))
+      .map((before) => ({ before, policyAfter: table.match('exchange', before.name)?.record })),
+    rivals: [...rivals],
+  })
+}
+
+function definitionOf(
+  tables: MetadataState['policies'],
+  { vhost }: QueueRecord,
+  name: PolicyRecord['name'] | undefined,
+): PolicyDefinition | undefined {
+  return name === undefined ? undefined : tables.get(vhost)?.get(name)?.record.definition
+}

@@ -1,0 +1,91 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import {
+  bootstrapped,
+  exchangeName,
+  type Replica,
+  table,
+  toExchange,
+  toQueue,
+  vhost,
+} from '../metadata.arbitrary.ts'
+import type { QueueRecord } from '../schema/record.ts'
+
+const NO_MORE = { extraKeys: [], headers: [], properties: [] }
+
+function steps(replica: Replica, exchange: string, routingKey: string, headers: Parameters<typeof table>[0] = {}) {
+  const route = replica.metadata.router.explain(vhost, exchangeName(exchange), {
+    ...NO_MORE,
+    routingKey,
+    headers: table(headers),
+  })
+  return route?.steps.map(({ exchange: from, binding, isTaken, why }) => [
+    ...[from, binding?.destination.name ?? '', isTaken],
+    why,
+  ])
+}
+
+test('a topic binding that is missed by a word says which one', () => {
+  const replica = bootstrapped()
+  for (const name of ['eu', 'us', 'long']) replica.declareQueue(name)
+  replica.bind('amq.topic', toQueue('eu'), 'order.eu.*')
+  replica.bind('amq.topic', toQueue('us'), 'order.us.#')
+  replica.bind('amq.topic', toQueue('long'), 'order.eu.*.*')
+  expect(steps(replica, 'amq.topic', 'order.eu.paid')).toEqual([
+    ['amq.topic', 'eu', true, 'the key matches'],
+    ['amq.topic', 'long', false, '"order.eu.*.*" asks for 4 words, the key has 3'],
+    ['amq.topic', 'us', false, 'word 2 is "eu", "order.us.#" asks for "us"'],
+  ])
+})
+
+test('a headers binding says which header it misses, a direct one its key', () => {
+  const replica = bootstrapped()
+  for (const name of ['a', 'b']) replica.declareQueue(name)
+  const wanted = { kind: { type: 'longstr', value: 'pdf' }, size: { type: 'long', value: 3 } } as const
+  replica.bind('amq.headers', toQueue('a'), '', table(wanted))
+  replica.bind('amq.direct', toQueue('b'), 'Orders')
+  expect(steps(replica, 'amq.headers', '', { kind: wanted.kind })).toEqual([
+    ['amq.headers', 'a', false, 'header "size" is missing'],
+  ])
+  expect(steps(replica, 'amq.direct', 'orders')).toEqual([['amq.direct', 'b', false, 'its key is "Orders"']])
+})
+
+test('the way leads over exchanges and alternate exchanges', () => {
+  const replica = bootstrapped()
+  replica.declareQueue('q')
+  replica.declareExchange('first', {
+    arguments: table({ 'alternate-exchange': { type: 'longstr', value: 'amq.fanout' } }),
+  })
+  replica.bind('amq.fanout', toExchange('amq.direct'), '')
+  replica.bind('amq.direct', toQueue('q'), 'k')
+  expect(steps(replica, 'first', 'k')).toEqual([
+    ['first', '', true, 'no binding takes it: it goes to the alternate exchange amq.fanout'],
+    ['amq.fanout', 'amq.direct', true, 'it takes every message'],
+    ['amq.direct', 'q', true, 'the key is the same'],
+  ])
+  expect(steps(replica, '', 'q')).toEqual([['', '', true, 'the key is the name of the queue']])
+  expect(steps(replica, 'none', 'q')).toBeUndefined()
+})
+
+test('what is told is what the router does, binding by binding', () => {
+  const word = fc.constantFrom('a', 'b', '*', '#')
+  const pattern = fc.array(word, { maxLength: 4 }).map((words) => words.join('.'))
+  const key = fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 5 }).map((words) => words.join('.'))
+  fc.assert(
+    fc.property(fc.array(pattern, { maxLength: 6 }), key, key, (patterns, routingKey, extraKey) => {
+      const replica = bootstrapped()
+      patterns.forEach((each, at) => {
+        replica.declareQueue(`q${at}`)
+        replica.bind('amq.topic', toQueue(`q${at}`), each)
+      })
+      const message = { ...NO_MORE, routingKey, extraKeys: [extraKey] }
+      const told = replica.metadata.router.explain(vhost, exchangeName('amq.topic'), message)
+      const routed: QueueRecord[] = []
+      replica.metadata.router.route(vhost, exchangeName('amq.topic'), routingKey, () => undefined, routed, [extraKey])
+      const names = routed.map(({ name }) => name).sort()
+      expect(told?.queues.map(({ name }) => name).sort()).toEqual(names)
+      const taken = told?.steps.filter(({ isTaken }) => isTaken).map(({ binding }) => binding?.destination.name)
+      expect(taken?.sort()).toEqual(names)
+    }),
+  )
+})

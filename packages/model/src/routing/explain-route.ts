@@ -1,0 +1,169 @@
+/** The way of a message from exchange to exchange, with the bindings that it takes and those that it only just misses. */
+import { type FieldTable, type FieldValue, tableLookup } from '@warren/codec'
+import type { ExchangeName, NodeId } from '@warren/kernel'
+import { routingType } from '../arguments/exchange-arguments.ts'
+import type { BindingRecord, QueueRecord } from '../schema/record.ts'
+import { isDelayed, keptHeaders, routedHeaders } from './delay-headers.ts'
+import { delayQueueName } from './kept/own-queue.ts'
+import type { BindingNode, ExchangeNode, MessageProperty, QueueNode, RouteTarget, RouteVisitor } from './graph/node.ts'
+import type { SlotList } from './graph/slot-list.ts'
+import type { VhostTopology } from './topology.ts'
+import { type Misfit, misfitOf } from './misfit.ts'
+
+export interface ExplainedMessage {
+  /** The node that would receive the message. */
+  readonly localNode?: NodeId | undefined
+  readonly routingKey: string
+  /** Of the headers CC and BCC. */
+  readonly extraKeys: readonly string[]
+  readonly headers: FieldTable
+  /** As `routingProperties` makes them. */
+  readonly properties: FieldTable
+}
+
+export interface RouteStep {
+  readonly exchange: ExchangeName
+  /** Undefined for the way to an alternate exchange, and for a queue that the default exchange finds by its name. */
+  readonly binding: BindingRecord | undefined
+  readonly isTaken: boolean
+  readonly why: string
+}
+
+export interface ExplainedRoute {
+  readonly steps: readonly RouteStep[]
+  /** Each once. */
+  readonly queues: readonly QueueRecord[]
+  /** There are more steps than are told. */
+  readonly isCut: boolean
+}
+
+const STEPS_MAX = 1_000
+/** Of one exchange. */
+const MISSES_MAX = 10
+/** Bindings of one exchange that are compared with the message. */
+const COMPARED_MAX = 5_000
+
+export function explainRoute(vhost: VhostTopology, start: ExchangeNode, published: ExplainedMessage): ExplainedRoute {
+  let message = published
+  const steps: RouteStep[] = []
+  const queues = new Set<QueueNode>()
+  const exchanges = new Set([start]) // Grows while it is walked through.
+  for (const exchange of exchanges) {
+    const { matcher, record } = exchange
+    if (record.type === 'x-delayed-message' && isDelayed((name) => tableLookup(message.headers, name))) {
+      message = { ...message, headers: routedHeaders(keptHeaders(message.headers)) }
+      const why = `it waits in ${delayQueueName(record.name)} until its time has come`
+      steps.push({ exchange: record.name, binding: undefined, isTaken: true, why })
+    }
+    const reached = new Reached(message)
+    const extraKeys = matcher.ignoresKey ? [] : message.extraKeys
+    for (const key of [message.routingKey, ...extraKeys]) matcher.match(key, reached)
+    const alternate = reached.isMatched
+      ? undefined
+      : vhost.exchanges.get(record.alternateExchange ?? ('' as ExchangeName))
+    for (const target of [...reached.targets, ...reached.aside]) {
+      if (target.kind === 'queue') queues.add(target)
+      else exchanges.add(target)
+    }
+    if (steps.length < STEPS_MAX) steps.push(...stepsOf(exchange, reached, message))
+    // The default exchange is no alternate (RabbitMQ).
+    if (alternate === undefined || alternate.record.name === '') continue
+    exchanges.add(alternate)
+    const why = `no binding takes it: it goes to the alternate exchange ${alternate.record.name}`
+    steps.push({ exchange: record.name, binding: undefined, isTaken: true, why })
+  }
+  const records = Array.from(queues, (queue) => queue.record)
+  return { steps: steps.slice(0, STEPS_MAX), queues: records, isCut: steps.length >= STEPS_MAX }
+}
+
+function stepsOf(exchange: ExchangeNode, reached: Reached, message: ExplainedMessage): RouteStep[] {
+  const { record, matcher } = exchange
+  const step = ({ record: binding }: BindingNode, misfit: Misfit | undefined): RouteStep => ({
+    exchange: record.name,
+    binding,
+    isTaken: misfit === undefined,
+    why: misfit?.why ?? TAKEN[routingType(record)] ?? 'it matches',
+  })
+  const taken = new Set<BindingNode>()
+  const steps: RouteStep[] = []
+  for (const target of reached.targets) {
+    const bindings = [...target.inbound.values()].filter((binding) => binding.source === exchange)
+    const fitting = bindings.filter((binding) => misfitOf(binding, message) === undefined)
+    for (const binding of fitting) taken.add(binding)
+    steps.push(...fitting.map((binding) => step(binding, undefined)))
+    if (record.name === '')
+      steps.push({ exchange: record.name, binding: undefined, isTaken: true, why: 'the key is the name of the queue' })
+  }
+  for (const queue of reached.aside)
+    steps.push({ exchange: record.name, binding: undefined, isTaken: true, why: `it is kept in ${queue.record.name}` })
+  const misses = matcher
+    .bindings()
+    .slice(0, COMPARED_MAX)
+    .flatMap((binding) => {
+      const misfit = taken.has(binding) ? undefined : misfitOf(binding, message)
+      return misfit === undefined || misfit.distance > 0.5 ? [] : [{ binding, misfit }]
+    })
+  misses.sort((one, other) => one.misfit.distance - other.misfit.distance)
+  return [...steps, ...misses.slice(0, MISSES_MAX).map(({ binding, misfit }) => step(binding, misfit))]
+}
+
+const TAKEN: { readonly [type: string]: string } = {
+  direct: 'the key is the same',
+  fanout: 'it takes every message',
+  'x-message-deduplication': 'it takes every message whose id is new',
+  topic: 'the key matches',
+  headers: 'the headers match',
+  'x-consistent-hash': 'chosen by hash',
+  'x-modulus-hash': 'chosen by hash',
+  'x-random': 'drawn now; the next message may go elsewhere',
+  'x-local-random': 'chosen at random among the queues on this node',
+  'x-recent-history': 'it takes every message',
+}
+
+/** Where one exchange sends the message. */
+class Reached implements RouteVisitor {
+  readonly targets = new Set<RouteTarget>()
+  readonly aside = new Set<QueueNode>()
+  readonly #message: ExplainedMessage
+
+  constructor(message: ExplainedMessage) {
+    this.#message = message
+  }
+
+  get localNode(): NodeId | undefined {
+    return this.#message.localNode
+  }
+
+  /** As for `RouteWalk`: a queue that is down is no match. */
+  get isMatched(): boolean {
+    return [...this.targets].some((target) => target.kind === 'exchange' || target.record.state === 'running')
+  }
+
+  reach(target: RouteTarget): void {
+    this.targets.add(target)
+  }
+
+  reachAll(bindings: SlotList<BindingNode>): void {
+    for (const { target } of bindings.items) this.reach(target)
+  }
+
+  reachAside(queue: QueueNode): void {
+    this.aside.add(queue)
+  }
+
+  headers(): ReadonlyMap<string, FieldValue> {
+    return headersByName(this.#message.headers)
+  }
+
+  property(name: MessageProperty): string | undefined {
+    const value = tableLookup(this.#message.properties, name)
+    return value?.type === 'longstr' ? value.value : undefined
+  }
+
+  decidesAnew(): void {}
+}
+
+/** The first of equal names. */
+export function headersByName(headers: FieldTable): ReadonlyMap<string, FieldValue> {
+  return new Map([...headers].reverse().map(({ name, value }) => [name, value]))
+}

@@ -1,0 +1,130 @@
+/** Why a binding does not take a message, and by how much it misses it. */
+import { type FieldValue, fieldToPlain } from '@warren/codec'
+import { routingType } from '../arguments/exchange-arguments.ts'
+import { agrees, criteriaOf, isMatch } from './matchers/headers-matcher.ts'
+import type { BindingNode } from './graph/node.ts'
+import { topicWords } from './matchers/topic-matcher.ts'
+import { type ExplainedMessage, headersByName } from './explain-route.ts'
+
+export interface Misfit {
+  readonly why: string
+  /** From 0, all but right, to 1. */
+  readonly distance: number
+}
+
+/** Undefined when it takes the message, as far as the binding alone decides that. */
+export function misfitOf(binding: BindingNode, message: ExplainedMessage): Misfit | undefined {
+  const keys = [message.routingKey, ...message.extraKeys]
+  switch (routingType(binding.source.record)) {
+    case 'direct':
+      return keys.includes(binding.record.routingKey) ? undefined : keyMisfit(binding.record.routingKey, keys[0] ?? '')
+    case 'topic':
+      return nearestOf(keys.map((key) => topicMisfit(binding.record.routingKey, key)))
+    case 'headers':
+      return headersMisfit(binding, message)
+    default:
+      return undefined
+  }
+}
+
+function nearestOf(misfits: readonly (Misfit | undefined)[]): Misfit | undefined {
+  const [first, ...others] = misfits
+  return others.reduce((best, misfit) => {
+    return best === undefined || misfit === undefined ? undefined : misfit.distance < best.distance ? misfit : best
+  }, first)
+}
+
+function keyMisfit(wanted: string, key: string): Misfit {
+  const why = `its key is ${quoted(wanted)}`
+  if (wanted.trim().toLowerCase() === key.trim().toLowerCase()) return { why, distance: 0.1 }
+  const longest = Math.max(wanted.length, key.length)
+  const head = sharedLength(wanted, key)
+  const tail = sharedLength([...wanted.slice(head)].reverse().join(''), [...key.slice(head)].reverse().join(''))
+  return { why, distance: 1 - (head + tail) / longest }
+}
+
+function sharedLength(one: string, other: string): number {
+  let length = 0
+  while (length < one.length && one[length] === other[length]) length += 1
+  return length
+}
+
+/** Words before the first `#` and behind the last one have their places; what lies between is only matched. */
+function topicMisfit(pattern: string, key: string): Misfit | undefined {
+  const [wanted, words] = [topicWords(pattern), topicWords(key)]
+  if (topicMatches(wanted, words)) return undefined
+  const first = wanted.indexOf('#')
+  if (first < 0 && wanted.length !== words.length) {
+    const distance =
+      (1 + wrongWords(wanted.slice(0, words.length), words).length) / Math.max(wanted.length, words.length, 1)
+    return { why: `${quoted(pattern)} asks for ${count(wanted.length)}, the key has ${words.length}`, distance }
+  }
+  const head = first < 0 ? wanted : wanted.slice(0, first)
+  const tail = first < 0 ? [] : wanted.slice(wanted.lastIndexOf('#') + 1)
+  const tailAt = words.length - tail.length
+  const wrong = [
+    ...wrongWords(head, words),
+    ...wrongWords(tail, words.slice(Math.max(0, tailAt))).map((at) => Math.max(0, tailAt) + at),
+  ]
+  const [at] = wrong
+  const distance = Math.min(1, Math.max(1, wrong.length) / Math.max(1, head.length + tail.length))
+  if (at === undefined) return { why: `the key does not match ${quoted(pattern)}`, distance }
+  const asked = at < head.length ? head[at] : tail[at - Math.max(0, tailAt)]
+  const found = words[at] === undefined ? 'missing' : quoted(words[at])
+  return { why: `word ${at + 1} is ${found}, ${quoted(pattern)} asks for ${quoted(asked ?? '')}`, distance }
+}
+
+/** Their places. */
+function wrongWords(wanted: readonly string[], words: readonly string[]): number[] {
+  return wanted.flatMap((word, at) => (words[at] === undefined || (word !== '*' && word !== words[at]) ? [at] : []))
+}
+
+/** As the trie of `TopicMatcher` does, for one pattern: which of its beginnings match the words so far. */
+function topicMatches(wanted: readonly string[], words: readonly string[]): boolean {
+  const skipHashes = (alive: boolean[]): boolean[] => {
+    wanted.forEach((word, at) => {
+      if (word === '#' && alive[at] === true) alive[at + 1] = true
+    })
+    return alive
+  }
+  let alive = skipHashes([true])
+  for (const word of words) {
+    const next: boolean[] = []
+    wanted.forEach((asked, at) => {
+      if (alive[at] !== true) return
+      if (asked === '#') next[at] = true
+      else if (asked === '*' || asked === word) next[at + 1] = true
+    })
+    alive = skipHashes(next)
+  }
+  return alive[wanted.length] === true
+}
+
+function headersMisfit(binding: BindingNode, message: ExplainedMessage): Misfit | undefined {
+  const criteria = criteriaOf(binding)
+  const headers = headersByName(message.headers)
+  if (isMatch(criteria, headers)) return undefined
+  const { names, values } = criteria
+  const wrong = names.flatMap((name, at) => {
+    const wanted = values[at] as FieldValue // As long as `names`.
+    const header = headers.get(name)
+    if (agrees(wanted, header)) return []
+    const asked = wanted.type === 'void' ? 'any' : shown(wanted)
+    return [header === undefined ? `${quoted(name)} is missing` : `${quoted(name)} is ${shown(header)}, not ${asked}`]
+  })
+  const why = wrong.length === 0 ? 'it asks for no header' : `header ${wrong.join(' and ')}`
+  return { why, distance: criteria.all ? wrong.length / (names.length + 1) : 0.5 }
+}
+
+function shown(value: FieldValue): string {
+  const plain = fieldToPlain(value)
+  return typeof plain === 'bigint' ? String(plain) : JSON.stringify(plain)
+}
+
+function quoted(text: string): string {
+  return JSON.stringify(text)
+}
+
+function count(words: number): string {
+  return words === 1 ? '1 word' : `${words} words`
+}
