@@ -92,7 +92,6 @@ const WITH_FOLDER_CYCLES = new Set<string>([
   'control',
   'ctl',
   'management',
-  'model',
   'operations',
   'queue',
   'sim',

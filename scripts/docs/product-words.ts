@@ -9,8 +9,8 @@ import type { Family, Setting } from '../../packages/config/src/values/setting.t
 import { parseCommandLine } from '../../packages/ctl/src/command-line/command-line.ts'
 import { RESOURCES } from '../../packages/management/src/api.ts'
 import { checkQueueArguments } from '../../packages/model/src/arguments/queue-arguments.ts'
-import { FEATURE_FLAG_NAMES } from '../../packages/model/src/schema/feature-flags.ts'
 import { parsePolicyDefinition } from '../../packages/model/src/policies/policy-definition.ts'
+import { FEATURE_FLAG_NAMES } from '../../packages/model/src/schema/feature-flags.ts'
 
 const ROOT = resolve(import.meta.dirname, '../..')
 const CONFIG_FILE = '/manual.conf'

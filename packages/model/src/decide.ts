@@ -1,29 +1,43 @@
 /** From a command to the entity that decides it. */
-import type { Command } from './schema/command.ts'
-import { type Decision, refuse } from './state/decision.ts'
-import { PORTABLE_QUEUE_CHANGES } from './schema/feature-flags.ts'
-import { decideMergeDefinition, decideSettleDefinitions } from './partitions/merge-definition.ts'
-import { partitionRefusal } from './partitions/partition-rules.ts'
-import { decideChangeQueue } from './apply/change-queue.ts'
-import { decideAddReplica, decideRemoveReplica } from './mirroring/replicas.ts'
-import { decideClearParameter, decideSetParameter } from './apply/parameter.ts'
-import type { MetadataState } from './state/state.ts'
+
 import { decideBind, decideUnbind } from './apply/binding.ts'
+import { decideChangeQueue } from './apply/change-queue.ts'
 import { decideBootstrap, decideEnableFeatureFlag, decideSetClusterName, decideStartLineage } from './apply/cluster.ts'
 import { decideDeclareExchange, decideDeleteExchange } from './apply/exchange.ts'
 import { decideAddMember, decideRemoveMember, decideRenameMember, decideSetMemberRole } from './apply/member.ts'
-import { decideGrowSyncSet, decideShrinkSyncSet, decideTransferLeader } from './apply/mirroring.ts'
-import { decideNodeDown, decideNodeUp, decideSetDraining } from './apply/node.ts'
 import {
+  decideAddReplica,
+  decideGrowSyncSet,
+  decideRemoveReplica,
+  decideShrinkSyncSet,
+  decideTransferLeader,
+} from './apply/mirroring.ts'
+import { decideNodeDown, decideNodeUp, decideSetDraining } from './apply/node.ts'
+import { decideClearParameter, decideSetParameter } from './apply/parameter.ts'
+import {
+  decideClearOperatorPolicy,
+  decideClearPolicy,
+  decideSetOperatorPolicy,
+  decideSetPolicy,
+} from './apply/policy.ts'
+import { decideConnectionClosed, decideDeclareQueue, decideDeleteQueue } from './apply/queue.ts'
+import {
+  decideAddUser,
+  decideChangePassword,
   decideClearPermissions,
   decideClearTopicPermissions,
+  decideDeleteUser,
   decideSetPermissions,
   decideSetTopicPermissions,
-} from './apply/permission.ts'
-import { decideClearOperatorPolicy, decideClearPolicy, decideSetOperatorPolicy, decideSetPolicy } from './apply/policy.ts'
-import { decideConnectionClosed, decideDeclareQueue, decideDeleteQueue } from './apply/queue.ts'
-import { decideAddUser, decideChangePassword, decideDeleteUser, decideSetUserTags } from './apply/user.ts'
+  decideSetUserTags,
+} from './apply/user.ts'
 import { decideAddVhost, decideDeleteVhost } from './apply/vhost.ts'
+import { decideMergeDefinition, decideSettleDefinitions } from './merge-definition.ts'
+import type { Command } from './schema/command.ts'
+import { PORTABLE_QUEUE_CHANGES } from './schema/feature-flags.ts'
+import { type Decision, refuse } from './state/decision.ts'
+import { partitionRefusal } from './state/partition-rules.ts'
+import type { MetadataState } from './state/state.ts'
 
 type Deciders = {
   readonly [Kind in Command['kind']]: (state: MetadataState, command: Extract<Command, { kind: Kind }>) => Decision

@@ -1,8 +1,6 @@
 import { AmqpError, type FieldTable, type FieldValue } from '@warren/codec'
 import type { NodeName, QueueUid } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import type { Command } from './schema/command.ts'
-import type { DomainError } from './schema/domain-error.ts'
 import { domainErrorText } from './domain-error-text.ts'
 import {
   bind,
@@ -19,6 +17,8 @@ import {
   toQueue,
   vhost,
 } from './metadata.arbitrary.ts'
+import type { Command } from './schema/command.ts'
+import type { DomainError } from './schema/domain-error.ts'
 
 /** As it goes over the wire. */
 function wireText(error: DomainError): string {

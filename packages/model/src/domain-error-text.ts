@@ -1,8 +1,8 @@
 /** The one table from a refusal to what goes over the wire: RabbitMQ 3.10's reply codes and words. */
 import { type ErrorScope, erlangBinary, type FieldValue, ReplyCode, replyScope } from '@warren/codec'
 import { assertNever } from '@warren/kernel'
-import type { ArgumentDetail, DomainError, EntityFacts } from './schema/domain-error.ts'
 import { policyProblemsText } from './policies/policy-problem.ts'
+import type { ArgumentDetail, DomainError, EntityFacts } from './schema/domain-error.ts'
 
 export interface DomainErrorText {
   readonly code: ReplyCode

@@ -2,6 +2,7 @@
 
 import type { FieldTable, FieldValue } from '@warren/codec'
 import type { ExchangeName, Incarnation, NodeId, NodeName, QueueName, RoutingKey, VhostName } from '@warren/kernel'
+import { type Applied, Metadata } from './metadata.ts'
 import type { Command, CommandOk, DeclareExchange, DeclareQueue } from './schema/command.ts'
 import type { DomainError } from './schema/domain-error.ts'
 import {
@@ -17,7 +18,6 @@ import {
   QUORUM_QUEUES,
   REPLICA_SUCCESSION,
 } from './schema/feature-flags.ts'
-import { type Applied, Metadata } from './metadata.ts'
 import type { BindingDestination, QueueRecord } from './schema/record.ts'
 
 const MIRRORING = [

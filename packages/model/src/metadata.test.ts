@@ -1,10 +1,7 @@
 import type { Incarnation } from '@warren/kernel'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { Command, Proposal } from './schema/command.ts'
-import { anyCommand } from './schema/command.arbitrary.ts'
 import { decodeProposal, encodeProposal } from './encoding/proposal-encoding.ts'
-import { FEATURE_FLAG_NAMES, MIRRORED_QUEUES } from './schema/feature-flags.ts'
 import { warren } from './generated/metadata.js'
 import {
   addMember,
@@ -18,6 +15,9 @@ import {
   vhost,
 } from './metadata.arbitrary.ts'
 import { type Applied, Metadata } from './metadata.ts'
+import { anyCommand } from './schema/command.arbitrary.ts'
+import type { Command, Proposal } from './schema/command.ts'
+import { FEATURE_FLAG_NAMES, MIRRORED_QUEUES } from './schema/feature-flags.ts'
 import { proposerName } from './state/proposer-sessions.ts'
 import { validateCommand } from './validation/validate-command.ts'
 

@@ -22,24 +22,29 @@ import {
   type UserName,
   type VhostName,
 } from '@warren/kernel'
+import { changedQueue } from './apply/change-queue.ts'
 import { decide } from './decide.ts'
-import type { Command, CommandOk, MergeDefinition, Proposal, SetOperatorPolicy, SetPolicy } from './schema/command.ts'
-import { Change } from './state/change.ts'
-import type { DomainError } from './schema/domain-error.ts'
 import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
 import { StateHash } from './encoding/state-hash.ts'
-import { disabledFlagOf } from './schema/feature-flags.ts'
 import { includes, mayComeYet, type PlaceInHistory, placeOf } from './history/lineage.ts'
-import { asItIs, changesReplacement, noteDefinition } from './partitions/merge-definition.ts'
-import { partitionRefusal } from './partitions/partition-rules.ts'
-import { memberKey } from './history/recent-definitions.ts'
-import { type ChangeQueue, changedQueue } from './apply/change-queue.ts'
-import type { MetadataEvent } from './schema/metadata-event.ts'
-import { DEFAULT_QUEUE_TYPE } from './apply/parameter.ts'
-import { type PolicyPreview, previewPolicy } from './policy-preview.ts'
+import { asItIs, changesReplacement, noteDefinition } from './merge-definition.ts'
 import type { PolicySubject } from './policies/policy-table.ts'
-import { parseProposer } from './state/proposer-sessions.ts'
+import { type PolicyPreview, previewPolicy } from './policy-preview.ts'
+import { Router } from './routing/router.ts'
+import type {
+  ChangeQueue,
+  Command,
+  CommandOk,
+  MergeDefinition,
+  Proposal,
+  SetOperatorPolicy,
+  SetPolicy,
+} from './schema/command.ts'
+import type { DomainError } from './schema/domain-error.ts'
+import { disabledFlagOf } from './schema/feature-flags.ts'
+import type { MetadataEvent } from './schema/metadata-event.ts'
+import { DEFAULT_QUEUE_TYPE } from './schema/parameters.ts'
 import { QUEUE_TYPE_NAMES } from './schema/queue-types.ts'
 import type {
   BindingRecord,
@@ -56,7 +61,10 @@ import type {
   UserRecord,
   VhostRecord,
 } from './schema/record.ts'
-import { Router } from './routing/router.ts'
+import { Change } from './state/change.ts'
+import { partitionRefusal } from './state/partition-rules.ts'
+import { parseProposer } from './state/proposer-sessions.ts'
+import { memberKey } from './state/recent-definitions.ts'
 import { MetadataState, parameterKey } from './state/state.ts'
 import { AccessControl } from './users/access-control.ts'
 import { validateCommand } from './validation/validate-command.ts'

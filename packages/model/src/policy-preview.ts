@@ -1,14 +1,14 @@
 /** What a policy would do to the queues and exchanges that there are. Nothing changes. */
 import { fail, ok, type Result } from '@warren/kernel'
 import { checkedPolicy } from './apply/policy.ts'
+import { queueSettings } from './arguments/queue-settings.ts'
+import { mergedDefinition, parseOperatorPolicyDefinition, parsePolicyDefinition } from './policies/policy-definition.ts'
+import { PolicyTable } from './policies/policy-table.ts'
 import type { SetOperatorPolicy, SetPolicy } from './schema/command.ts'
 import type { DomainError } from './schema/domain-error.ts'
-import { place, withoutMirrors } from './state/placement.ts'
 import type { ExchangeRecord, PolicyDefinition, PolicyRecord, QueueRecord } from './schema/record.ts'
+import { place, withoutMirrors } from './state/placement.ts'
 import type { MetadataState } from './state/state.ts'
-import { mergedDefinition, queueSettings } from './arguments/queue-settings.ts'
-import { parseOperatorPolicyDefinition, parsePolicyDefinition } from './policies/policy-definition.ts'
-import { PolicyTable } from './policies/policy-table.ts'
 
 export interface PreviewedQueue {
   readonly before: QueueRecord

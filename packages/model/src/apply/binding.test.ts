@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest'
-import type { Command } from '../schema/command.ts'
 import {
   bind,
   bootstrapped,
@@ -12,6 +11,7 @@ import {
   toExchange,
   toQueue,
 } from '../metadata.arbitrary.ts'
+import type { Command } from '../schema/command.ts'
 
 const one = { type: 'byte', value: 1 } as const
 const two = { type: 'byte', value: 2 } as const

@@ -1,6 +1,7 @@
 import { type PlainTable, plainToTable } from '@warren/codec'
 import type { PolicyName, QueueName } from '@warren/kernel'
 import { expect, test } from 'vitest'
+import { declareDroppedQueue } from '../arguments/dropped-queue.ts'
 import {
   declareQueue,
   hare,
@@ -15,7 +16,6 @@ import {
 } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import type { QueueRecord } from '../schema/record.ts'
-import { declareDroppedQueue } from '../arguments/dropped-queue.ts'
 
 interface Wishes {
   readonly name?: string

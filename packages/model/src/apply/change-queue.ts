@@ -4,37 +4,22 @@
  */
 
 import { type FieldTable, tableLookup } from '@warren/codec'
-import type { QueueName, QueueUid } from '@warren/kernel'
+import type { QueueName } from '@warren/kernel'
+import { droppedQueueArguments } from '../arguments/dropped-queue.ts'
 import { equalFieldValues } from '../arguments/field-equality.ts'
-import { droppedQueueArguments } from '../arguments/keep-dropped-arguments.ts'
-import { checkQueueArguments, queueTypeError, queueTypeOf } from '../arguments/queue-arguments.ts'
-import type { DeclareQueue } from '../schema/command.ts'
-import type { Change } from '../state/change.ts'
-import { change, type Decision, keep, refuse } from '../state/decision.ts'
-import { homeNodeDown } from '../decision/refusal.ts'
+import { formerOf } from '../arguments/former-queue.ts'
+import { checkQueueArguments, queueTypeError } from '../arguments/queue-arguments.ts'
+import { queueSettings, queueTypeOf } from '../arguments/queue-settings.ts'
+import type { ChangeQueue, DeclareQueue } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
 import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
-import { place, placeGroup, withoutMirrors } from '../state/placement.ts'
-import { isReservedName } from '../schema/names.ts'
-import { queueSettings } from '../arguments/queue-settings.ts'
+import { droppedQueueName, isReservedName } from '../schema/names.ts'
 import { needsMajority } from '../schema/queue-types.ts'
-import type { QueueRecord } from '../schema/record.ts'
-import { droppedQueueName } from '../arguments/dropped-queue.ts'
+import type { FormerQueue, QueueRecord } from '../schema/record.ts'
+import type { Change } from '../state/change.ts'
+import { change, type Decision, homeNodeDown, keep, refuse } from '../state/decision.ts'
+import { place, placeGroup, withoutMirrors } from '../state/placement.ts'
 import type { MetadataState } from '../state/state.ts'
-import { type FormerQueue, formerOf } from '../arguments/former-queue.ts'
-
-export interface ChangeQueue {
-  readonly kind: 'changeQueue'
-  readonly uid: QueueUid
-  /** From now on; the one that it has, if that is to stay. */
-  readonly name: QueueName
-  /** All that it has from now on. */
-  readonly arguments: FieldTable
-  /** What it was called, and how it was declared, holds no more. */
-  readonly forgets: boolean
-  /** Only in a `mergeDefinition`: the queue as the losing side has it. Absent if that side has deleted the queue. */
-  readonly result?: DeclareQueue
-}
 
 export function decideChangeQueue(state: MetadataState, command: ChangeQueue): Decision {
   const before = state.queueByUid(command.uid)

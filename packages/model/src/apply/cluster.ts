@@ -1,8 +1,8 @@
 /** What concerns the cluster as a whole. */
 import type { UserName, VhostName } from '@warren/kernel'
 import type { Bootstrap, EnableFeatureFlag, SetClusterName, StartLineage } from '../schema/command.ts'
-import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
+import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { partedBefore } from '../state/parted.ts'
 import type { MetadataState } from '../state/state.ts'
 import { expelMember } from './member.ts'

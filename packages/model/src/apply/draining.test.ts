@@ -1,7 +1,6 @@
 import type { NodeId } from '@warren/kernel'
 import { beforeEach, expect, test } from 'vitest'
 import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
-import { FEATURE_FLAG_NAMES } from '../schema/feature-flags.ts'
 import {
   hare,
   mirroredCluster,
@@ -14,6 +13,7 @@ import {
 } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
+import { FEATURE_FLAG_NAMES } from '../schema/feature-flags.ts'
 import type { QueueRecord } from '../schema/record.ts'
 
 let replica: Replica

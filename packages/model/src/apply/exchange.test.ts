@@ -1,6 +1,5 @@
 import type { VhostName } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import type { Command } from '../schema/command.ts'
 import {
   bootstrapped,
   declareExchange,
@@ -12,6 +11,7 @@ import {
   toQueue,
   vhost,
 } from '../metadata.arbitrary.ts'
+import type { Command } from '../schema/command.ts'
 import type { MetadataEvent } from '../schema/metadata-event.ts'
 
 const longstr = (value: string) => ({ type: 'longstr', value }) as const

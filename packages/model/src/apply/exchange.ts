@@ -1,14 +1,16 @@
 /** exchange.declare and exchange.delete (AMQP 0-9-1 §1.6, class exchange; RabbitMQ's order of checks). */
-import { bool, longstr } from '@warren/codec'
-import { type Difference, differentArgument, differentValue } from '../arguments/argument-equivalence.ts'
+import { bool, type FieldTable, fieldInteger, longstr, tableLookup } from '@warren/codec'
+import type { NodeId } from '@warren/kernel'
 import {
+  alternateExchange,
   alternateExchangeOf,
   checkTypeArguments,
+  exchangeDeduplication,
   isExchangeType,
   isFurtherType,
 } from '../arguments/exchange-arguments.ts'
-import type { DeclareExchange, DeleteExchange } from '../schema/command.ts'
-import { change, type Decision, keep, refuse } from '../state/decision.ts'
+import { type Difference, differentArgument, differentValue } from '../arguments/field-equality.ts'
+import type { DeclareExchange, DeclareQueue, DeleteExchange } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
 import {
   DEDUPLICATION_EXCHANGE,
@@ -18,13 +20,15 @@ import {
   QUORUM_QUEUES,
   RABBITMQ_4_DEFINITIONS,
 } from '../schema/feature-flags.ts'
-import { DEFAULT_EXCHANGE, isReservedName } from '../schema/names.ts'
-import { alternateExchange, exchangeDeduplication } from '../arguments/queue-settings.ts'
+import { DEFAULT_EXCHANGE, isReservedName, ownQueueName } from '../schema/names.ts'
 import type { ExchangeRecord, ExchangeType } from '../schema/record.ts'
-import { declareOwnQueue, ownQueueName } from '../routing/kept/own-queue.ts'
+import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import type { MetadataState } from '../state/state.ts'
 import { removeExchange } from './binding.ts'
 import { addQueue } from './queue.ts'
+
+/** RabbitMQ's. */
+const HISTORY_LENGTH = 20
 
 const ALTERNATE_EXCHANGE = 'alternate-exchange'
 
@@ -105,4 +109,44 @@ function inequivalence(existing: ExchangeRecord, command: DeclareExchange): Doma
     differentArgument(ALTERNATE_EXCHANGE, command.arguments, existing.arguments)
   if (difference === undefined) return undefined
   return { kind: 'inequivalentArgument', ...difference, entity: 'exchange', name: existing.name, vhost: existing.vhost }
+}
+
+/** Undefined where there is none to declare, or no node runs that could lead it. */
+function declareOwnQueue(state: MetadataState, exchange: ExchangeRecord): DeclareQueue | undefined {
+  const name = ownQueueName(exchange)
+  const leader = name === undefined ? undefined : leastLoaded(state)
+  if (name === undefined || leader === undefined) return undefined
+  return {
+    kind: 'declareQueue',
+    vhost: exchange.vhost,
+    name,
+    durable: true,
+    autoDelete: false,
+    exclusive: false,
+    serverNamed: true,
+    leader,
+    mirrors: [],
+    arguments: [{ name: 'x-queue-type', value: longstr('quorum') }, ...argumentsOf(exchange)],
+  }
+}
+
+function argumentsOf({ type, name, arguments: declared }: ExchangeRecord): FieldTable {
+  return type === 'x-recent-history'
+    ? [{ name: 'x-max-length', value: { type: 'long', value: historyLength(declared) } }]
+    : [{ name: 'x-dead-letter-exchange', value: longstr(name) }] // A message whose time has come goes there again.
+}
+
+function historyLength(declared: FieldTable): number {
+  const value = tableLookup(declared, 'x-recent-history-length')
+  return value === undefined ? HISTORY_LENGTH : Number(fieldInteger(value) ?? HISTORY_LENGTH)
+}
+
+/** One that takes no replicas, because it is drained, only where there is no other. */
+function leastLoaded(state: MetadataState): NodeId | undefined {
+  let found: NodeId | undefined
+  for (const id of state.members.keys()) {
+    if (!state.takesReplicas(id)) continue
+    if (found === undefined || state.replicaCount(id) < state.replicaCount(found)) found = id
+  }
+  return found ?? [...state.members.keys()].find((id) => state.isRunning(id))
 }

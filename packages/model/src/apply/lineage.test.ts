@@ -1,8 +1,8 @@
 import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import type { Command } from '../schema/command.ts'
 import { clusterOf, hare, mole, type Replica, vole } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
+import type { Command } from '../schema/command.ts'
 
 function start(lineage: number, node: NodeId, forgotten: readonly NodeId[] = []): Command {
   return { kind: 'startLineage', lineage: lineage as Lineage, node, forgotten }

@@ -1,7 +1,7 @@
 import type { NodeId, NodeName } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import type { Command } from '../schema/command.ts'
 import { clusterOf, hare, mole, vole } from '../metadata.arbitrary.ts'
+import type { Command } from '../schema/command.ts'
 
 function rename(id: NodeId, name: string): Command {
   return { kind: 'renameMember', id, name: name as NodeName }

@@ -1,9 +1,9 @@
 /** Membership. These commands ride on Raft's configuration entries, whose leader evaluates them before it proposes. */
 import type { Incarnation, NodeName } from '@warren/kernel'
 import type { AddMember, RemoveMember, RenameMember, SetMemberRole } from '../schema/command.ts'
+import type { MemberRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
-import type { MemberRecord } from '../schema/record.ts'
 import type { MetadataState } from '../state/state.ts'
 import { leaveQueues, takeDown } from './node.ts'
 

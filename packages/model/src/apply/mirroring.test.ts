@@ -1,9 +1,7 @@
 import type { Epoch, Incarnation, NodeId, QueueUid } from '@warren/kernel'
 import fc from 'fast-check'
 import { beforeEach, describe, expect, test } from 'vitest'
-import type { Command, NodeDown } from '../schema/command.ts'
 import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
-import { FEATURE_FLAG_NAMES, MIRRORED_QUEUES } from '../schema/feature-flags.ts'
 import {
   addMember,
   declareQueue,
@@ -16,8 +14,9 @@ import {
   setDraining,
   vole,
 } from '../metadata.arbitrary.ts'
-import type { GrowSyncSet } from '../mirroring/replica-command.ts'
 import { clearPolicy, setPolicy } from '../policies/policy.arbitrary.ts'
+import type { Command, GrowSyncSet, NodeDown } from '../schema/command.ts'
+import { FEATURE_FLAG_NAMES, MIRRORED_QUEUES } from '../schema/feature-flags.ts'
 import type { QueueRecord } from '../schema/record.ts'
 
 const MEMBERS = [hare, mole, vole]

@@ -10,14 +10,13 @@
  * Who was in the set and mirrors the queue no more says in the same way that it lets go what it has (mirroring/parted.ts).
  */
 
-import { change, type Decision, keep, refuse } from '../state/decision.ts'
-import { homeNodeDown } from '../decision/refusal.ts'
+import type { AddReplica, GrowSyncSet, RemoveReplica, ShrinkSyncSet, TransferLeader } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
-import { place, promote, without } from '../state/placement.ts'
-import { replicasMin } from '../schema/quorum.ts'
-import type { GrowSyncSet, ShrinkSyncSet, TransferLeader } from '../mirroring/replica-command.ts'
 import { needsMajority } from '../schema/queue-types.ts'
+import { replicasMin } from '../schema/quorum.ts'
 import type { QueueRecord } from '../schema/record.ts'
+import { change, type Decision, homeNodeDown, keep, refuse } from '../state/decision.ts'
+import { place, promote, without } from '../state/placement.ts'
 import type { MetadataState } from '../state/state.ts'
 
 export function decideGrowSyncSet(state: MetadataState, command: GrowSyncSet): Decision {
@@ -86,4 +85,40 @@ function objection(
     command.kind === 'shrinkSyncSet' && queue.leader !== command.node && queue.parted.includes(command.node)
   if (isLeaving || queue.mirrors.includes(command.node)) return undefined
   return { kind: 'notMirror', node: state.nodeName(command.node), queue: name, vhost }
+}
+
+export function decideAddReplica(state: MetadataState, { uid, node }: AddReplica): Decision {
+  const queue = quorumQueue(state, uid)
+  if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })
+  if (queue.leader === node || queue.mirrors.includes(node)) return keep()
+  if (!state.isRunning(node)) return refuse({ kind: 'nodeNotRunning', node: state.nodeName(node) })
+  if (queue.state === 'down') return refuse(homeNodeDown(state, queue))
+  return change((target) => {
+    target.replaceQueue({ ...queue, mirrors: [...queue.mirrors, state.sharedId(node)], mirrorsChangedAt: target.index })
+  })
+}
+
+/** One that has no replica is as good as taken out (RabbitMQ). */
+export function decideRemoveReplica(state: MetadataState, { uid, node }: RemoveReplica): Decision {
+  const queue = quorumQueue(state, uid)
+  if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })
+  const { leader, mirrors, name, vhost } = queue
+  if (leader !== node && !mirrors.includes(node)) return keep()
+  if (mirrors.length === 0) return refuse({ kind: 'lastReplica', node: state.nodeName(node), queue: name, vhost })
+  if (queue.state === 'down') return refuse(homeNodeDown(state, queue))
+  const successor = queue.syncSet.find((member) => member !== node && state.isRunning(member))
+  if (leader === node && successor === undefined) {
+    return refuse({ kind: 'notSynchronised', node: state.nodeName(mirrors[0] ?? node), queue: name, vhost })
+  }
+  return change((target) => {
+    const { index } = target
+    const led = leader !== node || successor === undefined ? queue : promote(state, queue, { successor, index })
+    const left = { ...led, mirrors: without(led.mirrors, node), syncSet: without(led.syncSet, node) }
+    target.replaceQueue(place(state, { ...left, mirrorsChangedAt: index }, index))
+  })
+}
+
+function quorumQueue(state: MetadataState, uid: AddReplica['uid']): QueueRecord | undefined {
+  const queue = state.queueByUid(uid)
+  return queue !== undefined && needsMajority(queue) ? queue : undefined
 }

@@ -1,7 +1,6 @@
 import type { NodeId } from '@warren/kernel'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { Command } from '../schema/command.ts'
 import {
   addMember,
   clusterOf,
@@ -17,8 +16,9 @@ import {
   vole,
 } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
-import type { MetadataEvent } from '../schema/metadata-event.ts'
 import { clearPolicy, setPolicy } from '../policies/policy.arbitrary.ts'
+import type { Command } from '../schema/command.ts'
+import type { MetadataEvent } from '../schema/metadata-event.ts'
 
 function kinds(replica: Replica, command: Command): string[] {
   return replica.apply(command).events.map((event: MetadataEvent) => event.kind)

@@ -2,7 +2,7 @@ import type { UserName, VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { bootstrapped, vhost } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
-import { LIMITS_NAME, limitIn, USER_LIMITS, VHOST_LIMITS } from './parameter.ts'
+import { LIMITS_NAME, limitIn, USER_LIMITS, VHOST_LIMITS } from '../schema/parameters.ts'
 
 const limits = { component: VHOST_LIMITS, vhost, name: LIMITS_NAME } as const
 const own = { component: USER_LIMITS, vhost: '', name: 'guest' } as const

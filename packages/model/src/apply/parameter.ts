@@ -2,30 +2,18 @@
  * Parameters (RabbitMQ: runtime parameters): JSON that operators set, by component, vhost and name. The metadata keeps them; what a
  * component means, and whether there is one, is for those who set and read them. Limits are parameters too.
  */
+
 import type { QueueName, UserName, VhostName } from '@warren/kernel'
+import { alternateExchange } from '../arguments/exchange-arguments.ts'
 import type { ClearParameter, SetParameter } from '../schema/command.ts'
-import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import type { DomainError } from '../schema/domain-error.ts'
-import { EVENT_EXCHANGE_PARAMETER } from '../schema/names.ts'
+import { RABBITMQ_4_DEFINITIONS } from '../schema/feature-flags.ts'
+import { EVENT_EXCHANGE, EVENT_EXCHANGE_PARAMETER } from '../schema/names.ts'
+import { LIMITS_NAME, limitIn, USER_LIMITS, VHOST_LIMITS } from '../schema/parameters.ts'
+import type { Change } from '../state/change.ts'
+import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { type MetadataState, parameterKey } from '../state/state.ts'
-import { addEventExchange, removeEventExchange } from '../parameters/event-exchange.ts'
-
-/** Of a vhost, under the name `limits`: `max-connections`, `max-queues`. */
-export const VHOST_LIMITS = 'vhost-limits'
-/** Of no vhost, under the name of the user: `max-connections`, `max-channels`. */
-export const USER_LIMITS = 'user-limits'
-export const LIMITS_NAME = 'limits'
-/** Of a vhost, under the name of the component itself: it is there while the vhost's messages are traced. */
-export const TRACING = 'tracing'
-/** Of a vhost, under the name of the component itself: a list of tags in place of those that it was made with. */
-export const VHOST_TAGS = 'vhost-tags'
-/** Likewise: its description. */
-export const VHOST_DESCRIPTION = 'vhost-description'
-/** Present in a vhost, under the component's own name, while the vhost is protected from deletion. */
-export const VHOST_PROTECTION = 'vhost-protection'
-
-/** Of a vhost, under the name of the component itself: the type of queues that are declared without one. */
-export const DEFAULT_QUEUE_TYPE = 'default-queue-type'
+import { removeExchange } from './binding.ts'
 
 export function decideSetParameter(state: MetadataState, command: SetParameter): Decision {
   const { component, vhost, name, value } = command
@@ -58,17 +46,32 @@ export function queueLimitReached(state: MetadataState, vhost: VhostName, name: 
   return max === undefined || count < max ? undefined : { kind: 'queueLimitReached', queue: name, vhost, max }
 }
 
-/** Undefined for none; a negative one is none too (RabbitMQ), and so is whatever cannot be read. */
-export function limitIn(value: string, name: string): number | undefined {
-  const limit = valueAt(value, name)
-  return typeof limit === 'number' && limit >= 0 ? limit : undefined
+/**
+ * The exchange `amq.rabbitmq.event` exists in a vhost while that vhost has the parameter `event-exchange`. Clients cannot
+ * declare or delete it, because its name is reserved: events reveal users and objects of every vhost.
+ */
+export function addEventExchange(target: Change, vhost: VhostName): void {
+  const { featureFlags, policies, vhosts } = target.state
+  // Without the flag an older member may be applying this command, and would only store the parameter.
+  if (!featureFlags.has(RABBITMQ_4_DEFINITIONS.name)) return
+  if (vhosts.get(vhost)?.exchanges.has(EVENT_EXCHANGE) !== false) return
+  const policy = policies.get(vhost)?.match('exchange', EVENT_EXCHANGE)?.record
+  target.addExchange({
+    vhost,
+    name: EVENT_EXCHANGE,
+    type: 'topic',
+    durable: true,
+    autoDelete: false,
+    internal: true,
+    arguments: [],
+    policy: policy?.name,
+    alternateExchange: alternateExchange([], policy?.definition),
+    deduplication: undefined,
+    declaredAt: target.index,
+  })
 }
 
-function valueAt(value: string, name: string): unknown {
-  try {
-    const limits: unknown = JSON.parse(value)
-    return typeof limits === 'object' && limits !== null ? Reflect.get(limits, name) : undefined
-  } catch {
-    return undefined // Every replica finds the same.
-  }
+export function removeEventExchange(target: Change, vhost: VhostName): void {
+  const exchange = target.state.vhosts.get(vhost)?.exchanges.get(EVENT_EXCHANGE)
+  if (exchange !== undefined) removeExchange(target, exchange)
 }

@@ -2,7 +2,7 @@ import type { FieldTable } from '@warren/codec'
 import type { PolicyName, VhostName } from '@warren/kernel'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { Command } from '../schema/command.ts'
+import { queueSettings } from '../arguments/queue-settings.ts'
 import { domainErrorText } from '../domain-error-text.ts'
 import {
   bootstrapped,
@@ -18,8 +18,8 @@ import {
   vhost,
 } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
-import { queueSettings } from '../arguments/queue-settings.ts'
 import { clearPolicy as clear, ofOperator, policyCommand, setPolicy } from '../policies/policy.arbitrary.ts'
+import type { Command } from '../schema/command.ts'
 import type { PolicyRecord, QueueRecord } from '../schema/record.ts'
 
 const long = (value: number) => ({ type: 'signedint', value }) as const

@@ -4,38 +4,25 @@
  */
 
 import { fail, ok, type Result, type VhostName } from '@warren/kernel'
-import { RETAIN_DROPPED } from '../arguments/keep-dropped-arguments.ts'
-import { TRACE_KEY } from '../arguments/trace-argument.ts'
-import type { ClearOperatorPolicy, ClearPolicy, SetOperatorPolicy, SetPolicy } from '../schema/command.ts'
-import type { Change } from '../state/change.ts'
-import { change, type Decision, keep, refuse } from '../state/decision.ts'
-import type { DomainError } from '../schema/domain-error.ts'
-import {
-  DELAYED_RETRY,
-  DROPPED_RETENTION,
-  FEDERATION,
-  LOOK_AROUND,
-  MESSAGE_GROUP_POLICY,
-  MESSAGE_TRACES,
-  MIRRORED_QUEUES,
-  NEWER_POLICIES,
-  RABBITMQ_4_DEFINITIONS,
-} from '../schema/feature-flags.ts'
+import { alternateExchange, exchangeDeduplication } from '../arguments/exchange-arguments.ts'
 import { areOrderedAlike, formerOf } from '../arguments/former-queue.ts'
-import { place, withoutMirrors } from '../state/placement.ts'
-import { DEFAULT_EXCHANGE } from '../schema/names.ts'
-import { alternateExchange, exchangeDeduplication, queueSettings } from '../arguments/queue-settings.ts'
+import { queueSettings } from '../arguments/queue-settings.ts'
 import {
-  hasNewerKey,
-  hasRabbitmq4Value,
+  flagsNeededBy,
   parseOperatorPolicyDefinition,
   parsePolicyDefinition,
   policyDefinitionText,
 } from '../policies/policy-definition.ts'
-import type { PolicyProblem } from '../policies/policy-problem.ts'
 import { compilePolicyPattern, type Policy, type PolicySubject, type PolicyTable } from '../policies/policy-table.ts'
-import type { ExchangeRecord, PolicyDefinition, PolicyRecord, PolicyTarget, QueueRecord } from '../schema/record.ts'
 import type { ExchangeNode } from '../routing/graph/node.ts'
+import type { ClearOperatorPolicy, ClearPolicy, SetOperatorPolicy, SetPolicy } from '../schema/command.ts'
+import type { DomainError, PolicyProblem } from '../schema/domain-error.ts'
+import { FEATURE_FLAGS, FEDERATION, LOOK_AROUND, MIRRORED_QUEUES, NEWER_POLICIES } from '../schema/feature-flags.ts'
+import { DEFAULT_EXCHANGE } from '../schema/names.ts'
+import type { ExchangeRecord, PolicyDefinition, PolicyRecord, PolicyTarget, QueueRecord } from '../schema/record.ts'
+import type { Change } from '../state/change.ts'
+import { change, type Decision, keep, refuse } from '../state/decision.ts'
+import { place, withoutMirrors } from '../state/placement.ts'
 import type { MetadataState } from '../state/state.ts'
 
 const NEWER_TARGETS: readonly PolicyTarget[] = ['classic_queues', 'quorum_queues', 'streams']
@@ -75,31 +62,13 @@ export function checkedPolicy(
   const compiled = compilePolicyPattern(pattern)
   if (!compiled.ok) problems.push({ kind: 'invalidPattern', reason: compiled.error.reason })
   if (!definition.ok || !isTarget(applyTo) || problems.length > 0) return fail({ kind: 'invalidPolicy', problems })
-  if (compiled.ok && compiled.value.isBeyondRe2 && !state.featureFlags.has(LOOK_AROUND.name)) {
-    return fail({ kind: 'featureFlagDisabled', flag: LOOK_AROUND.name })
-  }
-  const hasRetry = Object.keys(definition.value).some((key) => key.startsWith('delayed-retry-'))
-  if (hasRetry && !state.featureFlags.has(DELAYED_RETRY.name)) {
-    return fail({ kind: 'featureFlagDisabled', flag: DELAYED_RETRY.name })
-  }
-  const keepsDropped = Object.keys(definition.value).some((key) => key.startsWith(RETAIN_DROPPED))
-  if (keepsDropped && !state.featureFlags.has(DROPPED_RETENTION.name)) {
-    return fail({ kind: 'featureFlagDisabled', flag: DROPPED_RETENTION.name })
-  }
-  if (definition.value[TRACE_KEY] !== undefined && !state.featureFlags.has(MESSAGE_TRACES.name)) {
-    return fail({ kind: 'featureFlagDisabled', flag: MESSAGE_TRACES.name })
-  }
-  if (definition.value['message-group-key'] !== undefined && !state.featureFlags.has(MESSAGE_GROUP_POLICY.name)) {
-    return fail({ kind: 'featureFlagDisabled', flag: MESSAGE_GROUP_POLICY.name })
-  }
-  const isNewer = NEWER_TARGETS.includes(applyTo) || hasNewerKey(definition.value)
-  if (isNewer && !state.featureFlags.has(NEWER_POLICIES.name)) {
-    return fail({ kind: 'featureFlagDisabled', flag: NEWER_POLICIES.name })
-  }
-  const isRabbitmq4 = hasRabbitmq4Value(definition.value, command.kind === 'setOperatorPolicy')
-  if (isRabbitmq4 && !state.featureFlags.has(RABBITMQ_4_DEFINITIONS.name)) {
-    return fail({ kind: 'featureFlagDisabled', flag: RABBITMQ_4_DEFINITIONS.name })
-  }
+  const needed = [
+    ...(compiled.ok && compiled.value.isBeyondRe2 ? [LOOK_AROUND] : []),
+    ...flagsNeededBy(definition.value, command.kind === 'setOperatorPolicy'),
+    ...(NEWER_TARGETS.includes(applyTo) ? [NEWER_POLICIES] : []),
+  ]
+  const flag = FEATURE_FLAGS.find((each) => needed.includes(each) && !state.featureFlags.has(each.name))
+  if (flag !== undefined) return fail({ kind: 'featureFlagDisabled', flag: flag.name })
   return ok({ vhost, name, pattern, applyTo, definition: definition.value, priority })
 }
 

@@ -1,11 +1,11 @@
 import type { Incarnation, Lineage, NodeId, QueueUid } from '@warren/kernel'
 import fc from 'fast-check'
 import { beforeEach, describe, expect, test } from 'vitest'
-import type { Command } from '../schema/command.ts'
-import { FEATURE_FLAG_NAMES, REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
 import { addMember, hare, mirroredCluster, mole, nodeDown, nodeUp, type Replica, vole } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { clearPolicy, setPolicy } from '../policies/policy.arbitrary.ts'
+import type { Command } from '../schema/command.ts'
+import { FEATURE_FLAG_NAMES, REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
 import type { QueueRecord } from '../schema/record.ts'
 
 const ALL = { 'ha-mode': 'all' }

@@ -1,7 +1,21 @@
 /** Users of the internal backend. */
-import type { AddUser, ChangePassword, DeleteUser, SetUserTags } from '../schema/command.ts'
+
+import type { UserName, VhostName } from '@warren/kernel'
+import { compilePattern } from '../patterns/pattern.ts'
+import type {
+  AddUser,
+  ChangePassword,
+  ClearPermissions,
+  ClearTopicPermissions,
+  DeleteUser,
+  SetPermissions,
+  SetTopicPermissions,
+  SetUserTags,
+} from '../schema/command.ts'
+import type { DomainError } from '../schema/domain-error.ts'
+import { LOOK_AROUND } from '../schema/feature-flags.ts'
+import { USER_LIMITS } from '../schema/parameters.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
-import { USER_LIMITS } from './parameter.ts'
 import { type MetadataState, parameterKey } from '../state/state.ts'
 
 export function decideAddUser(state: MetadataState, command: AddUser): Decision {
@@ -43,4 +57,59 @@ export function decideSetUserTags(state: MetadataState, command: SetUserTags): D
 
 function isEqualList(left: readonly string[], right: readonly string[]): boolean {
   return left.length === right.length && left.every((tag, i) => tag === right[i])
+}
+
+export function decideSetPermissions(state: MetadataState, command: SetPermissions): Decision {
+  const { user, vhost, configure, write, read } = command
+  const error = patternError(state, [configure, write, read]) ?? missing(state, user, vhost)
+  if (error !== undefined) return refuse(error)
+  const known = state.permission(user, vhost)
+  if (known?.configure === configure && known.write === write && known.read === read) return keep()
+  return change((target) => target.putPermission({ user, vhost, configure, write, read }))
+}
+
+export function decideClearPermissions(state: MetadataState, command: ClearPermissions): Decision {
+  const error = missing(state, command.user, command.vhost)
+  if (error !== undefined) return refuse(error)
+  const permission = state.permission(command.user, command.vhost)
+  return permission === undefined ? keep() : change((target) => target.removePermission(permission))
+}
+
+export function decideSetTopicPermissions(state: MetadataState, command: SetTopicPermissions): Decision {
+  const { user, vhost, exchange, write, read } = command
+  const error = patternError(state, [write, read]) ?? missing(state, user, vhost)
+  if (error !== undefined) return refuse(error)
+  const known = state.topicPermission(user, vhost, exchange)
+  if (known?.write === write && known.read === read) return keep()
+  return change((target) => target.putTopicPermission({ user, vhost, exchange, write, read }))
+}
+
+export function decideClearTopicPermissions(state: MetadataState, command: ClearTopicPermissions): Decision {
+  const { user, vhost, exchange } = command
+  const error = missing(state, user, vhost)
+  if (error !== undefined) return refuse(error)
+  const cleared = [...state.topicPermissions.values()].filter(
+    (row) => row.user === user && row.vhost === vhost && (exchange === undefined || row.exchange === exchange),
+  )
+  if (cleared.length === 0) return keep()
+  return change((target) => {
+    for (const permission of cleared) target.removeTopicPermission(permission)
+  })
+}
+
+function missing(state: MetadataState, user: UserName, vhost: VhostName): DomainError | undefined {
+  if (!state.users.has(user)) return { kind: 'noSuchUser', user }
+  if (!state.vhosts.has(vhost)) return { kind: 'noSuchVhost', vhost }
+  return undefined
+}
+
+function patternError(state: MetadataState, patterns: readonly string[]): DomainError | undefined {
+  for (const pattern of patterns) {
+    const compiled = compilePattern(pattern)
+    if (!compiled.ok) return { kind: 'invalidRegex', pattern, reason: compiled.error.reason }
+    if (compiled.value.isBeyondRe2 && !state.featureFlags.has(LOOK_AROUND.name)) {
+      return { kind: 'featureFlagDisabled', flag: LOOK_AROUND.name }
+    }
+  }
+  return undefined
 }

@@ -1,9 +1,9 @@
 /** Virtual hosts: each comes with the seven predeclared exchanges, and takes everything in it along when it goes. */
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import type { AddVhost, DeleteVhost } from '../schema/command.ts'
+import type { ExchangeType } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, refuse } from '../state/decision.ts'
-import type { ExchangeType } from '../schema/record.ts'
 import type { MetadataState } from '../state/state.ts'
 
 interface Predeclared {

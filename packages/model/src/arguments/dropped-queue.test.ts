@@ -12,8 +12,9 @@ import {
   vole,
 } from '../metadata.arbitrary.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
+import { retainedFrom } from '../schema/names.ts'
 import type { QueueRecord } from '../schema/record.ts'
-import { declareDroppedQueue, isRetaining, retainedFrom } from './dropped-queue.ts'
+import { declareDroppedQueue, isRetaining } from './dropped-queue.ts'
 
 let replica: Replica
 

@@ -1,9 +1,12 @@
 /** What an exchange.declare may carry. */
 import { type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
 import { type ExchangeName, fail, ok, type Result } from '@warren/kernel'
-import type { ExchangeRecord, ExchangeType } from '../schema/record.ts'
-import type { MessageProperty } from '../routing/graph/node.ts'
-import { type CacheArgumentProblem, checkCacheArguments, MESSAGE_DEDUPLICATION } from './deduplication-arguments.ts'
+import type { CacheArgumentProblem } from '../schema/domain-error.ts'
+import type { DeduplicationSettings, ExchangeRecord, ExchangeType, PolicyDefinition } from '../schema/record.ts'
+import { deduplicationSettings } from './queue-settings.ts'
+
+/** Of those that a message can be routed by. */
+export type MessageProperty = 'correlation_id' | 'message_id' | 'timestamp'
 
 const EXCHANGE_TYPES: ReadonlySet<string> = new Set<ExchangeType>(['direct', 'fanout', 'topic', 'headers'])
 /** Plugins in RabbitMQ. */
@@ -14,7 +17,7 @@ const FURTHER_TYPES: ReadonlySet<string> = new Set<ExchangeType>([
   'x-local-random',
   'x-recent-history',
   'x-delayed-message',
-  MESSAGE_DEDUPLICATION,
+  'x-message-deduplication',
 ])
 /** The type of an exchange of type `x-delayed-message` otherwise. */
 const DELAYED_TYPE = 'x-delayed-type'
@@ -23,7 +26,7 @@ const UNDELAYABLE_TYPES: ReadonlySet<string> = new Set<ExchangeType>([
   'x-delayed-message',
   'x-recent-history',
   'x-local-random',
-  MESSAGE_DEDUPLICATION,
+  'x-message-deduplication',
 ])
 const HASH_PROPERTIES: readonly string[] = ['correlation_id', 'message_id', 'timestamp'] satisfies MessageProperty[]
 
@@ -57,7 +60,7 @@ export function checkTypeArguments(type: ExchangeType, declared: FieldTable): Ex
     return isFit ? undefined : { kind: 'invalidHistoryLength', value }
   }
   if (type === 'x-delayed-message') return checkDelayedType(declared)
-  if (type === MESSAGE_DEDUPLICATION) return checkCacheArguments(declared)
+  if (type === 'x-message-deduplication') return checkCacheArguments(declared)
   if (type !== 'x-consistent-hash') return undefined
   const header = tableLookup(declared, 'hash-header')
   const property = tableLookup(declared, 'hash-property')
@@ -96,4 +99,39 @@ export function alternateExchangeOf(declared: FieldTable): Result<ExchangeName |
   const value = tableLookup(declared, 'alternate-exchange')
   if (value === undefined) return ok(undefined)
   return value.type === 'longstr' ? ok(value.value as ExchangeName) : fail(value.type) // Any text will do: it need not exist.
+}
+
+/** The argument is a string or absent: a declare with another one is refused. */
+export function alternateExchange(
+  declared: FieldTable,
+  definition: PolicyDefinition | undefined,
+): ExchangeName | undefined {
+  const own = alternateExchangeOf(declared)
+  if (own.ok && own.value !== undefined) return own.value
+  return definition?.['alternate-exchange'] as ExchangeName | undefined // Any text will do: it need not exist.
+}
+
+export function exchangeDeduplication(
+  type: ExchangeType,
+  declared: FieldTable,
+  definition: PolicyDefinition | undefined,
+): DeduplicationSettings | undefined {
+  return type === 'x-message-deduplication' ? deduplicationSettings(declared, definition) : undefined
+}
+
+/** Of an exchange, which has to say how many ids it remembers. */
+function checkCacheArguments(declared: FieldTable): CacheArgumentProblem | undefined {
+  const kind = 'invalidCacheArgument'
+  const { idsMax, ttlMs } = deduplicationSettings(declared)
+  if (idsMax === undefined) return { kind, argument: 'x-cache-size' }
+  if (tableLookup(declared, 'x-cache-ttl') !== undefined && ttlMs === undefined)
+    return { kind, argument: 'x-cache-ttl' }
+  const persistence = tableLookup(declared, 'x-cache-persistence')
+  const isValid = persistence === undefined || (persistence.type === 'longstr' && isPersistence(persistence.value))
+  return isValid ? undefined : { kind, argument: 'x-cache-persistence' }
+}
+
+/** `x-cache-persistence` is accepted and has no effect: ids are stored like the messages of their queue. */
+export function isPersistence(value: unknown): boolean {
+  return value === 'disk' || value === 'memory'
 }

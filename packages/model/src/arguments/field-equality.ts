@@ -1,5 +1,6 @@
 /** When two field values are one and the same to a headers exchange, or to the equivalence check of a re-declare. */
 import type { FieldTable, FieldValue } from '@warren/codec'
+import { type FieldType, tableLookup } from '@warren/codec'
 
 /**
  * By value, not by wire type: byte 1, long 1 and double 1.0 are equal, the string "1" is not. Inside arrays and tables the
@@ -78,4 +79,33 @@ function equalTables(left: FieldTable, right: FieldTable): boolean {
 
 function equalTyped(left: FieldValue, right: FieldValue | undefined): boolean {
   return right !== undefined && left.type === right.type && equalFieldValues(left, right)
+}
+
+/** One argument that differs; a side without it is undefined. */
+export interface Difference {
+  readonly argument: string
+  readonly received: FieldValue | undefined
+  readonly current: FieldValue | undefined
+}
+
+export function differentValue(
+  argument: string,
+  received: FieldValue | undefined,
+  current: FieldValue | undefined,
+): Difference | undefined {
+  return areEquivalent(received, current) ? undefined : { argument, received, current }
+}
+
+export function differentArgument(argument: string, received: FieldTable, current: FieldTable): Difference | undefined {
+  return differentValue(argument, tableLookup(received, argument), tableLookup(current, argument))
+}
+
+/** All integer types are one class (byte 100 is long 100), an integer never equals a float. */
+function areEquivalent(left: FieldValue | undefined, right: FieldValue | undefined): boolean {
+  if (left === undefined || right === undefined) return left === right
+  return isFloat(left.type) === isFloat(right.type) && equalFieldValues(left, right)
+}
+
+function isFloat(type: FieldType): boolean {
+  return type === 'float' || type === 'double'
 }

@@ -3,24 +3,12 @@
  * publish to its old name. So both hold until an operator ends that.
  */
 import type { FieldTable } from '@warren/codec'
-import type { QueueName } from '@warren/kernel'
-import type { Difference } from './argument-equivalence.ts'
+import type { FormerQueue, QueueRecord, QueueSettings } from '../schema/record.ts'
+import type { Difference } from './field-equality.ts'
 import { differentQueueArgument } from './queue-arguments.ts'
-import type { QueueRecord, QueueSettings } from '../schema/record.ts'
 
 /** Of each sort; the oldest are forgotten. */
 export const FORMER_MAX = 8
-
-export interface FormerQueue {
-  /** The queue still goes by these, the newest last. */
-  readonly names: readonly QueueName[]
-  /** It may still be declared with these arguments, the newest last. */
-  readonly declarations: readonly FieldTable[]
-  /** Its first ones, which hold for messages from before the first change. */
-  readonly original: FieldTable
-  /** The Raft index at which the order in which it hands out was changed last; 0 for never. */
-  readonly reorderedAt: number
-}
 
 /** What the present declaration has that `received` has not; nothing if the queue was once declared so. */
 export function differenceInPlace(received: FieldTable, queue: QueueRecord): Difference | undefined {

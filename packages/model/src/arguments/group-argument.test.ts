@@ -1,8 +1,8 @@
 import { plainToTable } from '@warren/codec'
 import type { PolicyName, VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import type { SetPolicy } from '../schema/command.ts'
 import { bootstrapped, declareQueue, hare, mirroredCluster } from '../metadata.arbitrary.ts'
+import type { SetPolicy } from '../schema/command.ts'
 
 const declared = (value: string | number, others: object = {}) => ({
   arguments: plainToTable({ 'x-message-group-key': value, ...others }),

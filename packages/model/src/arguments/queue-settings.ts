@@ -1,118 +1,373 @@
-/** Arguments and policy merged: of numbers the smaller one holds, of everything else the argument (RabbitMQ). */
-
-import type { FieldTable } from '@warren/codec'
+/**
+ * Every queue setting, declared once: its argument, its policy key, its type and its feature flag. Validation, the
+ * equivalence check of a redeclare and the error texts all follow from `SETTINGS`. `queueSettings` combines a queue's
+ * arguments and policy into the `QueueSettings` that the queue obeys.
+ */
+import { type FieldTable, tableLookup } from '@warren/codec'
 import type { ExchangeName, NodeName, RoutingKey } from '@warren/kernel'
-import { EXPIRY_MS_MAX } from './value-types.ts'
-import { deduplicationSettings, MESSAGE_DEDUPLICATION } from './deduplication-arguments.ts'
-import { alternateExchangeOf } from './exchange-arguments.ts'
-import { keepDroppedPolicy, keepDroppedSettings } from './keep-dropped-arguments.ts'
-import { type QueueArgumentSettings, queueArgumentSettings } from './queue-arguments.ts'
-import { retrySettings } from './retry-arguments.ts'
-import { traceSamplingRate } from './trace-argument.ts'
-import { QUEUE_TYPES } from '../schema/queue-types.ts'
+import {
+  DELAYED_RETRY,
+  DROPPED_RETENTION,
+  type FeatureFlag,
+  MESSAGE_GROUP_POLICY,
+  MESSAGE_GROUPS,
+  MESSAGE_TRACES,
+  RABBITMQ_4_DEFINITIONS,
+} from '../schema/feature-flags.ts'
+import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../schema/queue-types.ts'
 import type {
   DeduplicationSettings,
-  ExchangeType,
   MirroringSettings,
   MirrorPlaces,
   PolicyDefinition,
   QueueSettings,
+  QueueType,
+  RetrySettings,
 } from '../schema/record.ts'
+import { keepDroppedPolicy } from './dropped-queue.ts'
+import {
+  BOOLEAN,
+  CAPPED_POSITIVE,
+  COUNT,
+  DEAD_LETTER_ROUTING_KEY,
+  DELIVERY_LIMIT,
+  DURATION_MS,
+  EXPIRY_MS_MAX,
+  GROUP_KEY,
+  oneOf,
+  POSITIVE,
+  POSITIVE_DURATION_MS,
+  POSITIVE_OR_DIGITS,
+  PRIORITY,
+  QUEUE_VERSION,
+  SAMPLING_RATE,
+  TEXT,
+  type ValueType,
+} from './value-types.ts'
 
-/** RabbitMQ's. */
-const SYNC_BATCH_SIZE = 4096
-
-/** Keys whose numbers are not merged by taking the smaller one. */
-const NUMBER_MERGES = new Map<string, (own: number, operator: number) => number>([
-  ['delayed-retry-min', Math.max],
-  // A negative limit means no limit, so the other value is the stricter one.
-  ['delivery-limit', (own, operator) => (own < 0 || operator < 0 ? Math.max(own, operator) : Math.min(own, operator))],
-  ['queue-version', (_own, operator) => operator],
-])
-
-/** What a policy and an operator policy make together: of numbers the smaller one holds, of everything else the operator's. */
-export function mergedDefinition(
-  own: PolicyDefinition | undefined,
-  operator: PolicyDefinition | undefined,
-): PolicyDefinition | undefined {
-  if (own === undefined || operator === undefined) return own ?? operator
-  const merged: Record<string, unknown> = { ...own }
-  for (const [key, value] of Object.entries(operator)) {
-    const other = own[key]
-    const limit = NUMBER_MERGES.get(key) ?? Math.min
-    merged[key] = typeof other === 'number' && typeof value === 'number' ? limit(other, value) : value
+export interface PolicyKey {
+  readonly key: string
+  /** The error for an invalid value. A string completes "VALUE is not a valid ...". */
+  readonly invalid: string | ((value: string, key: string) => string)
+  /** A policy with this key is refused until the flag is enabled, because older nodes would refuse it. */
+  readonly flag?: FeatureFlag
+  /** Present if an operator policy may set the key. */
+  readonly operator?: {
+    readonly flag?: FeatureFlag
+    /** Combines the numbers of a policy and an operator policy. By default the smaller one wins. */
+    readonly merge?: (own: number, operator: number) => number
   }
-  return Object.fromEntries(Object.entries(merged).sort(([left], [right]) => (left < right ? -1 : 1)))
 }
 
-const NO_POLICY: PolicyDefinition = {}
-/** What a definition alone makes: most of thousands of queues have no arguments, and share it. */
-const settingsOf = new WeakMap<PolicyDefinition, QueueSettings>()
+interface Setting<Value> {
+  readonly argument: string
+  readonly type: ValueType<Value>
+  /** Until the flag is enabled any value is accepted, because older nodes ignore the argument. */
+  readonly flag?: FeatureFlag
+  /** A redeclare may give another value, or none. */
+  readonly isUncompared?: true
+  readonly policy?: PolicyKey
+}
 
-/** Of arguments that passed `checkQueueArguments`. An exclusive queue is never mirrored. */
+export function mustBe(choices: string): PolicyKey['invalid'] {
+  return (value, key) => `${key} must be ${choices}, got ${value}`
+}
+
+export function mustBePositive(value: string, key: string): string {
+  return `${key} takes an integer greater than 0, ${value} given`
+}
+
+function retrySetting<Value>(
+  argument: string,
+  type: ValueType<Value>,
+  invalid: string,
+  operator: PolicyKey['operator'] = {},
+): Setting<Value> {
+  const key = argument.slice('x-'.length)
+  const policy = { key, invalid: `delayed retry ${invalid}`, flag: DELAYED_RETRY, operator }
+  return { argument, type, flag: DELAYED_RETRY, policy }
+}
+
+/** In the order in which RabbitMQ checks arguments, because the first failure is the one that is reported. */
+export const SETTINGS = {
+  expires: {
+    argument: 'x-expires',
+    type: POSITIVE_DURATION_MS,
+    policy: { key: 'expires', invalid: 'queue expiry', operator: {} },
+  },
+  messageTtl: {
+    argument: 'x-message-ttl',
+    type: DURATION_MS,
+    policy: { key: 'message-ttl', invalid: 'message TTL', operator: {} },
+  },
+  deadLetterExchange: {
+    argument: 'x-dead-letter-exchange',
+    type: TEXT,
+    policy: { key: 'dead-letter-exchange', invalid: 'dead letter exchange name' },
+  },
+  deadLetterRoutingKey: {
+    argument: 'x-dead-letter-routing-key',
+    type: DEAD_LETTER_ROUTING_KEY,
+    policy: { key: 'dead-letter-routing-key', invalid: 'dead letter routing key' },
+  },
+  deadLetterStrategy: {
+    argument: 'x-dead-letter-strategy',
+    type: oneOf(['at-most-once', 'at-least-once'], () => ({ kind: 'invalidStrategy' })),
+    policy: { key: 'dead-letter-strategy', invalid: 'dead letter strategy' },
+  },
+  maxLength: {
+    argument: 'x-max-length',
+    type: COUNT,
+    policy: { key: 'max-length', invalid: 'maximum length', operator: {} },
+  },
+  maxLengthBytes: {
+    argument: 'x-max-length-bytes',
+    type: COUNT,
+    policy: { key: 'max-length-bytes', invalid: 'maximum length in bytes', operator: {} },
+  },
+  maxInMemoryLength: {
+    argument: 'x-max-in-memory-length',
+    type: COUNT,
+    policy: { key: 'max-in-memory-length', invalid: 'maximum memory in bytes', operator: {} }, // RabbitMQ's own slip.
+  },
+  maxInMemoryBytes: {
+    argument: 'x-max-in-memory-bytes',
+    type: COUNT,
+    policy: { key: 'max-in-memory-bytes', invalid: 'maximum memory in bytes', operator: {} },
+  },
+  maxPriority: { argument: 'x-max-priority', type: PRIORITY },
+  overflow: {
+    argument: 'x-overflow',
+    type: oneOf(['drop-head', 'reject-publish', 'reject-publish-dlx'], () => ({ kind: 'invalidOverflow' })),
+    policy: { key: 'overflow', invalid: 'overflow value', operator: { flag: RABBITMQ_4_DEFINITIONS } },
+  },
+  mode: {
+    argument: 'x-queue-mode',
+    type: oneOf(['default', 'lazy'], (value) => ({ kind: 'unsupportedMode', value })),
+    policy: { key: 'queue-mode', invalid: 'queue-mode value' },
+  },
+  version: {
+    argument: 'x-queue-version',
+    type: QUEUE_VERSION,
+    policy: {
+      key: 'queue-version',
+      invalid: 'queue-version value',
+      operator: { flag: RABBITMQ_4_DEFINITIONS, merge: (_own, operator) => operator },
+    },
+  },
+  singleActiveConsumer: { argument: 'x-single-active-consumer', type: BOOLEAN },
+  queueType: {
+    argument: 'x-queue-type',
+    type: oneOf(QUEUE_TYPE_NAMES, (value) => ({ kind: 'unsupportedQueueType', value })),
+  },
+  initialGroupSize: { argument: 'x-quorum-initial-group-size', type: POSITIVE },
+  masterLocator: {
+    argument: 'x-queue-master-locator',
+    type: oneOf(['client-local', 'min-masters', 'random'], () => ({ kind: 'invalidLocator' })),
+    policy: {
+      key: 'queue-master-locator',
+      invalid: (value, key) => `${value} invalid ${key} value`,
+      operator: { flag: RABBITMQ_4_DEFINITIONS },
+    },
+  },
+  leaderLocator: {
+    argument: 'x-queue-leader-locator',
+    type: oneOf(['client-local', 'balanced', 'random', 'least-leaders'], () => ({ kind: 'invalidLocator' })),
+    policy: { key: 'queue-leader-locator', invalid: 'queue leader locator value' },
+  },
+  deliveryLimit: {
+    argument: 'x-delivery-limit',
+    type: DELIVERY_LIMIT,
+    policy: {
+      key: 'delivery-limit',
+      invalid: 'delivery limit',
+      // A negative limit means no limit, so the other value is the stricter one.
+      operator: {
+        merge: (own, operator) => (own < 0 || operator < 0 ? Math.max(own, operator) : Math.min(own, operator)),
+      },
+    },
+  },
+  consumerTimeout: {
+    argument: 'x-consumer-timeout',
+    type: COUNT,
+    policy: { key: 'consumer-timeout', invalid: 'consumer timeout' },
+  },
+  groupKey: {
+    argument: 'x-message-group-key',
+    type: GROUP_KEY,
+    flag: MESSAGE_GROUPS,
+    policy: {
+      key: 'message-group-key',
+      invalid: 'message group key. Must be the name of a header',
+      flag: MESSAGE_GROUP_POLICY,
+    },
+  },
+  retryType: retrySetting(
+    'x-delayed-retry-type',
+    oneOf(['all', 'failed', 'returned', 'disabled'], (value) => ({ kind: 'unsupportedRetryType', value })),
+    'type. Must be one of: all, failed, returned, disabled',
+  ),
+  retryMin: retrySetting('x-delayed-retry-min', CAPPED_POSITIVE, 'minimum delay. Must be a positive integer', {
+    merge: Math.max,
+  }),
+  retryMax: retrySetting('x-delayed-retry-max', CAPPED_POSITIVE, 'maximum delay. Must be a positive integer'),
+  retryMultiplier: retrySetting(
+    'x-delayed-retry-multiplier',
+    CAPPED_POSITIVE,
+    'multiplier. Must be a positive integer',
+  ),
+  retainDropped: {
+    argument: 'x-retain-dropped',
+    type: POSITIVE_DURATION_MS,
+    flag: DROPPED_RETENTION,
+    policy: {
+      key: 'retain-dropped',
+      invalid: 'time to keep dropped messages for. Must be a positive integer',
+      flag: DROPPED_RETENTION,
+      operator: {},
+    },
+  },
+  retainDroppedBytes: {
+    argument: 'x-retain-dropped-bytes',
+    type: POSITIVE,
+    flag: DROPPED_RETENTION,
+    policy: {
+      key: 'retain-dropped-bytes',
+      invalid: 'size of dropped messages to keep. Must be a positive integer',
+      flag: DROPPED_RETENTION,
+      operator: {},
+    },
+  },
+  deduplication: {
+    argument: 'x-message-deduplication',
+    type: BOOLEAN,
+    isUncompared: true,
+    policy: { key: 'x-message-deduplication', invalid: mustBe('true or false') },
+  },
+  cacheSize: {
+    argument: 'x-cache-size',
+    type: POSITIVE_OR_DIGITS,
+    isUncompared: true,
+    policy: { key: 'x-cache-size', invalid: mustBePositive },
+  },
+  cacheTtl: {
+    argument: 'x-cache-ttl',
+    type: POSITIVE_OR_DIGITS,
+    isUncompared: true,
+    policy: { key: 'x-cache-ttl', invalid: mustBePositive },
+  },
+  traceSamplingRate: {
+    argument: 'x-trace-sampling-rate',
+    type: SAMPLING_RATE,
+    flag: MESSAGE_TRACES,
+    isUncompared: true,
+    policy: {
+      key: 'trace-sampling-rate',
+      invalid: 'trace sampling rate. Must be a number from 0 to 1',
+      flag: MESSAGE_TRACES,
+    },
+  },
+} satisfies Record<string, Setting<unknown>>
+
+export const ALL_SETTINGS: readonly Setting<unknown>[] = Object.values(SETTINGS)
+
+/** Unlike those in `SETTINGS`, this argument is neither validated nor compared. */
+const TARGET_GROUP_SIZE: Setting<number> = { argument: 'x-quorum-target-group-size', type: COUNT }
+/** RabbitMQ's default `quorum_cluster_size`. */
+const GROUP_SIZE = 3
+/** RabbitMQ's default `ha-sync-batch-size`. */
+const SYNC_BATCH_SIZE = 4096
+
+const NO_POLICY: PolicyDefinition = {}
+/** Most queues have no arguments, so thousands of them share the settings of their policy. */
+const sharedSettings = new WeakMap<PolicyDefinition, QueueSettings>()
+
+/** `declared` has passed `checkQueueArguments`. An exclusive queue is never mirrored. */
 export function queueSettings(
   declared: FieldTable,
   definition: PolicyDefinition = NO_POLICY,
   isExclusive: boolean,
 ): QueueSettings {
   if (declared.length > 0 || isExclusive) return mergedSettings(declared, definition, isExclusive)
-  const known = settingsOf.get(definition)
-  if (known !== undefined) return known
-  const settings = mergedSettings(declared, definition, isExclusive)
-  settingsOf.set(definition, settings)
+  const settings = sharedSettings.get(definition) ?? mergedSettings(declared, definition, isExclusive)
+  sharedSettings.set(definition, settings)
   return settings
 }
 
 function mergedSettings(declared: FieldTable, definition: PolicyDefinition, isExclusive: boolean): QueueSettings {
   const policy = keepDroppedPolicy(declared, definition)
-  const own = queueArgumentSettings(declared)
+  const get = <Value>(setting: Setting<Value>) => effectiveValue(setting, declared, policy)
+  const type = queueTypeOf(declared)
+  const priorityMax = get(SETTINGS.maxPriority)
+  const keepDropped = { ms: get(SETTINGS.retainDropped), bytesMax: get(SETTINGS.retainDroppedBytes) }
+  const mirroring = QUEUE_TYPES[type].replication === 'majority' ? groupSettings(declared) : mirroringSettings(policy)
   return {
-    type: own.type,
-    messageTtlMs: smaller(own.messageTtlMs, boundedMs(policy['message-ttl'])),
-    expiresMs: smaller(own.expiresMs, boundedMs(policy.expires)),
-    messagesMax: smaller(own.messagesMax, policy['max-length']),
-    messageBytesMax: smaller(own.messageBytesMax, policy['max-length-bytes']),
-    overflow: own.overflow ?? policy.overflow ?? 'drop-head',
-    deadLetterExchange: own.deadLetterExchange ?? (policy['dead-letter-exchange'] as ExchangeName | undefined), // Need not exist.
-    deadLetterRoutingKey: own.deadLetterRoutingKey ?? (policy['dead-letter-routing-key'] as RoutingKey | undefined),
-    priorityMax: own.priorityMax,
-    deliveryLimit: smaller(own.deliveryLimit, unlessNegative(policy['delivery-limit'])),
+    type,
+    messageTtlMs: get(SETTINGS.messageTtl),
+    expiresMs: get(SETTINGS.expires),
+    messagesMax: get(SETTINGS.maxLength),
+    messageBytesMax: get(SETTINGS.maxLengthBytes),
+    overflow: get(SETTINGS.overflow) ?? 'drop-head',
+    deadLetterExchange: get(SETTINGS.deadLetterExchange) as ExchangeName | undefined, // It need not exist.
+    deadLetterRoutingKey: get(SETTINGS.deadLetterRoutingKey) as RoutingKey | undefined,
+    priorityMax,
+    deliveryLimit: get(SETTINGS.deliveryLimit),
     retry: retrySettings(declared, policy),
-    keepDropped: keepDroppedSettings(declared, policy),
-    consumerTimeoutMs: smaller(own.consumerTimeoutMs, policy['consumer-timeout']),
-    singleActiveConsumer: own.singleActiveConsumer,
+    keepDropped: (keepDropped.ms ?? keepDropped.bytesMax) === undefined ? undefined : keepDropped,
+    consumerTimeoutMs: get(SETTINGS.consumerTimeout),
+    singleActiveConsumer: get(SETTINGS.singleActiveConsumer) ?? false,
     // A queue cannot have both priorities and groups. Its own x-max-priority takes precedence over a policy.
-    groupKey: own.groupKey ?? (own.priorityMax === undefined ? policy['message-group-key'] : undefined),
-    deduplication:
-      (own.deduplicates ?? policy[MESSAGE_DEDUPLICATION]) === true
-        ? deduplicationSettings(declared, policy)
-        : undefined,
-    traceSamplingRate: traceSamplingRate(declared, policy),
-    lazy: (own.mode ?? policy['queue-mode']) === 'lazy',
-    mirroring: isExclusive
-      ? undefined
-      : QUEUE_TYPES[own.type].replication === 'majority'
-        ? groupSettings(own)
-        : mirroringSettings(policy),
+    groupKey: effectiveValue(SETTINGS.groupKey, declared, priorityMax === undefined ? policy : NO_POLICY),
+    deduplication: get(SETTINGS.deduplication) === true ? deduplicationSettings(declared, policy) : undefined,
+    traceSamplingRate: get(SETTINGS.traceSamplingRate),
+    lazy: get(SETTINGS.mode) === 'lazy',
+    mirroring: isExclusive ? undefined : mirroring,
   }
 }
 
-/** The argument is a string or absent: a declare with another one is refused. */
-export function alternateExchange(
-  declared: FieldTable,
-  definition: PolicyDefinition | undefined,
-): ExchangeName | undefined {
-  const own = alternateExchangeOf(declared)
-  if (own.ok && own.value !== undefined) return own.value
-  return definition?.['alternate-exchange'] as ExchangeName | undefined // Any text will do: it need not exist.
+function effectiveValue<Value>(setting: Setting<Value>, declared: FieldTable, policy = NO_POLICY): Value | undefined {
+  const field = tableLookup(declared, setting.argument)
+  const fromArgument = field && setting.type.readArgument(field)
+  const fromPolicy = setting.policy && (policy[setting.policy.key] as Value | undefined) // Validated when it was set.
+  return (fromArgument ?? fromPolicy) === undefined ? undefined : setting.type.merge(fromArgument, fromPolicy)
 }
 
-export function exchangeDeduplication(
-  type: ExchangeType,
-  declared: FieldTable,
-  definition: PolicyDefinition | undefined,
-): DeduplicationSettings | undefined {
-  return type === MESSAGE_DEDUPLICATION ? deduplicationSettings(declared, definition) : undefined
+/** `classic` if the type is absent, or unknown: `checkQueueArguments` refuses an unknown one. */
+export function queueTypeOf(declared: FieldTable): QueueType {
+  return effectiveValue(SETTINGS.queueType, declared) ?? 'classic'
+}
+
+/** The policy's retry type wins over the argument's, as in RabbitMQ 4.3. */
+export function retrySettings(declared: FieldTable, policy: PolicyDefinition): RetrySettings | undefined {
+  const type = policy['delayed-retry-type'] ?? effectiveValue(SETTINGS.retryType, declared)
+  const firstMs = effectiveValue(SETTINGS.retryMin, declared, policy)
+  if (type === undefined || type === 'disabled' || firstMs === undefined) return undefined
+  const multiplier = effectiveValue(SETTINGS.retryMultiplier, declared, policy)
+  // Without a maximum all delays are equal, as in RabbitMQ, unless a multiplier makes them grow.
+  const defaultMs = multiplier === undefined ? firstMs : EXPIRY_MS_MAX
+  return { type, firstMs, longestMs: effectiveValue(SETTINGS.retryMax, declared, policy) ?? defaultMs, multiplier }
+}
+
+/** For a queue, or for an exchange of type `x-message-deduplication`. */
+export function deduplicationSettings(declared: FieldTable, policy?: PolicyDefinition): DeduplicationSettings {
+  return {
+    idsMax: effectiveValue(SETTINGS.cacheSize, declared, policy),
+    ttlMs: effectiveValue(SETTINGS.cacheTtl, declared, policy),
+  }
+}
+
+/** The size of the group, not `minInSync`, decides how many replicas must be in sync. */
+function groupSettings(declared: FieldTable): MirroringSettings {
+  return {
+    mode: 'group',
+    size: effectiveValue(SETTINGS.initialGroupSize, declared) ?? GROUP_SIZE,
+    target: effectiveValue(TARGET_GROUP_SIZE, declared) ?? 0,
+    syncMode: 'automatic',
+    syncBatchSize: SYNC_BATCH_SIZE,
+    promoteOnShutdown: 'when-synced',
+    promoteOnFailure: 'when-synced',
+    minInSync: 1,
+  }
 }
 
 function mirroringSettings(policy: PolicyDefinition): MirroringSettings | undefined {
@@ -129,38 +384,10 @@ function mirroringSettings(policy: PolicyDefinition): MirroringSettings | undefi
   }
 }
 
-/** Of a quorum queue; `min-in-sync` does not say how many must be in step, but the group. */
-function groupSettings({ groupSize: size, groupTarget: target }: QueueArgumentSettings): MirroringSettings {
-  return {
-    mode: 'group',
-    size,
-    target,
-    syncMode: 'automatic',
-    syncBatchSize: SYNC_BATCH_SIZE,
-    promoteOnShutdown: 'when-synced',
-    promoteOnFailure: 'when-synced',
-    minInSync: 1,
-  }
-}
-
 function mirrorPlaces(policy: PolicyDefinition): MirrorPlaces | undefined {
   const { 'ha-mode': mode, 'ha-params': params } = policy
   if (mode === 'all') return { mode }
   if (mode === 'exactly' && typeof params === 'number') return { mode, count: params }
   if (mode === 'nodes' && Array.isArray(params)) return { mode, nodes: params as readonly NodeName[] } // Only compared.
   return undefined
-}
-
-function smaller(own: number | undefined, policy: number | undefined): number | undefined {
-  if (own === undefined || policy === undefined) return own ?? policy
-  return Math.min(own, policy)
-}
-
-function unlessNegative(limit: number | undefined): number | undefined {
-  return limit !== undefined && limit < 0 ? undefined : limit
-}
-
-/** RabbitMQ checks the bound in arguments, but not in policies. */
-function boundedMs(ms: number | undefined): number | undefined {
-  return ms === undefined ? undefined : Math.min(ms, EXPIRY_MS_MAX)
 }

@@ -5,7 +5,7 @@ import { setPolicy } from '../policies/policy.arbitrary.ts'
 import { parsePolicyDefinition } from '../policies/policy-definition.ts'
 import { policyProblemsText } from '../policies/policy-problem.ts'
 import type { PolicyDefinition } from '../schema/record.ts'
-import { retrySettings } from './retry-arguments.ts'
+import { retrySettings } from './queue-settings.ts'
 
 const YEARS_10_MS = 315_360_000_000
 

@@ -1,80 +1,159 @@
-/** Whether the value of a queue argument passes: undefined, or what is wrong with it (RabbitMQ 3.10). */
-import { type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
+/**
+ * The types of value that a queue setting can have. A type says which values are valid in a queue argument and in a
+ * policy, and which of the two wins when both are given. The error details follow RabbitMQ 3.10.
+ */
+import { type FieldTable, type FieldValue, fieldInteger, fieldToPlain, tableLookup } from '@warren/codec'
 import type { ArgumentDetail } from '../schema/domain-error.ts'
+import type { JsonValue } from '../schema/json-value.ts'
 
-export type ArgumentCheck = (value: FieldValue, all: FieldTable) => ArgumentDetail | undefined
+export interface ValueType<Value> {
+  /** What is wrong with an argument's value, if anything. `all` are the queue's arguments. */
+  checkArgument(value: FieldValue, all: FieldTable): ArgumentDetail | undefined
+  isPolicyValue(value: JsonValue): boolean
+  /** Undefined for a value that has no effect. An argument may be invalid if its feature flag was disabled. */
+  readArgument(value: FieldValue): Value | undefined
+  /** The effective value. At least one of the two is defined. */
+  merge(argument: Value | undefined, policy: Value | undefined): Value | undefined
+}
 
-export const DEAD_LETTER_EXCHANGE = 'x-dead-letter-exchange'
 /** Ten years: RabbitMQ's bound for a timer. */
 export const EXPIRY_MS_MAX = 315_360_000_000
+/** A priority is one byte. */
 const PRIORITY_MAX = 255
 
-export function checkString(value: FieldValue): ArgumentDetail | undefined {
-  return value.type === 'longstr' ? undefined : { kind: 'unacceptableType', type: value.type }
+/** As a group key, this name groups messages by their routing key instead of a header. */
+export const GROUPS_BY_ROUTING_KEY = 'amq.routing-key'
+
+/** Any string. The argument wins. */
+export const TEXT: ValueType<string> = {
+  checkArgument: (value) => (value.type === 'longstr' ? undefined : { kind: 'unacceptableType', type: value.type }),
+  isPolicyValue: (value) => typeof value === 'string',
+  readArgument: (value) => (value.type === 'longstr' ? value.value : undefined),
+  merge: (argument, policy) => argument ?? policy,
 }
 
-export function checkBool(value: FieldValue): ArgumentDetail | undefined {
-  return value.type === 'bool' ? undefined : { kind: 'unacceptableType', type: value.type }
+/** The argument wins. */
+export const BOOLEAN: ValueType<boolean> = {
+  checkArgument: (value) => (value.type === 'bool' ? undefined : { kind: 'unacceptableType', type: value.type }),
+  isPolicyValue: (value) => typeof value === 'boolean',
+  readArgument: (value) => value.type === 'bool' && value.value,
+  merge: (argument, policy) => argument ?? policy,
 }
 
-/** One of these; `problem` says what is wrong with another one. */
-export function checkWord(words: readonly string[], problem: (text: string) => ArgumentDetail): ArgumentCheck {
-  return (value) => {
-    if (value.type !== 'longstr') return { kind: 'unacceptableType', type: value.type }
-    return words.includes(value.value) ? undefined : problem(value.value)
+/** One of `words`. The argument wins. */
+export function oneOf<const Word extends string>(
+  words: readonly Word[],
+  invalid: (text: string) => ArgumentDetail,
+): ValueType<Word> {
+  return {
+    checkArgument: (value, all) =>
+      value.type === 'longstr' && !words.some((word) => word === value.value)
+        ? invalid(value.value)
+        : TEXT.checkArgument(value, all),
+    isPolicyValue: (value) => words.some((word) => word === value),
+    readArgument: (value) => words.find((word) => word === TEXT.readArgument(value)),
+    merge: (argument, policy) => argument ?? policy,
   }
 }
 
-export function checkCount(value: FieldValue): ArgumentDetail | undefined {
-  const integer = fieldInteger(value)
-  if (integer === undefined) return { kind: 'expectedInteger', type: value.type }
-  return integer < 0 ? { kind: 'negative', value: String(integer) } : undefined
+/** An integer from `min` on. The smaller value wins. `check` restricts arguments further. */
+function integer(min: 0 | 1, check?: (value: number | bigint) => ArgumentDetail | undefined): ValueType<number> {
+  return {
+    checkArgument(value) {
+      const number = fieldInteger(value)
+      if (number === undefined) return { kind: 'expectedInteger', type: value.type }
+      if (number < 0) return { kind: 'negative', value: String(number) }
+      return min === 1 && number === 0 ? { kind: 'zero' } : check?.(number)
+    },
+    isPolicyValue: (value) => typeof value === 'number' && Number.isInteger(value) && value >= min,
+    readArgument(value) {
+      const number = fieldInteger(value)
+      // RabbitMQ accepts some negative values, which limit nothing.
+      return number === undefined || number < 0 ? undefined : Number(number)
+    },
+    merge: smaller,
+  }
 }
 
-export function checkPositive(value: FieldValue): ArgumentDetail | undefined {
-  return fieldInteger(value) === 0 ? { kind: 'zero' } : checkCount(value)
+export const COUNT = integer(0)
+export const POSITIVE = integer(1)
+
+/** Caps the effective value, because RabbitMQ checks the bound of timers in some arguments only, and in no policy. */
+function capped(type: ValueType<number>): ValueType<number> {
+  return { ...type, merge: (argument, policy) => smaller(smaller(argument, policy), EXPIRY_MS_MAX) }
 }
 
-export function checkExpiry(value: FieldValue): ArgumentDetail | undefined {
-  const detail = checkCount(value)
-  if (detail !== undefined) return detail
-  const integer = fieldInteger(value) ?? 0
-  return integer > EXPIRY_MS_MAX ? { kind: 'tooLarge', value: String(integer) } : undefined
+function checkTimer(value: number | bigint): ArgumentDetail | undefined {
+  return value > EXPIRY_MS_MAX ? { kind: 'tooLarge', value: String(value) } : undefined
 }
 
-/** A queue that expires at once makes no sense. */
-export function checkExpires(value: FieldValue): ArgumentDetail | undefined {
-  return fieldInteger(value) === 0 ? { kind: 'zero' } : checkExpiry(value)
+export const DURATION_MS = capped(integer(0, checkTimer))
+export const POSITIVE_DURATION_MS = capped(integer(1, checkTimer))
+export const CAPPED_POSITIVE = capped(POSITIVE)
+
+export const PRIORITY = integer(0, (value) =>
+  value > PRIORITY_MAX ? { kind: 'maxExceeded', value: String(value) } : undefined,
+)
+
+export const QUEUE_VERSION: ValueType<number> = {
+  ...integer(0, (value) =>
+    value < 1 || value > 2 ? { kind: 'unsupportedVersion', value: String(Number(value)) } : undefined,
+  ),
+  isPolicyValue: (value) => value === 1 || value === 2,
 }
 
-export function checkPriority(value: FieldValue): ArgumentDetail | undefined {
-  const detail = checkCount(value)
-  if (detail !== undefined) return detail
-  const integer = fieldInteger(value) ?? 0
-  return integer > PRIORITY_MAX ? { kind: 'maxExceeded', value: String(integer) } : undefined
+/** In a policy, a negative limit means no limit (RabbitMQ 4). */
+export const DELIVERY_LIMIT: ValueType<number> = {
+  ...COUNT,
+  isPolicyValue: Number.isInteger,
+  merge: (argument, policy) => (policy !== undefined && policy < 0 ? argument : smaller(argument, policy)),
 }
 
-/** As the name of a group's header: messages belong together that have the same routing key. */
-export const GROUPS_BY_ROUTING_KEY = 'amq.routing-key'
+/** As in RabbitMQ's deduplication plugin, an argument may give the number as a string. */
+export const POSITIVE_OR_DIGITS: ValueType<number> = {
+  ...POSITIVE,
+  checkArgument: (value, all) =>
+    positiveInteger(value) === undefined ? POSITIVE.checkArgument(value, all) : undefined,
+  readArgument: positiveInteger,
+}
+
+/** A number from 0 to 1. The smaller value wins. */
+export const SAMPLING_RATE: ValueType<number> = {
+  checkArgument: (value) => (isRate(fieldToPlain(value)) ? undefined : { kind: 'invalidTraceRate', type: value.type }),
+  isPolicyValue: isRate,
+  readArgument: (value) => [fieldToPlain(value)].find(isRate),
+  merge: smaller,
+}
+
+export const DEAD_LETTER_ROUTING_KEY: ValueType<string> = {
+  ...TEXT,
+  checkArgument: (value, all) =>
+    TEXT.checkArgument(value, all) ??
+    (tableLookup(all, 'x-dead-letter-exchange') === undefined ? { kind: 'routingKeyButNoDlx' } : undefined),
+}
 
 /** The name of a header. */
-export function checkGroupKey(value: FieldValue, all: FieldTable): ArgumentDetail | undefined {
-  const detail = checkString(value)
-  if (detail !== undefined) return detail
-  if (value.type === 'longstr' && value.value === '') return { kind: 'invalidGroupKey', reason: 'a header has a name' }
-  const hasPriorities = tableLookup(all, 'x-max-priority') !== undefined
-  return hasPriorities ? { kind: 'invalidGroupKey', reason: 'a queue has priorities or groups, not both' } : undefined
+export const GROUP_KEY: ValueType<string> = {
+  ...TEXT,
+  checkArgument(value, all) {
+    if (value.type !== 'longstr') return TEXT.checkArgument(value, all)
+    if (value.value === '') return { kind: 'invalidGroupKey', reason: 'a header has a name' }
+    if (tableLookup(all, 'x-max-priority') === undefined) return undefined
+    return { kind: 'invalidGroupKey', reason: 'a queue has priorities or groups, not both' }
+  },
+  isPolicyValue: (value) => typeof value === 'string' && value !== '',
 }
 
-export function checkVersion(value: FieldValue): ArgumentDetail | undefined {
-  const detail = checkCount(value)
-  if (detail !== undefined) return detail
-  const integer = Number(fieldInteger(value))
-  return integer === 1 || integer === 2 ? undefined : { kind: 'unsupportedVersion', value: String(integer) }
+/** An integer above 0, given as a number or as a string of digits. */
+export function positiveInteger(value: FieldValue): number | undefined {
+  const number = value.type === 'longstr' && /^\d{1,15}$/.test(value.value) ? Number(value.value) : fieldInteger(value)
+  return number === undefined || number <= 0 ? undefined : Number(number)
 }
 
-export function checkDeadLetterRoutingKey(value: FieldValue, all: FieldTable): ArgumentDetail | undefined {
-  const detail = checkString(value)
-  if (detail !== undefined) return detail
-  return tableLookup(all, DEAD_LETTER_EXCHANGE) === undefined ? { kind: 'routingKeyButNoDlx' } : undefined
+function isRate(value: unknown): value is number {
+  return typeof value === 'number' && value >= 0 && value <= 1
+}
+
+function smaller(left: number | undefined, right: number | undefined): number | undefined {
+  return left === undefined || right === undefined ? (left ?? right) : Math.min(left, right)
 }

@@ -11,7 +11,15 @@ import type {
   UserName,
   VhostName,
 } from '@warren/kernel'
-import type { ClearPolicy, Command, DeclareExchange, DeclareQueue, DeleteQueue, NodeUp, SetPolicy } from '../schema/command.ts'
+import type {
+  ClearPolicy,
+  Command,
+  DeclareExchange,
+  DeclareQueue,
+  DeleteQueue,
+  NodeUp,
+  SetPolicy,
+} from '../schema/command.ts'
 import {
   readApart,
   readBinding,

@@ -1,8 +1,8 @@
 /** Proposals as they lie in the Raft log and travel to the leader. */
 import { fail, ok, type Result } from '@warren/kernel'
+import { warren } from '../generated/metadata.js'
 import type { Proposal } from '../schema/command.ts'
 import { FEATURE_FLAG_NAMES, isReadableWith } from '../schema/feature-flags.ts'
-import { warren } from '../generated/metadata.js'
 import { readCommand } from './command-decoding.ts'
 import { writeCommand } from './command-encoding.ts'
 import { embedded, UnknownCommandError, wireInteger, wireReader } from './wire.ts'

@@ -14,15 +14,20 @@ import type {
   UserName,
   VhostName,
 } from '@warren/kernel'
-import { alternateExchangeOf, isExchangeType } from '../arguments/exchange-arguments.ts'
-import type { FormerQueue } from '../arguments/former-queue.ts'
-import { alternateExchange, exchangeDeduplication, queueSettings } from '../arguments/queue-settings.ts'
+import {
+  alternateExchange,
+  alternateExchangeOf,
+  exchangeDeduplication,
+  isExchangeType,
+} from '../arguments/exchange-arguments.ts'
+import { queueSettings } from '../arguments/queue-settings.ts'
 import { parsePolicyDefinition, policyDefinitionText } from '../policies/policy-definition.ts'
 import type {
   BindingDestination,
   BindingRecord,
   EpochRecord,
   ExchangeRecord,
+  FormerQueue,
   HeardNode,
   LineageRecord,
   MemberRecord,

@@ -4,10 +4,10 @@
  * joined are one `Snapshot` message, for protobuf appends the repeated fields of messages that follow one another.
  */
 import { warren } from '../generated/metadata.js'
-import type { RecentDefinition } from '../history/recent-definitions.ts'
-import type { ProposerSession } from '../state/proposer-sessions.ts'
-import type { ExchangeRecord, QueueRecord } from '../schema/record.ts'
 import type { BindingNode } from '../routing/graph/node.ts'
+import type { ExchangeRecord, QueueRecord } from '../schema/record.ts'
+import type { ProposerSession } from '../state/proposer-sessions.ts'
+import type { RecentDefinition } from '../state/recent-definitions.ts'
 import type { MetadataState } from '../state/state.ts'
 import { writeCommand } from './command-encoding.ts'
 import * as records from './record-encoding.ts'

@@ -1,31 +1,20 @@
 /** A policy's definition, from JSON to what is known to hold (RabbitMQ 3.10's validators, in its order; `min-in-sync` is our own). */
 
 import { fail, ok, type Result } from '@warren/kernel'
-import {
-  CACHE_PERSISTENCE,
-  CACHE_SIZE,
-  CACHE_TTL,
-  isPersistence,
-  MESSAGE_DEDUPLICATION,
-} from '../arguments/deduplication-arguments.ts'
-import { RETAIN_DROPPED, RETAIN_DROPPED_BYTES } from '../arguments/keep-dropped-arguments.ts'
-import { RETRY_TYPES } from '../arguments/retry-arguments.ts'
-import { isTraceRate, TRACE_KEY } from '../arguments/trace-argument.ts'
+import { isPersistence } from '../arguments/exchange-arguments.ts'
+import { ALL_SETTINGS, mustBe, mustBePositive, type PolicyKey } from '../arguments/queue-settings.ts'
+import { COUNT, POSITIVE } from '../arguments/value-types.ts'
 import { compilePattern } from '../patterns/pattern.ts'
+import type { PolicyProblem } from '../schema/domain-error.ts'
+import { type FeatureFlag, NEWER_POLICIES, RABBITMQ_4_DEFINITIONS } from '../schema/feature-flags.ts'
+import { isJsonList, type JsonValue } from '../schema/json-value.ts'
 import { QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { PolicyDefinition, QueueType } from '../schema/record.ts'
-import { isJsonList, type JsonValue } from '../schema/json-value.ts'
-import type { PolicyProblem } from './policy-problem.ts'
 
 type Fields = ReadonlyMap<string, JsonValue>
-type Check = (value: JsonValue) => boolean
 
 /** RabbitMQ's bound for a segment of a stream. */
 const SEGMENT_BYTES_MAX = 3_000_000_000
-/** Applies to streams only. The bounds are RabbitMQ's. */
-const FILTER_SIZE = 'stream-filter-size-bytes'
-const FILTER_BYTES_MIN = 16
-const FILTER_BYTES_MAX = 255
 const MAX_AGE = /^[1-9]\d*[YMDhms]$/
 const MODE = 'ha-mode'
 const PARAMS = 'ha-params'
@@ -34,87 +23,86 @@ const MIN_IN_SYNC = 'min-in-sync'
 const UPSTREAM = 'federation-upstream'
 const UPSTREAM_SET = 'federation-upstream-set'
 const UPSTREAM_PATTERN = 'federation-upstream-pattern'
-/** Taken, so that definitions of RabbitMQ 3.13 and later load; the group of a quorum queue changes by command only. */
-const GROUP_SIZE = 'target-group-size'
-const PROMOTIONS = ['when-synced', 'always']
 
-const LOCATOR_KEYS: ReadonlyMap<string, Check> = new Map([
-  ['queue-master-locator', oneOf(['client-local', 'min-masters', 'random'])],
-])
-const PLAIN_KEYS: ReadonlyMap<string, Check> = new Map<string, Check>([
-  ['alternate-exchange', isText],
-  ['consumer-timeout', isCount],
-  ['dead-letter-exchange', isText],
-  ['dead-letter-routing-key', isText],
-  ['dead-letter-strategy', oneOf(['at-most-once', 'at-least-once'])],
-  ['delayed-retry-max', isPositive],
-  ['delayed-retry-min', isPositive],
-  ['delayed-retry-multiplier', isPositive],
-  ['delayed-retry-type', oneOf(RETRY_TYPES)],
-  ['delivery-limit', Number.isInteger], // A negative limit means no limit (RabbitMQ 4).
-  ['expires', isPositive],
-  [UPSTREAM, isText],
-  [UPSTREAM_PATTERN, (value) => isText(value) && compilePattern(value).ok],
-  [UPSTREAM_SET, isText],
-  ['initial-cluster-size', isCount],
-  ['max-age', (value) => typeof value === 'string' && MAX_AGE.test(value)],
-  ['max-in-memory-bytes', isCount],
-  ['max-in-memory-length', isCount],
-  ['max-length', isCount],
-  ['max-length-bytes', isCount],
-  ['message-group-key', (value) => isText(value) && value !== ''],
-  ['message-ttl', isCount],
-  ['overflow', oneOf(['drop-head', 'reject-publish', 'reject-publish-dlx'])],
-  ['queue-leader-locator', oneOf(['client-local', 'balanced', 'random', 'least-leaders'])],
-  ['queue-mode', oneOf(['default', 'lazy'])],
-  ['queue-version', oneOf([1, 2])],
-  [RETAIN_DROPPED, isPositive],
-  [RETAIN_DROPPED_BYTES, isPositive],
-  [FILTER_SIZE, (value) => isCount(value) && value >= FILTER_BYTES_MIN && value <= FILTER_BYTES_MAX],
-  ['stream-max-segment-size-bytes', (value) => isCount(value) && value <= SEGMENT_BYTES_MAX],
-  [GROUP_SIZE, isPositive],
-  [TRACE_KEY, isTraceRate],
-  [CACHE_PERSISTENCE, isPersistence],
-  [CACHE_SIZE, isPositive],
-  [CACHE_TTL, isPositive],
-  [MESSAGE_DEDUPLICATION, oneOf([true, false])],
-])
-/** In the order in which they are looked at. */
-const MIRRORING_KEYS: ReadonlyMap<string, Check> = new Map<string, Check>([
-  ['ha-sync-mode', oneOf(['manual', 'automatic'])],
-  ['ha-sync-batch-size', isPositive],
-  ['ha-promote-on-shutdown', oneOf(PROMOTIONS)],
-  ['ha-promote-on-failure', oneOf(PROMOTIONS)],
-  [MIN_IN_SYNC, isPositive],
-])
+interface KeyRule extends PolicyKey {
+  readonly accepts: (value: JsonValue) => boolean
+}
 
-const RABBITMQ_4_OPERATOR_KEYS = ['overflow', 'queue-master-locator', 'queue-version']
-/** All that an operator policy may set (RabbitMQ). */
-const OPERATOR_KEYS: ReadonlySet<string> = new Set([
-  ...RABBITMQ_4_OPERATOR_KEYS,
-  'delayed-retry-max',
-  'delayed-retry-min',
-  'delayed-retry-multiplier',
-  'delayed-retry-type',
-  'delivery-limit',
-  'expires',
-  'max-in-memory-bytes',
-  'max-in-memory-length',
-  'max-length',
-  'max-length-bytes',
-  'message-ttl',
-  RETAIN_DROPPED,
-  RETAIN_DROPPED_BYTES,
-  GROUP_SIZE,
-])
+const isPositive = POSITIVE.isPolicyValue
+const isBetween = (min: number, max: number) => (value: JsonValue) =>
+  typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max
+const isPromotion = (value: JsonValue) => value === 'when-synced' || value === 'always'
+
+/** The keys that have a queue argument, and those that have none. */
+const PLAIN_KEYS: readonly KeyRule[] = [
+  ...ALL_SETTINGS.flatMap(({ policy, type }) =>
+    policy === undefined ? [] : { ...policy, accepts: type.isPolicyValue },
+  ),
+  { key: 'alternate-exchange', accepts: isText, invalid: 'alternate exchange name' },
+  { key: UPSTREAM, accepts: isText, invalid: 'federation upstream name' },
+  { key: UPSTREAM_SET, accepts: isText, invalid: 'federation upstream set name' },
+  {
+    key: UPSTREAM_PATTERN,
+    accepts: (value) => isText(value) && compilePattern(value).ok,
+    invalid: 'federation upstream pattern name',
+    flag: NEWER_POLICIES,
+  },
+  { key: 'x-cache-persistence', accepts: isPersistence, invalid: mustBe('"disk" or "memory"') },
+  // The rest are accepted so that RabbitMQ's definitions load, and have no effect. The bounds are RabbitMQ's.
+  {
+    key: 'target-group-size',
+    accepts: isPositive,
+    invalid: "size of a quorum queue's group",
+    flag: NEWER_POLICIES,
+    operator: {},
+  },
+  { key: 'initial-cluster-size', accepts: COUNT.isPolicyValue, invalid: 'cluster size' },
+  { key: 'max-age', accepts: (value) => isText(value) && MAX_AGE.test(value), invalid: 'max age' },
+  { key: 'stream-max-segment-size-bytes', accepts: isBetween(0, SEGMENT_BYTES_MAX), invalid: 'segment size' },
+  {
+    key: 'stream-filter-size-bytes',
+    accepts: isBetween(16, 255),
+    invalid: 'filter size. Valid range is 16-255',
+    flag: RABBITMQ_4_DEFINITIONS,
+  },
+]
+
+/** These need `ha-mode`. They are checked in this order. */
+const MIRRORING_KEYS: readonly KeyRule[] = [
+  {
+    key: 'ha-sync-mode',
+    accepts: (value) => value === 'manual' || value === 'automatic',
+    invalid: mustBe('"manual" or "automatic"'),
+  },
+  { key: 'ha-sync-batch-size', accepts: isPositive, invalid: mustBePositive },
+  { key: 'ha-promote-on-shutdown', accepts: isPromotion, invalid: mustBe('"always" or "when-synced"') },
+  { key: 'ha-promote-on-failure', accepts: isPromotion, invalid: mustBe('"always" or "when-synced"') },
+  { key: MIN_IN_SYNC, accepts: isPositive, invalid: mustBePositive },
+]
+
+const RULES: ReadonlyMap<string, KeyRule> = new Map([...PLAIN_KEYS, ...MIRRORING_KEYS].map((rule) => [rule.key, rule]))
+
+/** RabbitMQ's error for an invalid value, which is given as an Erlang term. */
+export function invalidValueText(key: string, value: string): string {
+  const invalid = RULES.get(key)?.invalid ?? `${key} value`
+  return typeof invalid === 'string' ? `${value} is not a valid ${invalid}` : invalid(value, key)
+}
+
+/** The feature flags that must be enabled before a policy can have this definition. */
+export function flagsNeededBy(definition: PolicyDefinition, isOperatorPolicy: boolean): readonly FeatureFlag[] {
+  const rules = Object.keys(definition).map((key) => RULES.get(key))
+  const flags = rules.flatMap((rule) => [rule?.flag, isOperatorPolicy ? rule?.operator?.flag : undefined])
+  if ((definition['delivery-limit'] ?? 0) < 0) flags.push(RABBITMQ_4_DEFINITIONS)
+  return flags.filter((flag) => flag !== undefined)
+}
 
 /** That of an operator policy. */
 export function parseOperatorPolicyDefinition(text: string): Result<PolicyDefinition, PolicyProblem> {
   const fields = parseFields(text)
   if (!fields.ok) return fields
   const entries = [...fields.value]
-  const foreign = entries.filter(([key]) => !OPERATOR_KEYS.has(key))
-  const allowed = new Map(entries.filter(([key]) => OPERATOR_KEYS.has(key)))
+  const foreign = entries.filter(([key]) => RULES.get(key)?.operator === undefined)
+  const allowed = new Map(entries.filter(([key]) => RULES.get(key)?.operator !== undefined))
   const problem = allowed.size > 0 || foreign.length === 0 ? firstProblem(allowed) : undefined
   if (problem !== undefined) return fail(problem)
   return foreign.length === 0 ? definitionOf(fields.value) : fail({ kind: 'unknownKeys', entries: foreign })
@@ -148,17 +136,6 @@ export function isForQueueType(type: QueueType, definition: PolicyDefinition): b
   return QUEUE_TYPES[type].policies.foreignKeys.every((key) => definition[key] === undefined)
 }
 
-/** One that takes the feature flag `newer_policies`. */
-export function hasNewerKey(definition: PolicyDefinition): boolean {
-  return definition[GROUP_SIZE] !== undefined || definition[UPSTREAM_PATTERN] !== undefined
-}
-
-/** True if the definition needs the feature flag `rabbitmq_4_definitions`. */
-export function hasRabbitmq4Value(definition: PolicyDefinition, isOperatorPolicy: boolean): boolean {
-  if ((definition['delivery-limit'] ?? 0) < 0 || definition[FILTER_SIZE] !== undefined) return true
-  return isOperatorPolicy && RABBITMQ_4_OPERATOR_KEYS.some((key) => definition[key] !== undefined)
-}
-
 function parseJson(text: string): JsonValue | undefined {
   try {
     return JSON.parse(text) as JsonValue // What else could it be.
@@ -172,20 +149,20 @@ function firstProblem(fields: Fields): PolicyProblem | undefined {
   if ([UPSTREAM, UPSTREAM_SET, UPSTREAM_PATTERN].filter((key) => fields.has(key)).length > 1)
     return { kind: 'upstreamsTwice' }
   const problem =
-    wrongValue(fields, LOCATOR_KEYS) ??
-    wrongValue(fields, PLAIN_KEYS) ??
+    // RabbitMQ checks the locator first, and then the other keys by name.
+    wrongValue(fields, ['queue-master-locator', ...fields.keys()], PLAIN_KEYS) ??
     retryProblem(fields) ??
     mirroringProblem(fields)
   if (problem !== undefined) return problem
-  const unknown = [...fields].filter(([key]) => !isKnown(key))
+  const unknown = [...fields].filter(([key]) => !RULES.has(key) && key !== MODE && key !== PARAMS)
   return unknown.length === 0 ? undefined : { kind: 'unknownKeys', entries: unknown }
 }
 
-/** The first by name, as RabbitMQ's maps are ordered. */
-function wrongValue(fields: Fields, checks: ReadonlyMap<string, Check>): PolicyProblem | undefined {
-  for (const [key, value] of fields) {
-    const check = checks.get(key)
-    if (check !== undefined && !check(value)) return { kind: 'invalidValue', key, value }
+function wrongValue(fields: Fields, keys: readonly string[], rules: readonly KeyRule[]): PolicyProblem | undefined {
+  for (const key of keys) {
+    const value = fields.get(key)
+    const rule = rules.find((each) => each.key === key)
+    if (value !== undefined && rule?.accepts(value) === false) return { kind: 'invalidValue', key, value }
   }
   return undefined
 }
@@ -200,18 +177,17 @@ function retryProblem(fields: Fields): PolicyProblem | undefined {
 }
 
 function mirroringProblem(fields: Fields): PolicyProblem | undefined {
+  const keys = MIRRORING_KEYS.map(({ key }) => key)
   const mode = fields.get(MODE)
   if (mode === undefined) {
-    const orphan = [...MIRRORING_KEYS.keys(), PARAMS].find((key) => fields.has(key))
+    const orphan = [...keys, PARAMS].find((key) => fields.has(key))
     return orphan === undefined ? undefined : { kind: 'modeMissing', key: orphan }
   }
   if (mode !== 'all' && mode !== 'exactly' && mode !== 'nodes') return { kind: 'invalidValue', key: MODE, value: mode }
   const params = fields.get(PARAMS)
   if (!fitsMode(mode, params)) return { kind: 'invalidParams', mode, value: params }
-  for (const [key, check] of MIRRORING_KEYS) {
-    const value = fields.get(key)
-    if (value !== undefined && !check(value)) return { kind: 'invalidValue', key, value }
-  }
+  const problem = wrongValue(fields, keys, MIRRORING_KEYS)
+  if (problem !== undefined) return problem
   const minInSync = fields.get(MIN_IN_SYNC)
   const replicas = replicasMax(params)
   return typeof minInSync === 'number' && minInSync > replicas
@@ -233,22 +209,21 @@ function replicasMax(params: JsonValue | undefined): number {
     : Number.POSITIVE_INFINITY
 }
 
-function isKnown(key: string): boolean {
-  return LOCATOR_KEYS.has(key) || PLAIN_KEYS.has(key) || MIRRORING_KEYS.has(key) || key === MODE || key === PARAMS
-}
-
 function isText(value: JsonValue): value is string {
   return typeof value === 'string'
 }
 
-function isCount(value: JsonValue): value is number {
-  return Number.isInteger(value) && (value as number) >= 0 // An integer is a number.
-}
-
-function isPositive(value: JsonValue): value is number {
-  return isCount(value) && value > 0
-}
-
-function oneOf(words: readonly JsonValue[]): Check {
-  return (value) => words.includes(value)
+/** What a policy and an operator policy make together: of numbers the smaller one holds, of everything else the operator's. */
+export function mergedDefinition(
+  own: PolicyDefinition | undefined,
+  operator: PolicyDefinition | undefined,
+): PolicyDefinition | undefined {
+  if (own === undefined || operator === undefined) return own ?? operator
+  const merged: Record<string, unknown> = { ...own }
+  for (const [key, value] of Object.entries(operator)) {
+    const other = own[key]
+    const limit = RULES.get(key)?.operator?.merge ?? Math.min
+    merged[key] = typeof other === 'number' && typeof value === 'number' ? limit(other, value) : value
+  }
+  return Object.fromEntries(Object.entries(merged).sort(([left], [right]) => (left < right ? -1 : 1)))
 }

@@ -2,10 +2,9 @@
 
 import { assert, type PolicyName, type VhostName } from '@warren/kernel'
 import { compilePattern, type Pattern } from '../patterns/pattern.ts'
+import { isDelayQueue, retainedFrom } from '../schema/names.ts'
 import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { PolicyRecord, QueueType } from '../schema/record.ts'
-import { retainedFrom } from '../arguments/dropped-queue.ts'
-import { isDelayQueue } from '../routing/kept/own-queue.ts'
 import { isForQueueType } from './policy-definition.ts'
 
 /** `exchange`, or the queue's type. `new`: a queue whose place a policy may say, even if its keys keep it from applying then. */

@@ -1,14 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import {
-  bootstrapped,
-  exchangeName,
-  type Replica,
-  table,
-  toExchange,
-  toQueue,
-  vhost,
-} from '../metadata.arbitrary.ts'
+import { bootstrapped, exchangeName, type Replica, table, toExchange, toQueue, vhost } from '../metadata.arbitrary.ts'
 import type { QueueRecord } from '../schema/record.ts'
 
 const NO_MORE = { extraKeys: [], headers: [], properties: [] }

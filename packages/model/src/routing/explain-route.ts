@@ -1,14 +1,14 @@
 /** The way of a message from exchange to exchange, with the bindings that it takes and those that it only just misses. */
 import { type FieldTable, type FieldValue, tableLookup } from '@warren/codec'
 import type { ExchangeName, NodeId } from '@warren/kernel'
-import { routingType } from '../arguments/exchange-arguments.ts'
+import { type MessageProperty, routingType } from '../arguments/exchange-arguments.ts'
+import { delayQueueName } from '../schema/names.ts'
 import type { BindingRecord, QueueRecord } from '../schema/record.ts'
-import { isDelayed, keptHeaders, routedHeaders } from './delay-headers.ts'
-import { delayQueueName } from './kept/own-queue.ts'
-import type { BindingNode, ExchangeNode, MessageProperty, QueueNode, RouteTarget, RouteVisitor } from './graph/node.ts'
+import { isDelayed, keptHeaders, routedHeaders } from './delay/delay-headers.ts'
+import type { BindingNode, ExchangeNode, QueueNode, RouteTarget, RouteVisitor } from './graph/node.ts'
 import type { SlotList } from './graph/slot-list.ts'
-import type { VhostTopology } from './topology.ts'
 import { type Misfit, misfitOf } from './misfit.ts'
+import type { VhostTopology } from './topology.ts'
 
 export interface ExplainedMessage {
   /** The node that would receive the message. */

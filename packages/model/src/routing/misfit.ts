@@ -1,10 +1,10 @@
 /** Why a binding does not take a message, and by how much it misses it. */
 import { type FieldValue, fieldToPlain } from '@warren/codec'
 import { routingType } from '../arguments/exchange-arguments.ts'
-import { agrees, criteriaOf, isMatch } from './matchers/headers-matcher.ts'
-import type { BindingNode } from './graph/node.ts'
-import { topicWords } from './matchers/topic-matcher.ts'
 import { type ExplainedMessage, headersByName } from './explain-route.ts'
+import type { BindingNode } from './graph/node.ts'
+import { agrees, criteriaOf, isMatch } from './matchers/headers-matcher.ts'
+import { topicWords } from './matchers/topic-matcher.ts'
 
 export interface Misfit {
   readonly why: string

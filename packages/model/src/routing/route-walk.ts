@@ -1,8 +1,9 @@
 /** One walk from an exchange to a set of queues; a single object, used again for each message. */
 import { type FieldTable, type FieldValue, tableLookup } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
+import type { MessageProperty } from '../arguments/exchange-arguments.ts'
 import type { QueueRecord } from '../schema/record.ts'
-import type { BindingNode, ExchangeNode, MessageProperty, QueueNode, RouteTarget, RouteVisitor } from './graph/node.ts'
+import type { BindingNode, ExchangeNode, QueueNode, RouteTarget, RouteVisitor } from './graph/node.ts'
 import type { SlotList } from './graph/slot-list.ts'
 import type { VhostTopology } from './topology.ts'
 

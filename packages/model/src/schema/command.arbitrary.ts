@@ -13,9 +13,9 @@ import type {
   VhostName,
 } from '@warren/kernel'
 import fc from 'fast-check'
-import type { Command } from './command.ts'
 import { addMember, hare, mole, nodeDown, nodeUp, setDraining, table, vole } from '../metadata.arbitrary.ts'
 import { policyCommand } from '../policies/policy.arbitrary.ts'
+import type { Command } from './command.ts'
 import type { BindingDestination } from './record.ts'
 
 const vhosts = fc.constantFrom('/', 'v1') as fc.Arbitrary<VhostName>

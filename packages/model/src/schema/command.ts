@@ -14,16 +14,7 @@ import type {
   UserName,
   VhostName,
 } from '@warren/kernel'
-import type { ChangeQueue } from '../apply/change-queue.ts'
-import type { FormerQueue } from '../arguments/former-queue.ts'
-import type {
-  AddReplica,
-  GrowSyncSet,
-  RemoveReplica,
-  ShrinkSyncSet,
-  TransferLeader,
-} from '../mirroring/replica-command.ts'
-import type { BindingDestination, HeardNode, MemberRole, ParameterRecord, QueueRecord } from './record.ts'
+import type { BindingDestination, FormerQueue, HeardNode, MemberRole, ParameterRecord, QueueRecord } from './record.ts'
 
 /** First boot of a cluster: name, vhost `/`, user guest with the tag administrator and all permissions. Changes nothing the second time. */
 export interface Bootstrap {
@@ -401,4 +392,56 @@ const GROWING_COMMANDS: ReadonlySet<Command['kind']> = new Set<Command['kind']>(
 /** Whether the command makes the metadata grow, so that a node with a full disk refuses it. */
 export function needsRoom({ kind }: Command): boolean {
   return GROWING_COMMANDS.has(kind)
+}
+
+/** Of a quorum queue, by its operators. A new replica counts once it is in step; a leader passes the queue on first. */
+interface ReplicaCommand<Kind extends string> {
+  readonly kind: Kind
+  readonly uid: QueueUid
+  readonly node: NodeId
+}
+export type AddReplica = ReplicaCommand<'addReplica'>
+export type RemoveReplica = ReplicaCommand<'removeReplica'>
+
+/** The queue's leader of `epoch`: `node` holds all that I do, and I confirm nothing any more that it does not hold. */
+export interface GrowSyncSet {
+  readonly kind: 'growSyncSet'
+  readonly uid: QueueUid
+  readonly epoch: Epoch
+  readonly node: NodeId
+  /** As it stood in the record when `node` was found to hold everything: it is about that mirror, and no later one of the node. */
+  readonly mirrorsChangedAt: number
+}
+
+/**
+ * The queue's leader of `epoch`: I go on without `node`, whatever I have proposed of it or of another mirror before. Or `node` itself, which mirrors
+ * the queue no more: I let go what I have of it.
+ */
+export interface ShrinkSyncSet {
+  readonly kind: 'shrinkSyncSet'
+  readonly uid: QueueUid
+  readonly epoch: Epoch
+  readonly node: NodeId
+}
+
+/** To a member of the sync set. The leader before it becomes a mirror that is not in step. */
+export interface TransferLeader {
+  readonly kind: 'transferLeader'
+  readonly uid: QueueUid
+  readonly to: NodeId
+  /** It has messages that are damaged at the leader: it leads although it is drained. Needs `rescued_messages`. */
+  readonly isRescue?: true
+}
+
+export interface ChangeQueue {
+  readonly kind: 'changeQueue'
+  readonly uid: QueueUid
+  /** From now on; the one that it has, if that is to stay. */
+  readonly name: QueueName
+  /** All that it has from now on. */
+  readonly arguments: FieldTable
+  /** What it was called, and how it was declared, holds no more. */
+  readonly forgets: boolean
+  /** Only in a `mergeDefinition`: the queue as the losing side has it. Absent if that side has deleted the queue. */
+  readonly result?: DeclareQueue
 }

@@ -2,10 +2,8 @@
 
 import type { FieldValue } from '@warren/codec'
 import type { NodeName, QueueUid } from '@warren/kernel'
-import type { CacheArgumentProblem } from '../arguments/deduplication-arguments.ts'
-import type { PolicyProblem } from '../policies/policy-problem.ts'
+import type { JsonValue } from './json-value.ts'
 import type { QueueType } from './record.ts'
-import type { LocalBindingProblem } from '../routing/matchers/local-random-matcher.ts'
 
 type EntityKind = 'exchange' | 'queue'
 
@@ -143,3 +141,31 @@ export type DomainError =
   | { readonly kind: 'staleIncarnation'; readonly node: string; readonly recorded: number; readonly received: number }
   /** A proposal that was applied before: its outcome was given then, and is not kept. */
   | { readonly kind: 'outcomeUnknown' }
+
+export type CacheArgumentProblem = {
+  readonly kind: 'invalidCacheArgument'
+  readonly argument: 'x-cache-size' | 'x-cache-ttl' | 'x-cache-persistence'
+}
+
+export type LocalBindingProblem = 'nonEmptyKey' | 'notQueue' | 'notClassic'
+
+export type PolicyProblem =
+  // The definition.
+  | { readonly kind: 'invalidJson' }
+  | { readonly kind: 'noObject'; readonly value: JsonValue }
+  | { readonly kind: 'emptyDefinition' }
+  | { readonly kind: 'unknownKeys'; readonly entries: readonly (readonly [key: string, value: JsonValue])[] }
+  | { readonly kind: 'invalidValue'; readonly key: string; readonly value: JsonValue }
+  /** An upstream and a set of them. */
+  | { readonly kind: 'upstreamsTwice' }
+  /** A key that belongs to mirroring, without ha-mode. */
+  | { readonly kind: 'modeMissing'; readonly key: string }
+  /** `value` of ha-params; undefined when there is none. */
+  | { readonly kind: 'invalidParams'; readonly mode: string; readonly value: JsonValue | undefined }
+  /** The policy asks for more replicas in step than it makes. */
+  | { readonly kind: 'tooManyInSync'; readonly minInSync: number; readonly replicas: number }
+  | { readonly kind: 'retryMinMissing'; readonly type: string }
+  | { readonly kind: 'retryMaxTooSmall'; readonly min: number; readonly max: number }
+  // The rest.
+  | { readonly kind: 'unknownTarget'; readonly applyTo: string }
+  | { readonly kind: 'invalidPattern'; readonly reason: string }

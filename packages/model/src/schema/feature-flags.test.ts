@@ -1,10 +1,10 @@
 import type { UserName } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import type { Command } from './command.ts'
 import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
-import { disabledFlagOf, exchangeDeclarer, FEATURE_FLAG_NAMES, missingFeatureFlags } from './feature-flags.ts'
 import { addMember, declareExchange, hare, mole, nodeUp, queueName, Replica, vhost } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
+import type { Command } from './command.ts'
+import { disabledFlagOf, exchangeDeclarer, FEATURE_FLAG_NAMES, missingFeatureFlags } from './feature-flags.ts'
 
 function founded(featureFlags: readonly string[]): Replica {
   const replica = new Replica()

@@ -16,8 +16,8 @@ import {
   vole,
 } from '../metadata.arbitrary.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
-import type { QueueRecord } from './record.ts'
 import { isBelowMinimum, replicasMin } from './quorum.ts'
+import type { QueueRecord } from './record.ts'
 
 const NODES = [hare, mole, vole] as const
 const QUORUM = table({ 'x-queue-type': longstr('quorum') })

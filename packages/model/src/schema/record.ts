@@ -14,7 +14,6 @@ import type {
   UserName,
   VhostName,
 } from '@warren/kernel'
-import type { FormerQueue } from '../arguments/former-queue.ts'
 
 export type ExchangeType =
   | ('direct' | 'fanout' | 'topic' | 'headers')
@@ -310,4 +309,15 @@ export interface MemberRecord {
   readonly isDraining: boolean
   /** That its software supports, as it announced; its newest start counts. */
   readonly featureFlags: readonly string[]
+}
+
+export interface FormerQueue {
+  /** The queue still goes by these, the newest last. */
+  readonly names: readonly QueueName[]
+  /** It may still be declared with these arguments, the newest last. */
+  readonly declarations: readonly FieldTable[]
+  /** Its first ones, which hold for messages from before the first change. */
+  readonly original: FieldTable
+  /** The Raft index at which the order in which it hands out was changed last; 0 for never. */
+  readonly reorderedAt: number
 }

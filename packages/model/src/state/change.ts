@@ -1,9 +1,10 @@
 /** The writing side of the state: each method makes one change, keeps the derived tables in step and records the event. */
 import { assert, type NodeId, present, type VhostName } from '@warren/kernel'
-import type { MetadataEvent, QueueDeletedReason } from '../schema/metadata-event.ts'
-import { withParted } from './parted.ts'
-import { withQuorum } from '../schema/quorum.ts'
 import { type Policy, PolicyTable } from '../policies/policy-table.ts'
+import type { BindingNode, ExchangeNode } from '../routing/graph/node.ts'
+import { VhostTopology } from '../routing/topology.ts'
+import type { MetadataEvent, QueueDeletedReason } from '../schema/metadata-event.ts'
+import { withQuorum } from '../schema/quorum.ts'
 import type {
   BindingRecord,
   ExchangeRecord,
@@ -17,8 +18,7 @@ import type {
   UserRecord,
   VhostRecord,
 } from '../schema/record.ts'
-import type { BindingNode, ExchangeNode } from '../routing/graph/node.ts'
-import { VhostTopology } from '../routing/topology.ts'
+import { withParted } from './parted.ts'
 import { type MetadataState, parameterKey, permissionKey, topicPermissionKey } from './state.ts'
 
 export class Change {

@@ -1,10 +1,9 @@
 import type { NodeId, NodeName } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import type { Command } from '../schema/command.ts'
 import { addMember, hare, mirroredCluster, mole, nodeDown, nodeUp, type Replica, vole } from '../metadata.arbitrary.ts'
 import { clearPolicy, setPolicy } from '../policies/policy.arbitrary.ts'
+import type { Command, GrowSyncSet } from '../schema/command.ts'
 import type { QueueRecord } from '../schema/record.ts'
-import type { GrowSyncSet } from '../mirroring/replica-command.ts'
 
 const stoat = 'stoat-id' as NodeId
 const ALL = { 'ha-mode': 'all' }

@@ -15,8 +15,8 @@
  * P8  The group of a quorum queue (`group`) is chosen when it is declared, of the running members first, and stays: who is down comes back.
  */
 import type { Epoch, NodeId, NodeName } from '@warren/kernel'
-import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
 import { begunAt } from '../history/lineage.ts'
+import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
 import type { MirrorPlaces, QueueRecord } from '../schema/record.ts'
 import type { MetadataState } from './state.ts'
 

@@ -12,10 +12,10 @@ import type {
 } from '@warren/kernel'
 import { begunAt, FOUNDING_LINEAGE } from '../history/lineage.ts'
 import { livesAlone, NodeLife } from '../history/node-life.ts'
-import { RecentDefinitions } from '../history/recent-definitions.ts'
-import { mergedDefinition } from '../arguments/queue-settings.ts'
+import { mergedDefinition } from '../policies/policy-definition.ts'
 import type { PolicyTable } from '../policies/policy-table.ts'
-import { ProposerSessions } from './proposer-sessions.ts'
+import type { QueueNode } from '../routing/graph/node.ts'
+import type { RoutingCounter, VhostTopology } from '../routing/topology.ts'
 import type {
   ExchangeRecord,
   LineageRecord,
@@ -27,8 +27,8 @@ import type {
   TopicPermissionRecord,
   UserRecord,
 } from '../schema/record.ts'
-import type { QueueNode } from '../routing/graph/node.ts'
-import type { RoutingCounter, VhostTopology } from '../routing/topology.ts'
+import { ProposerSessions } from './proposer-sessions.ts'
+import { RecentDefinitions } from './recent-definitions.ts'
 
 const NO_NODES: readonly NodeId[] = []
 

@@ -3,12 +3,11 @@
  * none: an object that an earlier release accepted must remain removable and must survive a partition.
  */
 import { type FieldTable, tableLookup } from '@warren/codec'
+import { FORMER_MAX } from '../arguments/former-queue.ts'
+import { PATTERN_LENGTH_MAX } from '../patterns/pattern.ts'
 import type { Command, DeclareQueue, SetOperatorPolicy, SetParameter, SetPolicy } from '../schema/command.ts'
 import type { InvalidCommand } from '../schema/domain-error.ts'
-import { FORMER_MAX } from '../arguments/former-queue.ts'
-import { isReservedName, NAME_BYTES_MAX, stripLineBreaks } from '../schema/names.ts'
-import { PATTERN_LENGTH_MAX } from '../patterns/pattern.ts'
-import { retainedFrom } from '../arguments/dropped-queue.ts'
+import { isReservedName, NAME_BYTES_MAX, retainedFrom, stripLineBreaks } from '../schema/names.ts'
 import { integerProblem, jsonProblem, lengthProblem } from './value-problems.ts'
 
 /**

@@ -1,10 +1,10 @@
 import { type FieldTable, type PlainValue, plainToTable } from '@warren/codec'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { Command } from '../schema/command.ts'
 import { domainErrorText } from '../domain-error-text.ts'
 import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
 import { Metadata } from '../metadata.ts'
+import type { Command } from '../schema/command.ts'
 import { validateCommand } from './validate-command.ts'
 
 const HALF_EMOJI = 'Orders \ud83d'

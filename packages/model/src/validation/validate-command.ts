@@ -7,9 +7,9 @@
  */
 import type { FieldTable } from '@warren/codec'
 import { fail, ok, type Result } from '@warren/kernel'
+import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
 import type { Command } from '../schema/command.ts'
 import type { InvalidCommand } from '../schema/domain-error.ts'
-import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
 import { exceededLimit, invalid } from './command-limits.ts'
 import { integerProblem, tableProblem, textProblem } from './value-problems.ts'
 

@@ -1,6 +1,9 @@
 /** The nodes and edges of a vhost's routing graph, and what an exchange type has to do in it. */
+
 import type { FieldValue } from '@warren/codec'
+import { type BasicProperties, type FieldTable, longstr } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
+import type { MessageProperty } from '../../arguments/exchange-arguments.ts'
 import type { NodeLife } from '../../history/node-life.ts'
 import type { BindingDestination, BindingRecord, ExchangeRecord, QueueRecord } from '../../schema/record.ts'
 import type { SlotList } from './slot-list.ts'
@@ -120,9 +123,6 @@ export interface Matcher {
   readonly isCacheable: boolean
 }
 
-/** Of those that a message can be routed by. */
-export type MessageProperty = 'correlation_id' | 'message_id' | 'timestamp'
-
 export interface RouteVisitor {
   /** The node that routes the message. */
   readonly localNode: NodeId | undefined
@@ -136,4 +136,13 @@ export interface RouteVisitor {
   property(name: MessageProperty): string | undefined
   /** The next message may go elsewhere, though it is the same: this route is not to be kept. */
   decidesAnew(): void
+}
+
+export function routingProperties({ correlationId, messageId, timestamp }: BasicProperties): FieldTable {
+  const known: readonly (readonly [MessageProperty, string | number | bigint | undefined])[] = [
+    ['correlation_id', correlationId],
+    ['message_id', messageId],
+    ['timestamp', timestamp],
+  ]
+  return known.flatMap(([name, value]) => (value === undefined ? [] : [{ name, value: longstr(String(value)) }]))
 }

@@ -1,8 +1,6 @@
 import { type FieldTable, longstr } from '@warren/codec'
 import { beforeEach, describe, expect, test } from 'vitest'
-import type { Command } from '../../schema/command.ts'
 import { domainErrorText } from '../../domain-error-text.ts'
-import { EXCHANGE_TYPES } from '../../schema/feature-flags.ts'
 import {
   declareExchange,
   exchangeName,
@@ -18,6 +16,8 @@ import {
   vole,
 } from '../../metadata.arbitrary.ts'
 import { Metadata } from '../../metadata.ts'
+import type { Command } from '../../schema/command.ts'
+import { EXCHANGE_TYPES } from '../../schema/feature-flags.ts'
 import type { QueueRecord } from '../../schema/record.ts'
 
 const KEYS = Array.from({ length: 3000 }, (_, i) => `order ${i}`)

@@ -4,7 +4,8 @@
  * from each of the others no more than its part, and one that goes leaves the keys of the others where they are.
  */
 import { type FieldTable, type FieldValue, tableLookup } from '@warren/codec'
-import type { BindingNode, Matcher, MessageProperty, RouteVisitor } from '../graph/node.ts'
+import type { MessageProperty } from '../../arguments/exchange-arguments.ts'
+import type { BindingNode, Matcher, RouteVisitor } from '../graph/node.ts'
 import { hashText, mixBits } from './text-hash.ts'
 
 const WEIGHT = /^[+-]?\d+$/

@@ -1,7 +1,7 @@
 /** The default exchange: every queue is bound by its name, without a binding. */
 
 import { assert, type QueueName } from '@warren/kernel'
-import { servedResource } from '../kept/own-queue.ts'
+import { servedResource } from '../../schema/names.ts'
 import type { BindingNode, Matcher, QueueNode, RouteVisitor } from '../graph/node.ts'
 
 export interface NamedQueues {

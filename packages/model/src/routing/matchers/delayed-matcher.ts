@@ -1,7 +1,7 @@
 /** `x-delayed-message`: a message with a delay waits in the exchange's own queue first, and takes the bindings when it comes back from there. */
 import type { QueueName } from '@warren/kernel'
+import { isDelayed } from '../delay/delay-headers.ts'
 import type { BindingNode, Matcher, QueueNode, RouteVisitor } from '../graph/node.ts'
-import { isDelayed } from '../delay-headers.ts'
 
 export class DelayedMatcher implements Matcher {
   readonly ignoresKey: boolean

@@ -1,4 +1,5 @@
 /** `x-local-random`: routes a message to one random bound queue whose leader is on the node that received it. */
+import type { LocalBindingProblem } from '../../schema/domain-error.ts'
 import type { QueueRecord } from '../../schema/record.ts'
 import type { BindingNode, Matcher, RouteTarget, RouteVisitor } from '../graph/node.ts'
 import { SlotList } from '../graph/slot-list.ts'
@@ -39,8 +40,6 @@ export class LocalRandomMatcher implements Matcher {
     if (chosen !== undefined) visitor.reach(chosen)
   }
 }
-
-export type LocalBindingProblem = 'nonEmptyKey' | 'notQueue' | 'notClassic'
 
 /** RabbitMQ's rule: only classic queues can be bound, and only with an empty key. */
 export function invalidLocalBinding(key: string, queue: QueueRecord | undefined): LocalBindingProblem | undefined {

@@ -1,6 +1,6 @@
 /** What a queue takes over when it is opened on its leader, from the log or from the replica that it was here, and what it leaves to the next one. */
 import type { LogIndex } from '@warren/kernel'
-import { type QueueRecord, queueArgumentSettings } from '@warren/model'
+import { type QueueRecord, queueSettings } from '@warren/model'
 import type { QueueMachine } from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { TurnTime } from '../../../message/turn-time.ts'
@@ -27,7 +27,8 @@ export class Inheritance {
   constructor(queue: InheritingQueue) {
     this.#queue = queue
     const { arguments: declared, former } = queue.record
-    const declaredMs = queueArgumentSettings(former?.original ?? declared).messageTtlMs ?? Number.POSITIVE_INFINITY
+    const declaredMs =
+      queueSettings(former?.original ?? declared, undefined, false).messageTtlMs ?? Number.POSITIVE_INFINITY
     this.#eras = new TtlEras(declaredMs, queue.notes.get(TTL_NOTE))
   }
 

@@ -1,8 +1,6 @@
 import type { Incarnation, Lineage, NodeId, PolicyName, QueueName, UserName, VhostName } from '@warren/kernel'
 import fc from 'fast-check'
 import { beforeEach, expect, test } from 'vitest'
-import type { Command, MergeDefinition } from '../schema/command.ts'
-import { FEATURE_FLAG_NAMES, MERGED_DEFINITIONS } from '../schema/feature-flags.ts'
 import {
   addMember,
   bind,
@@ -17,10 +15,12 @@ import {
   Replica,
   toQueue,
   vhost,
-} from '../metadata.arbitrary.ts'
-import { Metadata } from '../metadata.ts'
-import { clearPolicy, setPolicy } from '../policies/policy.arbitrary.ts'
-import { definitionKey } from './partition-rules.ts'
+} from './metadata.arbitrary.ts'
+import { Metadata } from './metadata.ts'
+import { clearPolicy, setPolicy } from './policies/policy.arbitrary.ts'
+import type { Command, MergeDefinition } from './schema/command.ts'
+import { FEATURE_FLAG_NAMES, MERGED_DEFINITIONS } from './schema/feature-flags.ts'
+import { definitionKey } from './state/partition-rules.ts'
 
 /** Both have hare and mole; `lost` is mole's side, on which hare is down, and `won` hare's. */
 let lost: Replica

@@ -10,7 +10,7 @@
  */
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
 import type { Command } from '../schema/command.ts'
-import { definitionKey, endsOf, keyOf } from '../partitions/partition-rules.ts'
+import { definitionKey, endsOf, keyOf } from './partition-rules.ts'
 
 export interface RecentDefinition {
   readonly command: Command

@@ -3,18 +3,25 @@
  * of that side tell each for itself, before they are up: whoever comes second finds it done, or deleted since.
  */
 
-import { decideBind } from '../apply/binding.ts'
-import { decideMergeQueue } from '../apply/queue.ts'
-import type { Command, DeclareQueue, MergeDefinition, Proposal, SettleDefinitions } from '../schema/command.ts'
-import { change, changeTo, type Decision, keep } from '../state/decision.ts'
-import { MERGED_DEFINITIONS, PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
-import { type ChangeQueue, decideMergeChange } from '../apply/change-queue.ts'
-import type { QueueRecord } from '../schema/record.ts'
-import { bindingIdentity } from '../routing/graph/binding-identity.ts'
-import { type MetadataState, parameterKey } from '../state/state.ts'
-import { includes, placeOfQueue } from '../history/lineage.ts'
-import { definitionKey, keyOf } from './partition-rules.ts'
-import { takesAway } from '../history/recent-definitions.ts'
+import { decideBind } from './apply/binding.ts'
+import { decideMergeChange } from './apply/change-queue.ts'
+import { decideMergeQueue } from './apply/queue.ts'
+import { includes, placeOfQueue } from './history/lineage.ts'
+import { bindingIdentity } from './routing/graph/binding-identity.ts'
+import type {
+  ChangeQueue,
+  Command,
+  DeclareQueue,
+  MergeDefinition,
+  Proposal,
+  SettleDefinitions,
+} from './schema/command.ts'
+import { MERGED_DEFINITIONS, PORTABLE_QUEUE_CHANGES } from './schema/feature-flags.ts'
+import type { QueueRecord } from './schema/record.ts'
+import { change, changeTo, type Decision, keep } from './state/decision.ts'
+import { definitionKey, keyOf } from './state/partition-rules.ts'
+import { takesAway } from './state/recent-definitions.ts'
+import { type MetadataState, parameterKey } from './state/state.ts'
 
 type Decide = (state: MetadataState, command: Command) => Decision
 

@@ -1,9 +1,10 @@
 /** What becomes of each kind of command when the side of a partition that committed it loses. */
+
+import { bindingIdentity } from '../routing/graph/binding-identity.ts'
 import type { Command } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
 import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
-import { bindingIdentity } from '../routing/graph/binding-identity.ts'
-import type { MetadataState } from '../state/state.ts'
+import type { MetadataState } from './state.ts'
 
 type Rule<Kind extends Command['kind']> =
   /** It is remembered under the key that the function returns, and proposed again on the winning side. */
