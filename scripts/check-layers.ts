@@ -94,7 +94,6 @@ const WITH_FOLDER_CYCLES = new Set<string>([
   'management',
   'operations',
   'queue',
-  'sim',
 ])
 /** Only the simulator's command line and its tests touch the operating system. */
 const NODE_MODULE_FILES = new Set(['packages/sim/src/main.ts'])

@@ -10,8 +10,8 @@ import { MetadataRun } from './metadata/metadata-run.ts'
 import { MirrorRun } from './mirror/mirror-run.ts'
 import { RaftRun } from './raft/raft-run.ts'
 import { SalvageRun } from './salvage/salvage-run.ts'
-import { TRACE_EVENTS } from './trace.ts'
-import { SimulationError } from './world.ts'
+import { TRACE_EVENTS } from './world/trace.ts'
+import { SimulationError } from './world/world.ts'
 
 const USAGE = `Usage: npm run sim -- [--kind KIND] [--seeds N] [--from SEED] [--mode MODE] [--trace N] [--failures N]
 KIND is one of these, or all (the default):

@@ -13,8 +13,8 @@ import { ByteWriter, copyBody, EMPTY_TABLE, encodeContent, plainToTable } from '
 import { type ExchangeName, type LogIndex, MessageRef, NO_TTL, type QueueName, type VhostName } from '@warren/kernel'
 import { delayQueueName, type QueueRecord } from '@warren/model'
 import { bodyOf, idOf } from '../mirror/checks/message-copy.ts'
-import type { Application, MirrorNode } from '../mirror/mirror-node.ts'
-import type { World } from '../world.ts'
+import type { Application, MirrorNode } from '../cluster/mirror-node.ts'
+import type { World } from '../world/world.ts'
 import type { CarriedLedger } from './carried-ledger.ts'
 
 export const VHOST = '/' as VhostName

@@ -5,7 +5,7 @@
  * K2 What was confirmed comes, unless an operator has deleted it; nothing comes that was not published.
  * K3 Where nothing fails, it comes once, on time, not as redelivered however often it was looked at, and not at all if it was deleted.
  */
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 /** Replicas take clocks for equal that differ by less. */
 const HANDOVER_MS = 20

@@ -6,9 +6,9 @@
 import { EMPTY_TABLE, plainToTable } from '@warren/codec'
 import type { NodeId, PolicyName, QueueName, RoutingKey } from '@warren/kernel'
 import { delayQueueName, FEATURE_FLAG_NAMES } from '@warren/model'
-import { MirrorCluster } from '../mirror/mirror-cluster.ts'
-import { MirrorFaults } from '../mirror/mirror-faults.ts'
-import { World } from '../world.ts'
+import { MirrorCluster } from '../cluster/mirror-cluster.ts'
+import { MirrorFaults } from '../cluster/mirror-faults.ts'
+import { World } from '../world/world.ts'
 import {
   CarriedClients,
   type CarriedDependencies,

@@ -5,7 +5,7 @@
 import type { RaftEntry, RaftMessage } from '@warren/cluster'
 import type { Lineage } from '@warren/kernel'
 import { decodeProposal, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import { LineageTree } from './lineage-tree.ts'
 import { MetadataSafety } from './metadata-safety.ts'
 import { type DurableLog, RaftSafety } from './raft-safety.ts'

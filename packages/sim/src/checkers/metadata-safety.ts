@@ -4,7 +4,7 @@
  */
 import type { Lineage } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { LineageTree } from './lineage-tree.ts'
 
 export class MetadataSafety {

@@ -1,6 +1,6 @@
 import type { Entry } from '@warren/raft'
 import { expect, test } from 'vitest'
-import { World } from '../world.ts'
+import { World } from '../world/world.ts'
 import { RaftSafety } from './raft-safety.ts'
 
 const entry = (index: number, term: number, text: string): Entry => {

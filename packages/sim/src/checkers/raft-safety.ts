@@ -4,7 +4,7 @@
  * missing from its disk.
  */
 import type { Configuration, Entry, HardState, Message, RaftNode } from '@warren/raft'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import { digestBytes, digestNumbers } from './digest.ts'
 
 type Placed = { readonly digest: number; readonly previousTerm: number }

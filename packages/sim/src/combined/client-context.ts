@@ -2,7 +2,7 @@
 import type { Broker } from '@warren/amqp'
 import type { NodeId, Timers } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { MessageLedger } from './message-ledger.ts'
 import type { OrderChecker } from './order-checker.ts'
 import type { QueuePlan } from './queue-plan.ts'

@@ -5,9 +5,9 @@
  */
 import type { NodeId, QueueUid } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
-import { MirrorCluster } from '../mirror/mirror-cluster.ts'
-import { MirrorFaults } from '../mirror/mirror-faults.ts'
-import { World } from '../world.ts'
+import { MirrorCluster } from '../cluster/mirror-cluster.ts'
+import { MirrorFaults } from '../cluster/mirror-faults.ts'
+import { World } from '../world/world.ts'
 import type { ClientContext } from './client-context.ts'
 import { Disturbances, type FaultMode } from './disturbances.ts'
 import { MessageLedger } from './message-ledger.ts'

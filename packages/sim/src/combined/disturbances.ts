@@ -1,5 +1,5 @@
 /** When faults and leader changes happened. The checks use this to apply each guarantee exactly where the manual promises it. */
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 /** `all-faults` adds partitions, frozen processes, broken lanes, disk faults, clock jumps and false failure detection to `crashes`. */
 export type FaultMode = 'none' | 'crashes' | 'all-faults'

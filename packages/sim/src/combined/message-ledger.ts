@@ -11,7 +11,7 @@
  */
 import { type FieldTable, fieldToPlain, tableLookup } from '@warren/codec'
 import { droppedQueueName } from '@warren/model'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { Disturbances } from './disturbances.ts'
 import type { QueuePlan } from './queue-plan.ts'
 

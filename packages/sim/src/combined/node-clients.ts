@@ -2,7 +2,7 @@
 import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/amqp'
 import type { NodeId, NodeName, Timers } from '@warren/kernel'
 import { isDelayQueue, type Metadata } from '@warren/model'
-import type { MirrorNode, QueueParts } from '../mirror/mirror-node.ts'
+import type { MirrorNode, QueueParts } from '../cluster/mirror-node.ts'
 import type { BrokerHost, ClientContext } from './client-context.ts'
 import { ConsumerClient } from './consumer-client.ts'
 import { PublisherClient } from './publisher-client.ts'

@@ -4,7 +4,7 @@ import { copyBody, EMPTY_TABLE, plainToTable, readContentHeaders } from '@warren
 import { assert, type ExchangeName, type NodeId, type PolicyName, type RoutingKey } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
 import { idOf } from '../mirror/checks/message-copy.ts'
-import type { MirrorCluster } from '../mirror/mirror-cluster.ts'
+import type { MirrorCluster } from '../cluster/mirror-cluster.ts'
 import type { ClientContext } from './client-context.ts'
 import { DELAYED_EXCHANGE, type QueuePlan, queueArguments, VHOST } from './queue-plan.ts'
 

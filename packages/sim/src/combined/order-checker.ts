@@ -13,7 +13,7 @@
  * O8 A message that was delivered before is marked as redelivered.
  */
 import type { FieldTable } from '@warren/codec'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { Disturbances } from './disturbances.ts'
 import { deathReason, type Publish } from './message-ledger.ts'
 import type { QueuePlan } from './queue-plan.ts'

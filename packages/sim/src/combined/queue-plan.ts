@@ -6,7 +6,7 @@
  */
 import type { PlainTable } from '@warren/codec'
 import type { ExchangeName, QueueName, VhostName } from '@warren/kernel'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 export const VHOST = '/' as VhostName
 /** A delayed-message exchange, bound to each queue by the queue's name. */

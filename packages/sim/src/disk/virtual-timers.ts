@@ -1,6 +1,6 @@
 /** Timers for code that waits on promises: virtual time moves only between turns of the real event loop. */
 import type { Timer, Timers } from '@warren/kernel'
-import { EventHeap } from '../event-heap.ts'
+import { EventHeap } from '../world/event-heap.ts'
 
 export class VirtualTimers implements Timers {
   readonly #events = new EventHeap()

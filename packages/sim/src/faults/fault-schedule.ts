@@ -1,7 +1,7 @@
 /** What goes wrong, when, and for how long: drawn from the world's dice until the fault phase ends. */
 import { CALM_NETWORK, type SimNetwork } from '../network/sim-network.ts'
 import type { SimProcess } from '../process/sim-process.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 /** One server that things can happen to. */
 export interface FaultTarget {

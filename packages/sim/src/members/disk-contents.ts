@@ -6,7 +6,7 @@ import { MessageLog } from '@warren/storage'
 import type { SimDisk } from '../disk/sim-disk.ts'
 import { VirtualTimers } from '../disk/virtual-timers.ts'
 import { idOf } from '../mirror/checks/message-copy.ts'
-import { checksum } from '../mirror/checksum.ts'
+import { checksum } from '../cluster/checksum.ts'
 
 /** As broker's kept-file.ts has it: the length comes first. */
 const ENTRY_HEADER_BYTES = 16

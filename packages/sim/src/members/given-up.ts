@@ -5,7 +5,7 @@
  */
 import type { NodeId } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import { DiskImage } from './disk-contents.ts'
 import type { MemberQueues } from './member-queues.ts'
 

@@ -1,6 +1,6 @@
 /** Links between members that are cut for a while, in one direction or both: one link, one member, or the cluster in halves. */
 import type { SimNetwork } from '../network/sim-network.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 export interface MemberCutsOptions {
   readonly network: SimNetwork

@@ -7,7 +7,7 @@ import type { MetadataService } from '@warren/cluster'
 import type { PolicyName, QueueName, VhostName } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
 import type { MetadataNode } from '../metadata/metadata-node.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { GivenUpDisks } from './given-up.ts'
 import type { MemberQueues } from './member-queues.ts'
 

@@ -8,15 +8,15 @@ import { type Incarnation, type Log, type NodeId, SILENT_LOG } from '@warren/ker
 import type { Metadata, QueueRecord } from '@warren/model'
 import { MessageLog } from '@warren/storage'
 import { SimDisk } from '../disk/sim-disk.ts'
-import type { BesideMetadata, HistoryLeft } from '../metadata/beside-metadata.ts'
+import type { BesideMetadata, HistoryLeft } from '../metadata/node/beside-metadata.ts'
 import type { MetadataNode } from '../metadata/metadata-node.ts'
-import { checksum } from '../mirror/checksum.ts'
-import type { LaneFabric, LanePort } from '../mirror/lane-fabric.ts'
+import { checksum } from '../cluster/checksum.ts'
+import type { LaneFabric, LanePort } from '../cluster/lane-fabric.ts'
 import type { SimProcess } from '../process/sim-process.ts'
 import { type ClientHome, SalvageClients } from '../salvage/salvage-clients.ts'
 import type { SalvageLedger } from '../salvage/salvage-ledger.ts'
 import { WatchedPort } from '../salvage/watched-port.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 const SEGMENT_BYTES = 16_384
 const PAGE_BYTES = 8_192

@@ -18,8 +18,8 @@ import { changedQueues } from '../checkers/changed-queues.ts'
 import type { ClusterSafety, WatchedNode } from '../checkers/cluster-safety.ts'
 import type { SimControlLanes } from '../network/control-fabric.ts'
 import type { SimProcess } from '../process/sim-process.ts'
-import type { World } from '../world.ts'
-import type { BesideMetadata } from './beside-metadata.ts'
+import type { World } from '../world/world.ts'
+import type { BesideMetadata } from './node/beside-metadata.ts'
 import type { IdentityFile } from './node/node-identity.ts'
 
 const START_TIMEOUT_MS = 30_000

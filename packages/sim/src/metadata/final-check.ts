@@ -1,5 +1,5 @@
 /** After the heal: one history, every member serves, all replicas are equal and show what was confirmed; within a bound. */
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
 import type { MetadataWorkload } from './metadata-workload.ts'
 import type { Operators } from './operators.ts'

@@ -6,7 +6,7 @@ import type { ProposeOutcome } from '@warren/cluster'
 import type { Lineage, QueueName, UserName, VhostName } from '@warren/kernel'
 import type { Command, Metadata } from '@warren/model'
 import type { ClusterSafety } from '../checkers/cluster-safety.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
 import { RandomCommand } from './random-command.ts'
 

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, FORCED_LINEAGE_FLAG } from '@warren/model'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
 
 export interface OperatorsOptions {

@@ -1,7 +1,7 @@
 /** Any metadata command a client or an operator might cause. Names come from small pools, so that commands meet each other. */
 import type { ExchangeName, PolicyName, QueueName, RoutingKey, UserName, VhostName } from '@warren/kernel'
 import type { Command } from '@warren/model'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
 
 const ROOT = '/' as VhostName

@@ -2,7 +2,7 @@
 import { effectiveHandling, type PartitionHandling } from '@warren/cluster'
 import type { NodeName } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 export const MODES = ['auto', 'pauseMinority', 'ignore', 'autoheal', 'pauseIfAllDown'] as const
 export type Mode = (typeof MODES)[number]

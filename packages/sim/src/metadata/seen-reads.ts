@@ -4,7 +4,7 @@
  * of older software are there.
  */
 import { type Metadata, SEEN_CHANGES_FLAG } from '@warren/model'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
 
 export interface SeenReadsOptions {

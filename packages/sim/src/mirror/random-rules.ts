@@ -1,6 +1,6 @@
 /** What queues are told at random: by the arguments of their declaration, and by policies, which change. A third of all runs has none of it. */
 import { type FieldTable, longstr } from '@warren/codec'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import { GROUP_HEADER } from './checks/groups.ts'
 
 /** Dead letters go to several queues there. */

@@ -2,7 +2,7 @@ import type { ControlListener, ControlMessage, Peer } from '@warren/cluster'
 import type { NodeId, NodeName } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { SimProcess } from '../process/sim-process.ts'
-import { World } from '../world.ts'
+import { World } from '../world/world.ts'
 import { ControlFabric, type SimControlLanes } from './control-fabric.ts'
 import { SimNetwork } from './sim-network.ts'
 

@@ -13,7 +13,7 @@ import type {
 } from '@warren/cluster'
 import { fail, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import type { SimProcess } from '../process/sim-process.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { SimNetwork } from './sim-network.ts'
 
 const REDIAL_MS_MIN = 100

@@ -1,5 +1,5 @@
 /** Which messages arrive, and when. Directions are cut singly; conditions (delay, loss, repeats) hold for all links. */
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 export type NetworkConditions = {
   readonly delayMsMin: number

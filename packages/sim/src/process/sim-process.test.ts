@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { World } from '../world.ts'
+import { World } from '../world/world.ts'
 import { SimProcess } from './sim-process.ts'
 
 function started(): { world: World; process: SimProcess; happened: string[] } {

@@ -3,7 +3,7 @@
  * scheduled by a process that crashed never happens. Its clock has an offset and a rate of its own.
  */
 import type { Clock, Timer, Timers } from '@warren/kernel'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 const SOON_MS = 0.01 // A turn of the event loop.
 

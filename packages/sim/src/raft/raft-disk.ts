@@ -5,7 +5,7 @@
 import { assert, type DiskDone } from '@warren/kernel'
 import type { Entry, HardState, Snapshot } from '@warren/raft'
 import type { SimProcess } from '../process/sim-process.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 export type RaftDiskParts = {
   readonly hardState?: HardState | undefined

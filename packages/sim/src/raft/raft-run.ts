@@ -6,7 +6,7 @@ import type { Configuration, Entry, Message, RaftLimits } from '@warren/raft'
 import { RaftSafety } from '../checkers/raft-safety.ts'
 import { FaultSchedule } from '../faults/fault-schedule.ts'
 import { CALM_NETWORK, SimNetwork } from '../network/sim-network.ts'
-import { World } from '../world.ts'
+import { World } from '../world/world.ts'
 import { RaftServer, type RaftServerHost } from './raft-server.ts'
 
 const FAULTS_MS = 40_000

@@ -4,7 +4,7 @@ import { type Configuration, type Entry, type Message, type RaftLimits, RaftNode
 import type { RaftSafety } from '../checkers/raft-safety.ts'
 import type { FaultTarget } from '../faults/fault-schedule.ts'
 import { SimProcess } from '../process/sim-process.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import { RaftDisk } from './raft-disk.ts'
 import { ToyMachine } from './toy-machine.ts'
 

@@ -1,9 +1,9 @@
 /** Questions between nodes under virtual time: late, unanswered by who is cut off, stopped or starting, each with a deadline. */
 import type { MetadataAccess, RequestDone, RequestHandler } from '@warren/cluster'
 import { fail, type NodeId } from '@warren/kernel'
-import type { MirrorNode } from '../mirror/mirror-node.ts'
+import type { MirrorNode } from '../cluster/mirror-node.ts'
 import type { SimNetwork } from '../network/sim-network.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 type Requests = Pick<MetadataAccess, 'request' | 'handle' | 'reachable'>
 /** Of one life of a node's process. */

@@ -4,9 +4,9 @@ import { ByteWriter, copyBody, encodeContent } from '@warren/codec'
 import { MessageRef, type NodeId } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
 import { bodyOf, idOf } from '../mirror/checks/message-copy.ts'
-import type { Application } from '../mirror/mirror-node.ts'
+import type { Application } from '../cluster/mirror-node.ts'
 import type { SimProcess } from '../process/sim-process.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { SalvageLedger, SideName } from './salvage-ledger.ts'
 
 const PUBLISH_MS_MAX = 25

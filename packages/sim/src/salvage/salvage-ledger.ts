@@ -9,7 +9,7 @@
  */
 import type { QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 /** Which history a client of the moment talks to: a new one each time that sides part. */
 export type SideName = string

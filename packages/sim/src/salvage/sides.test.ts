@@ -1,11 +1,11 @@
 /** What goes on with a side is all that its nodes had in their logs, whatever has become of them since. */
 import type { NodeId, NodeName } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { LaneFabric } from '../mirror/lane-fabric.ts'
-import { MirrorNode } from '../mirror/mirror-node.ts'
-import { ModelledConsensus } from '../mirror/modelled-consensus.ts'
+import { LaneFabric } from '../cluster/lane-fabric.ts'
+import { MirrorNode } from '../cluster/mirror-node.ts'
+import { ModelledConsensus } from '../cluster/modelled-consensus.ts'
 import { SimNetwork } from '../network/sim-network.ts'
-import { World } from '../world.ts'
+import { World } from '../world/world.ts'
 import { Sides } from './sides.ts'
 
 const [A, B] = ['a', 'b'] as [NodeId, NodeId]

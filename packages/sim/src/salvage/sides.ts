@@ -1,8 +1,8 @@
 /** The sides of a partition as modelled histories: each decides for itself who is up, one of them wins, the others' nodes follow it. */
 import type { Incarnation, Lineage, NodeId } from '@warren/kernel'
-import type { MirrorNode } from '../mirror/mirror-node.ts'
-import type { ModelledConsensus } from '../mirror/modelled-consensus.ts'
-import type { World } from '../world.ts'
+import type { MirrorNode } from '../cluster/mirror-node.ts'
+import type { ModelledConsensus } from '../cluster/modelled-consensus.ts'
+import type { World } from '../world/world.ts'
 import type { SideName } from './salvage-ledger.ts'
 
 export interface Side {

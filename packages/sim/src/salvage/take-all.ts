@@ -3,7 +3,7 @@ import type { LocalQueue } from '@warren/broker'
 import { copyBody } from '@warren/codec'
 import { EPOCH_INDEXES } from '@warren/kernel'
 import { idOf } from '../mirror/checks/message-copy.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { Given } from './salvage-ledger.ts'
 
 const READ_MS_MAX = 60_000

@@ -6,7 +6,7 @@ import { joinCluster, type LocalMember, leaveCluster, type Peer } from '@warren/
 import type { MemberRole } from '@warren/model'
 import type { SimControlLanes } from '../../network/control-fabric.ts'
 import type { SimProcess } from '../../process/sim-process.ts'
-import type { World } from '../../world.ts'
+import type { World } from '../../world/world.ts'
 import type { Identity, IdentityFile } from './node-identity.ts'
 
 const AGAIN_MS = 500

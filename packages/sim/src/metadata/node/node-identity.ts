@@ -3,7 +3,7 @@ import type { LocalMember, Peer, Superseded } from '@warren/cluster'
 import type { Incarnation, Lineage, NodeId, NodeName } from '@warren/kernel'
 import type { MemberRole } from '@warren/model'
 import type { SimProcess } from '../../process/sim-process.ts'
-import type { World } from '../../world.ts'
+import type { World } from '../../world/world.ts'
 
 export interface Identity {
   readonly id: NodeId

@@ -7,7 +7,7 @@ import type { DurableLog } from '../../checkers/raft-safety.ts'
 import { SimDisk } from '../../disk/sim-disk.ts'
 import type { SimProcess } from '../../process/sim-process.ts'
 import { RaftDisk } from '../../raft/raft-disk.ts'
-import type { World } from '../../world.ts'
+import type { World } from '../../world/world.ts'
 
 const ROOM_BYTES = 10_000
 const FULL_MS_MAX = 5_000

@@ -2,7 +2,7 @@
 import type { QueueHandle } from '@warren/broker'
 import { fieldToPlain, readContentHeaders, tableLookup } from '@warren/codec'
 import type { LogIndex } from '@warren/kernel'
-import type { World } from '../../world.ts'
+import type { World } from '../../world/world.ts'
 
 /** The header that some queues go by. */
 export const GROUP_HEADER = 'group'

@@ -1,6 +1,6 @@
 /** What a leader hands out, whoever gets it: of what is ready a higher priority goes first. */
 import type { QueueHandle } from '@warren/broker'
-import type { World } from '../../world.ts'
+import type { World } from '../../world/world.ts'
 import type { Entry } from './queue-ledger.ts'
 
 /** Of the message that was handed out last. */

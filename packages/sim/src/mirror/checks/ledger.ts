@@ -6,7 +6,7 @@
  */
 import type { NodeId, QueueUid } from '@warren/kernel'
 import { faithfulReplicas, type QueueRecord } from '@warren/model'
-import type { World } from '../../world.ts'
+import type { World } from '../../world/world.ts'
 import { deathOf, isLetter } from './message-copy.ts'
 import { type Entry, type MessageFacts, QueueLedger } from './queue-ledger.ts'
 

@@ -2,7 +2,7 @@
 import type { QueueHandle, SettleOutcome } from '@warren/broker'
 import type { LogIndex } from '@warren/kernel'
 import type { QueueSettings } from '@warren/model'
-import type { World } from '../../world.ts'
+import type { World } from '../../world/world.ts'
 
 interface Rest {
   readonly untilMs: number

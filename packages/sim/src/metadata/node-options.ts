@@ -1,11 +1,11 @@
 /** What a run gives each of its nodes. */
 import type { PartitionHandling } from '@warren/cluster'
 import type { MemberRole } from '@warren/model'
-import type { ClusterSafety } from '../../checkers/cluster-safety.ts'
-import type { ControlFabric } from '../../network/control-fabric.ts'
-import type { World } from '../../world.ts'
-import type { BesideMetadata } from '../beside-metadata.ts'
-import type { MetadataNode } from '../metadata-node.ts'
+import type { ClusterSafety } from '../checkers/cluster-safety.ts'
+import type { ControlFabric } from '../network/control-fabric.ts'
+import type { World } from '../world/world.ts'
+import type { BesideMetadata } from './node/beside-metadata.ts'
+import type { MetadataNode } from './metadata-node.ts'
 
 export interface MetadataNodeOptions {
   readonly world: World

@@ -6,7 +6,7 @@ import { type DataLaneListener, type DataLanes, LANE_ROOM_BYTES } from '@warren/
 import type { NodeId } from '@warren/kernel'
 import type { SimNetwork } from '../network/sim-network.ts'
 import type { SimProcess } from '../process/sim-process.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 /** A peer that has said nothing for so long is given up, at most. */
 const SILENCE_MS_MAX = 5_000

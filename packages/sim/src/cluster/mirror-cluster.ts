@@ -1,7 +1,7 @@
 /** Nodes with real queue layers over lanes that break and a modelled consensus: who is a member, who is taken for dead, and time going by. */
 import type { Incarnation, NodeId, NodeName } from '@warren/kernel'
 import { SimNetwork } from '../network/sim-network.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import { LaneFabric } from './lane-fabric.ts'
 import { MirrorNode, type MirrorNodeHooks } from './mirror-node.ts'
 import { ModelledConsensus } from './modelled-consensus.ts'

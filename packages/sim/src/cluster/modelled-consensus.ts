@@ -14,7 +14,7 @@ import type {
 import { fail, type Incarnation, type NodeId } from '@warren/kernel'
 import { type Command, Metadata, type MetadataEvent, type Proposal, proposerName } from '@warren/model'
 import type { SimProcess } from '../process/sim-process.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 const DEADLINE_MS = 5_000
 const RETRY_MS = 40

@@ -1,6 +1,6 @@
 /** What goes wrong, how often and for how long; `heal` ends all of it. */
 import { CALM_NETWORK, type SimNetwork } from '../network/sim-network.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { LaneFabric } from './lane-fabric.ts'
 import type { MirrorNode } from './mirror-node.ts'
 
