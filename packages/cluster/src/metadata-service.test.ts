@@ -231,7 +231,7 @@ test('a leader that was suspended steps down before it acts on anything', () => 
   cluster.running('a', 'b', 'c')
   const leader = cluster.leader()?.node as TestNode
   cluster.network.isolate(leader.id)
-  cluster.time.sleep(5000) // Everybody's timers are late; only a leader draws conclusions from that.
+  cluster.time.skip(5000) // Everybody's timers are late; only a leader draws conclusions from that.
   cluster.run(1)
   expect(cluster.nodes.filter((node) => node.service.isLeader)).toEqual([])
 })

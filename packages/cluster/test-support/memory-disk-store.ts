@@ -1,19 +1,19 @@
 /** A Raft store that survives the crash of its node, and forgets what was not synced by then. */
 import type { DiskDone } from '@warren/kernel'
 import { BLANK_RECOVERY, type RaftEntry, type RaftRecovery, type RaftStore } from '../src/index.ts'
-import type { VirtualTime } from './virtual-time.ts'
+import type { ManualTime } from '@warren/testkit/fakes'
 
 const SYNC_MS = 2
 
 export class MemoryDiskStore implements RaftStore {
-  readonly #time: VirtualTime
+  readonly #time: ManualTime
   #durable: RaftRecovery = BLANK_RECOVERY
   #epoch = 0
   persists = 0
   snapshots = 0
   failNext = false
 
-  constructor(time: VirtualTime) {
+  constructor(time: ManualTime) {
     this.#time = time
   }
 

@@ -10,13 +10,13 @@ import type {
   PeerAddress,
   PeerIdentity,
 } from '../src/index.ts'
-import type { VirtualTime } from './virtual-time.ts'
+import type { ManualTime } from '@warren/testkit/fakes'
 
 const REDIAL_MS = 100
 const KEEPALIVE_MS = 2000
 
 export class MemoryNetwork {
-  readonly time: VirtualTime
+  readonly time: ManualTime
   readonly #lanes = new Map<number, MemoryLanes>()
   readonly #cut = new Set<string>()
   /** One way. */
@@ -24,7 +24,7 @@ export class MemoryNetwork {
   /** Drops a message when it answers true; for losing just one. */
   loses: (from: NodeId, to: NodeId, message: ControlMessage) => boolean = () => false
 
-  constructor(time: VirtualTime) {
+  constructor(time: ManualTime) {
     this.time = time
   }
 

@@ -33,7 +33,7 @@ import {
 } from '../src/index.ts'
 import { MemoryDiskStore } from './memory-disk-store.ts'
 import { type MemoryLanes, MemoryNetwork } from './memory-network.ts'
-import { VirtualTime } from './virtual-time.ts'
+import { ManualTime } from '@warren/testkit/fakes'
 
 const STEP_MS = 60_000
 
@@ -273,7 +273,7 @@ export class TestNode {
 }
 
 export class TestCluster {
-  readonly time = new VirtualTime()
+  readonly time = new ManualTime({ startMs: 0, soonIsTimer: true })
   readonly network = new MemoryNetwork(this.time)
   readonly nodes: TestNode[] = []
   /** Crashed services: their timers still run, and must not reach anybody. */
@@ -328,12 +328,12 @@ export class TestCluster {
   }
 
   until(condition: () => boolean, what: string): void {
-    this.time.run(STEP_MS, condition)
+    this.time.advance(STEP_MS, condition)
     if (!condition()) throw new Error(`still waiting: ${what}`)
   }
 
   run(ms: number): void {
-    this.time.run(ms)
+    this.time.advance(ms)
   }
 
   /** The leader with the highest term. */

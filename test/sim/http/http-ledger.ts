@@ -9,6 +9,7 @@
  * H5 Where nothing fails, each answer in time is carried out, and a message comes again only when it was given back or its time has passed.
  */
 import type { World } from '@warren/sim'
+import { Ledger } from '@warren/testkit/ledger'
 
 /** One time that a program got a message. */
 export interface Delivery {
@@ -22,12 +23,10 @@ export interface Delivery {
   heldUntilMs: number
 }
 
-interface Entry {
-  fate: string
+interface Facts {
+  isUnroutable: boolean
   readonly deliveries: Delivery[]
-  /** By an answer that may have been carried out. */
-  mayBeGone: boolean
-  /** By one that was. */
+  /** An acknowledgement or rejection is known to have been applied. */
   isGone: boolean
 }
 
@@ -35,7 +34,8 @@ export class HttpLedger {
   readonly counts = { published: 0, confirmed: 0, came: 0, cameAgain: 0, answered: 0, lateAnswers: 0, outdated: 0 }
   readonly #world: World
   readonly #isFaultless: boolean
-  readonly #entries = new Map<string, Entry>()
+  /** A message is settled once an acknowledgement or rejection was sent that may have been applied. */
+  readonly #messages = new Ledger<Facts>((reason) => this.#world.fail(reason))
 
   constructor(world: World, isFaultless: boolean) {
     this.#world = world
@@ -46,23 +46,24 @@ export class HttpLedger {
   publishing(): string {
     this.counts.published += 1
     const id = `m${this.counts.published}`
-    this.#entries.set(id, { fate: 'unknown', deliveries: [], mayBeGone: false, isGone: false })
+    this.#messages.add(id, { isUnroutable: false, deliveries: [], isGone: false })
     return id
   }
 
   published(id: string, fate: string): void {
-    const entry = this.#entry(id)
-    entry.fate = fate
+    const entry = this.#messages.get(id)
+    entry.isConfirmed = fate === 'confirmed'
+    entry.isUnroutable = fate === 'unroutable'
     if (fate === 'confirmed') this.counts.confirmed += 1
     if (fate === 'unroutable' && entry.deliveries.length > 0) this.#world.fail(`${id} has come, and is unroutable`)
   }
 
   came(delivery: Delivery): void {
     const { id, isRedelivered, came } = delivery
-    const entry = this.#entry(id)
-    const { deliveries, fate, isGone } = entry
+    const entry = this.#messages.get(id)
+    const { deliveries, isUnroutable, isGone } = entry
     this.counts[deliveries.length === 0 ? 'came' : 'cameAgain'] += 1
-    if (fate === 'unroutable') this.#world.fail(`${id} comes, and was unroutable`) // H1
+    if (isUnroutable) this.#world.fail(`${id} comes, and was unroutable`) // H1
     if (!isRedelivered && deliveries.some((earlier) => isBefore(earlier, delivery)))
       this.#world.fail(`${id} comes again, and is not marked`) // H4
     if (this.#isFaultless && isGone) this.#world.fail(`${id} comes again, and was answered for`) // H5
@@ -73,24 +74,20 @@ export class HttpLedger {
 
   /** An answer that ends the message is about to be sent with a token that may still be known. */
   ending(delivery: Delivery): void {
-    const entry = this.#entry(delivery.id)
+    const entry = this.#messages.get(delivery.id)
     // H2: if this ended it, it would be missing in the end.
     if (entry.deliveries.some((later) => isBefore(delivery, later))) this.counts.outdated += 1
-    else entry.mayBeGone = true
+    else entry.isSettled = true
   }
 
   ended({ id }: Delivery): void {
     this.counts.answered += 1
-    this.#entry(id).isGone = true
+    this.#messages.get(id).isGone = true
   }
 
   /** H1 */
   owed(): readonly string[] {
-    return [...this.#entries].filter(([, { fate, mayBeGone }]) => fate === 'confirmed' && !mayBeGone).map(([id]) => id)
-  }
-
-  #entry(id: string): Entry {
-    return this.#entries.get(id) ?? this.#world.fail(`${id} was never published`) // H1
+    return [...this.#messages.owed().keys()]
   }
 }
 

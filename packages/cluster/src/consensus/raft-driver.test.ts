@@ -1,7 +1,7 @@
 import { type Message, RaftNode } from '@warren/raft'
 import { expect, test } from 'vitest'
-import { VirtualTime } from '../../test-support/virtual-time.ts'
 import type { RaftStore } from '../interfaces/raft-store.ts'
+import { ManualTime } from '@warren/testkit/fakes'
 import { MemoryRaftStore } from './memory-raft-store.ts'
 import { RaftDriver, type RaftDriverHost } from './raft-driver.ts'
 
@@ -22,7 +22,7 @@ const QUIET_HOST: Omit<RaftDriverHost, 'apply'> = {
 
 /** A driver of a group of one whose commands make so many changes each; what it applied in each round of the event loop. */
 function driverOf(changesEach: number) {
-  const time = new VirtualTime()
+  const time = new ManualTime({ startMs: 0, soonIsTimer: true })
   const snapshots: number[] = []
   const store = new MemoryRaftStore(time)
   const compact: RaftStore['compact'] = (snapshot, done) => {
@@ -67,7 +67,7 @@ function driverOf(changesEach: number) {
   })
   node.campaign()
   driver.wake()
-  time.run(10)
+  time.advance(10)
   turns.length = 0
   for (let i = 0; i < COMMANDS; i += 1) expect(node.propose(Uint8Array.of(i)).ok).toBe(true)
   driver.wake()
@@ -76,7 +76,7 @@ function driverOf(changesEach: number) {
 
 test('what changes much is applied over several turns, in order and once', () => {
   const { time, turns } = driverOf(2)
-  time.run(10)
+  time.advance(10)
   expect(turns.every((turn) => turn.length <= 3)).toBe(true)
   const [first = 0] = turns.flat()
   expect(turns.flat()).toEqual(Array.from({ length: COMMANDS }, (_, i) => first + i))
@@ -84,32 +84,32 @@ test('what changes much is applied over several turns, in order and once', () =>
 
 test('one command is applied in one turn, whatever it changes', () => {
   const { time, turns } = driverOf(1000)
-  time.run(10)
+  time.advance(10)
   expect(turns.map((turn) => turn.length)).toEqual(Array(COMMANDS).fill(1))
 })
 
 test('of two commands that change much the second waits for the next round, though it was committed later', () => {
   const { time, node, driver, turns } = driverOf(1000)
-  time.run(10)
+  time.advance(10)
   turns.length = 0
   expect(node.propose(Uint8Array.of(1)).ok).toBe(true)
   driver.run() // Writes it.
   expect(node.propose(Uint8Array.of(2)).ok).toBe(true)
-  time.run(10)
+  time.advance(10)
   expect(turns.map((turn) => turn.length)).toEqual([1, 1])
 })
 
 test('a short log that takes long to apply is replaced by a snapshot', () => {
   const quick = driverOf(100)
-  quick.time.run(50)
+  quick.time.advance(50)
   expect(quick.snapshots).toEqual([])
   const slow = driverOf(300_000)
-  slow.time.run(50)
+  slow.time.advance(50)
   expect(slow.snapshots).toEqual([slow.turns.flat().at(-1)])
 })
 
 test('the others hear of a commit before it is applied here: whoever asked for it waits for them too', () => {
-  const time = new VirtualTime()
+  const time = new ManualTime({ startMs: 0, soonIsTimer: true })
   const node = new RaftNode({
     id: 'a',
     configuration: { voters: ['a', 'b', 'c'], learners: [] },
@@ -161,16 +161,16 @@ test('the others hear of a commit before it is applied here: whoever asked for i
   }
   node.campaign()
   driver.wake()
-  time.run(50)
+  time.advance(50)
   seen.length = 0
   expect(node.propose(Uint8Array.of(1)).ok).toBe(true)
   driver.wake()
-  time.run(5 * SLOW_MS)
+  time.advance(5 * SLOW_MS)
   expect(seen).toEqual(['entries', 'news', 'applied', 'answered'])
 })
 
 test('the disk writes while what was committed before is applied', () => {
-  const time = new VirtualTime()
+  const time = new ManualTime({ startMs: 0, soonIsTimer: true })
   const node = new RaftNode({
     id: 'a',
     configuration: { voters: ['a'], learners: [] },
@@ -207,16 +207,16 @@ test('the disk writes while what was committed before is applied', () => {
   })
   node.campaign()
   driver.wake()
-  time.run(1, () => seen.includes('writes 1'))
+  time.advance(1, () => seen.includes('writes 1'))
   expect(node.propose(Uint8Array.of(0)).ok).toBe(true)
-  time.run(10)
+  time.advance(10)
   expect(seen).toEqual(['writes 1', 'writes 2', 'applies 1', 'applies 2'])
 })
 
 test('a driver that is stopped between two turns applies no more', () => {
   const { time, driver, turns } = driverOf(1000)
-  time.run(10, () => turns.length === 2)
+  time.advance(10, () => turns.length === 2)
   driver.stop()
-  time.run(10)
+  time.advance(10)
   expect(turns.length).toBe(2)
 })

@@ -1,35 +1,36 @@
 /**
- * What is owed of messages that the broker carries by itself: those that an exchange delays, and those that an operator moves.
+ * Checks messages that the broker itself forwards: those that an exchange delays, and those that an operator moves.
  *
- * K1 A delayed message does not come before its time, by more than clocks have jumped, unless an operator has sent it.
- * K2 What was confirmed comes, unless an operator has deleted it; nothing comes that was not published.
- * K3 Where nothing fails, it comes once, on time, not as redelivered however often it was looked at, and not at all if it was deleted.
+ * K1 A delayed message does not arrive early by more than the clocks have jumped, unless an operator released it.
+ * K2 Every confirmed message arrives unless an operator deleted it, and only published messages arrive.
+ * K3 Without faults a message arrives once, on time and without the `redelivered` flag, however often it was inspected.
+ *    A deleted message does not arrive.
  */
+import { Ledger } from '@warren/testkit/ledger'
 import type { World } from '../world/world.ts'
 
-/** Replicas take clocks for equal that differ by less. */
+/** Replicas treat clocks that differ by less than this as equal. */
 const HANDOVER_MS = 20
-/** Where nothing fails: some syncs and ways between nodes. */
+/** Without faults, a few syncs and network hops fit into this time. */
 const LATE_MS_MAX = 500
 
-interface Entry {
-  /** Undefined for one that waits for an operator. */
+interface Facts {
+  /** Undefined for a message that waits for an operator. */
   readonly dueMs: number | undefined
-  isConfirmed: boolean
-  /** Operators who have it under way, or may have moved it. */
+  /** The number of operators that are moving the message or may have moved it. */
   movers: number
-  isDeleted: boolean
-  arrivals: number
+  hasArrived: boolean
 }
 
 export class CarriedLedger {
   readonly counts = { published: 0, confirmed: 0, arrived: 0, repeated: 0, moved: 0, refused: 0, deleted: 0 }
-  /** Leaders that the queue of delayed messages has had. */
+  /** The number of leaders that the queue of delayed messages has had. */
   leaders = 1
   readonly #world: World
   readonly #isFaultless: boolean
   readonly #jumpedMs: () => number
-  readonly #entries = new Map<string, Entry>()
+  /** A message is settled once it has arrived or was deleted. */
+  readonly #messages = new Ledger<Facts>((reason) => this.#world.fail(reason))
 
   constructor(world: World, options: { readonly isFaultless: boolean; readonly jumpedMs: () => number }) {
     this.#world = world
@@ -40,50 +41,45 @@ export class CarriedLedger {
   published(id: string, delayMs: number | undefined): void {
     this.counts.published += 1
     const dueMs = delayMs === undefined ? undefined : this.#world.nowMs + delayMs
-    this.#entries.set(id, { dueMs, isConfirmed: false, movers: 0, isDeleted: false, arrivals: 0 })
+    this.#messages.add(id, { dueMs, movers: 0, hasArrived: false })
   }
 
   confirmed(id: string): void {
     this.counts.confirmed += 1
-    this.#entry(id).isConfirmed = true
+    this.#messages.get(id).isConfirmed = true
   }
 
-  /** Whatever becomes of the operator, it may come from now on. */
+  /** The message may arrive from now on, even if the operator never gets a result. */
   moving(id: string): void {
-    this.#entry(id).movers += 1
+    this.#messages.get(id).movers += 1
   }
 
-  /** It was not taken out of its queue. */
+  /** The move did not take the message out of its queue. */
   stays(id: string): void {
-    this.#entry(id).movers -= 1
+    this.#messages.get(id).movers -= 1
   }
 
   deleted(id: string): void {
     this.counts.deleted += 1
-    this.#entry(id).isDeleted = true
+    this.#messages.get(id).isSettled = true
   }
 
   arrived(id: string, isRedelivered: boolean): void {
-    const entry = this.#entry(id)
-    const { dueMs, movers, isDeleted, arrivals } = entry
+    const entry = this.#messages.get(id)
+    const { dueMs, movers, isSettled, hasArrived } = entry
     const lateMs = this.#world.nowMs - (dueMs ?? Number.POSITIVE_INFINITY)
-    entry.arrivals += 1
-    this.counts[arrivals === 0 ? 'arrived' : 'repeated'] += 1
+    entry.hasArrived = true
+    entry.isSettled = true
+    this.counts[hasArrived ? 'repeated' : 'arrived'] += 1
     if (movers === 0 && lateMs < -(this.#jumpedMs() + HANDOVER_MS * this.leaders))
-      this.#world.fail(`${id} comes ${-lateMs} ms before its time`) // K1
+      this.#world.fail(`K1: ${id} arrived ${-lateMs} ms early`)
     if (!this.#isFaultless) return
-    if (arrivals > 0 || isRedelivered || isDeleted)
-      this.#world.fail(`${id} comes again, or although it was deleted, and nothing has failed`) // K3
-    if (movers === 0 && lateMs > LATE_MS_MAX) this.#world.fail(`${id} comes ${lateMs} ms late`)
+    if (isSettled || isRedelivered) this.#world.fail(`K3: ${id} arrived again or after its deletion, without a fault`)
+    if (movers === 0 && lateMs > LATE_MS_MAX) this.#world.fail(`K3: ${id} arrived ${lateMs} ms late`)
   }
 
-  /** K2 */
+  /** The ids of confirmed messages that have yet to arrive (K2). */
   owed(): readonly string[] {
-    const owed = [...this.#entries].filter(([, entry]) => entry.isConfirmed && !entry.isDeleted && entry.arrivals === 0)
-    return owed.map(([id]) => id)
-  }
-
-  #entry(id: string): Entry {
-    return this.#entries.get(id) ?? this.#world.fail(`${id} was never published`)
+    return [...this.#messages.owed().keys()]
   }
 }

@@ -5,13 +5,13 @@ import { MessageLog, RaftLog } from '@warren/storage'
 import { writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SimDisk } from './sim-disk.ts'
-import { VirtualTimers } from './virtual-timers.ts'
+import { ManualTime } from '@warren/testkit/fakes'
 
 const SEEDS = 60
 const UID = 7 as QueueUid
 
 function setUp(seed: number) {
-  const timers = new VirtualTimers()
+  const timers = new ManualTime({ startMs: 0, soonIsTimer: true })
   return { timers, disk: new SimDisk({ timers, random: new SeededRandom(seed) }) }
 }
 
@@ -67,7 +67,7 @@ test('the message log has after a power loss what it had after the restart, and 
     const publish = async ({ log, hasFailed }: Awaited<ReturnType<typeof open>>, index: number): Promise<boolean> => {
       const { sequence } = writeMessage(log, Buffer.alloc(6000, index), [[UID, index]])
       log.flush()
-      while (log.durableSequence < sequence && !hasFailed()) await timers.step()
+      while (log.durableSequence < sequence && !hasFailed()) await timers.nextTimer()
       return log.durableSequence >= sequence
     }
     const first = await open(disk)

@@ -17,7 +17,7 @@ import { MessageLog, type RecoveredQueues } from '@warren/storage'
 import { writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SimDisk } from './sim-disk.ts'
-import { VirtualTimers } from './virtual-timers.ts'
+import { ManualTime } from '@warren/testkit/fakes'
 
 const SEEDS = Number(process.env['SEEDS'] ?? 300)
 const LIVES = 5
@@ -60,7 +60,7 @@ type State = Map<number, Queue>
 
 class Run {
   readonly #random: Random
-  readonly #timers = new VirtualTimers()
+  readonly #timers = new ManualTime({ startMs: 0, soonIsTimer: true })
   #disk: SimDisk
   readonly #segmentBytes: number
   readonly #pageBytes: number
@@ -109,7 +109,7 @@ class Run {
       for (let i = this.#random.below(8); i > 0; i -= 1) this.#act(log)
       if (this.#random.next() < 0.7) log.flush()
       if (this.#random.next() < 0.1) log.maintain()
-      for (let i = this.#random.below(6); i > 0; i -= 1) await this.#timers.step()
+      for (let i = this.#random.below(6); i > 0; i -= 1) await this.#timers.nextTimer()
       await this.#readBack(log)
       this.largestDiskBytes = Math.max(this.largestDiskBytes, log.diskBytes)
     }
@@ -156,7 +156,7 @@ class Run {
     // Now and then it ends again during recovery.
     while (this.#random.next() < 0.15) {
       void this.#open().catch(() => undefined)
-      for (let i = this.#random.below(20); i > 0; i -= 1) await this.#timers.step()
+      for (let i = this.#random.below(20); i > 0; i -= 1) await this.#timers.nextTimer()
       this.#disk = this.#end()
     }
     const { log, recovered } = await this.#timers.until(this.#open())

@@ -4,7 +4,7 @@ import { DiskFullError, SeededRandom } from '@warren/kernel'
 import { type RaftEntry, type RaftHardState, RaftLog, type RaftPersist, type RaftSnapshot } from '@warren/storage'
 import { expect, test } from 'vitest'
 import { SimDisk } from './sim-disk.ts'
-import { VirtualTimers } from './virtual-timers.ts'
+import { ManualTime } from '@warren/testkit/fakes'
 
 const SEEDS = Number(process.env['SEEDS'] ?? 300)
 const LIVES = 6
@@ -18,7 +18,7 @@ type Stored = {
 
 class Run {
   readonly #random: SeededRandom
-  readonly #timers = new VirtualTimers()
+  readonly #timers = new ManualTime({ startMs: 0, soonIsTimer: true })
   #disk: SimDisk
   /** The state after each call of this life, from the recovered one on. */
   #states: Stored[] = [
@@ -41,7 +41,7 @@ class Run {
     else if (this.#random.next() < 0.2) this.#fillSoon()
     for (let turn = this.#random.below(40); turn > 0; turn -= 1) {
       if (this.#random.next() < 0.7) this.#act(log)
-      for (let i = this.#random.below(4); i > 0; i -= 1) await this.#timers.step()
+      for (let i = this.#random.below(4); i > 0; i -= 1) await this.#timers.nextTimer()
     }
     if (this.#random.next() < 0.2) {
       let isClosed = true

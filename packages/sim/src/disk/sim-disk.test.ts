@@ -1,10 +1,10 @@
 import { type DiskFile, SeededRandom } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { SimDisk } from './sim-disk.ts'
-import { VirtualTimers } from './virtual-timers.ts'
+import { ManualTime } from '@warren/testkit/fakes'
 
 function setUp(seed = 1) {
-  const timers = new VirtualTimers()
+  const timers = new ManualTime({ startMs: 0, soonIsTimer: true })
   const disk = new SimDisk({ timers, random: new SeededRandom(seed) })
   return { timers, disk, run: <T>(promise: Promise<T>) => timers.until(promise) }
 }
@@ -69,7 +69,7 @@ test('a replaced file is the old one or the new one after a power loss in betwee
     const { disk, timers, run } = setUp(seed)
     await run(disk.replaceFile('a', Buffer.from('old')))
     void disk.replaceFile('a', Buffer.from('new'))
-    for (let steps = seed % 4; steps > 0; steps -= 1) await timers.step()
+    for (let steps = seed % 4; steps > 0; steps -= 1) await timers.nextTimer()
     seen.add(text(await run(disk.crash().readFile('a'))))
   }
   expect([...seen].sort()).toEqual(['new', 'old'])
@@ -143,7 +143,7 @@ test('nothing completes on a disk that lost its power', async () => {
   }
   disk.open('a', 'create').then(mark, mark)
   disk.crash()
-  while (await timers.step()) void 0
+  while (await timers.nextTimer()) void 0
   expect(completed).toBe(0)
 })
 
@@ -153,7 +153,7 @@ test('bytes that change while they are written are found out', async () => {
   const bytes = Buffer.from('stable')
   file.write([bytes], 0, () => {})
   bytes.write('x')
-  await expect(timers.step()).rejects.toThrow('bytes changed')
+  await expect(timers.nextTimer()).rejects.toThrow('bytes changed')
 })
 
 test('subdirectories keep their files', async () => {

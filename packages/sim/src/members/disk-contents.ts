@@ -4,7 +4,7 @@ import { copyBody } from '@warren/codec'
 import { contentStartOf, type NodeId, type Position, SILENT_LOG } from '@warren/kernel'
 import { MessageLog } from '@warren/storage'
 import type { SimDisk } from '../disk/sim-disk.ts'
-import { VirtualTimers } from '../disk/virtual-timers.ts'
+import { ManualTime } from '@warren/testkit/fakes'
 import { idOf } from '../mirror/checks/message-copy.ts'
 import { checksum } from '../cluster/checksum.ts'
 
@@ -15,7 +15,7 @@ export type Place = 'log' | 'kept aside'
 
 /** A disk as it was when this was made; read when it is first asked, or never. */
 export class DiskImage {
-  readonly #timers = new VirtualTimers()
+  readonly #timers = new ManualTime({ startMs: 0, soonIsTimer: true })
   readonly node: NodeId
   readonly #disk: SimDisk
   #messages: Promise<ReadonlyMap<string, Place>> | undefined = undefined

@@ -7,7 +7,7 @@ import { MessageLog, type RecoveredQueues } from '@warren/storage'
 import { writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SimDisk } from '../disk/sim-disk.ts'
-import { VirtualTimers } from '../disk/virtual-timers.ts'
+import { ManualTime } from '@warren/testkit/fakes'
 
 const SELF = 'self' as NodeId
 const OTHER = 'other' as NodeId
@@ -109,7 +109,7 @@ const ALL = [GONE, STAYS, PART].flatMap((uid) => Array.from({ length: COUNT }, (
 
 /** Ends after so many steps of the first attempt, and loses power after the second; whether the first was done. */
 async function crashAfter(steps: number, end: 'crash' | 'restart', then: Metadata): Promise<boolean> {
-  const timers = new VirtualTimers()
+  const timers = new ManualTime({ startMs: 0, soonIsTimer: true })
   const first = new SimDisk({ timers, random: new SeededRandom(100 + steps) })
   await timers.until(fill(first))
   let isDone = false
@@ -119,7 +119,7 @@ async function crashAfter(steps: number, end: 'crash' | 'restart', then: Metadat
     },
     () => {}, // It has ended.
   )
-  for (let i = 0; i < steps && !isDone; i += 1) await timers.step()
+  for (let i = 0; i < steps && !isDone; i += 1) await timers.nextTimer()
   const second = first[end]()
   await timers.until(keep(second, then))
   const disk = second.crash()

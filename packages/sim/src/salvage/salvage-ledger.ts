@@ -1,32 +1,35 @@
 /**
- * What the clients of all sides were told, by the names of the queues: a side that loses takes its metadata with it, not its messages.
+ * Checks the messages of all sides of a partition. Queues are identified by name, because a losing side gives up its
+ * metadata but not its messages.
  *
- * 1. What is confirmed on any side is given to a client once at least, unless its queue was deleted there or before the sides parted.
- * 2. Nothing is given that was not published to that queue.
- * 3. Without faults after the cut, what one publisher had confirmed on one side comes in its order, as far as one leader took it in. What
- *    it publishes after the cut, and what a mirror that was being filled had of it, may come before what only the side that lost had.
- *    What a queue refuses of what is published again, as one does that is cut off then, comes when it can.
+ * 1. A message confirmed on any side is delivered at least once, unless its queue was deleted on that side or before
+ *    the partition.
+ * 2. A queue delivers only messages that were published to it.
+ * 3. Without faults after the partition, the confirmed messages of one publisher on one side stay in order within one
+ *    leader's epoch. Later publishes, and messages on a mirror that was synchronising, may precede those that only the
+ *    losing side had. A republished message that the queue refused may arrive at any later time.
  */
 import type { QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import { Ledger } from '@warren/testkit/ledger'
 import type { World } from '../world/world.ts'
 
-/** Which history a client of the moment talks to: a new one each time that sides part. */
+/** Names the history that a client is connected to. Each partition starts a new one. */
 export type SideName = string
 
-interface Published {
+interface Facts {
+  readonly queue: string
+  readonly id: string
   readonly side: SideName
   readonly uid: QueueUid
-  isConfirmed: boolean
-  isGiven: boolean
-  /** Once at least, by its queue, when it was published again. */
+  /** The queue refused the message at least once when it was republished. */
   isRefused: boolean
 }
 
-/** One that a queue has. */
+/** A message that was taken from a queue. */
 export interface Given {
   readonly id: string
-  /** Of the leader that gave it its place. */
+  /** The epoch of the leader that enqueued it. */
   readonly epoch: number
 }
 
@@ -37,8 +40,9 @@ export class SalvageLedger {
   given = 0
   again = 0
   readonly #world: World
-  readonly #queues = new Map<string, Map<string, Published>>()
-  /** Queues that have been deleted, and on which side. */
+  /** A message is settled once it was delivered or its queue was deleted. */
+  readonly #messages = new Ledger<Facts>((reason) => this.#world.fail(reason))
+  /** The uid and side of each deleted queue. */
   readonly #deletions = new Set<string>()
 
   constructor(world: World) {
@@ -46,62 +50,57 @@ export class SalvageLedger {
   }
 
   publish({ name, uid }: QueueRecord, id: string, side: SideName): void {
-    const known = this.#queues.get(name) ?? new Map<string, Published>()
-    this.#queues.set(name, known)
-    known.set(id, { side, uid, isConfirmed: false, isGiven: false, isRefused: false })
+    this.#messages.add(keyOf(name, id), { queue: name, id, side, uid, isRefused: false })
     this.published += 1
   }
 
   confirm(queue: string, id: string): void {
-    const message = this.#message(queue, id)
-    message.isConfirmed = true
+    this.#messages.get(keyOf(queue, id)).isConfirmed = true
     this.confirmed += 1
   }
 
   refused(queue: string, id: string): void {
-    this.#message(queue, id).isRefused = true
+    this.#messages.get(keyOf(queue, id)).isRefused = true
   }
 
   give(queue: string, id: string): void {
-    const message = this.#message(queue, id)
-    if (message.isGiven) this.again += 1
-    message.isGiven = true
+    const message = this.#messages.get(keyOf(queue, id))
+    if (message.isSettled) this.again += 1
+    message.isSettled = true
     this.given += 1
   }
 
-  /** On one side: excuses all but what was published on the other since. */
+  /** The queue was deleted on one side. Only the messages published on the `other` side are still owed. */
   deleted(queue: string, other: SideName): void {
-    for (const message of this.#queues.get(queue)?.values() ?? []) if (message.side !== other) message.isGiven = true
+    for (const message of this.#messages.values()) {
+      if (message.queue === queue && message.side !== other) message.isSettled = true
+    }
   }
 
-  /** On one side: excuses too what is published there to that very queue until its node has heard of it, which is confirmed and vanishes (RabbitMQ). */
+  /** Also exempts publishes that reach the queue before its node applies the deletion. As in RabbitMQ, they are confirmed and dropped. */
   deletedOn(side: SideName, { uid }: QueueRecord): void {
     this.#deletions.add(`${uid} ${side}`)
   }
 
-  /** Every queue has been emptied. */
+  /** Call this after all queues were drained. */
   checkNothingLost(): void {
     for (const { queue, id, side } of this.lost()) {
       this.#world.fail(`queue ${queue} has lost ${id}, which was confirmed on side ${side}`)
     }
   }
 
-  /** Confirmed, and given to nobody. */
-  *lost(): Iterable<{ readonly queue: string; readonly id: string; readonly side: SideName }> {
-    for (const [queue, messages] of this.#queues) {
-      for (const [id, { isConfirmed, isGiven, side, uid }] of messages) {
-        if (isConfirmed && !isGiven && !this.#deletions.has(`${uid} ${side}`)) yield { queue, id, side }
-      }
-    }
+  /** The confirmed messages that were never delivered. */
+  lost(): readonly Facts[] {
+    return [...this.#messages.owed().values()].filter(({ uid, side }) => !this.#deletions.has(`${uid} ${side}`))
   }
 
-  /** Of what no client was given yet, the first time that each comes. */
+  /** Checks rule 3 for the first occurrence of each message that has not been delivered before. */
   checkOrder(queue: string, messages: Iterable<Given>): void {
     const last = new Map<string, number>()
     const seen = new Set<string>()
     for (const { id, epoch } of messages) {
-      const { isConfirmed, isGiven, isRefused, side } = this.#message(queue, id)
-      if (seen.has(id) || isGiven || isRefused || !isConfirmed) continue
+      const { isConfirmed, isSettled, isRefused, side } = this.#messages.get(keyOf(queue, id))
+      if (seen.has(id) || isSettled || isRefused || !isConfirmed) continue
       seen.add(id)
       const [publisher = '', number] = id.split(':')
       const key = `${publisher} ${side} ${epoch}`
@@ -110,10 +109,8 @@ export class SalvageLedger {
       last.set(key, Number(number))
     }
   }
+}
 
-  #message(queue: string, id: string): Published {
-    const message = this.#queues.get(queue)?.get(id)
-    if (message === undefined) return this.#world.fail(`queue ${queue} gives ${id}, which was not published to it`)
-    return message
-  }
+function keyOf(queue: string, id: string): string {
+  return `${id} in queue ${queue}`
 }

@@ -389,7 +389,7 @@ class Settling {
 
   /** What an earlier consumer got may be the owner's again: the barrier says nothing about it. */
   #settledNow({ message, consumer }: HeldMessage): void {
-    message.settled = true
+    message.isSettled = true
     if (consumer === this.#life) this.#settled.push(message)
   }
 }

@@ -31,7 +31,7 @@ export async function drain({ nodes, queues, ledger, random }: DrainOptions): Pr
       if (raw === null) return ledger.violation(`the drain of ${queue} was cancelled`)
       const message = ledger.delivered(raw.content, raw.fields.redelivered, life)
       if (message === undefined) return
-      message.settled = true
+      message.isSettled = true
       settled.push(message)
       channel.ack(raw)
     })

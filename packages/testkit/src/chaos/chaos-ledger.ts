@@ -1,32 +1,31 @@
-// What a chaos run knows: every message that was published, confirmed, delivered, settled; and what must never happen.
-import { crc32 } from 'node:zlib'
+// Records every publish, confirm, delivery and settlement of a chaos run, and collects the violations of its rules.
+import { keyOfBody, NumberedBodies } from '../clients/index.ts'
+import { Ledger, type LedgerState } from '../ledger/index.ts'
 
-/** A delivery this long after the settlement cannot have been on its way to a client that lives. */
+/** A delivery this long after the settlement cannot have been in flight to a live client. */
 const IN_FLIGHT_MS = 10_000
 const VIOLATIONS_MAX = 20
 
-/** What was published once. */
+/** One basic.publish. */
 export interface Publish {
   readonly body: Buffer
   readonly copies: readonly LedgerMessage[]
 }
 
-/** A message in one of the queues that it was published to. */
-export interface LedgerMessage {
-  readonly queue: string
+interface MessageFacts {
   /** The publishing channel. */
   readonly life: number
-  /** Grows by one with each publish of the life. */
+  /** Increases by one with each publish on the channel. */
   readonly number: number
   readonly persistent: boolean
-  confirmed: boolean
-  /** A client acknowledged or discarded it; the broker need not have heard of that. */
-  settled: boolean
-  /** When the broker was known to have the settlement on disk. */
+  /** When the settlement was known to be on the broker's disk. */
   settledForGoodMs: number | undefined
   deliveries: number
   deliveredMs: number
 }
+
+/** A message in one of its queues. It is settled once a client has sent an ack or a reject without requeue. */
+export type LedgerMessage = MessageFacts & LedgerState
 
 export interface LedgerTotals {
   readonly published: number
@@ -34,7 +33,7 @@ export interface LedgerTotals {
   readonly refused: number
   readonly delivered: number
   readonly redelivered: number
-  /** Delivered again without the flag. */
+  /** Delivered again without the `redelivered` flag. */
   readonly unmarked: number
   readonly settledForGood: number
 }
@@ -44,20 +43,19 @@ export interface ConsumerLife {
   readonly name: string
   readonly queue: string
   readonly sinceMs: number
-  /** The only consumer of its queue, which never gives a message back: order is checked. */
+  /** It is the only consumer of its queue and never requeues, so the order of deliveries is checked. */
   readonly isOrdered: boolean
   readonly highest: Map<number, number>
 }
 
 export class ChaosLedger {
   readonly violations: string[] = []
-  readonly #messages = new Map<string, LedgerMessage>()
+  readonly #messages = new Ledger<MessageFacts>()
+  readonly #bodies = new NumberedBodies()
   readonly #forgetsSettlements: boolean
   readonly #counts = { confirmed: 0, refused: 0, delivered: 0, redelivered: 0, unmarked: 0, settledForGood: 0 }
-  readonly #numbers = new Map<number, number>()
-  #lives = 0
 
-  /** `forgetsSettlements`: another leader may deliver what was settled at the one before, which tells no consumer. */
+  /** `forgetsSettlements`: a new leader may redeliver messages that were settled on the previous leader. */
   constructor({ forgetsSettlements = false }: { readonly forgetsSettlements?: boolean } = {}) {
     this.#forgetsSettlements = forgetsSettlements
   }
@@ -70,56 +68,32 @@ export class ChaosLedger {
     if (this.violations.length < VIOLATIONS_MAX) this.violations.push(`${new Date().toISOString()} ${text}`)
   }
 
-  /** A new publishing channel. */
+  /** Returns the id of a new publishing channel. */
   beginLife(): number {
-    this.#lives += 1
-    return this.#lives
+    return this.#bodies.openChannel()
   }
 
-  /** The next message of `life`, to all of `queues` at once, with a body of at least `bytes`. */
+  /** Records the next message of the channel `life`, which is routed to all of `queues`. */
   publish(life: number, queues: readonly string[], persistent: boolean, bytes: number): Publish {
-    const number = (this.#numbers.get(life) ?? 0) + 1
-    this.#numbers.set(life, number)
-    const copies: LedgerMessage[] = []
-    for (const queue of queues) {
-      const message: LedgerMessage = {
-        queue,
-        life,
-        number,
-        persistent,
-        confirmed: false,
-        settled: false,
-        settledForGoodMs: undefined,
-        deliveries: 0,
-        deliveredMs: 0,
-      }
-      copies.push(message)
-      this.#messages.set(`${queue}/${life}/${number}`, message)
-    }
-    const text = Buffer.from(`${life}/${number} `.padEnd(bytes, 'x'))
-    const sum = Buffer.alloc(4)
-    sum.writeUInt32BE(crc32(text))
-    return { copies, body: Buffer.concat([sum, text]) }
+    const { key, number, body } = this.#bodies.next(life, bytes)
+    const facts = { life, number, persistent, settledForGoodMs: undefined, deliveries: 0, deliveredMs: 0 }
+    return { body, copies: queues.map((queue) => this.#messages.add(`${queue}/${key}`, facts)) }
   }
 
-  /** `error` is what amqplib gives: something falsy for a confirm. */
+  /** `error` is the argument of amqplib's confirm callback. Returns true for a confirm. */
   answered({ copies }: Publish, error: unknown): boolean {
     const isConfirmed = error === null || error === undefined
-    for (const message of copies) {
-      message.confirmed = isConfirmed
-      if (isConfirmed) this.#counts.confirmed += 1
-      else this.#counts.refused += 1
-    }
+    for (const message of copies) message.isConfirmed = isConfirmed
+    this.#counts[isConfirmed ? 'confirmed' : 'refused'] += copies.length
     return isConfirmed
   }
 
-  /** Undefined when nobody published it. */
+  /** Returns undefined for a message that is corrupt or was never published. */
   delivered(body: Buffer, redelivered: boolean, consumer: ConsumerLife): LedgerMessage | undefined {
-    const text = body.subarray(4)
-    const key = `${consumer.queue}/${text.toString('latin1', 0, text.indexOf(' '))}`
-    const message = this.#messages.get(key)
-    if (message === undefined || body.readUInt32BE(0) !== crc32(text)) {
-      this.violation(`${consumer.name} got what nobody published: ${text.length} bytes, '${key.slice(0, 40)}'`)
+    const key = `${consumer.queue}/${keyOfBody(body) ?? 'corrupt'}`
+    const message = this.#messages.find(key)
+    if (message === undefined) {
+      this.violation(`${consumer.name} received a message that was never published: ${body.length} bytes, ${key}`)
       return undefined
     }
     this.#counts.delivered += 1
@@ -132,42 +106,42 @@ export class ChaosLedger {
     return message
   }
 
-  /** The settlements of these were on the disk of the queue's node by now. */
+  /** Records that the settlements of these messages are on the disk of the queue's node. */
   settledForGood(messages: readonly LedgerMessage[]): void {
     if (this.#forgetsSettlements) return
     for (const message of messages) message.settledForGoodMs ??= performance.now()
     this.#counts.settledForGood += messages.length
   }
 
-  /** After everything was drained. */
+  /** Call this after all queues were drained. */
   checkLoss(): void {
-    let lost = 0
-    for (const [key, message] of this.#messages) {
-      if (!message.persistent || !message.confirmed || message.settled) continue
-      lost += 1
-      if (lost <= 5) this.violation(`confirmed and lost: ${key}, delivered ${message.deliveries} times`)
+    const lost = [...this.#messages.owed()].filter(([, { persistent }]) => persistent)
+    for (const [key, { deliveries }] of lost.slice(0, 5)) {
+      this.violation(`confirmed and lost: ${key}, delivered ${deliveries} times`)
     }
-    if (lost > 0) this.violation(`${lost} confirmed messages are lost`)
+    if (lost.length > 0) this.violation(`${lost.length} confirmed messages are lost`)
   }
 
-  /** A consumer whose node was cut off may read what another one got, marked, meanwhile; a new one may not. */
+  /** A consumer on a partitioned node may read its first delivery after another consumer got the redelivery. A new consumer may not. */
   #countUnmarked(key: string, message: LedgerMessage, consumer: ConsumerLife): void {
     this.#counts.unmarked += 1
-    if (consumer.sinceMs > message.deliveredMs) this.violation(`${key} came again, unmarked, to ${consumer.name}`)
+    if (consumer.sinceMs > message.deliveredMs) {
+      this.violation(`${key} was redelivered to ${consumer.name} without the redelivered flag`)
+    }
   }
 
   #checkGone(key: string, message: LedgerMessage, consumer: ConsumerLife): void {
     const goneMs = message.settledForGoodMs
     if (goneMs === undefined) return
-    // An older consumer may still read from its socket what another one has got and settled since its node was cut off.
+    // An older consumer on a partitioned node may still read a message from its socket that another one has settled.
     const agoMs = performance.now() - goneMs
     if (consumer.sinceMs <= goneMs && agoMs < IN_FLIGHT_MS) return
-    this.violation(`${key} was settled on disk and came again ${agoMs.toFixed(0)} ms later to ${consumer.name}`)
+    this.violation(`${key} was settled on disk and redelivered ${agoMs.toFixed(0)} ms later to ${consumer.name}`)
   }
 
   #checkOrder(key: string, message: LedgerMessage, consumer: ConsumerLife): void {
     const highest = consumer.highest.get(message.life) ?? 0
     if (message.number > highest) consumer.highest.set(message.life, message.number)
-    else this.violation(`${key} came to ${consumer.name} after number ${highest}`)
+    else this.violation(`${key} was delivered to ${consumer.name} after number ${highest}`)
   }
 }

@@ -99,7 +99,8 @@ export class Enqueuer implements QueueClient {
       // After the end of a channel amqplib answers what nobody has answered.
       if (!isAck && !String(error).includes('nacked')) return
       const isConfirmed = isAck && !returned.delete(message.key)
-      message.answer = isConfirmed ? 'confirmed' : 'refused'
+      message.isConfirmed = isConfirmed
+      message.isRefused = !isConfirmed
       if (isConfirmed) service.enqueues.get(queue)?.add()
     }
     session.try((channel) =>

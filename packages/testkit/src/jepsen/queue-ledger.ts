@@ -1,27 +1,28 @@
-// What the queue workload knows of each message: what its publisher was told, and how often it was dequeued.
-import { crc32 } from 'node:zlib'
+// Records for each message of the queue workload how its publish was answered and how often it was dequeued. It counts
+// anomalies instead of failing, because the same workload also measures RabbitMQ.
+import { keyOfBody, keysInText, NumberedBodies } from '../clients/index.ts'
+import { Ledger, type LedgerState } from '../ledger/index.ts'
 
-/** Bodies begin so, with the key behind it and a space after that. */
-const MARK = 'jepsen:'
-const MARKED = /jepsen:(?<key>\d+\/\d+) /g
 const EXAMPLES_MAX = 24
 
-export interface Enqueued {
+interface MessageFacts {
   readonly key: string
   readonly queue: string
-  /** The publishing channel; grows by one with each publish of it. */
+  /** The publishing channel. */
   readonly life: number
+  /** Increases by one with each publish on the channel. */
   readonly number: number
-  readonly round: number
-  /** Undefined: nobody said. Refused: nacked, or returned because there was no queue. */
-  answer: 'confirmed' | 'refused' | undefined
+  /** Nacked, or returned as unroutable. */
+  isRefused: boolean
   deliveries: number
-  dequeues: number
-  /** The round in which it was dequeued first. */
+  /** The round in which it was first dequeued. */
   dequeuedIn: number
 }
 
-/** What one consumer has seen of each publisher in one queue. */
+/** It is settled once a consumer has sent an acknowledgement. */
+export type Enqueued = MessageFacts & LedgerState
+
+/** The highest number that one consumer has received, by queue and publishing channel. */
 export type Stream = Map<string, number>
 
 export interface LedgerCounts {
@@ -30,74 +31,54 @@ export interface LedgerCounts {
   readonly refused: number
   readonly unanswered: number
   readonly dequeued: number
-  /** Dequeues beyond the first of a message. */
+  /** Dequeues after the first of a message. */
   readonly duplicates: number
-  /** Delivered again without the flag that says so. */
+  /** Delivered again without the `redelivered` flag. */
   readonly unmarked: number
-  /** Dequeued, and the queues empty after it, and yet there again in a later round. */
+  /** Dequeued again in a later round, although the queues were empty in between. */
   readonly returned: number
-  /** Confirmed, and delivered for the first time after a later one of the same publisher. */
+  /** Confirmed, and first delivered after a later message of the same publisher. */
   readonly misordered: number
-  /** The same of those that were refused or never answered. */
+  /** As `misordered`, for messages that were refused or never answered. */
   readonly misorderedUnconfirmed: number
   readonly unexpected: number
-  /** Confirmed and never dequeued, although everything was drained. */
+  /** Confirmed and never dequeued, although all queues were drained. */
   readonly lost: number
-  /** Of the lost ones: those that a node has put aside for an operator. */
+  /** Lost messages that a node has saved for republishing. */
   readonly keptAside: number
-  /** Confirmed and missed when its round was drained, but there later. */
+  /** Confirmed and missing when its round was drained, but dequeued later. */
   readonly late: number
 }
 
 export class QueueLedger {
-  /** Of whatever should not be. */
+  /** Descriptions of the first anomalies. */
   readonly examples: string[] = []
-  readonly #messages = new Map<string, Enqueued>()
+  readonly #messages = new Ledger<MessageFacts>()
+  readonly #bodies = new NumberedBodies()
   readonly #counts = { duplicates: 0, unmarked: 0, returned: 0, unexpected: 0, late: 0 }
-  readonly #numbers = new Map<number, number>()
-  /** Confirmed and not dequeued when their round was drained. */
-  #missed = new Set<Enqueued>()
-  #judged: Enqueued[] = []
+  /** Confirmed, and not dequeued when their round was drained. */
+  readonly #missed = new Set<Enqueued>()
   readonly #misordered: Enqueued[] = []
-  #lives = 0
   round = 0
 
+  /** Returns the id of a new publishing channel. */
   beginLife(): number {
-    this.#lives += 1
-    return this.#lives
+    return this.#bodies.openChannel()
   }
 
   enqueue(life: number, queue: string, bytes: number): { readonly message: Enqueued; readonly body: Buffer } {
-    const number = (this.#numbers.get(life) ?? 0) + 1
-    this.#numbers.set(life, number)
-    const key = `${life}/${number}`
-    const message: Enqueued = {
-      key,
-      queue,
-      life,
-      number,
-      round: this.round,
-      answer: undefined,
-      deliveries: 0,
-      dequeues: 0,
-      dequeuedIn: 0,
-    }
-    this.#messages.set(key, message)
-    this.#judged.push(message)
-    const text = Buffer.from(`${MARK}${key} `.padEnd(bytes, 'x'))
-    const sum = Buffer.alloc(4)
-    sum.writeUInt32BE(crc32(text))
-    return { message, body: Buffer.concat([sum, text]) }
+    const { key, number, body } = this.#bodies.next(life, bytes)
+    const facts = { key, queue, life, number, isRefused: false, deliveries: 0, dequeuedIn: 0 }
+    return { message: this.#messages.add(key, facts), body }
   }
 
-  /** Undefined when nobody published it, or not to this queue. */
+  /** Returns undefined for a message that is corrupt or was never published to this queue. */
   delivered(queue: string, body: Buffer, isRedelivered: boolean, stream: Stream): Enqueued | undefined {
-    const text = body.subarray(4)
-    const key = text.toString('latin1', MARK.length, text.indexOf(' '))
-    const message = this.#messages.get(key)
-    if (message === undefined || message.queue !== queue || body.readUInt32BE(0) !== crc32(text)) {
+    const key = keyOfBody(body) ?? 'corrupt'
+    const message = this.#messages.find(key)
+    if (message === undefined || message.queue !== queue) {
       this.#counts.unexpected += 1
-      this.#example(`${queue} gave ${text.length} bytes that nobody published to it: ${key.slice(0, 40)}`)
+      this.#example(`${queue} delivered ${body.length} bytes that were never published to it: ${key}`)
       return undefined
     }
     const isFirst = message.deliveries === 0
@@ -107,66 +88,58 @@ export class QueueLedger {
     return message
   }
 
-  /** Its consumer has sent the acknowledgement. */
+  /** Records that a consumer has sent the acknowledgement. */
   dequeued(message: Enqueued): void {
-    message.dequeues += 1
-    if (message.dequeues === 1) message.dequeuedIn = this.round
-    else this.#counts.duplicates += 1
-    if (message.dequeues > 1 && message.dequeuedIn < this.round) {
+    if (message.isSettled) this.#counts.duplicates += 1
+    else message.dequeuedIn = this.round
+    message.isSettled = true
+    if (message.dequeuedIn < this.round) {
       this.#counts.returned += 1
       this.#example(`${message.key} of ${message.queue} came back after round ${message.dequeuedIn} was drained`)
     }
     if (this.#missed.delete(message)) this.#counts.late += 1
   }
 
-  /** After the queues were drained: how many of the round are lost for now. Messages whose fate is known are done with. */
+  /** Call this after the queues were drained. Returns how many messages have gone missing in this round. */
   judge(): number {
-    let lost = 0
-    for (const message of this.#judged) {
-      if (message.answer !== 'confirmed' || message.dequeues > 0) continue
-      lost += 1
+    const lost = [...this.#messages.owed().values()].filter((message) => !this.#missed.has(message))
+    for (const message of lost) {
       this.#missed.add(message)
       this.#example(`lost: ${message.key} of ${message.queue}, delivered ${message.deliveries} times`)
     }
-    this.#judged = []
-    return lost
+    return lost.length
   }
 
-  /** `keptAside`: what nodes have put aside, as text. */
+  /** `keptAside`: the messages that nodes have saved for republishing, as text. */
   counts(keptAside: string): LedgerCounts {
-    const aside = new Set([...keptAside.matchAll(MARKED)].map(({ groups }) => groups?.['key']))
-    let [confirmed, refused, dequeued, kept] = [0, 0, 0, 0]
-    for (const { answer, dequeues } of this.#messages.values()) {
-      if (answer === 'confirmed') confirmed += 1
-      else if (answer === 'refused') refused += 1
-      if (dequeues > 0) dequeued += 1
-    }
-    for (const { key } of this.#missed) if (aside.has(key)) kept += 1
-    const published = this.#messages.size
-    const misordered = this.#misordered.filter(({ answer }) => answer === 'confirmed').length
+    const saved = keysInText(keptAside)
+    const messages = [...this.#messages.values()]
+    const confirmed = messages.filter(({ isConfirmed }) => isConfirmed).length
+    const refused = messages.filter(({ isRefused }) => isRefused).length
+    const misordered = this.#misordered.filter(({ isConfirmed }) => isConfirmed).length
     return {
-      published,
+      published: messages.length,
       confirmed,
       refused,
-      unanswered: published - confirmed - refused,
-      dequeued,
+      unanswered: messages.length - confirmed - refused,
+      dequeued: messages.filter(({ isSettled }) => isSettled).length,
       misordered,
       misorderedUnconfirmed: this.#misordered.length - misordered,
       ...this.#counts,
       lost: this.#missed.size,
-      keptAside: kept,
+      keptAside: [...this.#missed].filter(({ key }) => saved.has(key)).length,
     }
   }
 
   #checkOrder(message: Enqueued, stream: Stream): void {
-    const of = `${message.queue} ${message.life}`
-    const highest = stream.get(of) ?? 0
+    const publisher = `${message.queue} ${message.life}`
+    const highest = stream.get(publisher) ?? 0
     if (message.number > highest) {
-      stream.set(of, message.number)
+      stream.set(publisher, message.number)
       return
     }
     this.#misordered.push(message)
-    const answer = message.answer ?? 'not answered yet'
+    const answer = message.isConfirmed ? 'confirmed' : message.isRefused ? 'refused' : 'not answered yet'
     this.#example(`${message.key} of ${message.queue}, ${answer}, came after number ${highest} of the same publisher`)
   }
 

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { SeededRandom } from '@warren/kernel'
 import type { ConsumeMessage } from 'amqplib'
 import { ConfirmedLoad, open } from '../clients/index.ts'
+import { RestartLedger } from '../ledger/index.ts'
 import { type LocalNode, startCluster } from '../nodes/index.ts'
 
 const QUEUES = ['paged', 'paged.copies'] as const
@@ -32,34 +33,6 @@ export interface PagedKillsTotals {
   readonly readBack: number
 }
 
-/** What became of the messages of one queue, by number. */
-class QueueLedger {
-  readonly name: string
-  /** Its acknowledgement is on disk. */
-  readonly gone = new Set<number>()
-  /** Acknowledged, but the node was killed before anybody knew whether it is on disk. */
-  readonly unsure = new Set<number>()
-
-  constructor(name: string) {
-    this.name = name
-  }
-
-  /** What a start left, in the order in which it comes. Throws at what is wrong. */
-  compare(numbers: readonly number[], confirmed: ReadonlySet<number>): void {
-    const seen = new Set(numbers)
-    const isOwed = (number: number): boolean => !(seen.has(number) || this.gone.has(number) || this.unsure.has(number))
-    const missing = [...confirmed].filter(isOwed)
-    if (missing.length > 0)
-      throw new Error(`${this.name}: ${missing.length} confirmed are missing, first ${missing[0]}`)
-    const back = numbers.find((number) => this.gone.has(number))
-    if (back !== undefined) throw new Error(`${this.name}: ${back} was acknowledged and came back`)
-    const late = numbers.findIndex((number, i) => number <= (numbers[i - 1] ?? 0))
-    if (late >= 0) throw new Error(`${this.name}: ${numbers[late]} came after ${numbers[late - 1]}`)
-    for (const number of this.unsure) if (!seen.has(number)) this.gone.add(number)
-    this.unsure.clear()
-  }
-}
-
 /** Runs and closes a node of its own; throws on the first violation. */
 export async function pagedKills({ rounds, seed, log }: PagedKillsOptions): Promise<PagedKillsTotals> {
   const random = new SeededRandom(seed)
@@ -71,7 +44,7 @@ export async function pagedKills({ rounds, seed, log }: PagedKillsOptions): Prom
   limitMemory()
   const cluster = await startCluster(1, { joined: false, flags: ['--config', config] })
   const node = cluster.node(1)
-  const ledgers = QUEUES.map((name) => new QueueLedger(name))
+  const ledgers = QUEUES.map((name) => new RestartLedger(name))
   const load = new ConfirmedLoad(QUEUES[0], { bodyBytes, copiesTo: QUEUES.slice(1) })
   let readBack = 0
   try {
@@ -87,7 +60,7 @@ export async function pagedKills({ rounds, seed, log }: PagedKillsOptions): Prom
       await node.ready()
       for (const ledger of ledgers) {
         const numbers = await takeAll(node.uri, ledger, random)
-        ledger.compare(numbers.all, load.confirmed)
+        ledger.check(numbers.all, load.confirmed)
         for (const number of numbers.acknowledged) ledger.gone.add(number)
         readBack += numbers.all.length
       }
@@ -118,7 +91,7 @@ async function declare(node: LocalNode): Promise<void> {
 /** Until the node is killed, which `ended` tells: a message in three stays with its consumer. */
 async function acknowledgeSome(
   uri: string,
-  { name, unsure }: QueueLedger,
+  { queue: name, unsure }: RestartLedger,
   random: SeededRandom,
 ): Promise<{ readonly ended: Promise<void> }> {
   const connection = await open(uri)
@@ -136,7 +109,7 @@ async function acknowledgeSome(
 /** All that waits, looked at; then some of it is acknowledged, in any order, and that is on disk when this returns. */
 async function takeAll(
   uri: string,
-  { name }: QueueLedger,
+  { queue: name }: RestartLedger,
   random: SeededRandom,
 ): Promise<{ readonly all: readonly number[]; readonly acknowledged: readonly number[] }> {
   const connection = await open(uri)
