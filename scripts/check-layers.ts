@@ -3,6 +3,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { cyclicEdges, type FileImport } from './layers/folder-cycles.ts'
+import { crossedBoundary } from './layers/test-boundaries.ts'
 
 /** The packages in layers, each above those that it knows; a package imports only what its row names. ARCHITECTURE.md shows the same table. */
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
@@ -65,7 +66,21 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'management',
     'rpc',
   ],
-  sim: ['kernel', 'codec', 'raft', 'model', 'queue', 'storage', 'cluster', 'broker', 'session', 'amqp'],
+  sim: [
+    'kernel',
+    'codec',
+    'raft',
+    'model',
+    'queue',
+    'storage',
+    'cluster',
+    'broker',
+    'session',
+    'amqp',
+    'testkit/fakes',
+    'testkit/ledger',
+  ],
+  testkit: ['kernel', 'codec', 'storage', 'rpc', 'server'],
 }
 /** Packages that may touch Node's own modules. */
 const WITH_NODE_MODULES = new Set([
@@ -111,9 +126,10 @@ const problems: string[] = []
 const cyclesToPrint = process.argv[2] === '--cycles' ? process.argv.slice(3) : []
 let importCount = 0
 for (const name of readdirSync(join(root, 'packages'))) {
-  if (name === 'testkit' || !existsSync(join(root, 'packages', name, 'package.json'))) continue
+  if (!existsSync(join(root, 'packages', name, 'package.json'))) continue
   checkPackage(name)
 }
+for (const folder of ['packages', 'scripts', 'test']) filesBelow(join(root, folder)).forEach(checkBoundaries)
 for (const problem of problems) console.error(problem)
 if (problems.length > 0) {
   console.error(
@@ -162,6 +178,15 @@ function checkFolderCycles(name: string, files: readonly string[]): void {
   }
 }
 
+function checkBoundaries(file: string): void {
+  const from = relative(root, file)
+  for (const specifier of specifiersIn(readFileSync(file, 'utf8'))) {
+    if (!specifier.startsWith('.')) continue
+    const problem = crossedBoundary(from, join(dirname(from), specifier))
+    if (problem !== undefined) problems.push(`${from}: imports '${specifier}': ${problem}`)
+  }
+}
+
 function specifiersIn(text: string): string[] {
   return [...text.matchAll(IMPORT)].map((match) => match[1] ?? match[2] ?? match[3] ?? '')
 }
@@ -169,7 +194,7 @@ function specifiersIn(text: string): string[] {
 function checkFile(name: string, file: string, allowed: readonly string[], manifest: Manifest): void {
   const shown = relative(root, file)
   const text = readFileSync(file, 'utf8')
-  const isProduct = shown.startsWith(`packages/${name}/src/`) && !TEST_FILE.test(file)
+  const isProduct = name !== 'testkit' && shown.startsWith(`packages/${name}/src/`) && !TEST_FILE.test(file)
   const isPure = isProduct && !WITH_NODE_MODULES.has(name) && !NODE_MODULE_FILES.has(shown)
   if (isPure && IMPURE_MEMBERS.test(text))
     problems.push(`${shown}: a pure package uses no Math.random or globals of the process`)
@@ -201,8 +226,8 @@ function judge(specifier: string, place: Place): string | undefined {
   if (specifier.startsWith('node:')) return place.isPure ? 'a pure package touches no node: module' : undefined
   if (specifier.startsWith('@warren/')) {
     const target = specifier.slice('@warren/'.length)
-    if (target.startsWith('testkit/')) return place.isProduct ? 'the test kit is for tests only' : undefined
-    if (target.includes('/') && !SECOND_ENTRY_POINTS.has(specifier)) return 'a deep import; use the package door'
+    if (target.includes('/') && !target.startsWith('testkit/') && !SECOND_ENTRY_POINTS.has(specifier))
+      return 'a deep import; use the package door'
     // Tests may stand on the simulator and on anything below themselves.
     if (!place.isProduct) return undefined
     if (!place.allowed.includes(target) && !place.allowed.includes(target.split('/')[0] ?? ''))

@@ -1,5 +1,6 @@
 /** Control lanes between nodes of one test: in order; nodes can be closed, links can be cut both or one way. */
 import { fail, type NodeId, ok, type Result } from '@warren/kernel'
+import type { ManualTime } from '@warren/testkit/fakes'
 import type {
   Answer,
   AskError,
@@ -10,7 +11,6 @@ import type {
   PeerAddress,
   PeerIdentity,
 } from '../src/index.ts'
-import type { ManualTime } from '@warren/testkit/fakes'
 
 const REDIAL_MS = 100
 const KEEPALIVE_MS = 2000

@@ -9,6 +9,7 @@ import {
   SILENT_LOG,
 } from '@warren/kernel'
 import type { Command, MemberRole, MetadataEvent } from '@warren/model'
+import { ManualTime } from '@warren/testkit/fakes'
 import {
   type Alarm,
   BLANK_RECOVERY,
@@ -33,7 +34,6 @@ import {
 } from '../src/index.ts'
 import { MemoryDiskStore } from './memory-disk-store.ts'
 import { type MemoryLanes, MemoryNetwork } from './memory-network.ts'
-import { ManualTime } from '@warren/testkit/fakes'
 
 const STEP_MS = 60_000
 

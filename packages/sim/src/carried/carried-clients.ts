@@ -12,8 +12,8 @@ import {
 import { ByteWriter, copyBody, EMPTY_TABLE, encodeContent, plainToTable } from '@warren/codec'
 import { type ExchangeName, type LogIndex, MessageRef, NO_TTL, type QueueName, type VhostName } from '@warren/kernel'
 import { delayQueueName, type QueueRecord } from '@warren/model'
-import { bodyOf, idOf } from '../mirror/checks/message-copy.ts'
 import type { Application, MirrorNode } from '../cluster/mirror-node.ts'
+import { bodyOf, idOf } from '../mirror/checks/message-copy.ts'
 import type { World } from '../world/world.ts'
 import type { CarriedLedger } from './carried-ledger.ts'
 

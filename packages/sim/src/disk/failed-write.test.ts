@@ -2,10 +2,9 @@
 import { crc32 } from 'node:zlib'
 import { type Disk, type QueueUid, SeededRandom, SILENT_LOG } from '@warren/kernel'
 import { MessageLog, RaftLog } from '@warren/storage'
-import { writeMessage } from '@warren/testkit/fakes'
+import { ManualTime, writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SimDisk } from './sim-disk.ts'
-import { ManualTime } from '@warren/testkit/fakes'
 
 const SEEDS = 60
 const UID = 7 as QueueUid

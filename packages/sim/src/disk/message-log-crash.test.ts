@@ -14,10 +14,9 @@ import {
   SILENT_LOG,
 } from '@warren/kernel'
 import { MessageLog, type RecoveredQueues } from '@warren/storage'
-import { writeMessage } from '@warren/testkit/fakes'
+import { ManualTime, writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SimDisk } from './sim-disk.ts'
-import { ManualTime } from '@warren/testkit/fakes'
 
 const SEEDS = Number(process.env['SEEDS'] ?? 300)
 const LIVES = 5

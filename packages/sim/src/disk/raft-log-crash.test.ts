@@ -2,9 +2,9 @@
 import { crc32 } from 'node:zlib'
 import { DiskFullError, SeededRandom } from '@warren/kernel'
 import { type RaftEntry, type RaftHardState, RaftLog, type RaftPersist, type RaftSnapshot } from '@warren/storage'
+import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SimDisk } from './sim-disk.ts'
-import { ManualTime } from '@warren/testkit/fakes'
 
 const SEEDS = Number(process.env['SEEDS'] ?? 300)
 const LIVES = 6

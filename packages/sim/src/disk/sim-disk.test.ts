@@ -1,7 +1,7 @@
 import { type DiskFile, SeededRandom } from '@warren/kernel'
+import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SimDisk } from './sim-disk.ts'
-import { ManualTime } from '@warren/testkit/fakes'
 
 function setUp(seed = 1) {
   const timers = new ManualTime({ startMs: 0, soonIsTimer: true })

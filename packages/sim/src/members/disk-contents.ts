@@ -3,10 +3,10 @@ import { KeptStore } from '@warren/broker'
 import { copyBody } from '@warren/codec'
 import { contentStartOf, type NodeId, type Position, SILENT_LOG } from '@warren/kernel'
 import { MessageLog } from '@warren/storage'
-import type { SimDisk } from '../disk/sim-disk.ts'
 import { ManualTime } from '@warren/testkit/fakes'
-import { idOf } from '../mirror/checks/message-copy.ts'
 import { checksum } from '../cluster/checksum.ts'
+import type { SimDisk } from '../disk/sim-disk.ts'
+import { idOf } from '../mirror/checks/message-copy.ts'
 
 /** As broker's kept-file.ts has it: the length comes first. */
 const ENTRY_HEADER_BYTES = 16

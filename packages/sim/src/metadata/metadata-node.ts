@@ -27,8 +27,8 @@ import { Application, type Forced } from './application.ts'
 import { type BesideMetadata, NOTHING_BESIDE } from './node/beside-metadata.ts'
 import { MembershipCommands } from './node/membership-commands.ts'
 import { IdentityFile, type NodeData, newIdentity } from './node/node-identity.ts'
-import type { MetadataNodeOptions } from './node-options.ts'
 import { ModelledStore, type NodeStore, type OnAppend, RealStore } from './node/node-store.ts'
+import type { MetadataNodeOptions } from './node-options.ts'
 import { mayGoAlone } from './run-plan.ts'
 
 const AGAIN_MS = 500

@@ -4,8 +4,8 @@ import type { MemberRole } from '@warren/model'
 import type { ClusterSafety } from '../checkers/cluster-safety.ts'
 import type { ControlFabric } from '../network/control-fabric.ts'
 import type { World } from '../world/world.ts'
-import type { BesideMetadata } from './node/beside-metadata.ts'
 import type { MetadataNode } from './metadata-node.ts'
+import type { BesideMetadata } from './node/beside-metadata.ts'
 
 export interface MetadataNodeOptions {
   readonly world: World

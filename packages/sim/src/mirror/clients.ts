@@ -10,6 +10,7 @@ import {
 import { ByteWriter, encodeContent, plainToTable } from '@warren/codec'
 import { type LogIndex, MessageRef, type QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import type { Application, MirrorNode } from '../cluster/mirror-node.ts'
 import type { World } from '../world/world.ts'
 import { GROUP_HEADER, type Groups, groupIn } from './checks/groups.ts'
 import { type HandOuts, levelOf } from './checks/hand-outs.ts'
@@ -18,7 +19,6 @@ import { bodyOf, copyOf, isLetter } from './checks/message-copy.ts'
 import type { MirrorChecker } from './checks/mirror-checker.ts'
 import type { Entry } from './checks/queue-ledger.ts'
 import type { Rests } from './checks/rests.ts'
-import type { Application, MirrorNode } from '../cluster/mirror-node.ts'
 
 const HOLD_MS_MAX = 120
 const RESUBSCRIBE_MS = 60

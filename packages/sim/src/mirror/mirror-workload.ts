@@ -2,10 +2,10 @@
 import { EMPTY_TABLE, type FieldTable, longstr, plainToTable } from '@warren/codec'
 import type { ExchangeName, NodeId, PolicyName, QueueName, RoutingKey, VhostName } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
-import type { World } from '../world/world.ts'
-import { type ClientDependencies, getOne, purge, SimConsumer, SimPublisher } from './clients.ts'
 import type { Application, MirrorNode } from '../cluster/mirror-node.ts'
 import type { ModelledConsensus } from '../cluster/modelled-consensus.ts'
+import type { World } from '../world/world.ts'
+import { type ClientDependencies, getOne, purge, SimConsumer, SimPublisher } from './clients.ts'
 import { LETTERS_EXCHANGE, type RandomRules } from './random-rules.ts'
 
 const VHOST = '/' as VhostName

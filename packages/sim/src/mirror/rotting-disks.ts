@@ -3,10 +3,10 @@
  * contents that are nowhere else on their node, and behind which its log has gone on: the last block may be torn, and is cut then.
  */
 import type { LogIndex, Position, QueueUid } from '@warren/kernel'
+import type { MirrorNode } from '../cluster/mirror-node.ts'
 import type { World } from '../world/world.ts'
 import { type DiskEntry, entryAt } from './checks/contents.ts'
 import type { Ledger } from './checks/ledger.ts'
-import type { MirrorNode } from '../cluster/mirror-node.ts'
 
 const GAP_MS_MAX = 400
 const LOOK_MS = 20

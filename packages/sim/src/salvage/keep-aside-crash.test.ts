@@ -4,10 +4,9 @@ import { KeptStore, keepAside, rememberHistory } from '@warren/broker'
 import { type Disk, type Lineage, type NodeId, type QueueUid, SeededRandom, SILENT_LOG } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
 import { MessageLog, type RecoveredQueues } from '@warren/storage'
-import { writeMessage } from '@warren/testkit/fakes'
+import { ManualTime, writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SimDisk } from '../disk/sim-disk.ts'
-import { ManualTime } from '@warren/testkit/fakes'
 
 const SELF = 'self' as NodeId
 const OTHER = 'other' as NodeId

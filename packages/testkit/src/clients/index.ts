@@ -1,5 +1,5 @@
 export * from './confirmed-load.ts'
 export * from './login.ts'
+export * from './numbered-bodies.ts'
 export * from './ordered-consumer.ts'
 export * from './raw-client.ts'
-export * from './numbered-bodies.ts'

@@ -3,7 +3,7 @@
 import { createServer as createHttpServer, type IncomingMessage } from 'node:http'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { ByteWriter, decodeMethod, encodeMethodFrame, type Method } from '@warren/codec'
-import type { Broker } from '../../../server/src/embedded/api.ts'
+import type { Broker } from '@warren/server'
 
 type Facts = { readonly [name: string]: unknown }
 

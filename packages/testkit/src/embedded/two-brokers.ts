@@ -1,7 +1,8 @@
 // Two brokers in the process of a test that know nothing of each other, and what links between them are made and watched with.
+
+import type { Broker, BrokerOptions } from '@warren/server'
+import { startBroker } from '@warren/server'
 import { type ConfirmChannel, connect, type GetMessage } from 'amqplib'
-import type { Broker, BrokerOptions } from '../../../server/src/embedded/api.ts'
-import { startBroker } from '../../../server/src/embedded/start-broker.ts'
 import { until } from '../nodes/index.ts'
 
 export type Facts = Readonly<Record<string, unknown>>

@@ -1,5 +1,5 @@
 // Calls the HTTP API of an in-process broker.
-import type { BrokerNode } from '../../../server/src/embedded/api.ts'
+import type { BrokerNode } from '@warren/server'
 
 export interface ApiResponse {
   readonly status: number

@@ -50,5 +50,10 @@ export async function killRounds(options: KillOptions): Promise<KillTotals> {
     for (const number of numbers.slice(0, ackCount)) ledger.gone.add(number)
     options.onRound?.(round)
   }
-  return { kills: options.kills, confirmed: load.confirmed.size, nacked: load.nacked.size, duplicates: ledger.duplicates }
+  return {
+    kills: options.kills,
+    confirmed: load.confirmed.size,
+    nacked: load.nacked.size,
+    duplicates: ledger.duplicates,
+  }
 }

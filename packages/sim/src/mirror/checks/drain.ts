@@ -4,8 +4,8 @@
  */
 import type { LocalQueue } from '@warren/broker'
 import type { LogIndex, NodeId } from '@warren/kernel'
-import type { World } from '../../world/world.ts'
 import type { MirrorNode } from '../../cluster/mirror-node.ts'
+import type { World } from '../../world/world.ts'
 import { levelOf } from './hand-outs.ts'
 import type { Ledger } from './ledger.ts'
 import type { Losses } from './losses.ts'

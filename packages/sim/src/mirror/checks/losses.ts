@@ -5,8 +5,8 @@
 import { type LocalQueue, lostMessages, type PumpedQueue } from '@warren/broker'
 import type { LogIndex, NodeId, Position } from '@warren/kernel'
 import type { MessageLog } from '@warren/storage'
-import type { World } from '../../world/world.ts'
 import type { MirrorNode } from '../../cluster/mirror-node.ts'
+import type { World } from '../../world/world.ts'
 import { isRottenAt } from './contents.ts'
 import type { QueueLedger } from './queue-ledger.ts'
 
