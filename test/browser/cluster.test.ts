@@ -37,9 +37,9 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
         .getByText('down')
         .waitFor()
       expect(await through.page.getByRole('textbox', { name: 'Name' }).inputValue()).toBe('half-typed')
-      await direct.page.getByText('The node does not answer.').waitFor()
+      await direct.page.getByText('The node is not responding.').waitFor()
       await direct.page.locator('.stale').getByRole('link', { name: 'on-two' }).waitFor()
-      await single.getByText('The node does not answer.').waitFor()
+      await single.getByText('The node is not responding.').waitFor()
       expect(await opacity()).toBeLessThan(1)
       // What is not known of it is no zero.
       expect(
@@ -50,13 +50,13 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       ).toEqual(Array(7).fill('–'))
 
       await through.page.goto(`${first}#/queues/%2F/on-two`)
-      await through.page.getByText(`It is down, for ${lost} does not run`).waitFor()
+      await through.page.getByText(`Unavailable because ${lost} is down`).waitFor()
       await through.page.goto(`${first}#/cluster`)
-      await through.page.getByText('2 of 3 disc nodes run').waitFor()
+      await through.page.getByText('2 of 3 disc nodes running').waitFor()
 
       console.cluster.node(2).start()
       await console.cluster.node(2).ready()
-      await through.page.getByText('3 of 3 disc nodes run').waitFor()
+      await through.page.getByText('3 of 3 disc nodes running').waitFor()
     } finally {
       await Promise.all([through.close(), direct.close()])
     }
@@ -72,7 +72,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     try {
       await signIn(page, base, { hash: '#/queues/%2F/late' })
       await page.getByRole('button', { name: 'Synchronise' }).click()
-      await page.getByText('in step').nth(1).waitFor()
+      await page.getByText('in sync').nth(1).waitFor()
       await page.getByRole('button', { name: 'Synchronise' }).waitFor({ state: 'hidden' })
     } finally {
       await close()
@@ -86,11 +86,11 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       await signIn(page, base, { hash: '#/queues?form=add' })
       await page.getByRole('textbox', { name: 'Name' }).fill('half-typed')
       await page.context().clearCookies()
-      await page.getByText('Your session has ended.').waitFor()
-      await page.getByLabel('User name').fill('guest')
+      await page.getByText('Your session has expired.').waitFor()
+      await page.getByLabel('Username').fill('guest')
       await page.getByLabel('Password').fill('guest')
       await page.getByRole('button', { name: 'Sign in' }).click()
-      await page.getByText('Your session has ended.').waitFor({ state: 'hidden' })
+      await page.getByText('Your session has expired.').waitFor({ state: 'hidden' })
       expect(await page.getByRole('textbox', { name: 'Name' }).inputValue()).toBe('half-typed')
     } finally {
       await close()

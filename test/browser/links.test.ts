@@ -39,28 +39,28 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.goto(`${base}#/dynamic-shovels?form=add`)
     const form = page.getByRole('complementary', { name: 'Add a shovel' })
     await form.getByLabel('Name', { exact: true }).fill('to-archive')
-    const [from, to] = [form.getByRole('group', { name: 'From' }), form.getByRole('group', { name: 'To' })]
+    const [from, to] = [form.getByRole('group', { name: 'Source' }), form.getByRole('group', { name: 'Destination' })]
     await from.getByLabel('Queue', { exact: true }).fill('orders')
     await to.getByLabel('Queue', { exact: true }).fill('archive')
     const own = console.cluster.node(1).uri.replace(/\/\/.*@/, '//nobody:secret@') // Where there is no such user.
-    await to.getByLabel('Broker').fill(`${own}/branch`)
-    await form.getByText('As a command').click()
+    await to.getByLabel('URI').fill(`${own}/branch`)
+    await form.getByText('Equivalent commands').click()
     expect(await form.locator('pre').first().textContent()).not.toContain('secret')
     await form.getByRole('button', { name: 'Add shovel' }).click()
     await page.getByRole('row', { name: /^to-archive .*failed/ }).waitFor()
     await page.getByRole('link', { name: 'to-archive' }).click()
-    await page.getByRole('alert').getByText('It does not run').waitFor()
+    await page.getByRole('alert').getByText('The shovel is not running').waitFor()
     expect(await page.getByRole('main').textContent()).not.toContain('secret')
 
-    await page.getByRole('link', { name: 'Change', exact: true }).click()
-    await page.getByRole('group', { name: 'To' }).getByLabel('Broker').fill('amqp:///branch')
+    await page.getByRole('link', { name: 'Edit', exact: true }).click()
+    await page.getByRole('group', { name: 'Destination' }).getByLabel('URI').fill('amqp:///branch')
     await page.getByRole('button', { name: 'Save shovel' }).click()
     await page.getByText('archive, vhost branch').waitFor()
     await publish('amq.default', 'orders')
     await until('it was carried', async () => (await messagesIn('branch/archive')) === 1)
     await page.getByRole('button', { name: 'Delete' }).click()
     await page.getByRole('dialog').getByRole('button', { name: 'Delete shovel' }).click()
-    await page.getByText('There are none.').waitFor()
+    await page.getByText('No shovels.').waitFor()
     expect(visited.complaints).toEqual([])
   })
 
@@ -68,9 +68,9 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const { page } = visited
     await page.goto(`${base}#/federation-upstreams?form=add`)
     const form = page.getByRole('complementary', { name: 'Add an upstream' })
-    await form.getByLabel('Vhost').selectOption('branch')
+    await form.getByLabel('Virtual host').selectOption('branch')
     await form.getByLabel('Name').fill('main')
-    await form.getByLabel('Address').fill('amqp:///%2F')
+    await form.getByLabel('URI').fill('amqp:///%2F')
     await page.getByRole('button', { name: 'Add upstream' }).click()
     await page.getByRole('row', { name: /^main branch/ }).waitFor()
     const policy = { pattern: '^amq.topic$', 'apply-to': 'exchanges', definition: { 'federation-upstream': 'main' } }
@@ -83,10 +83,10 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   test('a migration is planned before anything is changed, and what stands in the way is said', async () => {
     const { page } = visited
     await page.goto(`${base}#/migration`)
-    await page.getByLabel('Its HTTP API').fill(base)
-    await page.getByLabel('Administrator there').fill('guest')
-    await page.getByLabel('Password there').fill('hunter-2')
-    await page.getByRole('button', { name: 'What would happen?' }).click()
+    await page.getByLabel('Management URL').fill(base)
+    await page.getByLabel('RabbitMQ administrator').fill('guest')
+    await page.getByLabel('RabbitMQ password').fill('hunter-2')
+    await page.getByRole('button', { name: 'Plan migration' }).click()
     await page.getByRole('alert').waitFor()
     expect(await page.getByRole('alert').textContent()).not.toContain('hunter-2')
     expect(await console.api('GET', 'migration?if-any=true')).toBeNull()

@@ -22,7 +22,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       definition: { 'max-length': 1_000_000 },
     }))
     await tour.console.api('POST', 'definitions', { queues, policies })
-    await choose('Look again', '2')
+    await choose('Refresh', '2')
   })
   async function choose(setting: string, value: string): Promise<void> {
     await tour.page.locator('.bar summary').click()
@@ -75,7 +75,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await readyOf('q011', '2').waitFor()
     expect((await names())[0]).toBe('q010')
     if (what === 'selection') expect(await page.evaluate('String(getSelection())')).toBe('q010')
-    await page.getByRole('button', { name: 'sort again' }).dispatchEvent('click')
+    await page.getByRole('button', { name: 'refresh the list' }).dispatchEvent('click')
     await firstIs('q011')
   })
 
@@ -142,7 +142,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     }))
     await tour.console.api('POST', 'definitions', { bindings })
     await tour.open(['exchanges', '/', 'amq.fanout'])
-    await page.getByText(`The first 200 of ${COUNT}.`).waitFor()
+    await page.getByText(`Showing the first 200 of ${COUNT}.`).waitFor()
     expect(await page.locator('tbody tr').count()).toBe(200)
   })
 
@@ -207,8 +207,8 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     // Each of these has it look, when it is not waiting.
     await page.clock.runFor(30_000)
     await page.evaluate(`document.dispatchEvent(new Event('visibilitychange'))`)
-    await choose('Look again', '5')
-    await choose('Look again', '2')
+    await choose('Refresh', '5')
+    await choose('Refresh', '2')
     expect(await page.evaluate('held.length')).toBe(1)
     await page.evaluate('held[0]()')
     await holds(2)

@@ -28,8 +28,8 @@ const PAGES: Readonly<Record<string, string>> = {
   'policies/%2F/short': 'short',
   users: 'Users',
   'users/anna': 'anna',
-  rights: 'Rights',
-  vhosts: 'Vhosts',
+  rights: 'Permissions',
+  vhosts: 'Virtual hosts',
   'vhosts/%2F': '/',
   limits: 'Limits',
   definitions: 'Definitions',
@@ -101,7 +101,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       .replace('{node}', encodeURIComponent(console.cluster.node(1).name))
       .replace('{client}', encodeURIComponent(client))
     await page.goto(`${base}#/nowhere`)
-    await page.getByText('There is no page at this address.').waitFor()
+    await page.getByText('Page not found.').waitFor()
     await page.goto(`${base}#/${named}`)
     await page.getByRole('heading', { level: 1, name: heading }).waitFor()
   }
@@ -116,7 +116,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
 
   test.each(FORMS)('the form #/%s fits each screen, and everybody can use it', async (address) => {
     await open(address)
-    await tour.form.getByText('As a command').first().click()
+    await tour.form.getByText('Equivalent commands').first().click()
     await tour.inspect(`form ${address}`)
   })
 
@@ -133,17 +133,17 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.locator('.bar summary').click()
     await tour.inspect('above settings')
     await page.locator('.bar summary').click()
-    await page.getByLabel('select all that are shown').check()
+    await page.getByLabel('select all rows on this page').check()
     await page.getByRole('button', { name: 'Purge' }).click()
     await tour.inspect('above question')
     await page.keyboard.press('Escape')
-    await page.getByRole('button', { name: 'Find anything' }).click()
+    await page.getByRole('banner').getByRole('button', { name: 'Search' }).click()
     await page.keyboard.type('order')
     await page.getByRole('option', { name: /orders.paid/ }).waitFor()
     await tour.inspect('above finder')
     await page.keyboard.press('Escape')
     await page.keyboard.press('?')
-    await page.getByRole('dialog', { name: 'Keys' }).waitFor()
+    await page.getByRole('dialog', { name: 'Keyboard shortcuts' }).waitFor()
     await tour.inspect('above keys')
     await page.keyboard.press('Escape')
     await page.context().clearCookies()

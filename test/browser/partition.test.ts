@@ -18,30 +18,30 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     }
     onTestFinished(thaw)
     await tour.open(['cluster'])
-    await page.getByText('3 of 3 disc nodes run, majority safe').waitFor()
+    await page.getByText('3 of 3 disc nodes running, quorum available').waitFor()
     const cutAtMs = Date.now()
     for (const node of others) node.signal('SIGSTOP')
 
-    const missed = `does not reach ${others.map(({ name }) => name).join(', ')}`
-    const since = page.getByRole('alert').filter({ hasText: missed }).locator('time')
+    const missed = `cannot reach ${others.map(({ name }) => name).join(', ')}`
+    const since = page.getByRole('alert').filter({ hasText: missed }).locator('Time')
     await since.waitFor(LATE)
     const exact = await since.getAttribute('datetime')
     expect(Date.parse(exact ?? '')).toBeGreaterThanOrEqual(cutAtMs)
-    await page.getByText('1 of 3 disc nodes answers: no majority').waitFor(LATE)
+    await page.getByText('1 of 3 disc nodes reachable: no quorum').waitFor(LATE)
     const members = page.getByRole('table', { name: 'Members' })
-    await members.getByRole('row', { name: /paused .* no: the majority needs it/ }).waitFor(LATE)
-    expect(await members.getByText('no answer').count()).toBe(2)
+    await members.getByRole('row', { name: /paused .* no: required for quorum/ }).waitFor(LATE)
+    expect(await members.getByText('unreachable').count()).toBe(2)
     await tour.inspect('cluster cut off')
 
     await tour.open([])
-    await page.getByText(`it ${missed}`).locator(`time[datetime="${exact}"]`).waitFor(LATE)
+    await page.getByText(missed).locator(`time[datetime="${exact}"]`).waitFor(LATE)
     await tour.inspect('overview cut off')
 
     thaw()
     await tour.open(['cluster'])
-    await page.getByText('3 of 3 disc nodes run, majority safe').waitFor(LATE)
+    await page.getByText('3 of 3 disc nodes running, quorum available').waitFor(LATE)
     await page
-      .getByText('does not reach')
+      .getByText('cannot reach')
       .first()
       .waitFor({ state: 'detached', ...LATE })
     // A node whose application starts again, for the others had declared it down, refuses meanwhile.

@@ -7,14 +7,14 @@ import type { Locator } from 'playwright-core'
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { ConsoleTour } from './support/console-tour.ts'
 
-const NOT_YET = 'Not known yet: a rate takes two looks, 5 s apart.'
+const NOT_YET = 'Not available yet: a rate needs two samples, 5 s apart.'
 
 describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   const tour = new ConsoleTour(2)
   beforeAll(async () => {
     // What the first look has brought stays on the screen, however slow the machine is.
     await tour.page.locator('.bar summary').click()
-    await tour.page.getByLabel('Look again').selectOption('off')
+    await tour.page.getByLabel('Refresh').selectOption('off')
     await tour.page.locator('.bar summary').click()
     await tour.open(['policies'])
   })
@@ -83,10 +83,10 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(listed).toMatch(/^hangs\t1\t0$/m)
 
     await tour.open(['queues', '/', 'jobs'], 'tab=clients')
-    const ratesOf = (name: RegExp) => page.getByRole('row', { name }).getByTitle('Rates are means')
+    const ratesOf = (name: RegExp) => page.getByRole('row', { name }).getByTitle('Rates are averages')
     const told = page
       .getByRole('row', { name: /works/ })
-      .getByTitle(/Rates are means|two looks/)
+      .getByTitle(/Rates are averages|two samples/)
       .first()
     await until(
       'one of them has rates',

@@ -6,7 +6,7 @@ import { type ChannelModel, connect } from 'amqplib'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { AWKWARD, ConsoleTour } from './support/console-tour.ts'
 
-const COMMON = ['Overview', 'Queues', 'Exchanges', 'Connections', 'Channels', 'Policies', 'Jobs', 'Vhosts']
+const COMMON = ['Overview', 'Queues', 'Exchanges', 'Connections', 'Channels', 'Policies', 'Jobs', 'Virtual hosts']
 const MENUS = {
   management: COMMON,
   policymaker: COMMON,
@@ -69,16 +69,17 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
         await page.locator('.loading').first().waitFor({ state: 'detached' })
         if (title === 'Policies')
           expect(await buttons()).toEqual(tag === 'policymaker' || isAdministrator ? ['Add a policy'] : [])
-        if (title === 'Vhosts') expect(await page.getByRole('row', { name: /^other/ }).count()).toBe(isMonitor ? 1 : 0)
+        if (title === 'Virtual hosts')
+          expect(await page.getByRole('row', { name: /^other/ }).count()).toBe(isMonitor ? 1 : 0)
         if (title === 'Overview')
           expect(await page.getByRole('heading', { name: 'Nodes' }).count()).toBe(isMonitor ? 1 : 0)
       }
       await tour.open(['limits'])
       await page.locator('.empty').waitFor()
       await tour.open(['connections'])
-      await page.getByText(isMonitor ? 'of-guest' : 'No client is connected').waitFor()
+      await page.getByText(isMonitor ? 'of-guest' : 'No connections.').waitFor()
       if (!isMonitor) return
-      await page.getByLabel('select all that are shown').check()
+      await page.getByLabel('select all rows on this page').check()
       await page.getByText('1 connection selected').waitFor()
       expect(await page.getByRole('button', { name: 'Close' }).count()).toBe(isAdministrator ? 1 : 0)
     },
@@ -96,10 +97,10 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       const asked = page.waitForResponse(/amq\.direct\/rights$/)
       await tour.open(['exchanges', '/', 'amq.direct'])
       expect(await (await asked).json()).toEqual({ configure: false, write: false, read: false, publish: false })
-      await page.getByText('There are none.').first().waitFor()
+      await page.getByText('None.', { exact: true }).first().waitFor()
       expect(await buttons()).toEqual([])
       await tour.open(['queues', '/', 'foreign'], 'tab=messages')
-      await page.getByText('It needs the permission to read this queue.').waitFor()
+      await page.getByText('Read permission on this queue is required.').waitFor()
       expect(await buttons()).toEqual([])
       forgiveRefusals()
     },
@@ -113,16 +114,16 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.open(['queues'])
     await page.getByRole('link', { name: 'foreign' }).waitFor()
     expect(await buttons()).toEqual([])
-    await page.getByLabel('select all that are shown').check()
+    await page.getByLabel('select all rows on this page').check()
     expect(await page.locator('.bulk button').allTextContents()).toEqual(['Purge', 'Clear'])
-    await page.getByRole('button', { name: 'Find anything' }).click()
+    await page.getByRole('banner').getByRole('button', { name: 'Search' }).click()
     const finder = page.getByRole('dialog')
     await finder.getByRole('combobox').fill('purge mine')
     await finder.getByRole('option', { name: /^Purge mine/ }).waitFor()
     await finder.getByRole('combobox').fill('delete mine')
-    await finder.getByText('No queue that you may delete').waitFor()
+    await finder.getByText('No matching queue that you are permitted to delete').waitFor()
     await finder.getByRole('combobox').fill('Add a')
-    await finder.getByText('Nothing has that in its name.').waitFor()
+    await finder.getByText('No matches.').waitFor()
   })
 
   test('a monitor chooses among the vhosts that it may enter, and adds only where it may configure', async () => {
@@ -134,7 +135,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const choices = () => page.locator('.choice').getByRole('option').allTextContents()
     await shows(choices, ['all vhosts', 'vhost /', 'vhost own'])
     await page.getByRole('link', { name: 'Add a queue' }).click()
-    await shows(() => form.getByLabel('Vhost').getByRole('option').allTextContents(), ['own'])
+    await shows(() => form.getByLabel('Virtual host').getByRole('option').allTextContents(), ['own'])
     await tour.open(['queues'], 'vhost=%2F')
     await shows(buttons, [])
   })
@@ -146,12 +147,12 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const numbers = () => Promise.all(['Queues', 'Ready', 'Connections'].map(number))
     await shows(numbers, ['3', '2', '1'])
     await page.getByRole('link', { name: 'foreign' }).waitFor()
-    await page.getByLabel('Vhost').selectOption('other')
+    await page.getByLabel('Virtual host').selectOption('other')
     await shows(numbers, ['1', '0', '0'])
     await page.getByRole('link', { name: 'foreign' }).waitFor({ state: 'detached' })
     expect(new URL(page.url()).hash).toBe('#/?vhost=other')
     await tour.inspect('overview of a vhost')
-    await page.getByLabel('Vhost').selectOption('/')
+    await page.getByLabel('Virtual host').selectOption('/')
     await shows(numbers, ['2', '2', '1'])
     await become('management', '#/?vhost=other')
     await page.getByText('You have no permissions in this vhost.').waitFor()
@@ -161,19 +162,19 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   test('a page beyond the tags names the one that is missing, and the next page has nothing of that', async () => {
     const { page } = tour
     await become('management', '#/users')
-    await page.getByText('It needs the tag “administrator”').waitFor()
+    await page.getByText('The “administrator” tag is required').waitFor()
     await tour.open(['cluster'])
-    await page.getByText('It needs the tag “monitoring”').first().waitFor()
+    await page.getByText('The “monitoring” or').first().waitFor()
     await tour.open(['queues'])
     await page.getByRole('link', { name: 'foreign' }).waitFor()
-    expect(await page.getByText('It needs the tag').count()).toBe(0)
+    expect(await page.getByText('tag is required').count()).toBe(0)
     forgiveRefusals()
   })
 
   test('of several each has its result, and those that failed stay selected', async () => {
     const { page } = tour
     await become('management', '#/queues')
-    await page.getByLabel('select all that are shown').check()
+    await page.getByLabel('select all rows on this page').check()
     await page.getByRole('button', { name: 'Purge' }).click()
     const question = page.getByRole('dialog')
     await question.getByRole('textbox').fill('2')
@@ -198,7 +199,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await node.mustCtl('set_vm_memory_high_watermark', 'absolute', '1')
     onTestFinished(async () => void (await node.mustCtl('set_vm_memory_high_watermark', '0.8')))
     await become('management', '#/policies')
-    const alarm = page.getByRole('alert').filter({ hasText: `blocked: ${node.name} is over its limit of memory` })
+    const alarm = page.getByRole('alert').filter({ hasText: `blocked: ${node.name} is over its memory limit` })
     await alarm.getByText(/Since \d+:\d+:\d+/).waitFor()
     const told = await page.waitForResponse(/api\/alarms$/)
     expect(await told.json()).toEqual([{ node: node.name, resource: 'memory', since: expect.any(Number) }])
@@ -208,7 +209,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
 
   test('who may use no vhost reads why all is empty', async () => {
     await become('nobody', '#/queues')
-    await tour.page.getByText('You may use no vhost, so there is nothing to see.').waitFor()
+    await tour.page.getByText('You have no access to any virtual host.').waitFor()
     await tour.inspect('no-vhost')
   })
 
@@ -218,14 +219,14 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.context().clearCookies()
     await page.goto(tour.base)
     for (const [user, password, word] of [
-      ['guest', 'wrong', 'do not belong together'],
+      ['guest', 'wrong', 'Incorrect username or password'],
       ['untagged', 'secret', '“management”'],
     ] as const) {
-      await page.getByLabel('User name').fill(user)
+      await page.getByLabel('Username').fill(user)
       await page.getByLabel('Password').fill(password)
       await page.getByRole('button', { name: 'Sign in' }).click()
       await page.getByText(word).waitFor()
-      expect(await page.getByLabel('User name').inputValue()).toBe(user)
+      expect(await page.getByLabel('Username').inputValue()).toBe(user)
     }
     forgiveRefusals()
   })

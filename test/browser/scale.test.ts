@@ -26,8 +26,8 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
 
     const needle = page.getByRole('row', { name: /needle/ })
     await tour.open(['queues', '/', 'million'], 'tab=messages&contains=needle')
-    const [onward, end] = [page.getByRole('button', { name: 'Go on' }), page.getByText('That is all.')]
-    const summary = page.getByText(/ of 1,000,000 looked through/)
+    const [onward, end] = [page.getByRole('button', { name: 'Load more' }), page.getByText('End of queue.')]
+    const summary = page.getByText(/ of 1,000,000 searched/)
     const scanned = async () => (await summary.textContent())?.split(' ')[0]
     await summary.waitFor()
     while (!(await end.isVisible())) {
@@ -35,7 +35,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       await onward.click()
       await until('it has gone on', async () => (await scanned()) !== before || (await end.isVisible()))
     }
-    await page.getByText('1,000,000 of 1,000,000 looked through, 1 found').waitFor()
+    await page.getByText('1,000,000 of 1,000,000 searched, 1 found').waitFor()
     await needle.waitFor()
 
     await tour.open(['queues', '/', 'million'], 'tab=messages&order=desc')
@@ -70,9 +70,9 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByLabel('Filter by name').fill('/^q.999$/')
     await page.getByText('10 of 10,000 queues').waitFor()
 
-    await page.getByRole('button', { name: 'Find anything' }).click()
-    await page.getByRole('dialog', { name: 'Find anything' }).getByRole('combobox').fill('q7777')
+    await page.getByRole('banner').getByRole('button', { name: 'Search' }).click()
+    await page.getByRole('dialog', { name: 'Search' }).getByRole('combobox').fill('q7777')
     await page.getByRole('option', { name: /q7777/ }).first().click()
-    await page.getByText('Nobody consumes, and 1 message waits').waitFor()
+    await page.getByText('No consumers, 1 message ready').waitFor()
   })
 })

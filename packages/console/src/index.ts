@@ -1,17 +1,17 @@
-/** The console as files for a browser. `packages/console/build-console.js` makes them out of `browser/`. */
+/** Serves the console's static files, which `build-console.js` builds from `browser/`. */
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 
 export interface SiteFile {
   readonly type: string
-  /** Packed with gzip. */
+  /** Compressed with gzip. */
   readonly bytes: Buffer
-  /** The names of all others change with what is in them, so that a browser may keep them for ever. */
+  /** All other files have a content hash in their name and can be cached indefinitely. */
   readonly isPage: boolean
 }
 
-/** Beside `src` in a clone, beside `shared` in the package. */
+/** The folder is beside `src` in a clone and beside `shared` in the published package. */
 const FOLDER = join(import.meta.dirname, '..', 'site')
 const PACKED = '.gz'
 const TYPES: Readonly<Record<string, string>> = {
@@ -23,33 +23,33 @@ const TYPES: Readonly<Record<string, string>> = {
 
 const PAGE = 'index.html'
 
-/** Its name changes with whatever the console is made of. */
+/** The name contains a hash of the whole console. */
 const SCRIPT = /^console-[0-9a-f]{10}\.js$/
-/** Of another version, whose page came from another node: the browser asks again, once, and then says why it cannot go on. */
+/** Served when a page from a node of another version requests its script. It reloads once, then shows an error. */
 const MISSING_SCRIPT = `const key = 'warren.missing'
 let isFirst = false
 try {
   isFirst = sessionStorage.getItem(key) === null
   sessionStorage.setItem(key, '1')
 } catch {
-  isFirst = false // Without a memory it would load for ever.
+  isFirst = false // Without storage, reloading could loop.
 }
 if (isFirst) location.reload()
 else document.getElementById('console').textContent =
-  'The nodes of this cluster have different versions of the console, as during an upgrade. Load this page again in a while, or open that of one node.'
+  'The nodes in this cluster serve different versions of the console, probably because of an upgrade. Reload later, or open the console of one node directly.'
 `
 
 interface Site {
-  /** The name of its script; empty where there is no console. */
+  /** The script's file name. Empty if the console has not been built. */
   readonly script: string
   readonly files: ReadonlyMap<string, SiteFile>
-  /** Of the folder: another one has been built since, if that has changed. */
+  /** The folder's modification time, used to detect a rebuild. */
   readonly changedAtMs: number
 }
 
 let site: Promise<Site> | undefined
 
-/** `name` as in an address: `index.html`. Undefined when there is none such. */
+/** Looks up a file by name, such as `index.html`. */
 export async function siteFile(name: string): Promise<SiteFile | undefined> {
   if (name === PAGE && site !== undefined && (await site).changedAtMs !== (await changedAtMs())) site = undefined
   site ??= readSite()
@@ -58,13 +58,13 @@ export async function siteFile(name: string): Promise<SiteFile | undefined> {
   return { type: TYPES['js'] ?? '', bytes: gzipSync(MISSING_SCRIPT), isPage: true }
 }
 
-/** Which console this node has: an open page compares it with its own. */
+/** Identifies this build. An open page compares it with its own to detect an upgrade. */
 export async function siteVersion(): Promise<string> {
   site ??= readSite()
   return (await site).script
 }
 
-/** Some 50 kB, kept from then on. */
+/** The files are small enough to stay in memory. */
 async function readSite(): Promise<Site> {
   const readAtMs = await changedAtMs()
   const names = (await readdir(FOLDER).catch(() => [])).filter((name) => name.endsWith(PACKED))
@@ -79,7 +79,7 @@ async function readSite(): Promise<Site> {
   return { script, files: new Map(files), changedAtMs: readAtMs }
 }
 
-/** 0 when there is no folder: in a clone where nothing has built it yet. */
+/** Returns 0 if the console has not been built. */
 async function changedAtMs(): Promise<number> {
   return (await stat(FOLDER).catch(() => undefined))?.mtimeMs ?? 0
 }

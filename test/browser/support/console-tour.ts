@@ -66,6 +66,13 @@ export class ConsoleTour {
     if ((await this.page.locator('b', { hasText: /^x$/ }).count()) > 0) this.#faults.push(`${name}: a name is markup`)
   }
 
+  /** Adds a known argument to the open form by its label. The option's text also contains the key. */
+  async addArgument(label: string, editor: string | RegExp = /^Add to (?:Arguments|Definition)/): Promise<void> {
+    const select = this.form.getByLabel(editor)
+    const option = select.getByRole('option', { name: new RegExp(`^${label} \\(`) })
+    await select.selectOption(await option.getAttribute('value'))
+  }
+
   async declare(queue: string, table: object = {}): Promise<void> {
     await this.console.api('PUT', `queues/%2F/${encodeURIComponent(queue)}`, { durable: true, arguments: table })
   }
@@ -92,7 +99,7 @@ export class ConsoleTour {
 
   /** The arguments of `ctl` that the open form shows, as a shell reads them. */
   async ctlWords(): Promise<readonly string[]> {
-    await this.form.getByText('As a command').click()
+    await this.form.getByText('Equivalent commands').click()
     const line = (await this.form.locator('pre', { hasText: /^ctl / }).textContent()) ?? ''
     const words = execFileSync('sh', ['-c', `ctl() { printf '%s\\0' "$@"; }; ${line}`], { encoding: 'utf8' })
     return words.split('\0').slice(0, -1)

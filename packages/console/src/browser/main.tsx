@@ -1,4 +1,4 @@
-/** The console: who is signed in sees the page that the address names. */
+/** The console's entry point: shows the sign-in form or the page selected by the URL. */
 import { useSignalEffect } from '@preact/signals'
 import { type JSX, render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -31,7 +31,7 @@ function Console(): JSX.Element {
       <p class="loading">Loading …</p>
     ) : (
       <Notice tone="bad" title={failure}>
-        The console goes on trying.
+        The console keeps retrying.
       </Notice>
     )
   if (user.value === undefined) return <SignIn isAgain={false} />
@@ -54,7 +54,7 @@ function Page(): JSX.Element {
   const key = path.join('/')
   useEffect(() => {
     document.title = tabTitle(title)
-    // Who reads with ears, or moves by keys, begins at the new page.
+    // Screen reader and keyboard users start at the content of the new page.
     if (document.activeElement === document.body || document.activeElement?.closest('nav.side') != null)
       document.getElementById('main')?.focus({ preventScroll: true })
     scrollTo(0, 0)

@@ -70,7 +70,7 @@ export async function signIn(
   { user = 'guest', password = 'guest', hash = '#/' } = {},
 ): Promise<void> {
   await page.goto(base + hash)
-  await page.getByLabel('User name').fill(user)
+  await page.getByLabel('Username').fill(user)
   await page.getByLabel('Password').fill(password)
   await page.getByRole('button', { name: 'Sign in' }).click()
   await page.getByRole('main').waitFor()

@@ -1,4 +1,6 @@
-/** Finds anything by a part of its name: Ctrl-K, or `/`. Pages and what can be done are among it: `purge orders` asks at once. */
+/**
+ * The search dialog (Ctrl-K or `/`). It finds objects, pages and actions; `purge orders` opens the purge confirmation.
+ */
 import { signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
@@ -32,7 +34,7 @@ function Open(): JSX.Element {
   const [text, setText] = useState('')
   const [objects, setObjects] = useState<readonly FoundObject[]>([])
   const [at, setAt] = useState(0)
-  useLayoutEffect(() => dialog.current?.showModal(), []) // At once: the next key is for it.
+  useLayoutEffect(() => dialog.current?.showModal(), []) // A layout effect, so that the dialog receives the next keystroke.
   const { action, name } = wishOf(text)
   useEffect(() => {
     const timer = setTimeout(() => {
@@ -64,16 +66,16 @@ function Open(): JSX.Element {
     }
   }
   return (
-    <dialog ref={dialog} class="finder" aria-label="Find anything" onClose={close}>
+    <dialog ref={dialog} class="finder" aria-label="Search" onClose={close}>
       <label class="filter">
-        <span class="unseen">Name of a queue, an exchange, a user, a page …</span>
+        <span class="unseen">Search queues, exchanges, users and pages</span>
         <Icon name="search" />
         <input
           role="combobox"
           aria-expanded={entries.length > 0}
           aria-controls="found"
           aria-activedescendant={entries.length > 0 ? `found-${at}` : undefined}
-          placeholder="Name of a queue, an exchange, a user, a page …"
+          placeholder="Search queues, exchanges, users and pages"
           value={text}
           onKeyDown={press}
           onInput={({ currentTarget }) => {
@@ -82,7 +84,7 @@ function Open(): JSX.Element {
           }}
         />
       </label>
-      <div id="found" role="listbox" aria-label="Found" class="found">
+      <div id="found" role="listbox" aria-label="Results" class="found">
         {entries.map((entry, index) => (
           // biome-ignore lint/a11y/useKeyWithClickEvents: the field above has the keys.
           <div
@@ -99,9 +101,7 @@ function Open(): JSX.Element {
       </div>
       {text !== '' && entries.length === 0 ? (
         <p class="quiet">
-          {action === undefined
-            ? 'Nothing has that in its name.'
-            : `No queue that you may ${action} has that in its name.`}
+          {action === undefined ? 'No matches.' : `No matching queue that you are permitted to ${action}.`}
         </p>
       ) : null}
     </dialog>
@@ -110,7 +110,7 @@ function Open(): JSX.Element {
 
 type QueueAction = 'purge' | 'delete'
 
-/** `purge orders`: what to do with a queue, and a part of its name. */
+/** Splits a command such as `purge orders` into the action and the name to search for. */
 function wishOf(text: string): { readonly action: QueueAction | undefined; readonly name: string } {
   const [, verb, rest] = /^\s*(purge|delete)\s+(.*)$/i.exec(text) ?? []
   if (verb === undefined) return { action: undefined, name: text.trim() }
@@ -144,7 +144,7 @@ function actions(text: string): readonly Entry[] {
     ...(mayAccess('configure') ? additions : []),
     ...(['light', 'dark'] as const).map((name) => ({
       kind: 'action',
-      title: `Colours: ${name}`,
+      title: `Theme: ${name}`,
       run: () => {
         theme.value = name
       },

@@ -1,4 +1,4 @@
-/** What is around every page: the menu, the cluster's name, alarms, and what the user has chosen. */
+/** The layout around every page: menu, cluster name, alarms and preferences. */
 import { computed, signal } from '@preact/signals'
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -30,7 +30,7 @@ import { Keys } from './keys.tsx'
 import { menu } from './menu.ts'
 import { Preferences } from './preferences.tsx'
 
-/** Of its own, so that the frame is not drawn anew with every answer. */
+/** A separate signal, so that the frame does not re-render on every response. */
 const isLost = computed(() => lastAnswer.value.isLost)
 
 export function Frame({ children }: { readonly children: ComponentChildren }): JSX.Element {
@@ -43,7 +43,7 @@ export function Frame({ children }: { readonly children: ComponentChildren }): J
       style={{ '--hue': String(clusterHue.value) }}
     >
       <button type="button" class="skip" onClick={() => document.getElementById('main')?.focus()}>
-        To the content
+        Skip to content
       </button>
       <header class="bar">
         <button
@@ -62,8 +62,8 @@ export function Frame({ children }: { readonly children: ComponentChildren }): J
         <span class="grow" />
         <button type="button" class="find" onClick={() => (isFinding.value = true)}>
           <Icon name="search" />
-          <span class="wide">Find anything</span> <kbd class="wide">/</kbd>
-          <span class="unseen narrow">Find anything</span>
+          <span class="wide">Search</span> <kbd class="wide">/</kbd>
+          <span class="unseen narrow">Search</span>
         </button>
         <Preferences />
       </header>
@@ -81,13 +81,13 @@ export function Frame({ children }: { readonly children: ComponentChildren }): J
   )
 }
 
-/** Whose address may name a vhost. */
+/** Pages that accept a `vhost` query parameter. */
 const LISTS = new Set(['', 'queues', 'exchanges', 'connections', 'channels', 'policies'])
 
 function Menu(): JSX.Element {
   const here = address.value.path[0] ?? ''
   const { vhost } = address.value.query
-  // Who works in one vhost goes on there.
+  // The selected vhost carries over to the next list.
   const ofVhost = (to: string): Readonly<Record<string, string | undefined>> => (LISTS.has(to) ? { vhost } : {})
   return (
     <>
@@ -110,7 +110,7 @@ function Menu(): JSX.Element {
   )
 }
 
-/** Publishers that wait are everybody's business, on every page. */
+/** Connectivity problems and resource alarms, shown to every user on every page. */
 function Alarms(): JSX.Element {
   const { atMs } = lastAnswer.value
   const told = useLive<readonly Alarm[]>(isMonitor.value ? undefined : 'api/alarms').value ?? []
@@ -118,18 +118,18 @@ function Alarms(): JSX.Element {
   return (
     <div class="alarms" aria-live="polite">
       {hasDecodingProxy.value ? (
-        <Notice tone="bad" title="A proxy in front of this node changes addresses: it decodes %2F.">
-          Nothing in the vhost / can be shown or changed until it passes them on as they are.
+        <Notice tone="bad" title="A reverse proxy in front of this node decodes %2F in URLs.">
+          The vhost / cannot be shown or changed until the proxy forwards URLs unchanged.
         </Notice>
       ) : null}
       {hasNoVhost.value ? (
-        <Notice tone="fair" title="You may use no vhost, so there is nothing to see.">
-          An administrator can give you permissions in one.
+        <Notice tone="fair" title="You have no access to any virtual host.">
+          Ask an administrator for permissions.
         </Notice>
       ) : null}
       {isLost.value ? (
-        <Notice tone="bad" title="The node does not answer.">
-          What you see is from <At ms={atMs} />. The console goes on trying.
+        <Notice tone="bad" title="The node is not responding.">
+          This page was last updated at <At ms={atMs} />. The console keeps retrying.
         </Notice>
       ) : null}
       {blocking.length === 0 ? null : <BlockingAlarms alarms={blocking} />}
@@ -137,7 +137,7 @@ function Alarms(): JSX.Element {
   )
 }
 
-/** With since when, and for who monitors how many wait. */
+/** Users with the monitoring tag also see the number of blocked connections. */
 function BlockingAlarms({ alarms: blocking }: { readonly alarms: readonly Alarm[] }): JSX.Element {
   const findings = useLive<readonly Finding[]>(isMonitor.value ? 'api/attention' : undefined).value ?? []
   return (
@@ -146,7 +146,7 @@ function BlockingAlarms({ alarms: blocking }: { readonly alarms: readonly Alarm[
         const found = findings.find(({ object, facts }) => object.name === node && facts['resource'] === resource)
         const waiting = Number(found?.facts['connections_blocked'] ?? 0)
         const sinceMs = since ?? found?.since
-        const cause = resource === 'disk' ? 'has too little free disk space' : `is over its limit of ${resource}`
+        const cause = resource === 'disk' ? 'is low on disk space' : `is over its ${resource} limit`
         return (
           <Notice
             key={node + resource}
@@ -164,9 +164,7 @@ function BlockingAlarms({ alarms: blocking }: { readonly alarms: readonly Alarm[
             }
           >
             {waiting === 0 ? undefined : (
-              <a href={hashOf(['connections'], { sort: '-blocked_since' })}>
-                {counted(waiting, 'connection')} {waiting === 1 ? 'waits' : 'wait'}
-              </a>
+              <a href={hashOf(['connections'], { sort: '-blocked_since' })}>{counted(waiting, 'blocked connection')}</a>
             )}
           </Notice>
         )
@@ -177,7 +175,7 @@ function BlockingAlarms({ alarms: blocking }: { readonly alarms: readonly Alarm[
 
 const hasNoVhost = signal(false)
 
-/** Found once, when the vhosts are known. */
+/** Checked once, after the vhosts have loaded. */
 const hasDecodingProxy = signal(false)
 
 async function checkProxy(): Promise<void> {

@@ -1,4 +1,4 @@
-/** Keys that work everywhere, and the list of them. */
+/** Global keyboard shortcuts and the dialog that lists them. */
 import { signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
@@ -8,7 +8,7 @@ import { isFinding } from './finder.tsx'
 
 const isListed = signal(false)
 
-/** After `g`, as in other programs of this kind. */
+/** The pages opened by `g` followed by a letter. */
 const PLACES: Readonly<Record<string, readonly [title: string, to: string]>> = {
   o: ['Overview', ''],
   q: ['Queues', 'queues'],
@@ -18,11 +18,11 @@ const PLACES: Readonly<Record<string, readonly [title: string, to: string]>> = {
   p: ['Policies', 'policies'],
 }
 const KEYS: readonly (readonly [key: string, does: string])[] = [
-  ['/ or Ctrl-K', 'find anything'],
+  ['/ or Ctrl-K', 'Search'],
   ...Object.entries(PLACES).map(([key, [title]]) => [`g ${key}`, title] as const),
-  ['↑ ↓ Enter', 'move in a list, and open'],
-  ['Esc', 'close a form or a question'],
-  ['?', 'this list'],
+  ['↑ ↓ Enter', 'Move through a list and open a row'],
+  ['Esc', 'Close a form or dialog'],
+  ['?', 'Show keyboard shortcuts'],
 ]
 const TOGETHER_MS = 1_000
 
@@ -49,7 +49,7 @@ export function Keys(): JSX.Element | null {
   return isListed.value ? <KeyList /> : null
 }
 
-/** The sheets below “Columns” and the user's name. */
+/** Closes the “Columns” and preferences menus. */
 function closeMenus(): void {
   for (const menu of document.querySelectorAll<HTMLDetailsElement>('details.menu[open]')) {
     menu.open = false
@@ -61,7 +61,7 @@ function isTyping(target: EventTarget | null): boolean {
   return target instanceof Element && target.closest('input, textarea, select, dialog') !== null
 }
 
-/** From the link of a row to that of the next; Enter opens it as any link. */
+/** Moves the focus to the link in the next or previous row. Returns whether it moved. */
 function moveInTable(event: KeyboardEvent): boolean {
   const step = event.key === 'ArrowDown' ? 1 : event.key === 'ArrowUp' ? -1 : 0
   if (step === 0) return false
@@ -79,8 +79,8 @@ function KeyList(): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null)
   useEffect(() => dialog.current?.showModal(), [])
   return (
-    <dialog ref={dialog} aria-label="Keys" onClose={() => (isListed.value = false)}>
-      <h2>Keys</h2>
+    <dialog ref={dialog} aria-label="Keyboard shortcuts" onClose={() => (isListed.value = false)}>
+      <h2>Keyboard shortcuts</h2>
       <dl class="facts keys">
         {KEYS.map(([key, does]) => (
           <div key={key}>

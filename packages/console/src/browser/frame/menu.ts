@@ -1,4 +1,4 @@
-/** The pages that the menu has, for who can use them. */
+/** The navigation menu, filtered by the user's tags. */
 import type { IconName } from '../parts/icon.tsx'
 import { isAdministrator, isMonitor } from '../state/session.ts'
 
@@ -7,7 +7,7 @@ export interface MenuEntry {
   readonly title: string
   readonly icon: IconName
   readonly isAllowed?: () => boolean
-  /** Addresses of pages that belong to it. */
+  /** Other pages for which this entry is highlighted. */
   readonly also?: readonly string[]
 }
 
@@ -36,7 +36,7 @@ export const MENU: readonly (readonly MenuEntry[])[] = [
       also: ['dynamic-shovels', 'federation', 'federation-upstreams', 'migration'],
       isAllowed: () => isMonitor.value,
     },
-    { to: 'vhosts', title: 'Vhosts', icon: 'vhosts', also: ['limits'] },
+    { to: 'vhosts', title: 'Virtual hosts', icon: 'vhosts', also: ['limits'] },
     { to: 'users', title: 'Users', icon: 'users', isAllowed: () => isAdministrator.value, also: ['rights'] },
     { to: 'definitions', title: 'Definitions', icon: 'definitions', isAllowed: () => isAdministrator.value },
     { to: 'feature-flags', title: 'Feature flags', icon: 'flags', isAllowed: () => isAdministrator.value },

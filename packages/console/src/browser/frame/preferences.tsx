@@ -1,4 +1,4 @@
-/** What the user can choose: how often to look, the zone of times, light or dark; and the way out. */
+/** The user menu: refresh interval, time zone, theme and sign-out. */
 import type { Signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { Icon } from '../parts/icon.tsx'
@@ -16,27 +16,27 @@ export function Preferences(): JSX.Element {
         <span class="wide">
           <Name text={user.value?.name ?? ''} />
         </span>
-        <span class="unseen">, settings and signing out</span>
+        <span class="unseen">, preferences and sign-out</span>
       </summary>
       <div class="sheet">
         <Choice
-          title="Look again"
+          title="Refresh"
           choice={refresh}
           values={REFRESHES}
-          word={(value) => (value === 'off' ? 'when asked' : `every ${value} s`)}
+          word={(value) => (value === 'off' ? 'off' : `every ${value} s`)}
         />
         <small class="quiet">{RATES_ARE_MEANS}</small>
         <Choice
-          title="Times"
+          title="Time zone"
           choice={zone}
           values={['local', 'utc']}
           word={(value) => (value === 'utc' ? 'UTC' : localZone)}
         />
         <Choice
-          title="Colours"
+          title="Theme"
           choice={theme}
           values={THEMES}
-          word={(value) => (value === 'system' ? 'as the system' : value)}
+          word={(value) => (value === 'system' ? 'system default' : value)}
         />
         <p class="quiet">{user.value?.tags.join(', ')}</p>
         <button type="button" onClick={() => void signOut()}>

@@ -1,4 +1,4 @@
-/** Name and password, or an identity provider. Also over a page whose session has ended: what was typed there stays. */
+/** The sign-in form. When a session expires it covers the current page, so that unsaved input survives. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Icon } from '../parts/icon.tsx'
@@ -7,14 +7,13 @@ import { ApiError, reasonOf } from '../state/api.ts'
 import { lookAgain } from '../state/live.ts'
 import { type Provider, providerOf, signIn, signInElsewhere } from '../state/session.ts'
 
-/** Why the provider's way has ended here again, by what the node writes into the address. */
+/** Single sign-on errors, keyed by the `sign-in` query parameter that the node redirects with. */
 const PROBLEMS: Readonly<Record<string, string>> = {
-  denied: 'The identity provider did not let you in.',
-  late: 'This sign-in was begun in another browser, or too long ago. Try again.',
-  provider: 'The identity provider gave no token. The log of the node says why.',
-  refused: 'The token of the identity provider does not let you in here. The log of the node says why.',
-  rights:
-    'The identity provider knows you, but your token may not use the console: it needs a scope such as “rabbitmq.tag:management”.',
+  denied: 'The identity provider denied access.',
+  late: 'This sign-in has expired or was started in another browser. Try again.',
+  provider: 'The identity provider did not return a token. See the node’s log for details.',
+  refused: 'The identity provider’s token was rejected. See the node’s log for details.',
+  rights: 'Your token does not grant access to the console. A scope such as “rabbitmq.tag:management” is required.',
 }
 
 export function SignIn({ isAgain }: { readonly isAgain: boolean }): JSX.Element {
@@ -49,12 +48,12 @@ export function SignIn({ isAgain }: { readonly isAgain: boolean }): JSX.Element 
         <h1>
           <Icon name="vhosts" /> Warren
         </h1>
-        {isAgain ? <p>Your session has ended. Sign in to go on where you were.</p> : null}
+        {isAgain ? <p>Your session has expired. Sign in to continue.</p> : null}
         {asksName ? <NameAndPassword /> : null}
         {error === '' ? null : <Notice tone="bad" title={error} />}
         {provider == null ? null : (
           <button type="button" class="main-action" disabled={isBusy} onClick={() => void goElsewhere()}>
-            Sign in by {provider.host}
+            Sign in with {provider.host}
           </button>
         )}
         {asksName ? (
@@ -71,7 +70,7 @@ function NameAndPassword(): JSX.Element {
   return (
     <>
       <label class="field">
-        User name
+        Username
         {/* biome-ignore lint/a11y/noAutofocus: there is nothing else on the page. */}
         <input name="username" autocomplete="username" required autoFocus />
       </label>
@@ -85,9 +84,9 @@ function NameAndPassword(): JSX.Element {
 
 function inWords(error: unknown): string {
   if (!(error instanceof ApiError) || error.status !== 401) return reasonOf(error)
-  if (error.message === 'Login failed') return 'This name and password do not belong together.'
+  if (error.message === 'Login failed') return 'Incorrect username or password.'
   if (error.message === 'Not management user')
-    return 'The password is right, but this user may not use the console: it needs the tag “management”, or another one.'
-  if (error.message.includes('localhost')) return 'This user may only sign in on the machine that the node runs on.'
+    return 'This user has no access to the console. The tag “management”, “policymaker”, “monitoring” or “administrator” is required.'
+  if (error.message.includes('localhost')) return 'This user can only sign in from localhost.'
   return error.message
 }

@@ -1,4 +1,4 @@
-/** Which page an address means. RabbitMQ's addresses mean here what they mean there. */
+/** Maps URLs to pages. The URLs of RabbitMQ's management UI open the equivalent page. */
 import type { JSX } from 'preact'
 import { Notice } from '../parts/notice.tsx'
 import { LimitsPage } from './access/limits/limits-page.tsx'
@@ -41,13 +41,13 @@ const page =
   (title: string, Content: () => JSX.Element): Open =>
   () => ({ title, content: <Content /> })
 
-/** RabbitMQ shows their state at one address, and their definitions at another. */
+/** RabbitMQ has separate URLs for shovel status and shovel definitions. */
 const SHOVELS: Readonly<Record<number, Open>> = {
   0: page('Shovels', ShovelsPage),
   2: ([vhost = '', name = '']) => ({ title: name, content: <ShovelPage vhost={vhost} name={name} /> }),
 }
 
-/** By the first part of the address, and by how many others there are. */
+/** Keyed by the first path segment, then by the number of remaining segments. */
 const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
   '': { 0: page('Overview', OverviewPage) },
   queues: {
@@ -75,9 +75,9 @@ const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
     0: page('Users', UsersPage),
     1: ([name = '']) => ({ title: name, content: <UserPage name={name} /> }),
   },
-  rights: { 0: page('Rights', RightsPage) },
+  rights: { 0: page('Permissions', RightsPage) },
   vhosts: {
-    0: page('Vhosts', VhostsPage),
+    0: page('Virtual hosts', VhostsPage),
     1: ([name = '']) => ({ title: name, content: <VhostPage name={name} /> }),
   },
   limits: { 0: page('Limits', LimitsPage) },
@@ -98,7 +98,7 @@ const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
   },
 }
 
-/** RabbitMQ's addresses for processes, tables and streams: of the node, or of those who are connected. */
+/** Maps RabbitMQ's process, ETS table and stream pages to the node or connection pages. */
 function nearest(path: readonly string[]): readonly string[] {
   const [first = ''] = path
   if (first === 'stream') return ['connections']
@@ -112,9 +112,9 @@ export function pageAt(path: readonly string[]): Shown {
   const known = Object.hasOwn(PAGES, first) ? PAGES[first]?.[rest.length] : undefined
   if (known !== undefined) return known(rest)
   const content = (
-    <Notice tone="plain" title="There is no page at this address.">
-      <a href="#/">To the overview</a>
+    <Notice tone="plain" title="Page not found.">
+      <a href="#/">Go to the overview</a>
     </Notice>
   )
-  return { title: 'No such page', content }
+  return { title: 'Page not found', content }
 }

@@ -1,4 +1,4 @@
-/** Which vhost a list shows; nothing where there is only one. */
+/** Vhost selectors for lists and forms. They are hidden if there is only one vhost. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ChoiceField } from '../parts/form/fields.tsx'
@@ -12,16 +12,16 @@ import { visibleText } from '../text/visible-text.ts'
 export function VhostChoice(): JSX.Element | null {
   if (!hasVhosts.value) return null
   const values = usableVhosts().map((name) => [name, `vhost ${visibleText(name)}`] as const)
-  return <AddressChoice name="vhost" label="Vhost" preset="" values={[['', 'all vhosts'], ...values]} />
+  return <AddressChoice name="vhost" label="Virtual host" preset="" values={[['', 'all vhosts'], ...values]} />
 }
 
-/** `queues` of the chosen vhost, or of all. */
+/** The API path of a collection in the selected vhost, or in all vhosts. */
 export function vhostPath(what: string): string {
   const vhost = address.value.query['vhost']
   return vhost === undefined ? apiPath(what) : apiPath(what, vhost)
 }
 
-/** For a form: the vhost that the list shows, or the first in which the user has `access`. */
+/** A form's vhost defaults to the selected one, or to the first in which the user has `access`. */
 export function useVhost(access?: Access): readonly [string, (vhost: string) => void] {
   const [chosen, choose] = useState(address.value.query['vhost'])
   return [chosen ?? usableVhosts(access)[0] ?? '/', choose]
@@ -37,7 +37,7 @@ export function VhostField({
   readonly onChange: (vhost: string) => void
 }) {
   if (!hasVhosts.value) return null
-  // An address may name any: the field shows what will be sent.
+  // The URL can name any vhost, and the field must show the value that will be sent.
   const values = [...new Set([...usableVhosts(access), vhost])].map((name) => [name, visibleText(name)] as const)
-  return <ChoiceField label="Vhost" value={vhost} values={values} onChange={onChange} />
+  return <ChoiceField label="Virtual host" value={vhost} values={values} onChange={onChange} />
 }

@@ -1,4 +1,4 @@
-/** Numbers in tables: those that are zero step back, so that the others stand out. */
+/** Numbers in tables. Zeros are dimmed so that other values stand out. */
 import type { JSX } from 'preact'
 import { countText, isKnown, NO_RATE_YET, RATES_ARE_MEANS, rateText } from '../text/amounts.ts'
 
@@ -8,12 +8,12 @@ export function Count({ of }: { readonly of: unknown }): JSX.Element {
 
 interface PerSecondProps {
   readonly of: unknown
-  /** Why it is not known, if not for want of a second look. */
+  /** The tooltip for an unknown rate, if the cause is not a missing second sample. */
   readonly whyUnknown?: string | undefined
   readonly text?: (rate: unknown) => string
 }
 
-/** One that is not known is a dash, with the reason. */
+/** An unknown rate is shown as a dash with a tooltip. */
 export function PerSecond({ of, whyUnknown = NO_RATE_YET, text = rateText }: PerSecondProps): JSX.Element {
   const shown = text(of)
   return (

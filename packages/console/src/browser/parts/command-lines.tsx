@@ -1,10 +1,10 @@
-/** Lines for a shell, each with a button that copies it. */
+/** Shell commands with copy buttons. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { user } from '../state/session.ts'
 import { type ApiRequest, curlLine } from '../text/shell.ts'
 
-/** To the node that has served the page, as the user who is signed in. */
+/** Addresses the node that served the page, as the signed-in user. */
 export function ownCurlLine(request: ApiRequest): string {
   const base = new URL('.', location.href.replace(/#.*/, '')).href
   return curlLine(request, { base, user: user.value?.name ?? '' })
@@ -17,7 +17,7 @@ export function CommandLines({ lines }: { readonly lines: readonly string[] }): 
       {lines.map((line) => (
         <div key={line} class="command">
           <pre>{line}</pre>
-          {/* Browsers have a clipboard only for pages of this machine, and under TLS. */}
+          {/* The clipboard API is only available on localhost and over TLS. */}
           {isSecureContext ? (
             <button
               type="button"

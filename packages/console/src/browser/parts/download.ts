@@ -1,4 +1,4 @@
-/** Gives the user a file that was made in the browser. */
+/** Downloads content generated in the browser. */
 export function save(name: string, type: string, content: string | ArrayBuffer): void {
   const url = URL.createObjectURL(new Blob([content], { type }))
   const link = document.createElement('a')

@@ -1,4 +1,4 @@
-/** Numbers and facts of one thing. */
+/** Components that display an object's figures and properties. */
 import type { ComponentChildren, JSX } from 'preact'
 import type { Table } from '../state/shapes.ts'
 import { exactText } from '../text/exact-json.ts'
@@ -12,7 +12,7 @@ export interface Stat {
   readonly tone?: 'fair' | 'bad' | undefined
 }
 
-/** The few numbers that count, large. */
+/** A row of headline figures. */
 export function Stats({ stats }: { readonly stats: readonly Stat[] }): JSX.Element {
   return (
     <dl class="stats">
@@ -29,7 +29,7 @@ export function Stats({ stats }: { readonly stats: readonly Stat[] }): JSX.Eleme
 
 export type Fact = readonly [name: string, value: ComponentChildren]
 
-/** What is undefined or null is left out. */
+/** Skips facts that are undefined or null. */
 export function Facts({ facts }: { readonly facts: readonly (Fact | undefined)[] }): JSX.Element {
   return (
     <dl class="facts">
@@ -45,7 +45,7 @@ export function Facts({ facts }: { readonly facts: readonly (Fact | undefined)[]
   )
 }
 
-/** Arguments, headers and the like: `x-max-length 100`. */
+/** A table of arguments, headers or properties. */
 export function Arguments({ table }: { readonly table: Table | undefined }): JSX.Element {
   const entries = Object.entries(table ?? {})
   if (entries.length === 0) return <span class="quiet">none</span>
@@ -65,7 +65,7 @@ export function Arguments({ table }: { readonly table: Table | undefined }): JSX
   )
 }
 
-/** How much of a limit is used. */
+/** Shows usage against a limit. */
 export function Meter({
   used,
   limit,

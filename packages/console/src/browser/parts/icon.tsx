@@ -1,4 +1,4 @@
-/** Line drawings of 24 by 24. They say nothing that stands nowhere else. */
+/** Decorative 24 by 24 line icons. */
 import type { JSX } from 'preact'
 
 const PATHS = {

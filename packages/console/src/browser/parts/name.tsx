@@ -1,4 +1,4 @@
-/** Text of users. It can end a line at its dots, and shows what would be invisible. */
+/** Renders user-supplied text, with line break opportunities and marks for invisible characters. */
 
 import type { ComponentChildren, JSX } from 'preact'
 import { hasVhosts } from '../state/cluster.ts'
@@ -14,7 +14,7 @@ export function Name({ text }: { readonly text: string }): JSX.Element {
   )
 }
 
-/** For places that take anything: a plain text may be a user's, so what is invisible in it becomes a mark. */
+/** Replaces invisible characters if the content is a string, because any string may be user-supplied. */
 export function shown(content: ComponentChildren): ComponentChildren {
   return typeof content === 'string' ? visibleText(content) : content
 }
@@ -23,7 +23,7 @@ function pieces(text: string): ComponentChildren {
   return breakable(text).flatMap((piece, index) => (index === 0 ? [piece] : [<wbr />, piece]))
 }
 
-/** A link to a page of the console; nothing else is made a link. */
+/** A link to a console page. User-supplied text never links anywhere else. */
 export function ObjectLink({ to, name }: { readonly to: string; readonly name: string }): JSX.Element {
   return (
     <a href={to}>
@@ -32,7 +32,7 @@ export function ObjectLink({ to, name }: { readonly to: string; readonly name: s
   )
 }
 
-/** Below a name, where a list has no room for the column of vhosts. */
+/** Shows the vhost below a name when the vhost column is hidden for lack of space. */
 export function InVhost({ vhost }: { readonly vhost: string }): JSX.Element | null {
   return hasVhosts.value ? (
     <small class="quiet in-vhost">
@@ -41,7 +41,7 @@ export function InVhost({ vhost }: { readonly vhost: string }): JSX.Element | nu
   ) : null
 }
 
-/** Small words for what something is; `title` says more. */
+/** A short label with an optional tooltip. */
 export function Tag({ text, tone, title }: { readonly text: string; readonly tone?: Tone; readonly title?: string }) {
   return (
     <span class={`tag ${tone ?? ''}`} title={title}>

@@ -1,4 +1,4 @@
-/** What has to be said in words: errors, empty lists, pages that cannot be shown. */
+/** Notices, errors and loading states. */
 
 import type { ComponentChildren, JSX } from 'preact'
 import type { ApiError } from '../state/api.ts'
@@ -27,18 +27,18 @@ export function Notice({ tone, title, children }: NoticeProps): JSX.Element {
 interface FailureProps {
   readonly error: ApiError
   readonly what: string
-  /** Of the object that is looked for. */
+  /** The name of the requested object, used to suggest similar names. */
   readonly name?: string
 }
 
-/** An answer that is an error, with what it means to the reader. */
+/** Explains a failed request. */
 export function Failure({ error, what, name }: FailureProps): JSX.Element {
   const title =
     error.status === 401 || error.status === 403
-      ? `You may not see ${what}.`
+      ? `You are not permitted to view ${what}.`
       : error.status === 404
-        ? `There is no ${what}.`
-        : `${what[0]?.toUpperCase()}${what.slice(1)} cannot be shown.`
+        ? `Not found: ${what}.`
+        : `${what[0]?.toUpperCase()}${what.slice(1)} could not be loaded.`
   return (
     <Notice tone="bad" title={title}>
       {meaning(error)}
@@ -48,16 +48,16 @@ export function Failure({ error, what, name }: FailureProps): JSX.Element {
 }
 
 const RIGHTS: Readonly<Record<string, string>> = {
-  'Not administrator user': 'It needs the tag “administrator”. An administrator can give it to you.',
-  'Not monitor user': 'It needs the tag “monitoring” or “administrator”. An administrator can give it to you.',
-  'Not management user': 'It needs one of the tags “management”, “policymaker”, “monitoring” and “administrator”.',
+  'Not administrator user': 'The “administrator” tag is required.',
+  'Not monitor user': 'The “monitoring” or “administrator” tag is required.',
+  'Not management user': 'The “management”, “policymaker”, “monitoring” or “administrator” tag is required.',
   'User not authorised to access virtual host': 'You have no permissions in this vhost.',
-  'Access refused.': 'It needs the permission to read this queue. An administrator can give it to you.',
-  'User not authorised to access object': 'It belongs to another user, or needs another tag.',
+  'Access refused.': 'Read permission on this queue is required.',
+  'User not authorised to access object': 'The object belongs to another user, or requires a tag that you do not have.',
 }
 
 export function meaning({ status, message }: ApiError): string {
-  if (status === 404) return 'It may have been deleted, or renamed.'
+  if (status === 404) return 'The object may have been deleted or renamed.'
   return RIGHTS[message] ?? message
 }
 

@@ -1,11 +1,11 @@
-/** The head of an object's page: the way back, its name, what it is, and what can be done with it. */
+/** The header and tabs of an object's page. */
 import type { ComponentChildren, JSX } from 'preact'
 import { address, changeQuery } from '../state/address-bar.ts'
 import { hashOf } from '../text/address.ts'
 import { Name } from './name.tsx'
 
 interface PageHeadProps {
-  /** `[title, address]` of the list that it is in. */
+  /** The title and URL of the parent list. */
   readonly above: readonly [string, string]
   readonly name: string
   readonly tags?: ComponentChildren
@@ -33,11 +33,11 @@ interface TabsProps {
   readonly tabs: readonly { readonly id: string; readonly title: string }[]
 }
 
-/** The open one is in the address; the first needs no word there. */
+/** The URL stores the open tab. The first tab is the default. */
 export function Tabs({ tabs }: TabsProps): JSX.Element {
   const open = openTab(tabs)
   return (
-    <nav class="tabs" aria-label="parts of this page">
+    <nav class="tabs" aria-label="Sections">
       {tabs.map(({ id, title }, index) => (
         <a
           key={id}
@@ -56,7 +56,7 @@ export function openTab(tabs: TabsProps['tabs']): string {
   return tabs.find(({ id }) => id === asked)?.id ?? tabs[0]?.id ?? ''
 }
 
-/** A choice that stands in the address. */
+/** A select whose value is stored in a query parameter. */
 export function AddressChoice({
   name,
   label,

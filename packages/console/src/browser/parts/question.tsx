@@ -1,4 +1,4 @@
-/** The question before something is lost: what goes, in which cluster, and a button that says what it does. */
+/** The confirmation dialog for destructive actions. It states what will be lost and in which cluster. */
 
 import { signal } from '@preact/signals'
 import type { JSX } from 'preact'
@@ -16,25 +16,23 @@ export interface Step {
 }
 
 export interface Question {
-  /** `Delete queue orders.paid?` */
   readonly title: string
-  /** Of the object, if it is in one. */
+  /** The object's vhost, if it has one. */
   readonly vhost?: string | undefined
-  /** What goes with it. */
+  /** The consequences of the action. */
   readonly lines: readonly string[]
-  /** Has to be typed first. */
+  /** Text that the user must type to confirm. */
   readonly typed?: string | undefined
-  /** `Delete queue` */
   readonly button: string
-  /** One for each object. */
+  /** One step per object. */
   readonly steps: readonly Step[]
-  /** A field for a reason; the steps find it in `reason`. */
+  /** Adds a reason field, whose value the steps read from `reason`. */
   readonly hasReason?: boolean
   readonly onDone: (failed: readonly string[]) => void
 }
 
 const question = signal<Question | undefined>(undefined)
-/** What was typed as the reason of the open question. */
+/** The reason typed into the open dialog. */
 export const reason = signal('')
 
 export function askFirst(asked: Question): void {
@@ -67,10 +65,10 @@ function Dialog({ title, vhost, lines, typed, button, steps, hasReason, onDone }
     setBusy(false)
     setFailures(failed)
     onDone(failed.map(([name]) => name))
-    setTimeout(lookAgain) // The page of what was deleted has gone by then.
+    setTimeout(lookAgain) // Deferred, so that a deleted object's page is no longer shown.
     if (failed.length === 0) close()
   }
-  // What is invisible in a name cannot be typed: its mark does, as it is shown.
+  // Invisible characters are confirmed by typing their displayed marks.
   const isAgreed = typed === undefined || visibleText(text) === visibleText(typed)
   const isFinished = !isBusy && done === steps.length && steps.length > 1
   return (
@@ -80,8 +78,8 @@ function Dialog({ title, vhost, lines, typed, button, steps, hasReason, onDone }
           <Name text={title} />
         </h2>
         <p class="quiet">
-          in {vhost === undefined ? null : <Where what="the vhost" name={vhost} after=" of " />}
-          <Where what="the cluster" name={clusterName.value} after="" />
+          in {vhost === undefined ? null : <Where what="vhost" name={vhost} after=" of " />}
+          <Where what="cluster" name={clusterName.value} after="" />
         </p>
         {lines.length === 0 ? null : (
           <ul class="goes">
@@ -94,7 +92,7 @@ function Dialog({ title, vhost, lines, typed, button, steps, hasReason, onDone }
         )}
         {hasReason === true ? (
           <label class="field">
-            Reason, which the client is told
+            Reason (sent to the client)
             <input value={reason.value} onInput={({ currentTarget: { value } }) => (reason.value = value)} />
           </label>
         ) : null}
@@ -105,7 +103,7 @@ function Dialog({ title, vhost, lines, typed, button, steps, hasReason, onDone }
               <b>
                 <Name text={visibleText(typed)} />
               </b>{' '}
-              to go on
+              to confirm
             </span>
             <input value={text} autocomplete="off" onInput={(event) => setText(event.currentTarget.value)} />
           </label>

@@ -1,4 +1,4 @@
-/** Objects with names like one that is gone: it may have been renamed, or the link mistyped. */
+/** Suggests objects with a name similar to one that was not found. */
 import type { JSX } from 'preact'
 import { withQuery } from '../state/api.ts'
 import { useLive } from '../state/live.ts'

@@ -1,4 +1,4 @@
-/** A time, in the zone that the user has chosen; the exact one on hover and on focus. */
+/** A time in the selected time zone. The exact value appears on hover and focus. */
 import type { JSX } from 'preact'
 import { zone } from '../state/settings.ts'
 import { UNKNOWN } from '../text/amounts.ts'

@@ -1,4 +1,4 @@
-/** Where the user is: what stands after `#`. */
+/** The current location, parsed from the URL fragment. */
 import { signal } from '@preact/signals'
 import { type Address, hashOf, parseAddress } from '../text/address.ts'
 
@@ -10,10 +10,10 @@ addEventListener('hashchange', () => {
 
 export function go(hash: string): void {
   location.hash = hash
-  address.value = parseAddress(hash) // The event comes later.
+  address.value = parseAddress(hash) // The hashchange event is asynchronous.
 }
 
-/** Changes parts of the query; undefined takes one out. `isStep`: the back button undoes it. */
+/** Updates query parameters; undefined removes one. `isStep` adds a history entry. */
 export function changeQuery(changes: Readonly<Record<string, string | undefined>>, isStep = false): void {
   const { path, query } = address.value
   const hash = hashOf(path, { ...query, ...changes })

@@ -4,9 +4,9 @@ import { noticeVersion } from './own-version.ts'
 
 export class ApiError extends Error {
   override readonly name = 'ApiError'
-  /** 0: no answer. */
+  /** The HTTP status, or 0 if there was no response. */
   readonly status: number
-  /** The node has answered, but could not ask somebody else. */
+  /** The node responded but could not reach another node. */
   readonly isOfOthers: boolean
 
   constructor(status: number, reason: string, isOfOthers = false) {
@@ -22,23 +22,23 @@ export interface AskOptions {
   /** Sent as JSON. A `Blob` is sent as it is. */
   readonly body?: unknown
   readonly headers?: Readonly<Record<string, string>>
-  /** Numbers keep all their digits. */
+  /** Preserves the full precision of numbers. */
   readonly isExact?: boolean
   readonly signal?: AbortSignal
 }
 
-/** Without it a call by session is refused, and the browser would ask for passwords itself. */
+/** The node requires this header with a session cookie. It also suppresses the browser's password prompt. */
 const OWN_NAME = 'x-warren-console'
 const OWN_HEADER = { [OWN_NAME]: '1' }
 const TIMEOUT_MS = 60_000
 const onSignedOut = new Set<() => void>()
 
-/** Calls back when a call was refused for want of a session. */
+/** Registers a callback for requests that fail because there is no valid session. */
 export function whenSignedOut(callback: () => void): void {
   onSignedOut.add(callback)
 }
 
-/** `queues`, `/`, `tasks` to `api/queues/%2F/tasks`; without a slash in front, for there may be a prefix. */
+/** Builds a path such as `api/queues/%2F/tasks`. It is relative, because the console may be served under a prefix. */
 export function apiPath(...parts: readonly string[]): string {
   return `api/${parts.map(encodeURIComponent).join('/')}`
 }
@@ -50,7 +50,7 @@ export function withQuery(path: string, query: AskOptions['query'] = {}): string
   return given.length === 0 ? path : `${path}${path.includes('?') ? '&' : '?'}${given.join('&')}`
 }
 
-/** Rejects with ApiError. An empty answer is undefined. */
+/** Sends a request and parses the JSON response, or returns undefined if it is empty. Rejects with ApiError. */
 export async function ask<Value>(path: string, options: AskOptions = {}): Promise<Value> {
   const { method = 'GET', query, body, headers, isExact = false, signal } = options
   const timeout = AbortSignal.timeout(TIMEOUT_MS)
@@ -61,23 +61,23 @@ export async function ask<Value>(path: string, options: AskOptions = {}): Promis
     ...(body === undefined ? {} : { body: body instanceof Blob ? body : exactText(body) }),
   }).catch((error: unknown) => {
     if (signal?.aborted === true) throw error
-    throw new ApiError(0, 'The node does not answer.')
+    throw new ApiError(0, 'The node is not responding.')
   })
   noticeVersion(response.headers.get(OWN_NAME))
   const text = await response.text().catch(() => '')
   if (!response.ok) throw refusal(response.status, text)
-  // An answer that is no JSON comes from a proxy, or from a page that stands in for the node.
+  // A response that is not JSON comes from a proxy or an error page.
   try {
     return (text === '' ? undefined : isExact ? parseExact(text) : JSON.parse(text)) as Value
   } catch {
-    throw new ApiError(0, 'What answered is not the node: its answer cannot be read.')
+    throw new ApiError(0, 'The response is not valid JSON. A proxy may have answered instead of the node.')
   }
 }
 
-/** What is no text. Rejects with ApiError. */
+/** Fetches binary content. Rejects with ApiError. */
 export async function askBytes(path: string): Promise<Uint8Array> {
   const response = await fetch(path, { headers: OWN_HEADER, signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => {
-    throw new ApiError(0, 'The node does not answer.')
+    throw new ApiError(0, 'The node is not responding.')
   })
   if (!response.ok) throw refusal(response.status, await response.text())
   return new Uint8Array(await response.arrayBuffer())
@@ -102,12 +102,12 @@ function refusal(status: number, text: string): ApiError {
   const isOfOthers = kind === 'unavailable' && !/ on this node$/.test(words ?? '')
   return new ApiError(
     status,
-    words === '' || words === undefined ? `The node answered ${status}.` : plain(words),
+    words === '' || words === undefined ? `The node returned HTTP ${status}.` : plain(words),
     isOfOthers,
   )
 }
 
-/** Errors of policies come escaped for HTML; here all text is text. */
+/** The API escapes policy errors for HTML, but the console renders them as text. */
 function plain(text: string): string {
   const signs: Readonly<Record<string, string>> = { lt: '<', gt: '>', quot: '"', amp: '&' }
   return text.replace(/&(lt|gt|quot|amp);/g, (whole, name: string) => signs[name] ?? whole).trim()

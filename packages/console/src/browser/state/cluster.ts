@@ -1,25 +1,25 @@
-/** What every page needs to know of the cluster: its name, the nodes with their alarms, and the vhosts that the user may see. */
+/** Cluster state shared by all pages: name, colour, nodes, alarms and visible vhosts. */
 import { computed, signal } from '@preact/signals'
 import { visibleText } from '../text/visible-text.ts'
 import type { Node } from './shapes.ts'
 
 export const clusterName = signal('')
 export const vhosts = signal<readonly string[]>([])
-/** Empty for who does not monitor. */
+/** Empty for users without the monitoring tag. */
 export const nodes = signal<readonly Node[]>([])
 
 export const hasVhosts = computed(() => vhosts.value.length > 1)
 export const hasNodes = computed(() => nodes.value.length !== 1)
 
-/** It blocks publishers. */
+/** A resource alarm that blocks publishers. */
 export interface Alarm {
   readonly node: string
   readonly resource: string
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly since?: number | null
 }
 
-/** As `nodes` tell them: none for who does not monitor. */
+/** Derived from `nodes`, so it is empty for users without the monitoring tag. */
 export const alarms = computed(() => nodes.value.flatMap(alarmsOf))
 
 function alarmsOf({ name: node, running, mem_alarm, disk_free_alarm }: Node): readonly Alarm[] {
@@ -30,7 +30,7 @@ function alarmsOf({ name: node, running, mem_alarm, disk_free_alarm }: Node): re
   ]
 }
 
-/** With the sign that stands before the title in the browser's tab. */
+/** `sign` prefixes the title of the browser tab. */
 export const COLOURS = {
   red: { hue: 0, sign: '🟥' },
   orange: { hue: 26, sign: '🟧' },
@@ -45,17 +45,17 @@ export function isColour(text: string | undefined): text is Colour {
   return text !== undefined && Object.hasOwn(COLOURS, text)
 }
 
-/** As an administrator has chosen it. */
+/** The colour set by an administrator. */
 export const clusterColour = signal<Colour | undefined>(undefined)
 
-/** What the browser's tab says: where it is, and in which cluster. */
+/** The title of the browser tab. */
 export function tabTitle(title: string): string {
   const { value: colour } = clusterColour
   const sign = colour === undefined ? '' : `${COLOURS[colour].sign} `
   return visibleText(`${sign}${title} · ${clusterName.value}`)
 }
 
-/** Of 360: clusters look different, so that nobody takes production for a test. */
+/** A hue from 0 to 359 that distinguishes clusters, so that production is not mistaken for a test. */
 export const clusterHue = computed(() => {
   if (clusterColour.value !== undefined) return COLOURS[clusterColour.value].hue
   let hash = 7

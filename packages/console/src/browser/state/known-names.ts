@@ -1,4 +1,4 @@
-/** Names that exist, for a field to offer: whoever mistypes one would make a new thing, or none. */
+/** Suggests existing queue or exchange names for a form field. */
 import { apiPath, withQuery } from './api.ts'
 import { useLive } from './live.ts'
 

@@ -1,4 +1,4 @@
-/** What the API says, asked for again and again while somebody looks. */
+/** Polls the API while the page is visible. */
 import { effect, signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 import { ApiError, ask } from './api.ts'
@@ -7,29 +7,29 @@ import { isOver } from './session.ts'
 import { refresh } from './settings.ts'
 
 export interface Live<Value> {
-  /** Of the last look that got an answer. */
+  /** The last successful response. */
   readonly value: Value | undefined
   readonly seenAtMs: number
-  /** That `value` is the answer to. */
+  /** The path that `value` came from. */
   readonly path: string
-  /** Of the last look, when it failed. */
+  /** Set if the last request failed. */
   readonly error: ApiError | undefined
 }
 
 const NOTHING = { value: undefined, seenAtMs: 0, path: '', error: undefined } as const
 const changes = signal(0)
-/** When the newest answer came, and whether the last call got none. */
+/** When the last response arrived, and whether the node has stopped responding. */
 export const lastAnswer = signal<{ readonly atMs: number; readonly isLost: boolean }>({
   atMs: Date.now(),
   isLost: false,
 })
 
-/** After a change: all that is on the screen is asked for at once. */
+/** Refreshes all visible data immediately. Call it after a change. */
 export function lookAgain(): void {
   changes.value += 1
 }
 
-/** The value of `path` stays until that of another one has come. Undefined asks nothing. */
+/** Keeps the previous value until the response for a new `path` arrives. An undefined path sends no request. */
 export function useLive<Value>(path: string | undefined, isLive = true): Live<Value> {
   const [live, setLive] = useState<Live<Value>>(NOTHING)
   useEffect(() => {
@@ -50,7 +50,7 @@ class Watch<Value> {
   #isAsking = false
   #isStale = false
   #failures = 0
-  /** Of `changes`: those that the last answer is newer than. */
+  /** The value of `changes` at the last request. */
   #seenChanges = changes.peek()
 
   constructor(path: string, isLive: boolean, tell: (change: (before: Live<Value>) => Live<Value>) => void) {
@@ -61,7 +61,7 @@ class Watch<Value> {
       if (!document.hidden && this.#timer === undefined) this.#look()
     }
     document.addEventListener('visibilitychange', seen)
-    // Runs at once, and again after each change and for another interval.
+    // Runs immediately, after every change, and when the refresh interval changes.
     const unwatch = effect(() => {
       void [changes.value, refresh.value, isOver.value]
       this.#look()
@@ -78,7 +78,7 @@ class Watch<Value> {
     clearTimeout(this.#timer)
   }
 
-  /** One call at a time; what has changed meanwhile is asked for after it. */
+  /** Only one request is in flight. A refresh requested meanwhile runs after it. */
   #look(): void {
     if (this.#isAsking) this.#isStale = true
     else if (!isOver.peek()) void this.#ask()
@@ -107,7 +107,7 @@ class Watch<Value> {
     this.#rest(performance.now() - startedMs)
   }
 
-  /** Others who look at the same may have been answered already; after a change nothing old will do. */
+  /** Accepts a response that the node cached for other viewers, except after a change. */
   #age(): Readonly<Record<string, string>> {
     const isChanged = this.#seenChanges !== changes.peek()
     this.#seenChanges = changes.peek()

@@ -1,23 +1,23 @@
-/** After an upgrade of the node the page loads itself anew, unless somebody is typing: then it waits. */
+/** Reloads the page after the node is upgraded, once the user is no longer typing. */
 
 const RELOADED_FOR = 'warren.reloaded-for'
-/** The name of the script that runs; it changes with everything that the console is made of. */
+/** The name of the running script, which contains a hash of the whole console. */
 const OWN = new URL(import.meta.url).pathname.split('/').at(-1) ?? ''
 
-/** `serving`: the script that the node has, which it names with each answer. */
+/** `serving` is the node's script name, sent in a header of every response. */
 export function noticeVersion(serving: string | null): void {
   if (serving === null || serving === OWN || isBusy()) return
-  // Once for each: while nodes of two versions answer in turn it would never end.
+  // Reload once per version, or a mixed-version cluster behind a load balancer would cause a reload loop.
   if (read() === serving) return
   if (write(serving)) location.reload()
 }
 
-/** The script was there: the next that is missing is looked for again, too. */
+/** Resets the marker that limits reloads when the script is missing (see `MISSING_SCRIPT` in index.ts). */
 export function hasStarted(): void {
   try {
     sessionStorage.removeItem('warren.missing')
   } catch {
-    return // Forbidden by the browser's settings.
+    return // The browser blocks storage.
   }
 }
 
@@ -33,7 +33,7 @@ function read(): string | null {
   }
 }
 
-/** Without a memory it would reload for ever. */
+/** Returns false if storage is blocked, in which case reloading could loop. */
 function write(version: string): boolean {
   try {
     sessionStorage.setItem(RELOADED_FOR, version)

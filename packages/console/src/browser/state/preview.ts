@@ -1,4 +1,4 @@
-/** What a form would do, asked while somebody types. Nothing is changed by asking. */
+/** Debounced dry-run requests that preview a form's effect. */
 import { useEffect, useState } from 'preact/hooks'
 import { ApiError, ask } from './api.ts'
 
@@ -7,11 +7,11 @@ const TYPING_MS = 300
 export interface Preview<Value> {
   readonly value: Value | undefined
   readonly error: ApiError | undefined
-  /** It is the answer to what is asked now. */
+  /** Whether the result belongs to the current input. */
   readonly isFresh: boolean
 }
 
-/** Undefined asks nothing. The last answer stays until the next has come. */
+/** Keeps the previous result until the next one arrives. An undefined path sends no request. */
 export function usePreview<Value>(path: string | undefined, body: unknown): Preview<Value> {
   const asked = JSON.stringify([path, body])
   const [preview, setPreview] = useState<Omit<Preview<Value>, 'isFresh'> & { readonly asked?: string }>({

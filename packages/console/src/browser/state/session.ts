@@ -1,4 +1,4 @@
-/** Who is signed in, and what the tags allow. The API decides; the console only leaves out what would be refused. */
+/** The signed-in user and their tags. The API enforces access; the console only hides what would be refused. */
 import { computed, signal } from '@preact/signals'
 import { ask, whenSignedOut } from './api.ts'
 
@@ -7,9 +7,9 @@ export interface User {
   readonly tags: readonly string[]
 }
 
-/** Undefined: nobody; null: not known yet. */
+/** Undefined when signed out, null while loading. */
 export const user = signal<User | null | undefined>(null)
-/** Somebody was signed in, and the session has ended: the page stays, with what was typed. */
+/** Whether the session has expired. The page stays open, with any unsaved input. */
 export const isOver = signal(false)
 
 const has = (...tags: readonly string[]): boolean => user.value?.tags.some((tag) => tags.includes(tag)) === true
@@ -22,7 +22,7 @@ whenSignedOut(() => {
   else if (user.value !== undefined) isOver.value = true
 })
 
-/** Who signed in before, if anybody did. Rejects with ApiError when no node answers. */
+/** Restores an existing session. Rejects with ApiError if the node does not respond. */
 export async function recall(): Promise<void> {
   user.value = (await ask<User | null>('api/session')) ?? undefined
 }
@@ -33,14 +33,14 @@ export async function signIn(username: string, password: string): Promise<void> 
   isOver.value = false
 }
 
-/** Who signs people in besides the cluster itself. */
+/** An OAuth 2 identity provider. */
 export interface Provider {
   readonly host: string
-  /** The console asks for no name and password. */
+  /** Whether password sign-in is disabled. */
   readonly isAlone: boolean
 }
 
-/** Undefined when there is none. Rejects with ApiError. */
+/** Returns undefined if OAuth 2 is disabled. Rejects with ApiError. */
 export async function providerOf(): Promise<Provider | undefined> {
   const facts = await ask<{
     readonly oauth_enabled?: boolean
@@ -52,7 +52,7 @@ export async function providerOf(): Promise<Provider | undefined> {
   return { host, isAlone: facts.oauth_disable_basic_auth === true }
 }
 
-/** Leaves the page for that of the provider, which leads back. Rejects with ApiError. */
+/** Redirects to the identity provider. Rejects with ApiError. */
 export async function signInElsewhere(): Promise<void> {
   const { address } = await ask<{ readonly address: string }>('api/session/provider', {
     method: 'POST',

@@ -1,7 +1,7 @@
-/** What the user has chosen for this browser. */
+/** Preferences stored in the browser. */
 import { effect, type Signal, signal } from '@preact/signals'
 
-/** A browser that keeps nothing gives the presets each time. */
+/** Falls back to `preset` if the browser blocks storage. */
 function kept<Value extends string>(name: string, preset: Value, allowed: readonly Value[]): Signal<Value> {
   const found = read(name)
   const choice = signal<Value>(allowed.find((value) => value === found) ?? preset)
@@ -13,7 +13,7 @@ function read(name: string): string | null {
   try {
     return localStorage.getItem(`warren.${name}`)
   } catch {
-    return null // Forbidden by the browser's settings.
+    return null // The browser blocks storage.
   }
 }
 
@@ -21,7 +21,7 @@ function write(name: string, value: string): void {
   try {
     localStorage.setItem(`warren.${name}`, value)
   } catch {
-    return // It holds until the page is closed.
+    return // The choice lasts until the page is closed.
   }
 }
 
@@ -29,7 +29,7 @@ export const THEMES = ['system', 'light', 'dark'] as const
 export const REFRESHES = ['2', '5', '10', '30', 'off'] as const
 
 export const theme = kept('theme', 'system', THEMES)
-/** Seconds between two looks. */
+/** The refresh interval in seconds. */
 export const refresh = kept('refresh', '5', REFRESHES)
 export const zone = kept('zone', 'local', ['local', 'utc'])
 
@@ -37,7 +37,7 @@ effect(() => {
   document.documentElement.dataset['theme'] = theme.value
 })
 
-/** Names of the columns that a list shows beyond, or without, its usual ones. */
+/** The columns that the user has shown or hidden in a list. */
 export function chosenColumns(list: string): ReadonlyMap<string, boolean> {
   const pairs = (read(`columns.${list}`) ?? '').split(',').filter((entry) => entry !== '')
   return new Map(pairs.map((entry) => [entry.slice(1), entry.startsWith('+')]))

@@ -1,11 +1,13 @@
-/** What the HTTP API answers, as far as the console shows it. Anything may be absent: older nodes, and queues that are down, say less. */
+/**
+ * RabbitMQ-compatible API responses. Most fields are optional, because older nodes and unavailable queues omit them.
+ */
 
 export interface Rate {
-  /** Null, for who asks with `unknown_rates=null`: not known yet. */
+  /** Null if the rate is not known yet and the query has `unknown_rates=null`. */
   readonly rate?: number | null
   readonly samples?: readonly { readonly sample: number; readonly timestamp: number }[]
 }
-/** Part of every query for rates: without it the API says 0 of those that it does not know yet, as RabbitMQ does. */
+/** Without this parameter the API reports unknown rates as 0, like RabbitMQ. */
 export const UNKNOWN_RATES = { unknown_rates: 'null' } as const
 export type Table = Readonly<Record<string, unknown>>
 /** Counters with their `X_details`. */
@@ -20,7 +22,7 @@ export interface Queue {
   readonly durable?: boolean
   readonly auto_delete?: boolean
   readonly exclusive?: boolean
-  /** They still lead to it. */
+  /** Former names remain aliases. */
   readonly former_names?: readonly string[]
   readonly arguments?: Table
   readonly policy?: string | null
@@ -62,7 +64,7 @@ export interface Consumer {
   readonly queue?: { readonly name: string; readonly vhost: string }
   readonly channel_details?: { readonly name?: string; readonly connection_name?: string; readonly user?: string }
   readonly arguments?: Table
-  /** Not among the details of a queue, and not from an older node. */
+  /** Absent in a queue's `consumer_details` and on older nodes. */
   readonly message_stats?: Counted
 }
 
@@ -106,7 +108,7 @@ export interface Connection {
   readonly timeout?: number
   readonly connected_at?: number
   readonly client_properties?: Table
-  /** Milliseconds since 1970; there while an alarm keeps it from publishing. */
+  /** Unix time in milliseconds. Present while an alarm blocks the connection. */
   readonly blocked_since?: number
   readonly blocked_reason?: string
   readonly recv_oct?: number
@@ -116,7 +118,7 @@ export interface Connection {
 }
 
 export interface Application {
-  /** Empty for clients that have none. */
+  /** Empty for unnamed clients. */
   readonly name: string
   readonly user: string
   readonly vhosts: readonly string[]
@@ -201,7 +203,7 @@ export interface Overview {
   readonly listeners?: readonly Listener[]
 }
 
-/** The API leaves out what has never counted anything: that is zero. Undefined before the second look at a counter. */
+/** The API omits counters that are still zero. Returns undefined until a counter has two samples. */
 export function rateOrZero(counted: Counted | undefined, name: string): number | undefined {
   const details = counted?.[`${name}_details`]
   return typeof details === 'object' ? (details.rate ?? undefined) : 0
@@ -230,7 +232,7 @@ export interface UserRecord {
   readonly tags: readonly string[]
   readonly password_hash?: string
   readonly limits?: Readonly<Record<string, number>>
-  /** Milliseconds since 1970; null: not since the nodes started. */
+  /** Unix time in milliseconds, or null without a login since the nodes started. */
   readonly last_login?: number | null
 }
 
@@ -267,7 +269,7 @@ export interface Finding {
   readonly code: string
   readonly severity: 'error' | 'warning' | 'info'
   readonly object: { readonly kind: string; readonly name: string; readonly vhost?: string }
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly since: number | null
   readonly facts: Table
 }

@@ -1,4 +1,4 @@
-/** Addresses of the console: `#/queues/%2F/tasks?tab=messages`. Each part is percent-encoded once, as in RabbitMQ's. */
+/** Console URLs such as `#/queues/%2F/tasks?tab=messages`. Each segment is percent-encoded once, as in RabbitMQ. */
 
 export interface Address {
   /** Decoded: `['queues', '/', 'tasks']`. Empty for the overview. */
@@ -14,7 +14,7 @@ export function parseAddress(hash: string): Address {
   return { path, query: Object.fromEntries(new URLSearchParams(mark < 0 ? '' : text.slice(mark + 1))) }
 }
 
-/** What is undefined or empty is left out. */
+/** Omits undefined and empty query values. */
 export function hashOf(path: readonly string[], query: Readonly<Record<string, string | undefined>> = {}): string {
   const given = Object.entries(query).flatMap(([name, value]) =>
     value === undefined || value === '' ? [] : [`${encodeURIComponent(name)}=${encodeURIComponent(value)}`],
@@ -22,7 +22,7 @@ export function hashOf(path: readonly string[], query: Readonly<Record<string, s
   return `#/${path.map(encodeURIComponent).join('/')}${given.length === 0 ? '' : `?${given.join('&')}`}`
 }
 
-/** A link that somebody typed may hold a stray percent sign. */
+/** A hand-typed URL may contain a stray percent sign. */
 function decoded(part: string): string {
   try {
     return decodeURIComponent(part)
@@ -31,7 +31,7 @@ function decoded(part: string): string {
   }
 }
 
-/** The default exchange has no name, and a path cannot hold none. */
+/** Stands for the default exchange, because a path segment cannot be empty. */
 export const DEFAULT_EXCHANGE = 'amq.default'
 
 export function exchangePart(name: string): string {

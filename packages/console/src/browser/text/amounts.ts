@@ -1,11 +1,10 @@
-/** Numbers, bytes and rates for people. What is not known is a dash, never zero. */
+/** Formats numbers, sizes and rates. An unknown value is a dash, never zero. */
 
 export const UNKNOWN = '–'
 
-/** The node takes a look when somebody asks, every five seconds at most. */
-export const RATES_ARE_MEANS = 'Rates are means over the time between the last two looks, 5 s or more.'
+export const RATES_ARE_MEANS = 'Rates are averages between the last two samples, at least 5 s apart.'
 
-export const NO_RATE_YET = 'Not known yet: a rate takes two looks, 5 s apart.'
+export const NO_RATE_YET = 'Not available yet: a rate needs two samples, 5 s apart.'
 
 const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 })
 const SHORT = new Intl.NumberFormat('en-US', { maximumFractionDigits: 1 })

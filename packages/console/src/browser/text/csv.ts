@@ -1,4 +1,4 @@
-/** Tables for spreadsheets (RFC 4180). */
+/** CSV export (RFC 4180). */
 
 export type Cell = string | number | boolean | undefined | null
 
@@ -7,7 +7,7 @@ export function csvOf(header: readonly string[], rows: Iterable<readonly Cell[]>
   return `${lines.join('\r\n')}\r\n`
 }
 
-/** A text that begins like a formula would be calculated by the spreadsheet: an apostrophe makes it a text there. */
+/** Prefixes text that looks like a formula with an apostrophe, so that spreadsheets do not evaluate it. */
 function cellText(cell: Cell): string {
   if (cell === undefined || cell === null) return ''
   if (typeof cell !== 'string') return String(cell)
@@ -15,7 +15,7 @@ function cellText(cell: Cell): string {
   return /[",\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe
 }
 
-/** A name for a download, of letters, digits, dots and dashes. */
+/** Builds a file name from letters, digits, dots and dashes. */
 export function fileName(words: readonly string[], ending: string): string {
   const safe = words.map((word) => word.replace(/[^A-Za-z0-9.]+/g, '-').replace(/^[-.]+|[-.]+$/g, ''))
   const name = safe.filter((word) => word !== '').join('-')

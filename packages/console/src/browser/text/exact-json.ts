@@ -1,8 +1,8 @@
-/** JSON for reading that stays what it was: numbers keep their digits (`9007199254740993`, `1.0`), texts their escapes. */
+/** Lossless JSON handling: numbers keep their digits (`9007199254740993`, `1.0`) and strings keep their escapes. */
 
 const INDENT = '  '
 
-/** The same text with other white space; undefined when it is no JSON. */
+/** Changes only white space. Returns undefined for invalid JSON. */
 export function indentedJson(text: string): string | undefined {
   try {
     JSON.parse(text)
@@ -10,7 +10,7 @@ export function indentedJson(text: string): string | undefined {
     return undefined
   }
   let [result, depth] = ['', 0]
-  // A text, a bracket or other sign, or a number or word.
+  // Each token is a string, a punctuation character, or a number or literal.
   for (const [token] of text.matchAll(/"(?:[^"\\]|\\.)*"|[[\]{},:]|[^\s[\]{},:"]+/g)) {
     if (token === '{' || token === '[') {
       depth += 1
@@ -29,7 +29,7 @@ function lineAt(depth: number): string {
   return `\n${INDENT.repeat(depth)}`
 }
 
-/** A number with more digits than a JavaScript number has, as it was written. */
+/** The source text of a number that JavaScript would round or reformat. */
 export class ExactNumber {
   readonly source: string
 
@@ -50,7 +50,7 @@ export function parseExact(text: string): unknown {
   return JSON.parse(text, keep as (key: string, value: unknown) => unknown)
 }
 
-/** The reverse of `parseExact`, indented. */
+/** The inverse of `parseExact`. */
 export function exactText(value: unknown): string {
   if (value instanceof ExactNumber) return value.source
   if (Array.isArray(value)) return `[${value.map(exactText).join(',')}]`

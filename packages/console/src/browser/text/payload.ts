@@ -1,4 +1,4 @@
-/** Bodies of messages: octets that may be text, JSON or anything. */
+/** Decodes and inspects message bodies. */
 
 const HEX_LINES_MAX = 4_096
 const LINE_BYTES = 16
@@ -10,7 +10,7 @@ export function bytesOf(base64: string): Uint8Array<ArrayBuffer> {
   return bytes
 }
 
-/** Undefined when it is no UTF-8. `isWhole` is false when the end may be missing, within a character. */
+/** Returns undefined for invalid UTF-8. If `isWhole` is false, the last character may be truncated. */
 export function textOf(bytes: Uint8Array, isWhole: boolean): string | undefined {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, { stream: !isWhole })
@@ -31,13 +31,13 @@ export function hexDump(bytes: Uint8Array): string {
   return lines.join('\n')
 }
 
-/** The last two are unpacked by the node: browsers cannot. */
+/** The node decompresses `br` and `zstd`, because browsers cannot. */
 export type Packing = 'gzip' | 'deflate' | 'br' | 'zstd'
 
-/** With what its frames begin (RFC 8878). */
+/** The magic number of a Zstandard frame (RFC 8878). */
 const ZSTD = [0x28, 0xb5, 0x2f, 0xfd]
 
-/** How a body is packed, by its `content_encoding` or its first octets. */
+/** Detects compression from `content_encoding` or the magic number. */
 export function packingOf(encoding: unknown, bytes: Uint8Array): Packing | undefined {
   const named = typeof encoding === 'string' ? encoding.toLowerCase().replace('x-', '') : ''
   if (named === 'gzip' || named === 'deflate' || named === 'br' || named === 'zstd') return named

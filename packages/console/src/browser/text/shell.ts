@@ -1,8 +1,8 @@
-/** What a form does, as commands to copy. */
+/** Builds the shell commands that are equivalent to a form. */
 
 export interface ApiRequest {
   readonly method: 'PUT' | 'POST' | 'DELETE'
-  /** Below the address of the console: `api/queues/%2F/orders`. */
+  /** Relative to the console's URL, such as `api/queues/%2F/orders`. */
   readonly path: string
   readonly body?: unknown
 }

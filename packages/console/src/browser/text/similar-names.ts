@@ -1,4 +1,4 @@
-/** What the search over all objects finds, and what to search for when a name is gone. */
+/** Helpers for the results of the search API. */
 import { exchangePart, hashOf } from './address.ts'
 
 export interface FoundObject {
@@ -15,7 +15,7 @@ export function placeOf({ kind, vhost, name }: FoundObject): string {
   return hashOf(vhost !== null && kind !== 'connection' ? [plural, vhost, part] : [plural, part])
 }
 
-/** The longest word of a name: `orders.paid.v2` is likely to have become something with `orders`. */
+/** The longest word of a name, which a renamed object probably still contains. */
 export function wordOf(name: string): string {
   const words = name.split(/[^\p{L}\p{N}]+/u)
   return words.reduce((longest, word) => (word.length > longest.length ? word : longest), '').slice(0, 100)

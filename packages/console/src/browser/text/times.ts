@@ -1,4 +1,4 @@
-/** Times and durations for people, and durations that people type. */
+/** Formats times and durations, and parses typed durations. */
 import { isKnown, UNKNOWN } from './amounts.ts'
 
 const SECOND_MS = 1_000
@@ -22,7 +22,7 @@ function two(large: number, largeUnit: string, small: number, smallUnit: string)
   return small === 0 ? `${large} ${largeUnit}` : `${large} ${largeUnit} ${small} ${smallUnit}`
 }
 
-/** The time alone when it is of the same day as `nowMs`; else with its date. */
+/** Includes the date unless it is the same day as `nowMs`. */
 export function clockText(atMs: number, { nowMs, isUtc }: { readonly nowMs: number; readonly isUtc: boolean }): string {
   const zone = isUtc ? { timeZone: 'UTC' } : {}
   const day = new Intl.DateTimeFormat('en-CA', { dateStyle: 'short', ...zone })
@@ -30,7 +30,7 @@ export function clockText(atMs: number, { nowMs, isUtc }: { readonly nowMs: numb
   return day.format(atMs) === day.format(nowMs) ? time : `${day.format(atMs)} ${time}`
 }
 
-/** Of a message's `timestamp`: seconds by the standard, milliseconds by many clients. */
+/** Converts a message's `timestamp`. The standard says seconds, but many clients send milliseconds. */
 export function stampMs(timestamp: number): number {
   return timestamp > SECONDS_MAX ? timestamp : timestamp * SECOND_MS
 }
@@ -46,7 +46,7 @@ const UNITS: Readonly<Record<string, number>> = {
   w: 7 * DAY_MS,
 }
 
-/** `5 min`, `1h30m` or plain milliseconds; undefined for what is none of these. */
+/** Parses `5 min`, `1h30m` or plain milliseconds. Returns undefined for invalid input. */
 export function parseDuration(text: string): number | undefined {
   const typed = text.trim().toLowerCase()
   if (/^\d+$/.test(typed)) return Number(typed)

@@ -1,4 +1,4 @@
-/** Names and other text of users as it can be shown: what is invisible, or turns the direction of writing, becomes a mark. */
+/** Makes user-supplied text safe to display by replacing invisible and bidirectional control characters with marks. */
 
 export interface TextPart {
   readonly kind: 'text' | 'mark'
@@ -7,7 +7,7 @@ export interface TextPart {
 
 /** Control characters, and those that change direction or have no width. */
 const HIDDEN = /[\u0000-\u001f\u007f-\u009f\u00ad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g
-/** A line may end after one of these, but not within an address or an arrow. */
+/** Allows a line break after a separator, except within an IP address or an arrow. */
 const BREAK = /(?<=[./_:@-])(?=[^./_:@>\d-])/
 
 export function visibleParts(text: string): readonly TextPart[] {
@@ -22,12 +22,12 @@ export function visibleParts(text: string): readonly TextPart[] {
   return parts
 }
 
-/** As plain text, for titles and questions. */
+/** The plain-text form, for titles and confirmations. */
 export function visibleText(text: string): string {
   return text.replace(HIDDEN, (character) => `[${codeOf(character)}]`)
 }
 
-/** Pieces between which a line may end. */
+/** Splits text at its line break opportunities. */
 export function breakable(text: string): readonly string[] {
   return text.split(BREAK)
 }

@@ -1,4 +1,3 @@
-/** Adding a user; changing tags and password of one. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
@@ -13,17 +12,17 @@ import { visibleText } from '../../text/visible-text.ts'
 import { PRESETS, type PresetName } from './rights/rights-word.ts'
 
 const TAGS: readonly (readonly [tag: string, gives: string])[] = [
-  ['management', 'the console, for the own vhosts'],
-  ['policymaker', 'that, and policies there'],
-  ['monitoring', 'the console, with all connections and nodes'],
-  ['administrator', 'everything'],
+  ['management', 'Console access for the user’s own vhosts.'],
+  ['policymaker', 'As management, and can manage policies and parameters.'],
+  ['monitoring', 'As management, and can see all connections and nodes.'],
+  ['administrator', 'Full access.'],
 ]
 
 const RIGHTS: readonly (readonly [PresetName, string])[] = [
-  ['all', 'everything'],
-  ['consume', 'receive only'],
-  ['publish', 'send only'],
-  ['look', 'look only, in the console'],
+  ['all', 'full access'],
+  ['consume', 'consume only'],
+  ['publish', 'publish only'],
+  ['look', 'view only'],
 ]
 
 type Secret = 'keep' | 'set' | 'none'
@@ -38,12 +37,12 @@ export function UserForm({ user }: { readonly user: UserRecord | undefined }): J
   const others = tags.filter((tag) => !TAGS.some(([known]) => known === tag))
   const credentials = { keep: { password_hash: user?.password_hash }, set: { password }, none: {} }[secret]
   const choices = [
-    ...(user === undefined ? [] : [['keep', 'stays as it is'] as const]),
-    ['set', 'a new one'] as const,
-    ['none', 'none: no sign-in by password'] as const,
+    ...(user === undefined ? [] : [['keep', 'Keep the current password'] as const]),
+    ['set', 'Set a password'] as const,
+    ['none', 'No password (disables password authentication)'] as const,
   ]
   return (
-    <Panel title={user === undefined ? 'Add a user' : `Change ${user.name}`}>
+    <Panel title={user === undefined ? 'Add a user' : `Edit ${user.name}`}>
       <Form
         action={user === undefined ? 'Add user' : 'Save user'}
         request={{ method: 'PUT', path: apiPath('users', name), body: { ...credentials, tags: tags.join(',') } }}
@@ -53,7 +52,7 @@ export function UserForm({ user }: { readonly user: UserRecord | undefined }): J
             : { method: 'PUT', path: apiPath('permissions', vhost, name), body: { ...PRESETS[rights] } }
         }
         nextCtl={commandsOf({ name, isNew: user === undefined, secret, tags, vhost, rights })}
-        problem={secret === 'set' && password === '' ? 'A password cannot be empty.' : undefined}
+        problem={secret === 'set' && password === '' ? 'Enter a password.' : undefined}
         onDone={() => (user === undefined ? go(hashOf(['users', name])) : closeForm())}
       >
         {user === undefined ? <TextField label="Name" value={name} onChange={setName} isRequired /> : null}
@@ -61,16 +60,16 @@ export function UserForm({ user }: { readonly user: UserRecord | undefined }): J
         {secret === 'set' ? <TextField label="New password" value={password} onChange={setPassword} isSecret /> : null}
         {user === undefined ? (
           <ChoiceField
-            label="May use"
-            help="others, and patterns for names, on the page of the user"
+            label="Virtual host"
+            help="You can add more vhosts and custom patterns on the user’s page."
             value={vhost}
-            values={[['', 'no vhost yet'], ...vhosts.value.map((one) => [one, `vhost ${visibleText(one)}`] as const)]}
+            values={[['', 'none'], ...vhosts.value.map((one) => [one, `vhost ${visibleText(one)}`] as const)]}
             onChange={setVhost}
           />
         ) : null}
-        {vhost === '' ? null : <ChoiceField label="And there" value={rights} values={RIGHTS} onChange={setRights} />}
+        {vhost === '' ? null : <ChoiceField label="Permissions" value={rights} values={RIGHTS} onChange={setRights} />}
         <fieldset class="form">
-          <legend>What the user may see and manage</legend>
+          <legend>Tags</legend>
           {TAGS.map(([tag, gives]) => (
             <CheckField
               key={tag}
@@ -81,7 +80,7 @@ export function UserForm({ user }: { readonly user: UserRecord | undefined }): J
             />
           ))}
         </fieldset>
-        {others.length === 0 ? null : <p class="quiet">Also {others.join(', ')}</p>}
+        {others.length === 0 ? null : <p class="quiet">Other tags: {others.join(', ')}</p>}
       </Form>
     </Panel>
   )

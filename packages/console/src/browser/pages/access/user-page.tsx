@@ -1,4 +1,3 @@
-/** One user: tags, rights in each vhost, limits. */
 import type { JSX } from 'preact'
 import { Section } from '../../parts/facts.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
@@ -37,13 +36,13 @@ export function UserPage({ name }: { readonly name: string }): JSX.Element {
               ))}{' '}
               <span class="quiet">
                 {user.last_login == null ? (
-                  'Has not come since the nodes started'
+                  'No login since the nodes started'
                 ) : (
                   <>
-                    Last came <LastLogin user={user} />
+                    Last login <LastLogin user={user} />
                   </>
                 )}
-                , <a href={hashOf(['connections'], { user: name })}>its connections</a>
+                , <a href={hashOf(['connections'], { user: name })}>connections</a>
               </span>
             </>
           )
@@ -51,7 +50,7 @@ export function UserPage({ name }: { readonly name: string }): JSX.Element {
         actions={
           user === undefined ? null : (
             <>
-              <FormLink form="change">Change</FormLink>
+              <FormLink form="change">Edit</FormLink>
               <button type="button" class="danger" onClick={() => void askToDelete(name)}>
                 Delete
               </button>
@@ -67,17 +66,17 @@ export function UserPage({ name }: { readonly name: string }): JSX.Element {
       ) : (
         <>
           {permissions.length === 0 ? (
-            <Notice tone="fair" title="This user may use no vhost, and cannot connect.">
-              Give permissions in one.
+            <Notice tone="fair" title="This user has no access to any virtual host and cannot connect.">
+              Set permissions in at least one vhost.
             </Notice>
           ) : null}
-          <Section title="Rights" actions={<FormLink form="permit">Permit a vhost</FormLink>}>
+          <Section title="Permissions" actions={<FormLink form="permit">Set permissions</FormLink>}>
             <PermissionTable permissions={permissions} end="vhost" />
           </Section>
-          <Section title="Limits of topics" actions={<FormLink form="topic">Add</FormLink>}>
+          <Section title="Topic permissions" actions={<FormLink form="topic">Add</FormLink>}>
             <TopicTable permissions={topics ?? []} end="vhost" />
           </Section>
-          <Section title="May this user …?">
+          <Section title="Check a permission">
             <PermissionCheck user={name} vhost={permissions[0]?.vhost ?? '/'} />
           </Section>
           <Section title="Limits">
@@ -97,9 +96,9 @@ async function askToDelete(name: string): Promise<void> {
   askFirst({
     title: `Delete user ${name}?`,
     lines: [
-      'Its permissions go with it',
+      'The user’s permissions will be deleted',
       connections.length === 0
-        ? 'It has no connections'
+        ? 'The user has no connections'
         : `${counted(connections.length, 'connection')} will be closed`,
     ],
     typed: connections.length > 0 ? name : undefined,

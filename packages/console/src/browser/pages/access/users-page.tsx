@@ -1,4 +1,3 @@
-/** Users, with the vhosts that they may use. */
 import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import type { Column } from '../../parts/list/column.ts'
@@ -40,12 +39,12 @@ function columns(rights: Rights): readonly Column<UserRecord>[] {
     },
     {
       id: 'vhosts',
-      title: 'Vhosts',
+      title: 'Virtual hosts',
       fields: [],
       isMain: true,
       cell: (user) =>
         vhostsOf(user).length === 0 ? (
-          <Tag text="none" tone="bad" title="Without a vhost nobody can connect" />
+          <Tag text="none" tone="bad" title="The user cannot connect without access to a vhost" />
         ) : (
           vhostsOf(user).join(', ')
         ),
@@ -53,7 +52,7 @@ function columns(rights: Rights): readonly Column<UserRecord>[] {
     },
     {
       id: 'login',
-      title: 'Last came',
+      title: 'Last login',
       fields: ['last_login'],
       sort: 'last_login',
       isNumber: true,
@@ -70,11 +69,11 @@ function columns(rights: Rights): readonly Column<UserRecord>[] {
   ]
 }
 
-/** Nodes remember it as long as they run. */
+/** Nodes keep login times in memory only. */
 export function LastLogin({ user: { last_login: atMs } }: { readonly user: UserRecord }): JSX.Element {
   if (typeof atMs === 'number') return <At ms={atMs} />
   return (
-    <span class="quiet" title="Not since the nodes have started">
+    <span class="quiet" title="No login since the nodes started">
       –
     </span>
   )
@@ -96,7 +95,7 @@ export function UsersPage(): JSX.Element {
         actions={
           <>
             <a class="button" href={hashOf(['rights'])}>
-              Rights of all
+              All permissions
             </a>
             <FormLink form="add">Add a user</FormLink>
           </>

@@ -1,4 +1,3 @@
-/** Adding a vhost, and describing one. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
@@ -25,9 +24,9 @@ export function VhostForm({ vhost }: { readonly vhost: Vhost | undefined }): JSX
     ...(type === 'quorum' ? ['--default-queue-type', type] : []),
   ]
   return (
-    <Panel title={vhost === undefined ? 'Add a vhost' : `Change ${vhost.name}`}>
+    <Panel title={vhost === undefined ? 'Add a virtual host' : `Edit ${vhost.name}`}>
       <Form
-        action={vhost === undefined ? 'Add vhost' : 'Save vhost'}
+        action={vhost === undefined ? 'Add virtual host' : 'Save virtual host'}
         request={{ method: 'PUT', path: apiPath('vhosts', name), body }}
         ctl={vhost === undefined ? ['add_vhost', name, ...flags] : undefined}
         nextCtl={isTraced === (vhost?.tracing === true) ? [] : [[isTraced ? 'trace_on' : 'trace_off', '-p', name]]}
@@ -36,28 +35,30 @@ export function VhostForm({ vhost }: { readonly vhost: Vhost | undefined }): JSX
         {vhost === undefined ? (
           <TextField
             label="Name"
-            help="you may do everything in it; others need permissions"
+            help="You get full permissions in the new vhost. Other users need permissions to access it."
             value={name}
             onChange={setName}
             isRequired
           />
         ) : null}
         <TextField label="Description" value={description} onChange={setDescription} />
-        <TextField label="Tags" help="separated by commas" value={tags} onChange={setTags} />
+        <TextField label="Tags" help="Comma-separated." value={tags} onChange={setTags} />
         {vhost === undefined ? (
           <ChoiceField
-            label="Queues are, unless they say otherwise"
+            label="Default queue type"
+            apiKey="default_queue_type"
             value={type}
             values={[
               ['classic', 'classic'],
-              ['quorum', 'quorum: replicated'],
+              ['quorum', 'quorum (replicated)'],
             ]}
             onChange={setType}
           />
         ) : null}
         <CheckField
           label="Trace messages"
-          help="copies of all go to the exchange amq.rabbitmq.trace"
+          apiKey="tracing"
+          help="Copies every message to the exchange amq.rabbitmq.trace."
           value={isTraced}
           onChange={setTraced}
         />

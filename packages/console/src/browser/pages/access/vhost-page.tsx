@@ -1,4 +1,3 @@
-/** One vhost: who may use it, its limits, its state on each node. */
 import type { JSX } from 'preact'
 import { PerSecond } from '../../parts/amount.tsx'
 import { Facts, Section, Stats } from '../../parts/facts.tsx'
@@ -24,16 +23,16 @@ export function VhostPage({ name }: { readonly name: string }): JSX.Element {
   return (
     <>
       <PageHead
-        above={['Vhosts', hashOf(['vhosts'])]}
+        above={['Virtual hosts', hashOf(['vhosts'])]}
         name={name}
         tags={vhost === undefined ? null : <State state={vhostState(vhost)} />}
         actions={
           vhost === undefined ? null : (
             <>
               <a class="button" href={hashOf(['queues'], { vhost: name })}>
-                Its queues
+                Queues
               </a>
-              <FormLink form="change">Change</FormLink>
+              <FormLink form="change">Edit</FormLink>
               <button type="button" class="danger" onClick={() => void askToDelete(name)}>
                 Delete
               </button>
@@ -52,30 +51,28 @@ export function VhostPage({ name }: { readonly name: string }): JSX.Element {
             stats={[
               { name: 'Ready', value: countText(vhost.messages_ready ?? 0) },
               { name: 'Unacknowledged', value: countText(vhost.messages_unacknowledged ?? 0) },
-              { name: 'In', value: <PerSecond of={rateOrZero(vhost.message_stats, 'publish')} /> },
-              { name: 'Out', value: <PerSecond of={rateOrZero(vhost.message_stats, 'deliver_get')} /> },
+              { name: 'Incoming', value: <PerSecond of={rateOrZero(vhost.message_stats, 'publish')} /> },
+              { name: 'Outgoing', value: <PerSecond of={rateOrZero(vhost.message_stats, 'deliver_get')} /> },
               { name: 'Users', value: countText(permissions.length) },
             ]}
           />
-          <Section title="Who may use it">
+          <Section title="Permissions">
             <PermissionTable permissions={permissions} end="user" />
           </Section>
           <div class="columns">
             <Section title="Limits">
               <Limits kind="vhost" name={name} />
             </Section>
-            <Section title="Vhost">
+            <Section title="Virtual host">
               <Facts
                 facts={[
                   ['Description', vhost.description || 'none'],
                   ['Tags', vhost.tags?.join(', ') || 'none'],
                   [
-                    'Queues are',
-                    vhost.default_queue_type === 'undefined'
-                      ? 'classic, unless they say otherwise'
-                      : vhost.default_queue_type,
+                    'Default queue type',
+                    vhost.default_queue_type === 'undefined' ? 'classic' : vhost.default_queue_type,
                   ],
-                  ['On the nodes', <NodeStates key="n" vhost={vhost} />],
+                  ['State by node', <NodeStates key="n" vhost={vhost} />],
                   ['Tracing', vhost.tracing === true ? 'on' : 'off'],
                 ]}
               />
@@ -107,8 +104,8 @@ async function askToDelete(name: string): Promise<void> {
     title: `Delete vhost ${name}?`,
     lines: [
       `${counted(queues.total_count, 'queue')} with ${counted(vhost.messages ?? 0, 'message')} will be lost`,
-      'Its exchanges, bindings, policies and permissions go with it',
-      'Clients that use it are disconnected',
+      'The vhost’s exchanges, bindings, policies and permissions will be deleted',
+      'Connections to the vhost will be closed',
     ],
     typed: name,
     button: 'Delete vhost',

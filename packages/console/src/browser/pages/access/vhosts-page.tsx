@@ -1,4 +1,3 @@
-/** Vhosts, and limits at a glance. */
 import type { JSX } from 'preact'
 import { Count, PerSecond } from '../../parts/amount.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
@@ -15,7 +14,7 @@ import { VhostForm } from './vhost-form.tsx'
 
 type Usages = ReadonlyMap<string | undefined, LimitUsage>
 
-/** Columns that are there unless somebody hides them. */
+/** The limits shown as columns by default. */
 const USUAL = ['max-connections', 'max-queues', 'max-length-bytes']
 
 export function vhostState({ cluster_state: states = {} }: Vhost): string {
@@ -86,8 +85,8 @@ function columns(usages: Usages): readonly Column<Vhost>[] {
     },
     number('messages_ready', 'Ready'),
     number('messages_unacknowledged', 'Unacked'),
-    rate('publish', 'In'),
-    rate('deliver_get', 'Out'),
+    rate('publish', 'Incoming'),
+    rate('deliver_get', 'Outgoing'),
     ...limits,
   ]
 }
@@ -98,7 +97,7 @@ export function VhostsPage(): JSX.Element {
     <>
       <ListPage<Vhost>
         noun="vhost"
-        title="Vhosts"
+        title="Virtual hosts"
         path="api/vhosts"
         isPaged={false}
         sort="name"
@@ -110,10 +109,10 @@ export function VhostsPage(): JSX.Element {
             <a class="button" href={hashOf(['limits'])}>
               Limits
             </a>
-            {isAdministrator.value ? <FormLink form="add">Add a vhost</FormLink> : null}
+            {isAdministrator.value ? <FormLink form="add">Add a virtual host</FormLink> : null}
           </>
         }
-        empty={<p>You may use no vhost: an administrator can give you permissions in one.</p>}
+        empty={<p>You have no access to any virtual host. Ask an administrator for permissions.</p>}
       />
       {openForm() === 'add' && isAdministrator.value ? <VhostForm vhost={undefined} /> : null}
     </>

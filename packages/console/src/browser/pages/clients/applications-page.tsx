@@ -1,4 +1,4 @@
-/** Who is connected, by application: what clients call themselves, without the number of each instance. */
+/** Connections grouped by application: the client-provided name without its instance number. */
 import type { JSX } from 'preact'
 import { Count, PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
@@ -13,27 +13,27 @@ import { countText, trafficText } from '../../text/amounts.ts'
 import { VhostChoice, vhostPath } from '../vhost-choice.tsx'
 import { askToClose, mayClose } from './client-questions.ts'
 
-/** In an address, which holds no empty values: clients without a name. */
+/** Stands for unnamed clients in the URL, which omits empty values. */
 const UNNAMED = '(none)'
-/** As many as the API gives at once. */
+/** The API's maximum page size. */
 const CLOSED_MAX = 500
 
 type Named = Pick<Application, 'name' | 'user'>
 
 export interface AskedClients {
-  /** Empty for those without a name. */
+  /** Empty for unnamed clients. */
   readonly application: string | undefined
   readonly user: string | undefined
 }
 
-/** Whose connections the address asks for. */
+/** The application and user filters in the URL. */
 export function askedClients(): AskedClients {
   const { application, user: of } = address.value.query
   return { application: application === UNNAMED ? '' : application, user: of }
 }
 
 export function askedText({ application, user: of }: AskedClients): string {
-  const name = application === '' ? 'those without a name' : application
+  const name = application === '' ? 'unnamed clients' : application
   return [name, of].filter((word) => word !== undefined).join(' of ')
 }
 
@@ -59,10 +59,7 @@ const ALL: readonly Column<Application>[] = [
     sort: 'name',
     isHead: true,
     cell: (application) => (
-      <ObjectLink
-        to={connectionsOf(application)}
-        name={application.name === '' ? 'without a name' : application.name}
-      />
+      <ObjectLink to={connectionsOf(application)} name={application.name === '' ? '(unnamed)' : application.name} />
     ),
     text: ({ name }) => name,
   },
@@ -76,7 +73,7 @@ const ALL: readonly Column<Application>[] = [
   },
   {
     id: 'vhosts',
-    title: 'Vhosts',
+    title: 'Virtual hosts',
     fields: ['vhosts'],
     cell: ({ vhosts }) => <Name text={vhosts.join(', ')} />,
     text: ({ vhosts }) => vhosts.join(' '),
@@ -90,7 +87,7 @@ const ALL: readonly Column<Application>[] = [
   },
   {
     id: 'hosts',
-    title: 'Machines',
+    title: 'Hosts',
     fields: ['hosts'],
     sort: 'hosts',
     isNumber: true,
@@ -155,10 +152,10 @@ export function ApplicationsPage(): JSX.Element {
       filters={<VhostChoice />}
       actions={
         <a class="button" href={hashOf(['connections'])}>
-          Each connection
+          All connections
         </a>
       }
-      empty={<p>No client is connected.</p>}
+      empty={<p>No connections.</p>}
     />
   )
 }

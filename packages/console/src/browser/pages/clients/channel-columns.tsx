@@ -1,4 +1,3 @@
-/** What a list says of channels. */
 import { Count, PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { Name, ObjectLink, State, Tag } from '../../parts/name.tsx'
@@ -34,7 +33,7 @@ const rate = (field: string, title: string): Column<Channel> => ({
   text: ({ message_stats }) => rateOrZero(message_stats, field),
 })
 
-/** Messages for which there was no queue, since the channel was opened. */
+/** Counts unroutable messages since the channel opened. */
 const unroutableOf = ({ message_stats: stats }: Channel): number =>
   Number(stats?.['drop_unroutable'] ?? 0) + Number(stats?.['return_unroutable'] ?? 0)
 
@@ -58,7 +57,7 @@ const ALL: readonly Column<Channel>[] = [
     text: ({ name }) => name,
   },
   text('user', 'User'),
-  text('vhost', 'Vhost'),
+  text('vhost', 'Virtual host'),
   text('node', 'Node'),
   {
     id: 'mode',
@@ -90,7 +89,7 @@ const ALL: readonly Column<Channel>[] = [
   rate('publish', 'Published'),
   {
     id: 'unroutable',
-    title: 'Without a queue',
+    title: 'Unroutable',
     isNumber: true,
     fields: ['message_stats.drop_unroutable', 'message_stats.return_unroutable'],
     cell: (channel) => <Count of={unroutableOf(channel)} />,

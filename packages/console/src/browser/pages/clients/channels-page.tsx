@@ -1,5 +1,3 @@
-/** All channels that the user may see, and one of them. */
-
 import type { JSX } from 'preact'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, rateSeries } from '../../parts/chart/history.ts'
@@ -38,7 +36,7 @@ export function ChannelsPage(): JSX.Element {
           All consumers
         </a>
       }
-      empty={<p>No channel is open: clients open them in their connections.</p>}
+      empty={<p>No channels.</p>}
     />
   )
 }
@@ -72,7 +70,7 @@ export function ChannelPage({ name }: { readonly name: string }): JSX.Element {
           </Section>
           <Section title="Consumers">
             {consumers.length === 0 ? (
-              <p class="quiet">There are none.</p>
+              <p class="quiet">None.</p>
             ) : (
               <Table
                 label="Consumers"
@@ -88,13 +86,13 @@ export function ChannelPage({ name }: { readonly name: string }): JSX.Element {
   )
 }
 
-/** A channel cannot be closed alone. */
+/** The API cannot close a single channel, so the button closes its connection. */
 function CloseButton({ channel }: { readonly channel: Channel }): JSX.Element | null {
   const name = channel.connection_details?.name
   if (name === undefined || !mayClose(channel)) return null
   return (
     <button type="button" class="danger" onClick={() => askToClose([{ name }], () => go(hashOf(['channels'])))}>
-      Close its connection
+      Close connection
     </button>
   )
 }
@@ -115,12 +113,12 @@ function ChannelFacts({ channel }: { readonly channel: Channel }): JSX.Element {
           ? undefined
           : ['Connection', <ObjectLink key="c" to={hashOf(['connections', connection])} name={connection} />],
         ['User', channel.user],
-        ['Vhost', channel.vhost],
+        ['Virtual host', channel.vhost],
         ['Node', channel.node],
         ['Mode', channel.confirm === true ? 'confirms' : channel.transactional === true ? 'transactions' : 'plain'],
-        ['Prefetch of each consumer', channel.prefetch_count === 0 ? 'no limit' : countText(channel.prefetch_count)],
+        ['Consumer prefetch', channel.prefetch_count === 0 ? 'no limit' : countText(channel.prefetch_count)],
         [
-          'Prefetch of the channel',
+          'Global prefetch',
           channel.global_prefetch_count === 0 ? 'no limit' : countText(channel.global_prefetch_count),
         ],
         ['Unacknowledged', countText(channel.messages_unacknowledged)],

@@ -1,5 +1,3 @@
-/** What is asked before connections are closed. */
-
 import { askFirst, reason } from '../../parts/question.tsx'
 import { apiPath, ask } from '../../state/api.ts'
 import { isAdministrator, user } from '../../state/session.ts'
@@ -9,11 +7,11 @@ import { counted } from '../../text/amounts.ts'
 type Asked = Pick<Connection, 'name' | 'user_provided_name' | 'user'>
 
 const closing = ({ name }: Asked): Promise<unknown> => {
-  const why = reason.value.replace(/[^\x20-\x7e]/g, '?').trim() // A header holds nothing else.
+  const why = reason.value.replace(/[^\x20-\x7e]/g, '?').trim() // HTTP headers only allow ASCII.
   return ask(apiPath('connections', name), { method: 'DELETE', headers: why === '' ? {} : { 'x-reason': why } })
 }
 
-/** Who monitors sees those of all, and closes the own ones. */
+/** Monitoring users see all connections but can only close their own. */
 export function mayClose({ user: of }: Pick<Connection, 'user'>): boolean {
   return isAdministrator.value || of === user.value?.name
 }
@@ -27,7 +25,7 @@ export function askToClose(connections: readonly Asked[], done: () => void): voi
   askFirst({
     title: `Close ${what}?`,
     lines: [
-      'What the client has not acknowledged goes back to its queues; most clients connect again at once',
+      'Unacknowledged messages will be requeued. Most clients reconnect automatically',
       ...(isOne
         ? []
         : connections.map(({ name, user_provided_name: own }) => (own === undefined ? name : `${own}, ${name}`))),

@@ -1,4 +1,3 @@
-/** What a list says of connections. */
 import type { JSX } from 'preact'
 import { PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
@@ -13,7 +12,7 @@ export function connectionKey({ name }: { readonly name: string }): string {
   return hashOf(['connections', name])
 }
 
-/** The name that the client gave itself, then where it comes from. */
+/** The client-provided name, followed by the socket addresses. */
 export function ConnectionName({ connection }: { readonly connection: Connection }): JSX.Element {
   const { name, user_provided_name: own } = connection
   if (own === undefined || own === '') return <ObjectLink to={connectionKey(connection)} name={name} />
@@ -27,7 +26,7 @@ export function ConnectionName({ connection }: { readonly connection: Connection
   )
 }
 
-/** With since when and why, when it is blocked. */
+/** Includes the start time and reason for a blocked connection. */
 export function ConnectionState({ connection }: { readonly connection: Connection }): JSX.Element {
   const { state, blocked_since: since, blocked_reason: reason } = connection
   if (since === undefined) return <State state={state} />
@@ -41,7 +40,7 @@ export function ConnectionState({ connection }: { readonly connection: Connectio
   )
 }
 
-/** `amqplib 0.10.3` */
+/** Returns the client library, such as `amqplib 0.10.3`. */
 export function libraryOf({ client_properties: properties = {} }: Connection): string {
   return [properties['product'], properties['version']].filter((word) => typeof word === 'string').join(' ')
 }
@@ -76,7 +75,7 @@ const ALL: readonly Column<Connection>[] = [
     text: ({ name }) => name,
   },
   text('user', 'User'),
-  text('vhost', 'Vhost'),
+  text('vhost', 'Virtual host'),
   text('node', 'Node'),
   {
     id: 'state',

@@ -1,4 +1,3 @@
-/** One connection. */
 import type { JSX } from 'preact'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, rateSeries } from '../../parts/chart/history.ts'
@@ -60,13 +59,13 @@ export function ConnectionPage({ name }: { readonly name: string }): JSX.Element
             <Section title="Connection">
               <ConnectionFacts connection={connection} />
             </Section>
-            <Section title="What the client says of itself">
+            <Section title="Client properties">
               <Arguments table={connection.client_properties} />
             </Section>
           </div>
           <Section title="Channels">
             {channels === undefined || channels.length === 0 ? (
-              <p class="quiet">There are none.</p>
+              <p class="quiet">None.</p>
             ) : (
               <Table label="Channels" columns={columns} rows={channels} keyOf={channelKey} />
             )}
@@ -79,8 +78,8 @@ export function ConnectionPage({ name }: { readonly name: string }): JSX.Element
 
 function trafficOf(connection: Connection) {
   return rateSeries(connection as unknown as Counted, [
-    ['recv_oct', 'from the client', 1],
-    ['send_oct', 'to the client', 2],
+    ['recv_oct', 'from client', 1],
+    ['send_oct', 'to client', 2],
   ])
 }
 
@@ -91,15 +90,15 @@ function ConnectionFacts({ connection }: { readonly connection: Connection }): J
       facts={[
         ['Address', <Name key="a" text={connection.name} />],
         ['User', connection.user],
-        ['Vhost', connection.vhost],
+        ['Virtual host', connection.vhost],
         ['Node', connection.node],
         ['Connected', <At key="c" ms={connection.connected_at} />],
         ['Client', libraryOf(connection)],
         ['TLS', ssl === true ? `${protocol ?? ''} ${cipher ?? ''}` : 'none'],
-        ['Signed in by', connection.auth_mechanism],
+        ['Authentication', connection.auth_mechanism],
         ['Heartbeat', timeout === 0 ? 'none' : `every ${timeout} s`],
-        ['Channels', `${countText(channels)} of at most ${most === 0 ? '65,535' : countText(most)}`],
-        ['Largest frame', bytesText(connection.frame_max)],
+        ['Channels', `${countText(channels)} of ${most === 0 ? '65,535' : countText(most)}`],
+        ['Frame max', bytesText(connection.frame_max)],
         ['Received', bytesText(connection.recv_oct)],
         ['Sent', bytesText(connection.send_oct)],
       ]}

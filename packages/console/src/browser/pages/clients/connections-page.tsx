@@ -1,4 +1,3 @@
-/** All connections that the user may see. */
 import type { JSX } from 'preact'
 import { Icon } from '../../parts/icon.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
@@ -12,7 +11,7 @@ import { askedClients, askedText } from './applications-page.tsx'
 import { askToClose, mayClose } from './client-questions.ts'
 import { connectionColumns, connectionKey } from './connection-columns.tsx'
 
-/** `connections` or `channels` of the chosen vhost, or of all. */
+/** The API path of the connections or channels in the selected vhost, or in all vhosts. */
 export function clientsPath(what: string): string {
   const vhost = address.value.query['vhost']
   return vhost === undefined ? apiPath(what) : apiPath('vhosts', vhost, what)
@@ -38,7 +37,7 @@ export function ConnectionsPage(): JSX.Element {
               title="Show all"
               onClick={() => changeQuery({ application: undefined, user: undefined, page: undefined }, true)}
             >
-              only <Name text={askedText(asked)} /> <Icon name="close" />
+              Filter: <Name text={askedText(asked)} /> <Icon name="close" />
             </button>
           )}
         </>
@@ -56,7 +55,7 @@ export function ConnectionsPage(): JSX.Element {
           </button>
         )
       }
-      empty={<p>No client is connected. AMQP clients connect to any node.</p>}
+      empty={<p>No connections. AMQP clients can connect to any node.</p>}
     />
   )
 }

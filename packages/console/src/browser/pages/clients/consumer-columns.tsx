@@ -1,4 +1,3 @@
-/** What a list says of consumers. */
 import { Count, PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
@@ -6,15 +5,15 @@ import { type Consumer, rateOrZero } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
 
-/** Messages that it has been handed, and has not settled. */
 const HELD = 'messages_unacknowledged'
-const NOT_TOLD = 'Not known: its node has not told yet, or it is another user’s and you do not monitor.'
+const NOT_TOLD =
+  'Unknown: the consumer’s node has not reported yet, or the consumer belongs to another user and you lack the monitoring tag.'
 
 export function consumerKey({ consumer_tag: tag, channel_details: channel }: Consumer): string {
   return JSON.stringify([channel?.name, tag])
 }
 
-/** `countedOf`: the consumer with its counters, where the row has none. */
+/** `countedOf` looks up the counters for rows that do not include them. */
 export function consumerRates(
   countedOf: (row: Consumer) => Consumer | undefined = (row) => row,
 ): readonly Column<Consumer>[] {
@@ -86,7 +85,7 @@ export const CONSUMER_COLUMNS: readonly Column<Consumer>[] = [
   },
   {
     id: 'held',
-    title: 'Holds',
+    title: 'Unacked',
     fields: [HELD],
     sort: HELD,
     isNumber: true,
@@ -97,7 +96,7 @@ export const CONSUMER_COLUMNS: readonly Column<Consumer>[] = [
   ...consumerRates(),
   {
     id: 'ack',
-    title: 'Acknowledges',
+    title: 'Ack required',
     fields: ['ack_required'],
     cell: ({ ack_required: isManual }) => (isManual === false ? 'no' : 'yes'),
     text: ({ ack_required: isManual }) => isManual !== false,

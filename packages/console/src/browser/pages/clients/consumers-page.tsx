@@ -1,4 +1,3 @@
-/** All consumers. */
 import type { JSX } from 'preact'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import type { Consumer } from '../../state/shapes.ts'
@@ -16,7 +15,7 @@ export function ConsumersPage(): JSX.Element {
       keyOf={consumerKey}
       nameOf={({ consumer_tag: tag, queue }) => `${queue?.name} ${tag}`}
       filters={<VhostChoice />}
-      empty={<p>Nobody consumes at the moment.</p>}
+      empty={<p>No consumers.</p>}
     />
   )
 }

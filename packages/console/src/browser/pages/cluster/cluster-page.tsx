@@ -1,4 +1,4 @@
-/** The nodes, and what may be done with them now. */
+/** The cluster page: members, resource usage and cluster-wide settings. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Section } from '../../parts/facts.tsx'
@@ -19,7 +19,7 @@ import { NodeTable } from './node-table.tsx'
 function NameForm(): JSX.Element {
   const [name, setName] = useState(clusterName.value)
   return (
-    <Panel title="The cluster’s name">
+    <Panel title="Cluster name">
       <Form
         action="Save name"
         request={{ method: 'PUT', path: 'api/cluster-name', body: { name } }}
@@ -28,7 +28,7 @@ function NameForm(): JSX.Element {
       >
         <TextField
           label="Name"
-          help="It stands on every page, in questions and in the colour above them; clients are told it, too."
+          help="Shown on every page and in confirmations, and reported to clients."
           value={name}
           onChange={setName}
           isRequired
@@ -40,7 +40,7 @@ function NameForm(): JSX.Element {
 
 function RebalanceForm(): JSX.Element {
   return (
-    <Panel title="Rebalance the leaders">
+    <Panel title="Rebalance queue leaders">
       <Form
         action="Rebalance"
         request={{ method: 'POST', path: 'api/rebalance/queues' }}
@@ -48,8 +48,8 @@ function RebalanceForm(): JSX.Element {
         onDone={closeForm}
       >
         <p class="quiet">
-          Replicated queues get other leaders, until each node leads about as many. It goes on in the background;
-          “Queues led” shows how far it is.
+          Moves the leaders of replicated queues until each node has about the same number. Rebalancing runs in the
+          background; the “Leaders” column shows the progress.
         </p>
       </Form>
     </Panel>
@@ -60,7 +60,7 @@ function ColourForm(): JSX.Element {
   const [colour, setColour] = useState<Colour | ''>(clusterColour.value ?? '')
   const path = 'api/global-parameters/console_colour'
   return (
-    <Panel title="The cluster’s colour">
+    <Panel title="Cluster colour">
       <Form
         action="Save colour"
         request={colour === '' ? { method: 'DELETE', path } : { method: 'PUT', path, body: { value: colour } }}
@@ -69,14 +69,15 @@ function ColourForm(): JSX.Element {
             ? ['clear_global_parameter', 'console_colour']
             : ['set_global_parameter', 'console_colour', JSON.stringify(colour)]
         }
-        problem={colour === '' && clusterColour.value === undefined ? 'None is chosen.' : undefined}
+        problem={colour === '' && clusterColour.value === undefined ? 'Choose a colour.' : undefined}
         onDone={closeForm}
       >
         <ChoiceField
           label="Colour"
-          help="For everybody who opens the console: so that production looks unlike a test."
+          apiKey="console_colour"
+          help="Applies to all users. Use it to distinguish production from test clusters."
           value={colour}
-          values={[['', 'by its name'], ...COLOUR_NAMES]}
+          values={[['', 'derived from the cluster name'], ...COLOUR_NAMES]}
           onChange={setColour}
         />
       </Form>
@@ -97,7 +98,7 @@ export function ClusterPage(): JSX.Element {
             <>
               {hasNodes.value ? <FormLink form="rebalance">Rebalance</FormLink> : null}
               <FormLink form="colour">Colour</FormLink>
-              <FormLink form="name">Change its name</FormLink>
+              <FormLink form="name">Rename</FormLink>
             </>
           ) : null}
         </div>

@@ -27,28 +27,31 @@ test('it is said which node may be stopped', () => {
   const held = { may_be_stopped: false, queues_stopping: 4 }
   expect(clusterWord(cluster(3, [member('a', held), member('b'), member('c', held)]))).toEqual({
     tone: 'good',
-    text: '3 of 3 disc nodes run, majority safe; b may be stopped now.',
+    text: '3 of 3 disc nodes running, quorum available; b can be stopped safely.',
   })
-  expect(clusterWord(cluster(3, [member('a'), member('b'), member('c')])).text).toContain('one of a, b and c may')
-  expect(stayReason(member('a', held))).toBe('4 queues would stop')
+  expect(clusterWord(cluster(3, [member('a'), member('b'), member('c')])).text).toContain('one of a, b and c can')
+  expect(stayReason(member('a', held))).toBe('4 queues would be unavailable')
 })
 
 test('a majority that is lost, or nearly, is said first', () => {
   const down = { running: false, may_be_stopped: false }
   const last = member('a', { may_be_stopped: false })
   expect(clusterWord(cluster(1, [last, member('b', down), member('c', down)])).tone).toBe('bad')
-  expect(clusterWord(cluster(2, [last, last, member('c', down)])).text).toContain('takes the majority')
-  expect(stayReason(last)).toBe('the majority needs it')
+  expect(clusterWord(cluster(2, [last, last, member('c', down)])).text).toContain('quorum will be lost')
+  expect(stayReason(last)).toBe('required for quorum')
 })
 
 test('a node that is cut off does not call the majority safe, and says since when it misses the others', () => {
   const view = { ...VIEW, reaches: ['a'], misses_since: { b: 7_000, c: 5_000 } }
   const facts = cluster(3, [member('a', { view }), member('b', { view: null }), member('c', { view: null })])
-  expect(clusterWord(facts)).toMatchObject({ tone: 'bad', text: expect.stringContaining('1 of 3 disc nodes answers') })
-  expect(separations(facts)).toEqual([{ text: 'a does not reach b, c', sinceMs: 5_000 }])
+  expect(clusterWord(facts)).toMatchObject({
+    tone: 'bad',
+    text: expect.stringContaining('1 of 3 disc nodes reachable'),
+  })
+  expect(separations(facts)).toEqual([{ text: 'a cannot reach b, c', sinceMs: 5_000 }])
 })
 
 test('of a node that does not tell since when, no time is made up', () => {
   const facts = cluster(3, [member('a', { view: { ...VIEW, reaches: ['a', 'c'] } }), member('b'), member('c')])
-  expect(separations(facts)).toEqual([{ text: 'a does not reach b', sinceMs: undefined }])
+  expect(separations(facts)).toEqual([{ text: 'a cannot reach b', sinceMs: undefined }])
 })

@@ -1,7 +1,7 @@
-/** Whether the cluster can decide, and which nodes may be stopped, in one sentence. */
+/** Summarises the quorum status and which nodes can be stopped safely. */
 import { counted } from '../../text/amounts.ts'
 
-/** What a node has kept of a side of a partition that has lost. */
+/** Messages that a node saved from the losing side of a partition. */
 export interface KeptMessages {
   readonly vhost: string
   readonly queue: string
@@ -25,7 +25,7 @@ export interface ClusterMember {
   readonly view: {
     readonly leader: string | null
     readonly reaches: readonly string[]
-    /** Milliseconds since 1970, by the name of one that it does not reach. */
+    /** When each unreachable node was first missed, in Unix milliseconds. */
     readonly misses_since?: Readonly<Record<string, number>>
     readonly partition: 'paused' | 'alone' | null
   } | null
@@ -55,32 +55,32 @@ export interface ClusterWord {
 }
 
 export function clusterWord({ disc_nodes: disc, members }: ClusterFacts): ClusterWord {
-  const begin = `${disc.running} of ${counted(disc.total, 'disc node')} ${disc.running === 1 ? 'runs' : 'run'}`
+  const begin = `${disc.running} of ${counted(disc.total, 'disc node')} running`
   if (disc.running < disc.majority)
-    return { tone: 'bad', text: `${begin}: no majority, so nothing can be declared or changed.` }
-  // Without a majority nobody is declared down: those on the other side of a partition count as running.
+    return { tone: 'bad', text: `${begin}: no quorum, so declarations and other changes will fail.` }
+  // Without a quorum no node can be marked down, so unreachable nodes still count as running.
   const answering =
     disc.running - members.filter(({ type, running, view }) => type === 'disc' && running && view === null).length
   if (answering < disc.majority) {
-    const reached = `${answering} of ${counted(disc.total, 'disc node')} ${answering === 1 ? 'answers' : 'answer'}`
-    return { tone: 'bad', text: `${reached}: no majority, so nothing can be declared or changed here.` }
+    const reached = `${answering} of ${counted(disc.total, 'disc node')} reachable`
+    return { tone: 'bad', text: `${reached}: no quorum, so declarations and other changes will fail on this node.` }
   }
   const free = members.filter((member) => member.running && member.may_be_stopped).map(({ name }) => name)
-  const safe = `${begin}, majority safe`
-  if (free.length > 0) return { tone: 'good', text: `${safe}; ${oneOf(free)} may be stopped now.` }
-  if (disc.total === 1) return { tone: 'fair', text: `${begin}: a cluster of one stops with its node.` }
+  const safe = `${begin}, quorum available`
+  if (free.length > 0) return { tone: 'good', text: `${safe}; ${oneOf(free)} can be stopped safely.` }
+  if (disc.total === 1) return { tone: 'fair', text: `${begin}: a single-node cluster has no redundancy.` }
   if (disc.running === disc.majority)
-    return { tone: 'fair', text: `${begin}: the next that stops takes the majority with it.` }
-  return { tone: 'fair', text: `${safe}; queues would stop with any node.` }
+    return { tone: 'fair', text: `${begin}: quorum will be lost if another node stops.` }
+  return { tone: 'fair', text: `${safe}; stopping any node would make queues unavailable.` }
 }
 
 export interface Separation {
   readonly text: string
-  /** When the first of them was missed. */
+  /** When the first of the nodes became unreachable. */
   readonly sinceMs: number | undefined
 }
 
-/** Who does not reach whom, of those that count as running. */
+/** Lists, for each node, the running nodes that it cannot reach. */
 export function separations({ members }: ClusterFacts): readonly Separation[] {
   const running = members.filter((member) => member.running).map(({ name }) => name)
   return members.flatMap(({ name, view }) => {
@@ -88,7 +88,7 @@ export function separations({ members }: ClusterFacts): readonly Separation[] {
     if (missing.length === 0) return []
     const times = missing.flatMap((other) => view?.misses_since?.[other] ?? [])
     const sinceMs = times.length === 0 ? undefined : Math.min(...times)
-    return [{ text: `${name} does not reach ${missing.join(', ')}`, sinceMs }]
+    return [{ text: `${name} cannot reach ${missing.join(', ')}`, sinceMs }]
   })
 }
 
@@ -96,8 +96,8 @@ function oneOf(names: readonly string[]): string {
   return names.length === 1 ? String(names[0]) : `one of ${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
 }
 
-/** Why a node should stay; empty when it may be stopped. */
+/** Why a node cannot be stopped safely. Empty if it can. */
 export function stayReason({ queues_stopping: queues, may_be_stopped: isFree, running }: ClusterMember): string {
   if (!running || isFree) return ''
-  return queues > 0 ? `${counted(queues, 'queue')} would stop` : 'the majority needs it'
+  return queues > 0 ? `${counted(queues, 'queue')} would be unavailable` : 'required for quorum'
 }

@@ -1,4 +1,4 @@
-/** What importing a file would do, object by object. */
+/** Previews a definitions import, object by object. */
 import type { JSX } from 'preact'
 import { Name } from '../../parts/name.tsx'
 import { Loading, Notice } from '../../parts/notice.tsx'

@@ -55,12 +55,12 @@ function Export(): JSX.Element {
       <ScopeField vhost={vhost} onChange={setVhost} />
       <label class="check">
         <input type="checkbox" checked={hasPasswords} onChange={(event) => setPasswords(event.currentTarget.checked)} />
-        <span>With the hashes of passwords</span>
+        <span>Include password hashes</span>
       </label>
       {error === '' ? null : <Notice tone="bad" title={error} />}
       <div class="actions">
         <button type="button" class="main-action" onClick={() => void run()}>
-          Save definitions
+          Export definitions
         </button>
       </div>
     </div>

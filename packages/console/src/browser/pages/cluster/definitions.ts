@@ -1,4 +1,4 @@
-/** A file of definitions, as far as the console looks into it. */
+/** Summarises and redacts definitions files. */
 import { counted } from '../../text/amounts.ts'
 
 export type Definitions = Readonly<Record<string, unknown>>
@@ -13,7 +13,7 @@ const KINDS: readonly (readonly [key: string, noun: string, plural?: string])[] 
   ['bindings', 'binding'],
 ]
 
-/** `3 queues`, ... */
+/** Returns counts such as `3 queues`. */
 export function contentsOf(definitions: Definitions): readonly string[] {
   return KINDS.flatMap(([key, noun, plural]) => {
     const list = definitions[key]
@@ -21,7 +21,7 @@ export function contentsOf(definitions: Definitions): readonly string[] {
   })
 }
 
-/** Users stay, and cannot sign in until they are given a password. */
+/** The users are kept, but cannot sign in until they get a new password. */
 export function withoutPasswords(definitions: Definitions): Definitions {
   const { users } = definitions
   if (!Array.isArray(users)) return definitions

@@ -1,4 +1,4 @@
-/** What a node asks of its disk, and how long it waits for it. */
+/** A node's disk I/O rates and latencies. */
 import type { JSX } from 'preact'
 import { Count, PerSecond } from '../../parts/amount.tsx'
 import { Section } from '../../parts/facts.tsx'
@@ -15,7 +15,7 @@ const SORTS: readonly Sort[] = [
   { title: 'Syncs', field: 'io_sync', hasBytes: false },
 ]
 
-/** Nothing of a node that does not count: an older one, or one that has its files in memory. */
+/** Renders nothing for nodes without I/O counters: older versions and in-memory nodes. */
 export function DiskWork({ node }: { readonly node: Counted }): JSX.Element | null {
   if (node['io_sync_count'] === undefined) return null
   const number = (title: string, cell: Column<Sort>['cell'], isMain = false): Column<Sort> => ({
@@ -33,20 +33,22 @@ export function DiskWork({ node }: { readonly node: Counted }): JSX.Element | nu
       <PerSecond
         of={each}
         text={timeText}
-        whyUnknown={isIdle ? 'There was none between the last two looks.' : undefined}
+        whyUnknown={isIdle ? 'No operations between the last two samples.' : undefined}
       />
     )
   }
   const columns: readonly Column<Sort>[] = [
-    { id: 'what', title: 'What', fields: [], isHead: true, cell: ({ title }) => title },
-    number('Now', ({ field }) => <PerSecond of={rateOrZero(node, `${field}_count`)} />, true),
-    number('Bytes now', ({ field, hasBytes }) =>
+    { id: 'what', title: 'Operation', fields: [], isHead: true, cell: ({ title }) => title },
+    number('Rate', ({ field }) => <PerSecond of={rateOrZero(node, `${field}_count`)} />, true),
+    number('Throughput', ({ field, hasBytes }) =>
       hasBytes ? <PerSecond of={rateOrZero(node, `${field}_bytes`)} text={trafficText} /> : null,
     ),
-    number('Each takes', ({ field }) => lately(field), true),
-    number('Since the start', ({ field }) => <Count of={node[`${field}_count`]} />),
-    number('Bytes in all', ({ field, hasBytes }) => (hasBytes ? bytesText(node[`${field}_bytes`]) : null)),
-    number('Each took', ({ field }) => timeText(node[`${field}_count`] === 0 ? undefined : node[`${field}_avg_time`])),
+    number('Latency', ({ field }) => lately(field), true),
+    number('Total', ({ field }) => <Count of={node[`${field}_count`]} />),
+    number('Total bytes', ({ field, hasBytes }) => (hasBytes ? bytesText(node[`${field}_bytes`]) : null)),
+    number('Mean latency', ({ field }) =>
+      timeText(node[`${field}_count`] === 0 ? undefined : node[`${field}_avg_time`]),
+    ),
   ]
   return (
     <Section title="Disk I/O">
@@ -55,7 +57,7 @@ export function DiskWork({ node }: { readonly node: Counted }): JSX.Element | nu
   )
 }
 
-/** A good disk takes less than a millisecond. */
+/** Shows decimals for short times, because a fast disk takes less than a millisecond. */
 function timeText(ms: unknown): string {
   return isKnown(ms) ? `${ms.toFixed(ms < 10 ? 2 : 0)} ms` : UNKNOWN
 }

@@ -1,4 +1,3 @@
-/** What the cluster can do since which version, and switching it on. */
 import type { JSX } from 'preact'
 import type { Column } from '../../parts/list/column.ts'
 import { ListPage } from '../../parts/list/list-page.tsx'
@@ -15,7 +14,10 @@ interface Flag {
 function askToEnable(name: string): void {
   askFirst({
     title: name === 'all' ? 'Enable all feature flags?' : `Enable ${name}?`,
-    lines: ['It cannot be taken back', 'Nodes of older versions that do not know it can no longer join'],
+    lines: [
+      'A feature flag cannot be disabled again',
+      'Nodes running versions without the flag will be unable to join the cluster',
+    ],
     button: 'Enable',
     steps: [{ name, run: () => ask(apiPath('feature-flags', name, 'enable'), { method: 'PUT', body: {} }) }],
     onDone: () => undefined,
@@ -32,7 +34,7 @@ const COLUMNS: readonly Column<Flag>[] = [
     cell: ({ name }) => <Name text={name} />,
     text: ({ name }) => name,
   },
-  { id: 'desc', title: 'Brings', fields: ['desc'], cell: ({ desc }) => desc, text: ({ desc }) => desc },
+  { id: 'desc', title: 'Description', fields: ['desc'], cell: ({ desc }) => desc, text: ({ desc }) => desc },
   {
     id: 'state',
     title: 'State',
@@ -72,7 +74,7 @@ export function FeatureFlagsPage(): JSX.Element {
           Enable all
         </button>
       }
-      empty={<p>There are none.</p>}
+      empty={<p>None.</p>}
     />
   )
 }

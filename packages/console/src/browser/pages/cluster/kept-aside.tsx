@@ -1,4 +1,4 @@
-/** Messages of a side of a partition that has lost: what they wait for, and how they come back. */
+/** Messages saved from the losing side of a partition, and the state of their republishing. */
 import type { JSX } from 'preact'
 import { Section } from '../../parts/facts.tsx'
 import type { Column } from '../../parts/list/column.ts'
@@ -10,7 +10,7 @@ import type { ClusterMember, KeptMessages } from './cluster-text.ts'
 
 type Kept = KeptMessages & { readonly node: string }
 
-/** As the node words it. */
+/** Must match the reason that the node reports. */
 const NO_QUEUE = 'there is no such queue'
 
 const COLUMNS: readonly Column<Kept>[] = [
@@ -20,7 +20,7 @@ const COLUMNS: readonly Column<Kept>[] = [
     fields: [],
     isHead: true,
     cell: ({ vhost, queue }) =>
-      queue === '' ? 'without a name' : <ObjectLink to={hashOf(['queues', vhost, queue])} name={queue} />,
+      queue === '' ? '(unnamed)' : <ObjectLink to={hashOf(['queues', vhost, queue])} name={queue} />,
   },
   { id: 'node', title: 'Node', fields: [], cell: ({ node }) => <Name text={node} /> },
   {
@@ -31,22 +31,22 @@ const COLUMNS: readonly Column<Kept>[] = [
     isMain: true,
     cell: ({ messages }) => countText(messages),
   },
-  { id: 'way', title: 'How they come back', fields: [], isMain: true, cell: (kept) => <WayBack kept={kept} /> },
+  { id: 'way', title: 'Republishing', fields: [], isMain: true, cell: (kept) => <WayBack kept={kept} /> },
   { id: 'file', title: 'File', fields: [], cell: ({ file }) => <Name text={file} /> },
 ]
 
 function WayBack({ kept: { state, reason, vhost, queue } }: { readonly kept: Kept }): JSX.Element {
-  if (state === 'publishing') return <>They are published again now.</>
-  if (state === 'kept') return <>Not by themselves: cluster_partition_handling.autoheal.salvage is keep.</>
+  if (state === 'publishing') return <>In progress.</>
+  if (state === 'kept') return <>Manual, because cluster_partition_handling.autoheal.salvage is set to keep.</>
   if (reason !== NO_QUEUE || queue === '')
     return (
       <>
-        By themselves, later: <Name text={reason} />.
+        Will be retried automatically: <Name text={reason} />.
       </>
     )
   return (
     <>
-      When the queue is there again: <a href={hashOf(['queues'], { form: 'add', vhost, of: queue })}>add it</a>.
+      Waiting for the queue to exist: <a href={hashOf(['queues'], { form: 'add', vhost, of: queue })}>add the queue</a>.
     </>
   )
 }
@@ -55,8 +55,8 @@ export function KeptAside({ members }: { readonly members: readonly ClusterMembe
   const kept = members.flatMap(({ name: node, state }) => (state?.kept_aside ?? []).map((one) => ({ ...one, node })))
   if (kept.length === 0) return null
   return (
-    <Section title="Kept aside after a partition">
-      <Table label="Kept aside" columns={COLUMNS} rows={kept} keyOf={({ node, file }) => `${node} ${file}`} />
+    <Section title="Messages saved for republishing after a partition">
+      <Table label="Saved messages" columns={COLUMNS} rows={kept} keyOf={({ node, file }) => `${node} ${file}`} />
     </Section>
   )
 }

@@ -1,4 +1,3 @@
-/** What each member has of the queues, and whether it may be stopped. */
 import { Count } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { ObjectLink, State, Tag } from '../../parts/name.tsx'
@@ -8,9 +7,9 @@ import { type ClusterFacts, type ClusterMember, stayReason } from './cluster-tex
 
 function stateWord({ running, maintenance, view }: ClusterMember): string {
   if (!running) return 'down'
-  if (view === null) return 'no answer'
+  if (view === null) return 'unreachable'
   if (view.partition === 'paused') return 'paused'
-  if (view.partition === 'alone') return 'on its own'
+  if (view.partition === 'alone') return 'partitioned'
   return maintenance ? 'in maintenance' : 'running'
 }
 
@@ -25,21 +24,21 @@ export function memberColumns({ metadata_leader: leader }: ClusterFacts): readon
         <span class="tags">
           <ObjectLink to={hashOf(['nodes', name])} name={name} />
           {type === 'ram' ? <Tag text="ram" tone="quiet" /> : null}
-          {name === leader ? <Tag text="leads the metadata" /> : null}
+          {name === leader ? <Tag text="metadata leader" /> : null}
         </span>
       ),
     },
     { id: 'state', title: 'State', fields: [], isMain: true, cell: (member) => <State state={stateWord(member)} /> },
     {
       id: 'led',
-      title: 'Queues led',
+      title: 'Leaders',
       fields: [],
       isNumber: true,
       cell: ({ queues_led: count }) => <Count of={count} />,
     },
     {
       id: 'mirrors',
-      title: 'Mirrors in step',
+      title: 'Mirrors in sync',
       fields: [],
       isNumber: true,
       cell: ({ mirrors, mirrors_in_step: inSync }) =>
@@ -58,7 +57,7 @@ export function memberColumns({ metadata_leader: leader }: ClusterFacts): readon
     },
     {
       id: 'stop',
-      title: 'May it be stopped?',
+      title: 'Safe to stop',
       fields: [],
       isMain: true,
       cell: (member) =>

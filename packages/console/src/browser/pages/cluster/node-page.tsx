@@ -1,5 +1,3 @@
-/** One node. */
-
 import type { JSX } from 'preact'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, pointsOf } from '../../parts/chart/history.ts'
@@ -42,8 +40,8 @@ export function NodePage({ name }: { readonly name: string }): JSX.Element {
       ) : node.running === true ? (
         <Running node={node} />
       ) : (
-        <Notice tone="bad" title="This node does not run.">
-          Queues that only it has are down until it is back. Start it, or take it out with{' '}
+        <Notice tone="bad" title="This node is not running.">
+          Queues without a replica on another node are unavailable. Start the node, or remove it with{' '}
           <code>ctl forget_cluster_node</code>.
         </Notice>
       )}
@@ -70,8 +68,8 @@ function Running({ node }: { readonly node: Node }): JSX.Element {
           },
           { name: 'File descriptors', value: countText(node.fd_used), note: `of ${countText(node.fd_total)}` },
           { name: 'Sockets', value: countText(node.sockets_used), note: `of ${countText(node.sockets_total)}` },
-          { name: 'Up for', value: durationText(node.uptime) },
-          { name: 'Processors', value: countText(node.processors) },
+          { name: 'Uptime', value: durationText(node.uptime) },
+          { name: 'CPU cores', value: countText(node.processors) },
         ]}
       />
       <div class="charts">
@@ -89,18 +87,18 @@ function Running({ node }: { readonly node: Node }): JSX.Element {
       </div>
       <DiskWork node={node as unknown as Counted} />
       <div class="columns">
-        <Section title="Where its memory goes">
+        <Section title="Memory breakdown">
           <MemoryParts memory={node.memory} />
         </Section>
         <Section title="Node">
           <Facts
             facts={[
               ['Version', node.applications?.[0]?.version],
-              ['Process', node.os_pid],
-              ['Listens on', <NodePorts key="p" name={node.name} />],
-              ['Data', node.db_dir],
-              ['Log', node.log_files?.join(', ')],
-              ['Configuration', node.config_files?.length === 0 ? 'none' : node.config_files?.join(', ')],
+              ['Process ID', node.os_pid],
+              ['Listeners', <NodePorts key="p" name={node.name} />],
+              ['Data directory', node.db_dir],
+              ['Log files', node.log_files?.join(', ')],
+              ['Configuration files', node.config_files?.length === 0 ? 'none' : node.config_files?.join(', ')],
               ['Disk', <DiskMeter key="d" node={node} />],
             ]}
           />

@@ -1,4 +1,4 @@
-/** One row a node, with how much of its limits it uses. */
+/** The table of nodes with their resource usage. */
 import type { JSX } from 'preact'
 import { Meter } from '../../parts/facts.tsx'
 import type { Column } from '../../parts/list/column.ts'
@@ -16,7 +16,7 @@ export function stateOf({ running, being_drained: isDrained }: Node): string {
   return running !== true ? 'down' : isDrained === true ? 'in maintenance' : 'running'
 }
 
-/** Free space counts against what has to stay free. */
+/** The meter fills as free space approaches the free disk space limit. */
 export function DiskMeter({ node }: { readonly node: Node }): JSX.Element {
   const { disk_free: free, disk_free_limit: limit, disk_free_alarm: isLow } = node
   return (
@@ -82,7 +82,7 @@ const COLUMNS: readonly Column<Node>[] = [
     isNumber: true,
     cell: ({ sockets_used: used }) => countText(used),
   },
-  { id: 'uptime', title: 'Up for', fields: ['uptime'], isNumber: true, cell: ({ uptime }) => durationText(uptime) },
+  { id: 'uptime', title: 'Uptime', fields: ['uptime'], isNumber: true, cell: ({ uptime }) => durationText(uptime) },
   {
     id: 'version',
     title: 'Version',

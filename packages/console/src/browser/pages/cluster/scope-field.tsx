@@ -1,10 +1,9 @@
-/** The whole cluster, or one vhost. */
 import type { JSX } from 'preact'
 import { ChoiceField } from '../../parts/form/fields.tsx'
 import { vhosts } from '../../state/cluster.ts'
 import { visibleText } from '../../text/visible-text.ts'
 
-/** Empty: the whole cluster. */
+/** An empty `vhost` selects all vhosts. */
 export function ScopeField({
   vhost,
   onChange,
@@ -13,5 +12,12 @@ export function ScopeField({
   readonly onChange: (vhost: string) => void
 }): JSX.Element {
   const values = vhosts.value.map((name) => [name, `vhost ${visibleText(name)}`] as const)
-  return <ChoiceField label="Of" value={vhost} values={[['', 'the whole cluster'], ...values]} onChange={onChange} />
+  return (
+    <ChoiceField
+      label="Virtual host"
+      value={vhost}
+      values={[['', 'all virtual hosts'], ...values]}
+      onChange={onChange}
+    />
+  )
 }

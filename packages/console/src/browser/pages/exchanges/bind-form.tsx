@@ -1,4 +1,4 @@
-/** Binding a queue or an exchange to an exchange; the page is about one end. */
+/** Binds a queue or exchange to an exchange. The current page supplies one end of the binding. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
@@ -11,7 +11,7 @@ import { useKnownNames } from '../../state/known-names.ts'
 
 interface BindProps {
   readonly vhost: string
-  /** The end that is known. */
+  /** Exactly one of `from` and `toQueue` is set. */
   readonly from?: string
   readonly toQueue?: string
 }
@@ -39,13 +39,14 @@ export function BindForm({ vhost, from, toQueue }: BindProps): JSX.Element {
           <TextField label="From exchange" value={other} onChange={setOther} known={known} isRequired />
         ) : (
           <>
-            <ChoiceField label="To" value={kind} values={KINDS} onChange={setKind} />
+            <ChoiceField label="Destination type" value={kind} values={KINDS} onChange={setKind} />
             <TextField label="Name" value={other} onChange={setOther} known={known} isRequired />
           </>
         )}
         <TextField
           label="Routing key"
-          help="for a topic exchange: * is a word, # any number of them"
+          apiKey="routing_key"
+          help="For a topic exchange, * matches one word and # matches zero or more words."
           value={key}
           onChange={setKey}
         />
@@ -56,16 +57,16 @@ export function BindForm({ vhost, from, toQueue }: BindProps): JSX.Element {
 }
 
 const KINDS = [
-  ['queue', 'a queue'],
-  ['exchange', 'another exchange'],
+  ['queue', 'Queue'],
+  ['exchange', 'Exchange'],
 ] as const
 
 const HEADERS = [
   {
     name: 'x-match',
-    title: 'Headers that have to match',
+    title: 'Header match mode',
     kind: 'text' as const,
     choices: ['all', 'any'],
-    help: 'for a headers exchange; the others are the headers',
+    help: 'For a headers exchange. The other arguments are the headers to match.',
   },
 ]

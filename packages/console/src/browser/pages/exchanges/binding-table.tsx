@@ -1,4 +1,3 @@
-/** Bindings, seen from one of their ends. */
 import type { JSX } from 'preact'
 import { Arguments } from '../../parts/facts.tsx'
 import type { Column } from '../../parts/list/column.ts'
@@ -12,16 +11,16 @@ import { askToUnbind } from './exchange-actions.tsx'
 
 interface BindingTableProps {
   readonly live: Live<readonly Binding[]>
-  /** The one that is shown; the page is about the other. */
+  /** The end to list. The current page is the other end. */
   readonly end: 'source' | 'destination'
-  /** As far as the end that the page is about allows it. */
+  /** Whether the user's permissions on the current page's object allow unbinding. */
   readonly mayUnbind: boolean
 }
 
 export function BindingTable({ live, end, mayUnbind }: BindingTableProps): JSX.Element {
   const { value: bindings, error } = live
   if (bindings === undefined) return error === undefined ? <Loading /> : <Failure error={error} what="bindings" />
-  if (bindings.length === 0) return <p class="quiet">There are none.</p>
+  if (bindings.length === 0) return <p class="quiet">None.</p>
   const columns: readonly Column<Binding>[] = [
     {
       id: 'end',

@@ -1,4 +1,4 @@
-/** A message that is to be published again, perhaps changed: the form begins with it. */
+/** Hands a message from the message browser to the publish form, for republishing. */
 import { signal } from '@preact/signals'
 import type { Table } from '../../state/shapes.ts'
 
@@ -6,7 +6,7 @@ export interface Draft {
   readonly routingKey: string
   readonly payload: string
   readonly encoding: 'string' | 'base64'
-  /** Without headers. */
+  /** Excludes the headers. */
   readonly properties: Table
   readonly headers: Table
 }
@@ -17,7 +17,7 @@ export function keepDraft(message: Draft): void {
   draft.value = message
 }
 
-/** Once: the next form begins empty. */
+/** Clears the draft, so that the next form starts empty. */
 export function takeDraft(): Draft | undefined {
   const taken = draft.peek()
   draft.value = undefined

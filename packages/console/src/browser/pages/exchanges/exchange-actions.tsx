@@ -1,5 +1,3 @@
-/** What can be done with an exchange and its bindings. */
-
 import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { askFirst } from '../../parts/question.tsx'
@@ -15,7 +13,7 @@ import { PublishForm } from './publish-form.tsx'
 interface ActionsProps {
   readonly exchange: Exchange
   readonly rights: Rights
-  /** Messages that it keeps for later. */
+  /** The number of messages that the exchange stores. */
   readonly waiting: number
 }
 
@@ -41,7 +39,7 @@ export function ExchangeActions({ exchange, rights, waiting }: ActionsProps): JS
   )
 }
 
-/** Looks first, so that the question names what is there now. */
+/** Fetches the bindings first, so that the confirmation shows current counts. */
 async function askToDelete(exchange: Exchange, waiting: number): Promise<void> {
   const { vhost, name } = exchange
   const [outgoing, incoming] = await Promise.all(
@@ -54,9 +52,9 @@ async function askToDelete(exchange: Exchange, waiting: number): Promise<void> {
     title: `Delete exchange ${name}?`,
     vhost,
     lines: [
-      ...(count === 0 ? ['Nothing is bound to it'] : [`${counted(count, 'binding')} will go`]),
-      ...(waiting === 0 ? [] : [`${counted(waiting, 'message')} that it keeps will be lost`]),
-      'Whoever publishes to it is refused from then on',
+      ...(count === 0 ? ['The exchange has no bindings'] : [`${counted(count, 'binding')} will be deleted`]),
+      ...(waiting === 0 ? [] : [`${counted(waiting, 'message')} stored by the exchange will be lost`]),
+      'Publishing to the exchange will fail',
     ],
     typed: count + waiting > 0 ? name : undefined,
     button: 'Delete exchange',
@@ -71,7 +69,7 @@ async function askToDelete(exchange: Exchange, waiting: number): Promise<void> {
     ],
     onDone: (failed) => {
       if (failed.length === 0) go(hashOf(['exchanges']))
-      // It may be unused no more. If that cannot be seen, the question stays as it is.
+      // The exchange may have gained a binding. Ask again with new counts, or keep the dialog if that fails.
       else askToDelete(exchange, waiting).catch(() => undefined)
     },
   })
@@ -89,7 +87,7 @@ export function askToUnbind({
   askFirst({
     title: `Unbind ${destination} from ${source}?`,
     vhost,
-    lines: [`Messages with the key “${key}” no longer come there by this binding`],
+    lines: [`Messages with the routing key “${key}” will no longer be routed by this binding`],
     button: 'Unbind',
     steps: [
       {

@@ -1,4 +1,3 @@
-/** Adding an exchange. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
@@ -13,20 +12,20 @@ import { EXCHANGE_ARGUMENTS } from '../rules/known-arguments.ts'
 import { useVhost, VhostField } from '../vhost-choice.tsx'
 
 const TYPES = [
-  ['topic', 'topic: to bindings whose pattern matches the key'],
-  ['direct', 'direct: to bindings with the same key'],
-  ['fanout', 'fanout: to all bindings'],
-  ['headers', 'headers: to bindings whose headers match'],
-  ['x-consistent-hash', 'x-consistent-hash: to one, by the key'],
-  ['x-local-random', 'x-local-random: to one random queue on the same node'],
-  ['x-modulus-hash', 'x-modulus-hash: to one, by the key'],
-  ['x-random', 'x-random: to any one'],
-  ['x-delayed-message', 'x-delayed-message: later, after the time in a header'],
-  ['x-message-deduplication', 'x-message-deduplication: to all, each id once'],
-  ['x-recent-history', 'x-recent-history: to all, and the last ones to new bindings'],
+  ['topic', 'topic: routes by routing key pattern'],
+  ['direct', 'direct: routes by exact routing key'],
+  ['fanout', 'fanout: routes to all bindings'],
+  ['headers', 'headers: routes by message headers'],
+  ['x-consistent-hash', 'x-consistent-hash: one binding, by routing key hash'],
+  ['x-local-random', 'x-local-random: one random queue on the same node'],
+  ['x-modulus-hash', 'x-modulus-hash: one binding, by routing key hash'],
+  ['x-random', 'x-random: one random binding'],
+  ['x-delayed-message', 'x-delayed-message: routes after a delay'],
+  ['x-message-deduplication', 'x-message-deduplication: fanout without duplicates'],
+  ['x-recent-history', 'x-recent-history: fanout that replays to new bindings'],
 ] as const
 
-/** Types that are refused without an argument: it is put into the form with them. */
+/** The required argument of each exchange type, added to the form when the type is selected. */
 const NEEDED: Readonly<Record<string, Omit<ArgumentRow, 'id'>>> = {
   'x-delayed-message': { name: 'x-delayed-type', kind: 'text', text: 'direct' },
   'x-message-deduplication': { name: 'x-cache-size', kind: 'count', text: '10000' },
@@ -66,6 +65,7 @@ export function ExchangeForm(): JSX.Element {
         <TextField label="Name" value={name} onChange={setName} isRequired />
         <ChoiceField
           label="Type"
+          apiKey="type"
           value={type}
           values={TYPES}
           onChange={(chosen) => {
@@ -73,15 +73,28 @@ export function ExchangeForm(): JSX.Element {
             setRows(withNeeded(rows, chosen))
           }}
         />
-        <CheckField label="Durable" help="it is there again after a restart" value={isDurable} onChange={setDurable} />
-        <CheckField label="Delete it with its last binding" value={isAutoDelete} onChange={setAutoDelete} />
+        <CheckField
+          label="Durable"
+          apiKey="durable"
+          help="Survives a broker restart."
+          value={isDurable}
+          onChange={setDurable}
+        />
+        <CheckField
+          label="Auto-delete"
+          apiKey="auto_delete"
+          help="Deletes the exchange when its last binding is removed."
+          value={isAutoDelete}
+          onChange={setAutoDelete}
+        />
         <CheckField
           label="Internal"
-          help="only other exchanges bring messages"
+          apiKey="internal"
+          help="Only other exchanges can route to this exchange."
           value={isInternal}
           onChange={setInternal}
         />
-        <ArgumentEditor legend="Rules" known={EXCHANGE_ARGUMENTS} rows={rows} onChange={setRows} />
+        <ArgumentEditor legend="Arguments" known={EXCHANGE_ARGUMENTS} rows={rows} onChange={setRows} />
       </Form>
     </Panel>
   )

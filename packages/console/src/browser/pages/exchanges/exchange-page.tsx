@@ -1,5 +1,3 @@
-/** One exchange: what goes through it, and where to. */
-
 import type { JSX } from 'preact'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, rateSeries } from '../../parts/chart/history.ts'
@@ -22,13 +20,13 @@ import { ExchangeActions } from './exchange-actions.tsx'
 import { ExchangeFeatures } from './exchanges-page.tsx'
 
 const LINES = [
-  ['publish_in', 'published to it', 1],
-  ['publish_out', 'gone to queues', 2],
+  ['publish_in', 'incoming', 1],
+  ['publish_out', 'routed to queues', 2],
 ] as const
-const STATE = { id: 'state', title: 'State' } as const
+const STATE = { id: 'state', title: 'Overview' } as const
 const DELAYED = { id: 'delayed', title: 'Delayed' } as const
 
-/** `name` as in the address: the default exchange is `amq.default`. */
+/** `name` comes from the URL, where the default exchange is `amq.default`. */
 export function ExchangePage({ vhost, name }: { readonly vhost: string; readonly name: string }): JSX.Element {
   const { value: exchange, error } = useLive<Exchange>(
     withQuery(apiPath('exchanges', vhost, name), historyQuery(['msg_rates'], rangeOf())),
@@ -71,7 +69,7 @@ export function ExchangePage({ vhost, name }: { readonly vhost: string; readonly
           ) : kept === undefined ? (
             <Loading />
           ) : kept === null ? (
-            <div class="empty">No message waits.</div>
+            <div class="empty">No delayed messages.</div>
           ) : (
             <MessagesTab queue={kept} />
           )}
@@ -91,12 +89,12 @@ function ExchangeState({ exchange, rights }: { readonly exchange: Exchange; read
       </div>
       {name === '' ? (
         <p class="lead">
-          It brings each message to the queue whose name is the routing key. Nothing can be bound to it.
+          The default exchange routes each message to the queue named by its routing key. You cannot add bindings to it.
         </p>
       ) : (
         <Bindings vhost={vhost} name={name} rights={rights} />
       )}
-      <Section title="Rules">
+      <Section title="Settings">
         <Rules exchange={exchange} />
       </Section>
     </>
@@ -118,7 +116,7 @@ function Rules({ exchange }: { readonly exchange: Exchange }): JSX.Element {
         ['Policy', exchange.policy ?? 'none'],
         kept === undefined
           ? undefined
-          : ['Keeps messages in', <ObjectLink key="k" to={hashOf(['queues', exchange.vhost, kept])} name={kept} />],
+          : ['Storage queue', <ObjectLink key="k" to={hashOf(['queues', exchange.vhost, kept])} name={kept} />],
       ]}
     />
   )
@@ -129,10 +127,10 @@ function Bindings({ vhost, name, rights }: { readonly vhost: string; readonly na
   const incoming = useLive<readonly Binding[]>(apiPath('exchanges', vhost, name, 'bindings', 'destination'))
   return (
     <div class="columns">
-      <Section title="Goes to">
+      <Section title="Bindings from this exchange">
         <BindingTable live={outgoing} end="destination" mayUnbind={rights.read} />
       </Section>
-      <Section title="Comes from other exchanges">
+      <Section title="Bindings to this exchange">
         <BindingTable live={incoming} end="source" mayUnbind={rights.write} />
       </Section>
     </div>

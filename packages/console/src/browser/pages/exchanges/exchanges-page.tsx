@@ -1,4 +1,3 @@
-/** All exchanges. */
 import type { JSX } from 'preact'
 import { PerSecond } from '../../parts/amount.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
@@ -45,7 +44,7 @@ const COLUMNS: readonly Column<Exchange>[] = [
   },
   {
     id: 'vhost',
-    title: 'Vhost',
+    title: 'Virtual host',
     fields: ['vhost'],
     sort: 'vhost',
     cell: ({ vhost }) => vhost,
@@ -75,8 +74,8 @@ const COLUMNS: readonly Column<Exchange>[] = [
     cell: ({ policy }) => policy,
     text: ({ policy }) => policy,
   },
-  rate('publish_in', 'In'),
-  rate('publish_out', 'To queues'),
+  rate('publish_in', 'Incoming'),
+  rate('publish_out', 'Routed'),
 ]
 
 export function ExchangeFeatures({ exchange }: { readonly exchange: Exchange }): JSX.Element {
@@ -111,7 +110,7 @@ export function ExchangesPage(): JSX.Element {
         actions={
           mayAccess('configure', address.value.query['vhost']) ? <FormLink form="add">Add an exchange</FormLink> : null
         }
-        empty={<p>There are no exchanges that you may see.</p>}
+        empty={<p>No exchanges.</p>}
       />
       {openForm() === 'add' ? <ExchangeForm /> : null}
     </>

@@ -1,4 +1,3 @@
-/** Publishing a message by hand. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
@@ -16,18 +15,23 @@ import { RoutePreview } from './route-preview.tsx'
 
 interface PublishProps {
   readonly vhost: string
-  /** Without a name: the default exchange. */
+  /** Empty for the default exchange. */
   readonly exchange: string
-  /** Of the exchange. */
+  /** The exchange type. */
   readonly type?: string
   readonly routingKey: string
 }
 
-/** Headers that tell an exchange of that type what to do. */
+/** The headers that each exchange type interprets. */
 const HEADERS: Readonly<Record<string, readonly KnownArgument[]>> = {
-  'x-delayed-message': [{ name: 'x-delay', title: 'Delayed by', kind: 'duration', help: 'such as 30 s, 5 min or 2 h' }],
+  'x-delayed-message': [{ name: 'x-delay', title: 'Delay', kind: 'duration', help: 'For example 30 s, 5 min or 2 h.' }],
   'x-message-deduplication': [
-    { name: 'x-deduplication-header', title: 'Its id', kind: 'text', help: 'a second one with it is left out' },
+    {
+      name: 'x-deduplication-header',
+      title: 'Deduplication ID',
+      kind: 'text',
+      help: 'Later messages with the same ID are discarded.',
+    },
   ],
 }
 
@@ -63,20 +67,22 @@ export function PublishForm({ vhost, exchange, type = '', routingKey }: PublishP
           setSent(({ count }) => ({ count: count + 1, isRouted }))
         }}
       >
-        {exchange === '' ? null : <TextField label="Routing key" value={key} onChange={setKey} />}
-        <TextField label="Body" value={payload} onChange={setPayload} lines={8} isCode />
+        {exchange === '' ? null : <TextField label="Routing key" apiKey="routing_key" value={key} onChange={setKey} />}
+        <TextField label="Body" apiKey="payload" value={payload} onChange={setPayload} lines={8} isCode />
         <ChoiceField
-          label="The body is"
+          label="Payload encoding"
+          apiKey="payload_encoding"
           value={encoding}
           values={[
             ['string', 'text'],
-            ['base64', 'octets in base64'],
+            ['base64', 'base64'],
           ]}
           onChange={setEncoding}
         />
         <CheckField
           label="Persistent"
-          help="kept on disk, in durable queues"
+          apiKey="delivery_mode"
+          help="Written to disk in durable queues."
           value={isPersistent}
           onChange={setPersistent}
         />
@@ -85,10 +91,10 @@ export function PublishForm({ vhost, exchange, type = '', routingKey }: PublishP
         <RoutePreview vhost={vhost} exchange={exchange} message={body} />
         <div aria-live="polite">
           {sent.count === 0 ? null : sent.isRouted ? (
-            <Notice tone="good" title={`Published${sent.count > 1 ? `, ${sent.count} times by now` : ''}.`} />
+            <Notice tone="good" title={`Published${sent.count > 1 ? ` ${sent.count} messages` : ''}.`} />
           ) : (
-            <Notice tone="fair" title="It reached no queue, and is gone.">
-              No binding takes this routing key with these headers.
+            <Notice tone="fair" title="The message was unroutable and has been dropped.">
+              No binding matches this routing key and these headers.
             </Notice>
           )}
         </div>

@@ -1,4 +1,4 @@
-/** Where a message would go, before it is sent. Nothing is published for it. */
+/** Previews how a message would be routed, without publishing it. */
 import type { JSX } from 'preact'
 import { Name, ObjectLink, Tag, type Tone } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
@@ -22,37 +22,37 @@ interface Followed {
 }
 
 const OUTCOMES: Readonly<Record<string, readonly [text: string, tone: Tone]>> = {
-  taken: ['takes it', 'good'],
-  drops_first: ['is full: its oldest message goes for it', 'fair'],
-  expires: ['it expires there at once', 'fair'],
-  refused: ['is full, and refuses it', 'bad'],
-  refused_dead_lettered: ['is full: it goes to the dead letters', 'fair'],
-  unsafe: ['has too few replicas in step to confirm it', 'bad'],
-  down: ['is down', 'bad'],
-  unknown: ['does not answer', 'fair'],
+  taken: ['accepts the message', 'good'],
+  drops_first: ['full: drops its oldest message', 'fair'],
+  expires: ['the message expires immediately', 'fair'],
+  refused: ['full: rejects the message', 'bad'],
+  refused_dead_lettered: ['full: dead-letters the message', 'fair'],
+  unsafe: ['too few in-sync replicas to confirm', 'bad'],
+  down: ['down', 'bad'],
+  unknown: ['not responding', 'fair'],
 }
 
 interface PreviewProps {
   readonly vhost: string
   readonly exchange: string
-  /** What would be published. */
+  /** The body of the publish request. */
   readonly message: unknown
 }
 
 export function RoutePreview({ vhost, exchange, message }: PreviewProps): JSX.Element | null {
-  // What is wrong is said by the form when it is sent.
+  // Errors are ignored here, because the form reports them on submit.
   const followed = usePreview<Followed>(apiPath('exchanges', vhost, exchangePart(exchange), 'route'), message).value
   if (followed === undefined) return null
   const { queues, steps } = followed
   const missed = steps.filter(({ matched }) => !matched)
   return (
-    <section class="preview" aria-label="Where it will go" aria-live="polite">
+    <section class="preview" aria-label="Routing preview" aria-live="polite">
       {queues.length === 0 ? (
-        <Notice tone="fair" title="It reaches no queue.">
-          {steps.length === 0 ? 'Nothing is bound there.' : undefined}
+        <Notice tone="fair" title="The message is unroutable.">
+          {steps.length === 0 ? 'The exchange has no bindings.' : undefined}
         </Notice>
       ) : (
-        <h3>It goes to</h3>
+        <h3>Destination queues</h3>
       )}
       <ul>
         {queues.map(({ name, outcome }) => {
@@ -66,7 +66,7 @@ export function RoutePreview({ vhost, exchange, message }: PreviewProps): JSX.El
       </ul>
       {missed.length === 0 ? null : (
         <details open={queues.length === 0}>
-          <summary>Where it does not go, and why</summary>
+          <summary>Bindings that do not match</summary>
           <ul>
             {missed.map(({ binding, why }, index) => (
               <li key={String(index)}>

@@ -1,4 +1,7 @@
-/** Messages of a queue that a disk has lost. It is asked for only where there are some: each node looks at all of its queues for it. */
+/**
+ * Lists a queue's messages that were damaged on disk. Render it only for a queue with a `damaged` finding, because the
+ * request makes every node scan all of its queues.
+ */
 import type { JSX } from 'preact'
 import { Section } from '../../parts/facts.tsx'
 import type { Column } from '../../parts/list/column.ts'
@@ -9,7 +12,7 @@ import { apiPath, ask } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { counted, countText } from '../../text/amounts.ts'
 
-/** Neighbours in their queue. */
+/** A run of consecutive damaged messages. */
 interface Damaged {
   readonly index: number
   readonly messages: number
@@ -18,11 +21,11 @@ interface Damaged {
   readonly found: number
 }
 
-/** Rows in the document. */
+/** Keeps the table quick to render. */
 const SHOWN_MAX = 100
 
 const COLUMNS: readonly Column<Damaged>[] = [
-  { id: 'index', title: 'From index', fields: [], isHead: true, isNumber: true, cell: ({ index }) => index },
+  { id: 'index', title: 'First index', fields: [], isHead: true, isNumber: true, cell: ({ index }) => index },
   {
     id: 'messages',
     title: 'Messages',
@@ -31,9 +34,9 @@ const COLUMNS: readonly Column<Damaged>[] = [
     isMain: true,
     cell: ({ messages }) => countText(messages),
   },
-  { id: 'node', title: 'On the disk of', fields: [], isMain: true, cell: ({ node }) => node },
+  { id: 'node', title: 'Node', fields: [], isMain: true, cell: ({ node }) => node },
   { id: 'file', title: 'File', fields: [], cell: ({ file }) => <code>{file}</code> },
-  { id: 'found', title: 'Found', fields: [], cell: ({ found }) => <At ms={found} /> },
+  { id: 'found', title: 'Results', fields: [], cell: ({ found }) => <At ms={found} /> },
 ]
 
 export function DamagedMessages({
@@ -52,9 +55,9 @@ export function DamagedMessages({
   )
   const forget = (): void =>
     askFirst({
-      title: `Forget what queue ${name} has lost?`,
-      lines: [`${count} could not be read from a disk; only the note of that goes`],
-      button: 'Forget them',
+      title: `Clear the damage records of queue ${name}?`,
+      lines: [`${count} could not be read from disk. Only the records of the loss will be deleted`],
+      button: 'Clear records',
       steps: [{ name, run: () => ask(path, { method: 'DELETE' }) }],
       onDone: () => undefined,
     })
@@ -63,7 +66,7 @@ export function DamagedMessages({
       title={`Damaged on disk: ${count}`}
       actions={
         <button type="button" onClick={forget}>
-          Forget them
+          Clear records
         </button>
       }
     >

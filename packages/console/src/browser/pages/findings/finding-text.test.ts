@@ -6,24 +6,24 @@ const told = (code: string, facts: Finding['facts']) =>
   findingText({ code, facts, severity: 'warning', since: null, object: { kind: 'queue', vhost: '/', name: 'q' } })
 
 test('each finding says what is so with its numbers, and what would help', () => {
-  expect(told('no_consumers', { messages_ready: 1, last_consumer: null }).title).toBe(
-    'nobody consumes, and 1 message waits',
-  )
+  expect(told('no_consumers', { messages_ready: 1, last_consumer: null }).title).toBe('no consumers, 1 message ready')
   const slow = { published_per_second: 41, acknowledged_per_second: 38, consumers: 1, consumers_needed: 2 }
   expect(told('too_slow', { ...slow, ms_per_message: 2600 })).toEqual({
-    title: 'consumers are too slow: 41/s come, 38/s are done',
-    advice: 'A message takes 2.6 s. 2 such consumers would keep up; there is 1.',
+    title: 'consumers are too slow: 41/s published, 38/s acknowledged',
+    advice: 'Each message takes 2.6 s. Keeping up needs 2 consumers; there is 1.',
   })
   const holders = [{ consumer_tag: 'c1', user: 'anna', messages: 20, held_ms: 180_000 }]
-  expect(told('stuck', { messages_unacknowledged: 20, holders }).advice).toContain('c1 of anna holds 20, since 3 min.')
+  expect(told('stuck', { messages_unacknowledged: 20, holders }).advice).toContain(
+    'c1 of user anna has had 20 unacknowledged for 3 min.',
+  )
   expect(told('steady', { messages: 5, growth_per_second: -1, empty_in_seconds: 240 }).title).toBe(
-    'at this pace it is empty in 4 min',
+    'draining: empty in 4 min at the current rate',
   )
 })
 
 test('slow consumers that take one message at a time are told of the round trip', () => {
   const slow = { consumers: 1, consumers_needed: 2, ms_per_message: 40, one_at_a_time: true }
-  expect(told('too_slow', slow).advice).toContain('there is 1. At prefetch 1 each message waits for a round trip')
+  expect(told('too_slow', slow).advice).toContain('there is 1. With a prefetch of 1, every message waits')
 })
 
 test('a finding of a newer node is shown as it is', () => {

@@ -1,10 +1,10 @@
-/** What the broker has found, in words: what is so, and what would help. */
+/** The title and advice for each finding code. */
 import type { Finding, Table } from '../../state/shapes.ts'
 import { counted, countText, isKnown, rateText } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 
 export interface FindingText {
-  /** A sentence without its subject, which stands before it where it is not clear. */
+  /** Lower-case, because the object's name usually precedes it. */
   readonly title: string
   readonly advice: string
 }
@@ -13,31 +13,31 @@ const list = (value: unknown): readonly unknown[] => (Array.isArray(value) ? val
 const names = (value: unknown): string => list(value).map(String).join(', ')
 const number = (value: unknown): number => (isKnown(value) ? value : 0)
 
-const ROUND_TRIP = ' At prefetch 1 each message waits for a round trip: a higher one saves that time.'
+const ROUND_TRIP = ' With a prefetch of 1, every message waits for a network round trip. Increase the prefetch.'
 
 const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
   not_served: ({ state, leader, durable, in_step, needed, missing }) =>
     state === 'minority'
       ? {
-          title: `only ${countText(in_step)} of ${countText(needed)} replicas are in step, so nothing is confirmed`,
-          advice: `Missing: ${names(missing)}. Start them again; publishers keep what was refused.`,
+          title: `only ${countText(in_step)} of ${countText(needed)} required replicas are in sync, so publishes are not confirmed`,
+          advice: `Start the missing nodes: ${names(missing)}. Publishers must resend rejected messages.`,
         }
       : {
-          title: `it is down, for ${String(leader)} does not run`,
+          title: `unavailable because ${String(leader)} is down`,
           advice:
             durable === true
-              ? 'Its persistent messages come back with that node. What only that node has is lost if it never does.'
-              : 'It is transient: its messages are lost.',
+              ? 'Persistent messages become available when the node restarts. Unreplicated messages are lost if the node is not recovered.'
+              : 'The queue is transient, so its messages are lost.',
         },
-  no_consumers: ({ messages_ready: ready, last_consumer: last }) => ({
-    title: `nobody consumes, and ${waiting(ready)}`,
+  no_consumers: ({ messages_ready: count, last_consumer: last }) => ({
+    title: `no consumers, ${ready(count)}`,
     advice: isTable(last)
       ? `The last consumer was ${String(last['user'])}, on ${String(last['channel'])}.`
-      : 'No consumer has been there lately. Is the application running, and does it name this queue?',
+      : 'No consumer has connected recently. Check that the application is running and uses this queue name.',
   }),
   stuck: ({ messages_unacknowledged: held, holders }) => ({
-    title: `consumers hold ${counted(number(held), 'message')} and acknowledge none`,
-    advice: `${holderText(holders)}If the client hangs, close its connection: the messages come back.`,
+    title: `consumers are stuck with ${counted(number(held), 'message')} unacknowledged`,
+    advice: `${holderText(holders)}If the client is hung, close its connection to requeue the messages.`,
   }),
   dead_letters_blocked: ({ messages, exchange }) => ({
     title: `dead-lettering is blocked for ${counted(number(messages), 'message')}`,
@@ -47,18 +47,18 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
         : 'The queue that keeps dropped messages is unavailable. Check that a majority of the nodes is running.',
   }),
   in_circles: ({ delivered_per_second: all, redelivered_per_second: again }) => ({
-    title: `messages go in circles: ${rateText(again)} of ${rateText(all)} have been out before`,
+    title: `redelivery loop: ${rateText(again)} of ${rateText(all)} delivered are redeliveries`,
     advice:
-      'A consumer rejects them, or dies of them. Look at the first message; a delivery limit sets such ones aside.',
+      'A consumer keeps requeueing messages or crashes on them. Inspect the first message, and set a delivery limit to dead-letter poison messages.',
   }),
-  one_works: ({ waiting: others, messages_ready: ready }) => ({
-    title: `one consumer works, ${countText(others)} wait, and ${waiting(ready)}`,
+  one_works: ({ waiting: others, messages_ready: count }) => ({
+    title: `one active consumer, ${countText(others)} on standby, ${ready(count)}`,
     advice:
-      'It has a single active consumer, or an exclusive one: that keeps the order, and more of them do not help. If order matters only by a key, “Spread” lets them all work.',
+      'A single active or exclusive consumer preserves order, so adding consumers does not help. If order only matters per key, use “Spread” to activate all consumers.',
   }),
   burst: ({ published_per_second: now, usual_per_second: usual }) => ({
-    title: `more comes than usual: ${rateText(now)} instead of ${rateText(usual)}`,
-    advice: 'Consumers will catch up when it is over, if there is room until then.',
+    title: `publish burst: ${rateText(now)} instead of the usual ${rateText(usual)}`,
+    advice: 'Consumers will catch up after the burst if the queue has enough capacity.',
   }),
   too_slow: ({
     published_per_second: come,
@@ -68,69 +68,71 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     ms_per_message: each,
     one_at_a_time: isOneAtATime,
   }) => ({
-    title: `consumers are too slow: ${rateText(come)} come, ${rateText(go)} are done`,
+    title: `consumers are too slow: ${rateText(come)} published, ${rateText(go)} acknowledged`,
     advice:
       (isKnown(needed)
-        ? `A message takes ${durationText(each)}. ${countText(needed)} such consumers would keep up; there ${consumers === 1 ? 'is' : 'are'} ${countText(consumers)}.`
-        : 'Add consumers, or let each take more at a time.') + (isOneAtATime === true ? ROUND_TRIP : ''),
+        ? `Each message takes ${durationText(each)}. Keeping up needs ${countText(needed)} consumers; there ${consumers === 1 ? 'is' : 'are'} ${countText(consumers)}.`
+        : 'Add consumers or increase their prefetch.') + (isOneAtATime === true ? ROUND_TRIP : ''),
   }),
   lacks_replicas: ({ mirrors_in_step: has, mirrors_wanted: wanted, missing }) => ({
-    title: `${countText(has)} of ${counted(number(wanted), 'mirror')} ${number(wanted) === 1 ? 'is' : 'are'} in step`,
+    title: `${countText(has)} of ${counted(number(wanted), 'mirror')} ${number(wanted) === 1 ? 'is' : 'are'} in sync`,
     advice:
-      list(missing).length > 0 ? `Missing: ${names(missing)}.` : 'Late mirrors can be filled at once: Synchronise.',
+      list(missing).length > 0
+        ? `Missing nodes: ${names(missing)}.`
+        : 'Use “Synchronise” on the queue’s page to synchronise the mirrors now.',
   }),
   damaged: ({ messages, nodes }) => ({
-    title: `${counted(number(messages), 'message')} could not be read from the disk of ${names(nodes)} any more`,
+    title: `${counted(number(messages), 'message')} could not be read from disk on ${names(nodes)}`,
     advice:
-      'They are lost, and it goes on without them. Look at that disk; the page of the queue lists them, and lets them go.',
+      'The messages are lost, and the queue continues without them. Check the disk. The queue’s page lists the damaged messages.',
   }),
   steady: ({ messages, growth_per_second: growth, empty_in_seconds: empty, full_in_seconds: full }) => ({
     title: isKnown(empty)
-      ? `at this pace it is empty in ${durationText(empty * 1000)}`
+      ? `draining: empty in ${durationText(empty * 1000)} at the current rate`
       : isKnown(full)
-        ? `at this pace it is full in ${durationText(full * 1000)}`
+        ? `filling: full in ${durationText(full * 1000)} at the current rate`
         : messages === 0
-          ? 'all is well: it is empty'
+          ? 'healthy: the queue is empty'
           : number(growth) > 0
-            ? `it grows by ${rateText(growth)}`
-            : 'all is well: as much goes as comes',
+            ? `growing by ${rateText(growth)}`
+            : 'healthy: the queue length is stable',
     advice: '',
   }),
   alarm: ({ resource }) => ({
     title:
       resource === 'disk'
-        ? 'publishers are blocked: too little free disk space'
-        : `publishers are blocked: over the limit of ${String(resource)}`,
-    advice: 'They wait, and go on by themselves when there is room. Consume what lies there, or give the node more.',
+        ? 'publishers are blocked by a disk alarm'
+        : `publishers are blocked by a ${String(resource)} alarm`,
+    advice: 'Publishers resume when the alarm clears. Drain the queues, or add memory or disk space.',
   }),
   partition: ({ cannot_reach: others }) => ({
-    title: `it does not reach ${names(others)}`,
-    advice: 'Is the network between them whole, and do both processes run?',
+    title: `cannot reach ${names(others)}`,
+    advice: 'Check the network between the nodes, and that the nodes are running.',
   }),
   node_down: ({ maintenance }) => ({
-    title: maintenance === true ? 'it is stopped for maintenance' : 'it is down',
-    advice: 'Queues that only it has are served again when it is back.',
+    title: maintenance === true ? 'stopped for maintenance' : 'node is down',
+    advice: 'Start the node. Queues without a replica on another node are unavailable until then.',
   }),
   no_majority: ({ way_out: wayOut }) => ({
-    title: 'no majority of the disc nodes runs: nothing can be declared or changed',
-    advice: String(wayOut ?? 'Start the nodes that are missing.'),
+    title: 'no metadata quorum: declarations and other changes will fail',
+    advice: String(wayOut ?? 'Start the missing nodes.'),
   }),
 }
 
 export function findingText({ code, facts }: Finding): FindingText {
   const text = Object.hasOwn(TEXTS, code) ? TEXTS[code] : undefined
-  // A newer node may find what this page has no words for.
+  // A newer node may report a code that this version does not know.
   return text?.(facts) ?? { title: code.replaceAll('_', ' '), advice: JSON.stringify(facts) }
 }
 
-function waiting(count: unknown): string {
-  return `${counted(number(count), 'message')} ${count === 1 ? 'waits' : 'wait'}`
+function ready(count: unknown): string {
+  return `${counted(number(count), 'message')} ready`
 }
 
 function holderText(holders: unknown): string {
   const [first] = list(holders)
   if (!isTable(first)) return ''
-  return `${String(first['consumer_tag'])} of ${String(first['user'])} holds ${countText(first['messages'])}, since ${durationText(first['held_ms'])}. `
+  return `Consumer ${String(first['consumer_tag'])} of user ${String(first['user'])} has had ${countText(first['messages'])} unacknowledged for ${durationText(first['held_ms'])}. `
 }
 
 function isTable(value: unknown): value is Table {

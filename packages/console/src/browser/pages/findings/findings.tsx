@@ -1,4 +1,4 @@
-/** What the broker has found, and the way to it. */
+/** Shows findings on the overview and on a queue's page. */
 import type { JSX } from 'preact'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
@@ -13,12 +13,12 @@ import { DamagedMessages } from './damaged-messages.tsx'
 import { findingText } from './finding-text.ts'
 
 const TONES = { error: 'bad', warning: 'fair', info: 'good' } as const
-/** Of one sort, until asked for more. */
+/** Further findings with the same code are collapsed. */
 const SHOWN_MAX = 4
 
 interface FindingProps {
   readonly finding: Finding
-  /** The page is about it: it needs no name. */
+  /** Omits the object's name, on the object's own page. */
   readonly isOwn?: boolean
 }
 
@@ -61,13 +61,13 @@ export function FindingNotice({ finding, isOwn = false }: FindingProps): JSX.Ele
   )
 }
 
-/** By the code of a finding: the tab of the queue that has its evidence, and what helps. */
+/** For each finding code, a link to the queue tab that shows the evidence. */
 const OFFERS = new Map<string, readonly [text: string, tab: string]>([
-  ['stuck', ['Who holds them', 'clients']],
-  ['in_circles', ['Look at the first, or move it aside', 'messages']],
-  ['one_works', ['Who works, and who waits', 'clients']],
-  ['burst', ['Who publishes', 'clients']],
-  ['too_slow', ['Who consumes', 'clients']],
+  ['stuck', ['View consumers', 'clients']],
+  ['in_circles', ['View messages', 'messages']],
+  ['one_works', ['View consumers', 'clients']],
+  ['burst', ['View publishers', 'clients']],
+  ['too_slow', ['View consumers', 'clients']],
 ])
 
 function Offer({
@@ -89,12 +89,12 @@ function capital(text: string): string {
   return `${text[0]?.toUpperCase() ?? ''}${text.slice(1)}`
 }
 
-/** Of the nodes, and the queues of the chosen vhost or of all, worst first; a quiet word when there is nothing. */
+/** The findings for the nodes and for the queues of the selected vhost, most severe first. */
 export function Attention(): JSX.Element | null {
   const findings = useLive<readonly Finding[]>(vhostPath('attention')).value
   if (findings === undefined) return null
-  if (findings.length === 0) return <Notice tone="good" title="All is well: nothing needs attention." />
-  // Alarms are on every page already.
+  if (findings.length === 0) return <Notice tone="good" title="No problems found." />
+  // The frame already shows alarms on every page.
   const groups = [
     ...Map.groupBy(
       findings.filter(({ code }) => code !== 'alarm'),
@@ -102,7 +102,7 @@ export function Attention(): JSX.Element | null {
     ).values(),
   ]
   return (
-    <section aria-label="What needs attention">
+    <section aria-label="Findings">
       {groups.map((group) => (
         <Group key={group[0]?.code} findings={group} />
       ))}
@@ -120,7 +120,7 @@ function Group({ findings }: { readonly findings: readonly Finding[] }): JSX.Ele
       {all.slice(0, SHOWN_MAX)}
       {rest.length === 0 ? null : (
         <details class="more">
-          <summary>{counted(rest.length, 'more of this sort', 'more of this sort')}</summary>
+          <summary>{counted(rest.length, 'more like this', 'more like this')}</summary>
           {all.slice(SHOWN_MAX)}
         </details>
       )}
@@ -128,12 +128,12 @@ function Group({ findings }: { readonly findings: readonly Finding[] }): JSX.Ele
   )
 }
 
-/** Why a queue grows, or does not: the first is the answer. */
+/** A queue's findings. The first one is the main cause. */
 export function QueueDiagnosis({ vhost, name }: { readonly vhost: string; readonly name: string }): JSX.Element | null {
   const findings = useLive<readonly Finding[]>(apiPath('queues', vhost, name, 'diagnosis')).value
   if (findings === undefined) return null
   return (
-    <section aria-label="How it is">
+    <section aria-label="Diagnosis">
       {findings.map((finding) => (
         <FindingNotice key={finding.code} finding={finding} isOwn />
       ))}

@@ -1,4 +1,3 @@
-/** Federation links: what comes from other clusters because somebody here wants it. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Column } from '../../parts/list/column.ts'
@@ -21,7 +20,7 @@ interface FederationLink {
   readonly queue?: string
   readonly upstream: string
   readonly uri: string
-  /** `starting`, `running`, `error` … */
+  /** For example `starting`, `running` or `error`. */
   readonly status: string
   readonly error?: string
 }
@@ -31,7 +30,7 @@ const nameOf = ({ exchange, queue }: FederationLink): string => exchange ?? queu
 const ALL: readonly Column<FederationLink>[] = [
   {
     id: 'name',
-    title: 'Gets messages',
+    title: 'Local exchange or queue',
     fields: [],
     isHead: true,
     cell: (link) => (
@@ -47,10 +46,17 @@ const ALL: readonly Column<FederationLink>[] = [
     text: nameOf,
   },
   { id: 'type', title: 'Kind', fields: [], sort: 'type', cell: ({ type }) => type, text: ({ type }) => type },
-  { id: 'vhost', title: 'Vhost', fields: [], sort: 'vhost', cell: ({ vhost }) => vhost, text: ({ vhost }) => vhost },
+  {
+    id: 'vhost',
+    title: 'Virtual host',
+    fields: [],
+    sort: 'vhost',
+    cell: ({ vhost }) => vhost,
+    text: ({ vhost }) => vhost,
+  },
   {
     id: 'upstream',
-    title: 'From upstream',
+    title: 'Upstream',
     fields: [],
     sort: 'upstream',
     isMain: true,
@@ -69,12 +75,12 @@ const ALL: readonly Column<FederationLink>[] = [
   },
   {
     id: 'error',
-    title: 'Why it does not run',
+    title: 'Error',
     fields: [],
     cell: ({ error = '' }) => <Name text={error} />,
     text: ({ error }) => error,
   },
-  { id: 'node', title: 'Runs on', fields: [], sort: 'node', cell: ({ node }) => node, text: ({ node }) => node },
+  { id: 'node', title: 'Node', fields: [], sort: 'node', cell: ({ node }) => node, text: ({ node }) => node },
   { id: 'restart', title: '', fields: [], cell: (link) => <Restart link={link} /> },
 ]
 
@@ -110,8 +116,8 @@ export function FederationPage(): JSX.Element {
         filters={<VhostChoice />}
         empty={
           <p>
-            There are no links. Name the other cluster under “Upstreams”, then say by a policy with “Gets messages from”
-            which queues and exchanges get what is published there.
+            No federation links. Add the other cluster under “Upstreams”, then set federation-upstream or
+            federation-upstream-set in a policy that matches the queues and exchanges to federate.
           </p>
         }
       />

@@ -1,4 +1,3 @@
-/** What leads to other brokers: shovels, federation, a migration. */
 import type { JSX } from 'preact'
 import { address } from '../../state/address-bar.ts'
 import { isAdministrator, isPolicymaker } from '../../state/session.ts'
@@ -16,14 +15,14 @@ const TABS: readonly LinkTab[] = [
   { to: 'federation-upstreams', title: 'Upstreams', isAllowed: () => isPolicymaker.value },
   { to: 'migration', title: 'Migration', isAllowed: () => isAdministrator.value },
 ]
-/** RabbitMQ's second address of a page. */
+/** Alternative URLs used by RabbitMQ. */
 const SAME: Readonly<Record<string, string>> = { 'dynamic-shovels': 'shovels' }
 
 export function LinkTabs(): JSX.Element {
   const first = address.value.path[0] ?? ''
   const here = SAME[first] ?? first
   return (
-    <nav class="tabs" aria-label="links to other brokers">
+    <nav class="tabs" aria-label="Shovels, federation and migration">
       {TABS.filter(({ isAllowed }) => isAllowed?.() ?? true).map(({ to, title }) => (
         <a key={to} href={hashOf([to])} aria-current={to === here ? 'page' : undefined}>
           {title}

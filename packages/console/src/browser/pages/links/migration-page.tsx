@@ -1,4 +1,4 @@
-/** A move from RabbitMQ: before it, how far it has come, and its end. */
+/** Plans a migration from RabbitMQ, or shows the progress of the current one. */
 import type { JSX } from 'preact'
 import { Count, PerSecond } from '../../parts/amount.tsx'
 import { Section, Stats } from '../../parts/facts.tsx'
@@ -14,7 +14,7 @@ import { LinkTabs } from './link-tabs.tsx'
 import { MigrationPlan } from './migration-plan.tsx'
 import { MigrationSteps } from './migration-steps.tsx'
 
-/** Rows in the document. */
+/** Keeps the table quick to render. */
 const SHOWN_MAX = 200
 
 interface MigratedQueue {
@@ -58,17 +58,17 @@ const COLUMNS: readonly Column<MigratedQueue>[] = [
   },
   {
     id: 'to',
-    title: 'Carried',
+    title: 'Direction',
     fields: [],
-    cell: ({ to }) => (to === null ? 'not' : to === 'here' ? 'to Warren' : 'to RabbitMQ'),
+    cell: ({ to }) => (to === null ? 'not moving' : to === 'here' ? 'to Warren' : 'to RabbitMQ'),
   },
-  count('messages_there', 'Messages there', true),
-  count('messages_here', 'Messages here', true),
-  count('consumers_there', 'Consumers there'),
-  count('consumers_here', 'Consumers here'),
+  count('messages_there', 'Messages in RabbitMQ', true),
+  count('messages_here', 'Messages in Warren', true),
+  count('consumers_there', 'Consumers on RabbitMQ'),
+  count('consumers_here', 'Consumers on Warren'),
   {
     id: 'published',
-    title: 'Published there',
+    title: 'Published to RabbitMQ',
     fields: [],
     isNumber: true,
     cell: ({ published_there: rate }) => <PerSecond of={rate} />,
@@ -100,7 +100,7 @@ export function MigrationPage(): JSX.Element {
 
 function Progress({ migration: { from, goal, since, queues, left } }: { readonly migration: Migration }): JSX.Element {
   const sum = (field: NumberField): string => countText(queues.reduce((total, queue) => total + queue[field], 0))
-  // What has a problem, or messages on the side that is given up, comes first.
+  // Queues with a problem come first, then those with the most messages on the source broker.
   const behind = goal === 'here' ? 'messages_there' : 'messages_here'
   const rows = queues.toSorted(
     (one, other) => Number(other.problem !== null) - Number(one.problem !== null) || other[behind] - one[behind],
@@ -108,9 +108,9 @@ function Progress({ migration: { from, goal, since, queues, left } }: { readonly
   return (
     <>
       {left.length === 0 ? (
-        <Notice tone="good" title="Nothing is left on the other side: it can be finished." />
+        <Notice tone="good" title="Nothing remains on the source broker. You can finish the migration." />
       ) : (
-        <Notice tone="fair" title="Something is left:">
+        <Notice tone="fair" title="Remaining on the source broker:">
           <ul class="plain">
             {left.map((line) => (
               <li key={line}>
@@ -123,14 +123,14 @@ function Progress({ migration: { from, goal, since, queues, left } }: { readonly
       <MigrationSteps from={from} goal={goal} left={left} />
       <Stats
         stats={[
-          { name: 'Messages there', value: sum('messages_there') },
-          { name: 'Messages here', value: sum('messages_here') },
-          { name: 'Consumers there', value: sum('consumers_there') },
-          { name: 'Consumers here', value: sum('consumers_here') },
+          { name: 'Messages in RabbitMQ', value: sum('messages_there') },
+          { name: 'Messages in Warren', value: sum('messages_here') },
+          { name: 'Consumers on RabbitMQ', value: sum('consumers_there') },
+          { name: 'Consumers on Warren', value: sum('consumers_here') },
         ]}
       />
       <p class="lead">
-        {goal === 'here' ? 'From' : 'Back to'} <Name text={from} />, since <At ms={since} />
+        {goal === 'here' ? 'From' : 'Rolling back to'} <Name text={from} />, since <At ms={since} />
       </p>
       <Section title="Queues">
         <Table

@@ -1,4 +1,4 @@
-/** Before a migration: what becomes what, what differs, and what stands in the way. Only then it can be started. */
+/** Plans a migration and lists differences and blockers. A migration can only be started from a plan. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Section } from '../../parts/facts.tsx'
@@ -41,23 +41,23 @@ interface Addresses {
 }
 
 const KINDS: readonly Column<PlannedKind>[] = [
-  { id: 'what', title: 'There', fields: [], isHead: true, cell: ({ what }) => <Name text={what} /> },
-  { id: 'count', title: 'How many', fields: [], isNumber: true, isMain: true, cell: ({ count }) => countText(count) },
+  { id: 'what', title: 'In RabbitMQ', fields: [], isHead: true, cell: ({ what }) => <Name text={what} /> },
+  { id: 'count', title: 'Count', fields: [], isNumber: true, isMain: true, cell: ({ count }) => countText(count) },
   { id: 'messages', title: 'Messages', fields: [], isNumber: true, cell: ({ messages }) => countText(messages) },
-  { id: 'becomes', title: 'Becomes here', fields: [], isMain: true, cell: ({ becomes }) => <Name text={becomes} /> },
+  { id: 'becomes', title: 'In Warren', fields: [], isMain: true, cell: ({ becomes }) => <Name text={becomes} /> },
 ]
 const DIFFERENCES: readonly Column<Difference>[] = [
   {
     id: 'name',
-    title: 'What differs',
+    title: 'Object',
     fields: [],
     isHead: true,
     cell: ({ kind, name }) => <Name text={`${kind} ${name}`} />,
   },
-  { id: 'vhost', title: 'Vhost', fields: [], cell: ({ vhost }) => vhost },
-  { id: 'means', title: 'That means', fields: [], isMain: true, cell: ({ means }) => <Name text={means} /> },
+  { id: 'vhost', title: 'Virtual host', fields: [], cell: ({ vhost }) => vhost },
+  { id: 'means', title: 'Effect', fields: [], isMain: true, cell: ({ means }) => <Name text={means} /> },
 ]
-/** Rows in the document. */
+/** Keeps the table quick to render. */
 const SHOWN_MAX = 100
 
 export function MigrationPlan(): JSX.Element {
@@ -89,18 +89,24 @@ export function MigrationPlan(): JSX.Element {
   return (
     <>
       <p class="lead">
-        None is under way. A RabbitMQ broker is moved here queue by queue, with its clients at work. Looking changes
-        nothing on either side.
+        No migration is in progress. A migration moves a RabbitMQ broker to Warren queue by queue while its clients keep
+        running. Planning changes neither broker.
       </p>
-      <Section title="Which broker?">
+      <Section title="Source broker">
         <form class="search" onSubmit={(event) => void look(event)}>
-          <TextField label="Its HTTP API" placeholder="http://HOST:15672" value={host} onChange={setHost} isRequired />
-          <TextField label="Administrator there" value={user} onChange={setUser} isRequired />
-          <TextField label="Password there" value={password} onChange={setPassword} isSecret />
-          <TextField label="Its AMQP port" placeholder="as it says itself" value={amqp} onChange={setAmqp} />
+          <TextField
+            label="Management URL"
+            placeholder="http://HOST:15672"
+            value={host}
+            onChange={setHost}
+            isRequired
+          />
+          <TextField label="RabbitMQ administrator" value={user} onChange={setUser} isRequired />
+          <TextField label="RabbitMQ password" value={password} onChange={setPassword} isSecret />
+          <TextField label="AMQP address" placeholder="detected automatically" value={amqp} onChange={setAmqp} />
           <TextField label="Exclude queues" placeholder="regular expression" value={exclude} onChange={setExclude} />
           <button type="submit" class="main-action" disabled={isBusy}>
-            {isBusy ? 'Looking …' : 'What would happen?'}
+            {isBusy ? 'Planning …' : 'Plan migration'}
           </button>
         </form>
         {error === '' ? null : <Notice tone="bad" title={error} />}
@@ -118,9 +124,9 @@ function Planned({ plan, of }: { readonly plan: Plan; readonly of: Addresses }):
     askFirst({
       title: `Start the migration from ${from}?`,
       lines: [
-        'Its definitions are made here, and each queue gets a shovel',
-        `${counted(messages, 'message')} will come as soon as consumers do`,
-        'It can be turned back at any time',
+        'RabbitMQ’s definitions will be imported, and a shovel will be created for each queue',
+        `${counted(messages, 'message')} will be moved once consumers connect to Warren`,
+        'You can roll back at any time',
       ],
       button: 'Start migration',
       steps: [{ name: 'migration', run: () => ask('api/migration', { method: 'PUT', body: of }) }],
@@ -129,13 +135,13 @@ function Planned({ plan, of }: { readonly plan: Plan; readonly of: Addresses }):
   return (
     <>
       {obstacles.length === 0 ? (
-        <Notice tone="good" title={`RabbitMQ ${version} at ${from} can be moved.`}>
+        <Notice tone="good" title={`RabbitMQ ${version} at ${from} is ready to migrate.`}>
           <button type="button" class="main-action" onClick={start}>
             Start …
           </button>
         </Notice>
       ) : (
-        <Notice tone="bad" title="This stands in the way:">
+        <Notice tone="bad" title="The migration is blocked:">
           <ul class="plain">
             {obstacles.map((obstacle) => (
               <li key={obstacle}>
@@ -145,13 +151,13 @@ function Planned({ plan, of }: { readonly plan: Plan; readonly of: Addresses }):
           </ul>
         </Notice>
       )}
-      <Section title="What becomes what">
-        <Table label="What becomes what" columns={KINDS} rows={kinds} keyOf={({ what }) => what} />
+      <Section title="Migration plan">
+        <Table label="Migration plan" columns={KINDS} rows={kinds} keyOf={({ what }) => what} />
       </Section>
       {differences.length === 0 ? null : (
-        <Section title={`What differs: ${differences.length}`}>
+        <Section title={`Differences: ${differences.length}`}>
           <Table
-            label="What differs"
+            label="Differences"
             columns={DIFFERENCES}
             rows={differences.slice(0, SHOWN_MAX)}
             keyOf={({ kind, vhost, name, means }) => JSON.stringify([kind, vhost, name, means])}
@@ -162,7 +168,7 @@ function Planned({ plan, of }: { readonly plan: Plan; readonly of: Addresses }):
   )
 }
 
-/** `http://anna:secret@old-1:15672` */
+/** Builds a URL such as `http://anna:secret@old-1:15672`. */
 function addressOf({ host, user, password }: { host: string; user: string; password: string }): string {
   const [, scheme = 'http://', rest = host] = /^(https?:\/\/)(.*)$/.exec(host.trim()) ?? []
   return `${scheme}${encodeURIComponent(user)}:${encodeURIComponent(password)}@${rest.trim()}`

@@ -1,4 +1,4 @@
-/** What can be done with a migration that is under way: a proof, the way back, the end. */
+/** Actions on a running migration: verify, roll back and finish. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Name } from '../../parts/name.tsx'
@@ -24,7 +24,7 @@ export function MigrationSteps({ from, goal, left }: StepsProps): JSX.Element {
   const [proof, setProof] = useState<Proof | undefined>(undefined)
   const [state, setState] = useState('')
   const verify = (): void => {
-    setState('Comparing both sides; that may take half a minute …')
+    setState('Comparing both brokers. This can take half a minute …')
     ask<Proof>('api/migration/proof').then(
       (found) => {
         setProof(found)
@@ -37,10 +37,10 @@ export function MigrationSteps({ from, goal, left }: StepsProps): JSX.Element {
     <>
       <div class="actions lead">
         <button type="button" onClick={verify}>
-          Is anything missing?
+          Verify
         </button>
         <button type="button" onClick={() => askToTurn({ from, goal })}>
-          {goal === 'here' ? 'Turn back …' : 'Come here again …'}
+          {goal === 'here' ? 'Roll back …' : 'Resume migration …'}
         </button>
         <button type="button" onClick={() => askToFinish(left)}>
           Finish …
@@ -58,8 +58,8 @@ function ProofNotice({ proof: { totals, not_moved, missing, unknown } }: { reado
     missing.length > 0
       ? `${counted(totals.missing, 'message')} missing`
       : unknown.length > 0
-        ? 'Not all of it can be told'
-        : `Nothing is missing of ${counted(totals.carried_here + totals.carried_there, 'message')} that were carried`
+        ? 'The verification is incomplete'
+        : `All ${counted(totals.carried_here + totals.carried_there, 'message')} moved so far are accounted for`
   return (
     <Notice tone={missing.length > 0 ? 'bad' : unknown.length > 0 ? 'fair' : 'good'} title={title}>
       {problems.map((problem) => (
@@ -78,9 +78,12 @@ function ProofNotice({ proof: { totals, not_moved, missing, unknown } }: { reado
 function askToTurn({ from, goal }: Pick<StepsProps, 'from' | 'goal'>): void {
   const isBack = goal === 'here'
   askFirst({
-    title: isBack ? `Turn the migration back to ${from}?` : `Let the migration from ${from} come here again?`,
-    lines: ['Messages go the other way from now on; nothing is lost by it', 'Then give clients that address again'],
-    button: isBack ? 'Turn back' : 'Come here again',
+    title: isBack ? `Roll the migration back to ${from}?` : `Resume the migration from ${from}?`,
+    lines: [
+      'Messages will move in the opposite direction; none will be lost',
+      'Afterwards, point the clients at the target broker',
+    ],
+    button: isBack ? 'Roll back' : 'Resume migration',
     steps: [
       {
         name: 'migration',
@@ -91,16 +94,19 @@ function askToTurn({ from, goal }: Pick<StepsProps, 'from' | 'goal'>): void {
   })
 }
 
-/** By force where something is left: who does that types it. */
+/** Finishing with data left on the source broker requires a typed confirmation. */
 function askToFinish(left: readonly string[]): void {
   const isForced = left.length > 0
   askFirst({
     title: 'Finish the migration?',
     lines: isForced
-      ? ['Something is left, and stays where it is:', ...left]
-      : ['Nothing is left on the other side', 'Its shovels go; what was made stays'],
+      ? ['The following will remain on the source broker:', ...left]
+      : [
+          'Nothing remains on the source broker',
+          'The migration’s shovels will be deleted; imported definitions will be kept',
+        ],
     typed: isForced ? 'finish' : undefined,
-    button: isForced ? 'Finish all the same' : 'Finish migration',
+    button: isForced ? 'Finish anyway' : 'Finish migration',
     steps: [
       { name: 'migration', run: () => ask(`api/migration${isForced ? '?force=true' : ''}`, { method: 'DELETE' }) },
     ],

@@ -1,4 +1,3 @@
-/** Adding a shovel, and changing one. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
@@ -18,36 +17,51 @@ type Kind = 'queue' | 'exchange'
 interface EndDraft {
   readonly kind: Kind
   readonly name: string
-  /** One, or several of which any will do, separated by spaces. */
+  /** Space-separated alternative URIs. */
   readonly uri: string
 }
 
 const KINDS = [
-  ['queue', 'a queue'],
-  ['exchange', 'an exchange'],
+  ['queue', 'Queue'],
+  ['exchange', 'Exchange'],
 ] as const
 const KNOWN: readonly KnownArgument[] = [
   {
     name: 'ack-mode',
-    title: 'A message is done',
+    title: 'Acknowledgement mode',
     kind: 'text',
     choices: ['on-confirm', 'on-publish', 'no-ack'],
-    help: 'when the other side has confirmed it; the others are faster, and lose messages when something dies',
+    help: 'on-confirm is safe. The other modes are faster but can lose messages on failure.',
   },
   {
     name: 'src-delete-after',
-    title: 'It ends',
+    title: 'Auto-delete',
     kind: 'text',
-    help: 'never; queue-length: when it has carried what was there; or after so many messages',
+    help: 'never, queue-length (after moving the initial backlog), or a number of messages.',
   },
-  { name: 'src-prefetch-count', title: 'On the way at most', kind: 'count', help: 'messages; 1000 unless said' },
-  { name: 'src-exchange-key', title: 'Bound with the key', kind: 'text', help: 'for an exchange as the source' },
-  { name: 'dest-exchange-key', title: 'Sent on with the key', kind: 'text', help: 'else each message keeps its own' },
-  { name: 'reconnect-delay', title: 'Tries again after seconds', kind: 'number', help: '5 unless said; 0: never' },
-  { name: 'dest-add-forward-headers', title: 'A header tells the way', kind: 'yes', help: 'x-shovelled' },
-  { name: 'dest-add-timestamp-header', title: 'A header tells the time', kind: 'yes', help: 'x-shovelled-timestamp' },
+  { name: 'src-prefetch-count', title: 'Prefetch count', kind: 'count', help: 'Default: 1000.' },
+  {
+    name: 'src-exchange-key',
+    title: 'Source routing key',
+    kind: 'text',
+    help: 'The binding key, if the source is an exchange.',
+  },
+  {
+    name: 'dest-exchange-key',
+    title: 'Destination routing key',
+    kind: 'text',
+    help: 'Default: the original routing key.',
+  },
+  {
+    name: 'reconnect-delay',
+    title: 'Reconnect delay',
+    kind: 'number',
+    help: 'In seconds. Default: 5. 0 disables reconnecting.',
+  },
+  { name: 'dest-add-forward-headers', title: 'Add forwarding headers', kind: 'yes', help: 'x-shovelled' },
+  { name: 'dest-add-timestamp-header', title: 'Add timestamp header', kind: 'yes', help: 'x-shovelled-timestamp' },
 ]
-/** Those with fields of their own. */
+/** Keys that have dedicated form fields. */
 const OWN = /^(?:src|dest)-(?:uri|queue|exchange)$/
 
 export function ShovelForm({ shovel }: { readonly shovel: Parameter | undefined }): JSX.Element {
@@ -64,7 +78,7 @@ export function ShovelForm({ shovel }: { readonly shovel: Parameter | undefined 
   const table = argumentTable(rows)
   const value = { ...endTable('src', from), ...endTable('dest', to), ...(table.ok ? table.table : {}) }
   return (
-    <Panel title={shovel === undefined ? 'Add a shovel' : `Change ${shovel.name}`}>
+    <Panel title={shovel === undefined ? 'Add a shovel' : `Edit ${shovel.name}`}>
       <Form
         action={shovel === undefined ? 'Add shovel' : 'Save shovel'}
         request={{ method: 'PUT', path: apiPath('parameters', 'shovel', where, name), body: { value } }}
@@ -80,7 +94,7 @@ export function ShovelForm({ shovel }: { readonly shovel: Parameter | undefined 
         ) : null}
         <EndFields end="src" draft={from} onChange={setFrom} />
         <EndFields end="dest" draft={to} onChange={setTo} />
-        <ArgumentEditor legend="More" known={KNOWN} rows={rows} onChange={setRows} />
+        <ArgumentEditor legend="Options" known={KNOWN} rows={rows} onChange={setRows} />
       </Form>
     </Panel>
   )
@@ -96,23 +110,25 @@ function EndFields({ end, draft, onChange }: EndProps): JSX.Element {
   const isSource = end === 'src'
   return (
     <fieldset class="form">
-      <legend>{isSource ? 'From' : 'To'}</legend>
+      <legend>{isSource ? 'Source' : 'Destination'}</legend>
       <ChoiceField
-        label={isSource ? 'Take messages of' : 'Bring them to'}
+        label={isSource ? 'Source type' : 'Destination type'}
         value={draft.kind}
         values={KINDS}
         onChange={(kind) => onChange({ ...draft, kind })}
       />
       <TextField
         label={draft.kind === 'queue' ? 'Queue' : 'Exchange'}
-        help={isSource || draft.kind === 'exchange' ? undefined : 'it is made if it is not there'}
+        apiKey={`${end}-${draft.kind}`}
+        help={isSource || draft.kind === 'exchange' ? undefined : 'Declared if it does not exist.'}
         value={draft.name}
         onChange={(name) => onChange({ ...draft, name })}
         isRequired
       />
       <TextField
-        label="Broker"
-        help="amqp:// is this cluster, amqp:///shop its vhost shop; else amqp://USER:PASSWORD@HOST/VHOST"
+        label="URI"
+        apiKey={`${end}-uri`}
+        help="amqp:// for this cluster, amqp:///shop for its vhost shop, or amqp://USER:PASSWORD@HOST/VHOST."
         value={draft.uri}
         onChange={(uri) => onChange({ ...draft, uri })}
         isCode

@@ -1,4 +1,3 @@
-/** One shovel: its ends, how it is, and its parameters. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
@@ -43,19 +42,19 @@ export function ShovelPage({ vhost, name }: ShovelPageProps): JSX.Element {
       ) : (
         <>
           {shovel.reason === undefined ? null : (
-            <Notice tone="bad" title="It does not run, and tries again by itself.">
+            <Notice tone="bad" title="The shovel is not running and will retry automatically.">
               <Name text={shovel.reason} />
             </Notice>
           )}
           <div class="columns">
-            <Section title="Way">
+            <Section title="Status">
               <Facts
                 facts={[
-                  ['From', fromText(shovel) === '' ? undefined : <Name key="f" text={fromText(shovel)} />],
-                  ['To', toText(shovel) === '' ? undefined : <Name key="t" text={toText(shovel)} />],
-                  ['Vhost', vhost],
-                  ['Runs on', shovel.node],
-                  ['So since', <At key="s" ms={linkTimeMs(shovel.timestamp)} />],
+                  ['Source', fromText(shovel) === '' ? undefined : <Name key="f" text={fromText(shovel)} />],
+                  ['Destination', toText(shovel) === '' ? undefined : <Name key="t" text={toText(shovel)} />],
+                  ['Virtual host', vhost],
+                  ['Node', shovel.node],
+                  ['Last changed', <At key="s" ms={linkTimeMs(shovel.timestamp)} />],
                 ]}
               />
             </Section>
@@ -72,7 +71,7 @@ export function ShovelPage({ vhost, name }: ShovelPageProps): JSX.Element {
   )
 }
 
-/** Whoever looks over a shoulder sees none. */
+/** Masks the passwords in URIs for display. */
 function withoutPasswords({ value }: Parameter): Parameter['value'] {
   return JSON.parse(shownJson(value)) as Parameter['value']
 }
@@ -91,7 +90,7 @@ function Actions({ vhost, name }: ShovelPageProps): JSX.Element {
   return (
     <>
       {error === '' ? null : <span role="alert">{error}</span>}
-      <FormLink form="change">Change</FormLink>
+      <FormLink form="change">Edit</FormLink>
       <button type="button" onClick={restart}>
         Restart
       </button>
@@ -105,7 +104,7 @@ function Actions({ vhost, name }: ShovelPageProps): JSX.Element {
 function askToDelete({ vhost, name }: ShovelPageProps): void {
   askFirst({
     title: `Delete shovel ${name}?`,
-    lines: ['What it has not carried stays where it is'],
+    lines: ['Messages that have not been moved will stay at the source'],
     button: 'Delete shovel',
     steps: [{ name, run: () => ask(apiPath('shovels', 'vhost', vhost, name), { method: 'DELETE' }) }],
     onDone: (failed) => {

@@ -1,14 +1,14 @@
-/** A shovel as the API tells it, and its ends in words. */
+/** Shovel status types and descriptions of a shovel's source and destination. */
 import type { Table } from '../../state/shapes.ts'
 
 export interface Shovel {
   readonly vhost: string
   readonly name: string
   readonly node?: string
-  /** `starting`, `running` or `terminated`: that one waits for its next attempt. */
+  /** `starting`, `running`, or `terminated` while the shovel waits to reconnect. */
   readonly state?: string
   readonly blocked_status?: string
-  /** Why it does not run. */
+  /** The error that stopped the shovel. */
   readonly reason?: string
   /** In UTC. */
   readonly timestamp?: string
@@ -20,7 +20,7 @@ export interface Shovel {
   readonly dest_exchange?: string
 }
 
-/** `orders at amqp://old-1/shop`; without a host it is this cluster. */
+/** Describes a source or destination. A URI without a host means this cluster. */
 export function endText(uri = '', queue: string | undefined, exchange: string | undefined): string {
   const what = queue !== undefined && queue !== '' ? queue : exchange === undefined ? '' : `exchange ${exchange}`
   const [, vhost] = /^amqps?:\/\/(?:\/(.*))?$/.exec(uri) ?? []
@@ -35,13 +35,13 @@ export const fromText = ({ src_uri, src_queue, src_exchange }: Shovel): string =
 export const toText = ({ dest_uri, dest_queue, dest_exchange }: Shovel): string =>
   endText(dest_uri, dest_queue, dest_exchange)
 
-/** `2026-12-22 7:47:02` in UTC, as milliseconds since 1970. */
+/** Converts a UTC time such as `2026-12-22 7:47:02` to Unix milliseconds. */
 export function linkTimeMs(text: string | undefined): number | undefined {
   const [, day, hour, rest] = /^(\d{4}-\d\d-\d\d) (\d{1,2})(:\d\d:\d\d)$/.exec(text ?? '') ?? []
   return day === undefined || hour === undefined ? undefined : Date.parse(`${day}T${hour.padStart(2, '0')}${rest}Z`)
 }
 
-/** A parameter of a plugin, as `/parameters` has it. */
+/** A runtime parameter from `/parameters`. */
 export interface Parameter {
   readonly vhost: string
   readonly component: string

@@ -1,4 +1,3 @@
-/** Shovels: what they carry from where to where, and why one does not. */
 import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import type { Column } from '../../parts/list/column.ts'
@@ -22,7 +21,14 @@ const ALL: readonly Column<Shovel>[] = [
     cell: ({ vhost, name }) => <ObjectLink to={hashOf(['shovels', vhost, name])} name={name} />,
     text: ({ name }) => name,
   },
-  { id: 'vhost', title: 'Vhost', fields: [], sort: 'vhost', cell: ({ vhost }) => vhost, text: ({ vhost }) => vhost },
+  {
+    id: 'vhost',
+    title: 'Virtual host',
+    fields: [],
+    sort: 'vhost',
+    cell: ({ vhost }) => vhost,
+    text: ({ vhost }) => vhost,
+  },
   {
     id: 'state',
     title: 'State',
@@ -32,17 +38,17 @@ const ALL: readonly Column<Shovel>[] = [
     cell: (shovel) => <ShovelState shovel={shovel} />,
     text: ({ state }) => state,
   },
-  { id: 'from', title: 'From', fields: [], cell: (shovel) => <Name text={fromText(shovel)} />, text: fromText },
-  { id: 'to', title: 'To', fields: [], cell: (shovel) => <Name text={toText(shovel)} />, text: toText },
+  { id: 'from', title: 'Source', fields: [], cell: (shovel) => <Name text={fromText(shovel)} />, text: fromText },
+  { id: 'to', title: 'Destination', fields: [], cell: (shovel) => <Name text={toText(shovel)} />, text: toText },
   {
     id: 'reason',
-    title: 'Why it does not run',
+    title: 'Error',
     fields: [],
     isMain: true,
     cell: ({ reason = '' }) => <Name text={reason} />,
     text: ({ reason }) => reason,
   },
-  { id: 'node', title: 'Runs on', fields: [], sort: 'node', cell: ({ node }) => node, text: ({ node }) => node },
+  { id: 'node', title: 'Node', fields: [], sort: 'node', cell: ({ node }) => node, text: ({ node }) => node },
 ]
 
 export function ShovelState({ shovel: { state, blocked_status: blocked } }: { readonly shovel: Shovel }): JSX.Element {
@@ -66,7 +72,8 @@ export function ShovelsPage(): JSX.Element {
         actions={isPolicymaker.value ? <FormLink form="add">Add a shovel</FormLink> : null}
         empty={
           <p>
-            There are none. A shovel carries messages from one queue or broker to another, for as long as it is there.
+            No shovels. A shovel continuously moves messages from a queue or exchange to another, on this or another
+            broker.
           </p>
         }
       />

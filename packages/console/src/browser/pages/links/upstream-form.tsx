@@ -1,4 +1,3 @@
-/** Adding an upstream, and changing one. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
@@ -16,26 +15,36 @@ import type { Parameter } from './shovel.ts'
 const COMPONENT = 'federation-upstream'
 
 const KNOWN: readonly KnownArgument[] = [
-  { name: 'exchange', title: 'The exchange there', kind: 'text', help: 'if it has another name than here' },
-  { name: 'queue', title: 'The queue there', kind: 'text', help: 'if it has another name than here' },
-  { name: 'max-hops', title: 'Links that a message may pass', kind: 'count', help: '1 unless said' },
+  { name: 'exchange', title: 'Upstream exchange', kind: 'text', help: 'Default: the local name.' },
+  { name: 'queue', title: 'Upstream queue', kind: 'text', help: 'Default: the local name.' },
+  { name: 'max-hops', title: 'Max hops', kind: 'count', help: 'Default: 1.' },
   {
     name: 'expires',
-    title: 'Given up after',
+    title: 'Expires',
     kind: 'duration',
-    help: 'without a link: then the queue goes in which messages wait there',
+    help: 'How long the upstream keeps its buffer queue after the link disconnects.',
   },
-  { name: 'message-ttl', title: 'Messages wait there for', kind: 'duration', help: 'at most' },
-  { name: 'prefetch-count', title: 'On the way at most', kind: 'count', help: 'messages; 1000 unless said' },
-  { name: 'reconnect-delay', title: 'Tries again after seconds', kind: 'number', help: '5 unless said' },
+  {
+    name: 'message-ttl',
+    title: 'Message TTL',
+    kind: 'duration',
+    help: 'How long messages can wait in the upstream’s buffer queue.',
+  },
+  { name: 'prefetch-count', title: 'Prefetch count', kind: 'count', help: 'Default: 1000.' },
+  { name: 'reconnect-delay', title: 'Reconnect delay', kind: 'number', help: 'In seconds. Default: 5.' },
   {
     name: 'ack-mode',
-    title: 'A message is done',
+    title: 'Acknowledgement mode',
     kind: 'text',
     choices: ['on-confirm', 'on-publish', 'no-ack'],
-    help: 'when it is confirmed here; the others are faster, and may lose some',
+    help: 'on-confirm is safe. The other modes are faster but can lose messages on failure.',
   },
-  { name: 'trust-user-id', title: 'Messages keep their user', kind: 'yes', help: 'who has published them there' },
+  {
+    name: 'trust-user-id',
+    title: 'Trust user ID',
+    kind: 'yes',
+    help: 'Preserves the user_id property of upstream messages.',
+  },
 ]
 
 export function UpstreamForm({ upstream }: { readonly upstream: Parameter | undefined }): JSX.Element {
@@ -52,7 +61,7 @@ export function UpstreamForm({ upstream }: { readonly upstream: Parameter | unde
   const uris = uri.trim().split(/\s+/)
   const value = { uri: uris.length === 1 ? uris[0] : uris, ...(table.ok ? table.table : {}) }
   return (
-    <Panel title={upstream === undefined ? 'Add an upstream' : `Change ${upstream.name}`}>
+    <Panel title={upstream === undefined ? 'Add an upstream' : `Edit ${upstream.name}`}>
       <Form
         action={upstream === undefined ? 'Add upstream' : 'Save upstream'}
         request={{ method: 'PUT', path: apiPath('parameters', COMPONENT, where, name), body: { value } }}
@@ -67,14 +76,15 @@ export function UpstreamForm({ upstream }: { readonly upstream: Parameter | unde
           </>
         ) : null}
         <TextField
-          label="Address"
-          help="amqp://USER:PASSWORD@HOST/VHOST; several, of which any will do, with spaces between them"
+          label="URI"
+          apiKey="uri"
+          help="amqp://USER:PASSWORD@HOST/VHOST. Separate alternative URIs with spaces."
           value={uri}
           onChange={setUri}
           isCode
           isRequired
         />
-        <ArgumentEditor legend="More" known={KNOWN} rows={rows} onChange={setRows} />
+        <ArgumentEditor legend="Options" known={KNOWN} rows={rows} onChange={setRows} />
       </Form>
     </Panel>
   )

@@ -1,4 +1,3 @@
-/** Other clusters that federation gets messages from. */
 import type { JSX } from 'preact'
 import { Arguments } from '../../parts/facts.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
@@ -32,10 +31,17 @@ const ALL: readonly Column<Parameter>[] = [
     ),
     text: ({ name }) => name,
   },
-  { id: 'vhost', title: 'Vhost', fields: [], sort: 'vhost', cell: ({ vhost }) => vhost, text: ({ vhost }) => vhost },
+  {
+    id: 'vhost',
+    title: 'Virtual host',
+    fields: [],
+    sort: 'vhost',
+    cell: ({ vhost }) => vhost,
+    text: ({ vhost }) => vhost,
+  },
   {
     id: 'value',
-    title: 'Says',
+    title: 'Definition',
     fields: [],
     isMain: true,
     cell: ({ value }) => <Arguments table={JSON.parse(shownJson(value)) as Parameter['value']} />,
@@ -54,7 +60,7 @@ const ALL: readonly Column<Parameter>[] = [
   },
 ]
 
-/** The address may name one: `#/federation-upstreams/%2F/main` opens it. */
+/** A URL such as `#/federation-upstreams/%2F/main` opens that upstream's form. */
 export function UpstreamsPage(): JSX.Element {
   const [, vhost, name] = address.value.path
   const path = vhost === undefined || name === undefined ? undefined : apiPath('parameters', UPSTREAM, vhost, name)
@@ -73,7 +79,9 @@ export function UpstreamsPage(): JSX.Element {
         nameOf={(upstream) => upstream.name}
         actions={<FormLink form="add">Add an upstream</FormLink>}
         empty={
-          <p>There are none. An upstream is another cluster, from which queues and exchanges here can get messages.</p>
+          <p>
+            No upstreams. An upstream is another cluster from which federated queues and exchanges receive messages.
+          </p>
         }
       />
       {openForm() === 'add' ? <UpstreamForm upstream={undefined} /> : null}
@@ -87,7 +95,7 @@ export function UpstreamsPage(): JSX.Element {
 function askToDelete({ vhost, name }: Parameter): void {
   askFirst({
     title: `Delete upstream ${name}?`,
-    lines: [`Its links end; what is in queues of vhost ${vhost} stays`],
+    lines: [`The upstream’s links will stop; messages already in vhost ${vhost} will be kept`],
     button: 'Delete upstream',
     steps: [{ name, run: () => ask(apiPath('parameters', UPSTREAM, vhost, name), { method: 'DELETE' }) }],
     onDone: () => undefined,

@@ -6,7 +6,7 @@ test('a dead letter tells where it died, oldest first', () => {
   const deaths = deathsOf({ 'x-death': [{ reason: 'rejected', queue: 'late', time: 1_766_325_790 }, death] })
   expect(deaths.map(({ queue, how, count }) => [queue, how, count])).toEqual([
     ['emails', 'expired', 2],
-    ['late', 'was rejected', 1],
+    ['late', 'rejected', 1],
   ])
   expect(deaths[1]?.atMs).toBe(1_766_325_790_000)
 })

@@ -1,11 +1,11 @@
-/** The way of a dead letter in words, out of its header `x-death` (newest first). */
+/** Parses the `x-death` header of a dead-lettered message. */
 import type { Table } from '../../state/shapes.ts'
 import { exactText } from '../../text/exact-json.ts'
 import { stampMs } from '../../text/times.ts'
 
 export interface Death {
   readonly queue: string
-  /** `expired`, `was rejected`, ... */
+  /** The reason, as displayed. */
   readonly how: string
   readonly count: number
   readonly atMs: number | undefined
@@ -15,12 +15,12 @@ export interface Death {
 
 const REASONS: Readonly<Record<string, string>> = {
   expired: 'expired',
-  rejected: 'was rejected',
-  maxlen: 'did not fit',
-  delivery_limit: 'came back too often',
+  rejected: 'rejected',
+  maxlen: 'exceeded the length limit',
+  delivery_limit: 'exceeded the delivery limit',
 }
 
-/** Oldest first. What is no such header gives none. */
+/** Returns the entries oldest first, or none if the header is missing or malformed. */
 export function deathsOf(headers: Table): readonly Death[] {
   const found = headers['x-death']
   if (!Array.isArray(found)) return []
@@ -31,7 +31,7 @@ export function deathsOf(headers: Table): readonly Death[] {
       const keys = entry['routing-keys']
       return {
         queue: word(queue),
-        how: REASONS[word(reason)] ?? `died (${word(reason)})`,
+        how: REASONS[word(reason)] ?? `dead-lettered (${word(reason)})`,
         count: typeof count === 'number' ? count : 1,
         atMs: typeof time === 'number' ? stampMs(time) : undefined,
         exchange: word(exchange),

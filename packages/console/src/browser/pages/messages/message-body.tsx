@@ -1,4 +1,4 @@
-/** A body as JSON, text or octets, at its size; whatever it holds is shown as text. */
+/** Shows a message body as JSON, text or hex. The content is never interpreted as markup. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Notice } from '../../parts/notice.tsx'
@@ -15,11 +15,11 @@ interface BodyProps {
   readonly vhost: string
   readonly message: MessageItem
   readonly rawPath: string
-  /** Undefined: there is no more to ask for, but as a file. */
+  /** Loads more of the body. Undefined if the rest is only available as a download. */
   readonly onWhole: (() => void) | undefined
 }
 
-type Form = 'json' | 'text' | 'octets'
+type Form = 'json' | 'text' | 'hex'
 
 export function Body({ vhost, message, rawPath, onWhole }: BodyProps): JSX.Element {
   const given = bytesOf(message.payload)
@@ -35,14 +35,14 @@ export function Body({ vhost, message, rawPath, onWhole }: BodyProps): JSX.Eleme
   const forms: readonly Form[] = [
     ...(json === undefined ? [] : ['json' as const]),
     ...(text === undefined ? [] : ['text' as const]),
-    'octets',
+    'binary',
   ]
-  const form = chosen !== undefined && forms.includes(chosen) ? chosen : (forms[0] ?? 'octets')
+  const form = chosen !== undefined && forms.includes(chosen) ? chosen : (forms[0] ?? 'binary')
   const shown = form === 'json' ? (json ?? '') : form === 'text' ? (text ?? '') : hexDump(bytes)
   const copy = (content: string): void => {
     navigator.clipboard.writeText(content).then(
       () => setWord('Copied.'),
-      () => setWord('The browser does not allow copying.'),
+      () => setWord('The browser denied access to the clipboard.'),
     )
   }
   return (
@@ -60,28 +60,28 @@ export function Body({ vhost, message, rawPath, onWhole }: BodyProps): JSX.Eleme
       {packing === undefined || !isWhole ? null : (
         <p>
           {unpacked === undefined
-            ? `It is packed with ${packing}.`
-            : `Unpacked from ${packing}: ${bytesText(unpacked.length)}.`}{' '}
+            ? `Compressed with ${packing}.`
+            : `Decompressed from ${packing}: ${bytesText(unpacked.length)}.`}{' '}
           {unpacked === undefined ? (
             <button
               type="button"
               class="small"
               onClick={() =>
                 void unpack(given, packing, rawPath).then(setUnpacked, (error: unknown) =>
-                  setWord(`It cannot be unpacked. ${error instanceof ApiError ? error.message : ''}`),
+                  setWord(`Decompression failed. ${error instanceof ApiError ? error.message : ''}`),
                 )
               }
             >
-              Unpack
+              Decompress
             </button>
           ) : null}
         </p>
       )}
-      {message.payload_bytes === 0 ? <p class="quiet">It is empty.</p> : <pre class="payload">{shown}</pre>}
+      {message.payload_bytes === 0 ? <p class="quiet">The body is empty.</p> : <pre class="payload">{shown}</pre>}
       {isWhole ? null : (
         <Notice tone="plain" title={`The first ${bytesText(given.length)} of ${bytesText(message.payload_bytes)}.`}>
           {onWhole === undefined ? (
-            'The rest can be saved as a file.'
+            'Download the body to see the rest.'
           ) : (
             <button type="button" class="small" onClick={onWhole}>
               Show more
@@ -91,7 +91,7 @@ export function Body({ vhost, message, rawPath, onWhole }: BodyProps): JSX.Eleme
       )}
       <div class="actions">
         <a class="button" href={rawPath} download>
-          Save as a file
+          Download
         </a>
         {text === undefined ? null : (
           <button type="button" onClick={() => copy(text)}>
@@ -100,7 +100,7 @@ export function Body({ vhost, message, rawPath, onWhole }: BodyProps): JSX.Eleme
         )}
         {isWhole ? (
           <button type="button" onClick={() => publishAgain(vhost, message, text)}>
-            Publish again …
+            Republish …
           </button>
         ) : null}
         <button type="button" onClick={() => copy(wholeText(message, text))}>
@@ -114,7 +114,7 @@ export function Body({ vhost, message, rawPath, onWhole }: BodyProps): JSX.Eleme
   )
 }
 
-/** Opens the form with it; what has died, or was moved, begins a new life. */
+/** Opens the publish form with the message, without its dead-letter and move headers. */
 function publishAgain(vhost: string, message: MessageItem, text: string | undefined): void {
   const { headers: _, ...properties } = message.properties
   const headers = Object.entries(headersOf(message)).filter(
@@ -130,14 +130,14 @@ function publishAgain(vhost: string, message: MessageItem, text: string | undefi
   go(hashOf(['exchanges', vhost, exchangePart(message.exchange)], { form: 'publish' }))
 }
 
-/** As `publish` takes it. */
+/** Formats the message as the body of a publish request. */
 function wholeText({ properties, routing_key, payload }: MessageItem, text: string | undefined): string {
   const body =
     text === undefined ? { payload, payload_encoding: 'base64' } : { payload: text, payload_encoding: 'string' }
   return indentedJson(exactText({ routing_key, properties, ...body })) ?? ''
 }
 
-/** More than a page can show is cut off: a small body may unpack to gigabytes. */
+/** Decompression stops at this size, because a small body can expand to gigabytes. */
 const UNPACKED_BYTES_MAX = 5_000_000
 
 async function unpack(bytes: Uint8Array<ArrayBuffer>, packing: Packing, rawPath: string): Promise<Uint8Array> {

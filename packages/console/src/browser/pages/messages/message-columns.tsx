@@ -1,4 +1,3 @@
-/** What a list says of messages. */
 import type { Column } from '../../parts/list/column.ts'
 import { Name, Tag } from '../../parts/name.tsx'
 import { At } from '../../parts/time.tsx'
@@ -7,7 +6,7 @@ import { durationText } from '../../text/times.ts'
 import { deathsOf } from './death-path.ts'
 import { headersOf, holderText, type MessageItem } from './message-shape.ts'
 
-/** A delayed message leaves the queue of its exchange when it expires there. */
+/** A delayed message is routed when it expires from its exchange's storage queue. */
 const DUE: Column<MessageItem> = {
   id: 'due',
   title: 'Due',
@@ -18,17 +17,17 @@ const DUE: Column<MessageItem> = {
 
 const DEATH: Column<MessageItem> = {
   id: 'death',
-  title: 'Why it is here',
+  title: 'Dead-letter reason',
   fields: [],
   cell: (item) => {
     const last = deathsOf(headersOf(item)).at(-1)
-    return last === undefined ? null : <Name text={`${last.how} in ${last.queue}`} />
+    return last === undefined ? null : <Name text={`${last.queue}: ${last.how}`} />
   },
 }
 
 const ID: Column<MessageItem> = {
   id: 'id',
-  title: 'Id',
+  title: 'Message ID',
   fields: [],
   cell: ({ properties }) => <Name text={String(properties['message_id'] ?? '')} />,
 }
@@ -39,12 +38,12 @@ export function isDeadLetter(item: MessageItem): boolean {
 
 interface Shown {
   readonly items: readonly MessageItem[]
-  /** They wait for their time, for an exchange. */
+  /** Whether the messages belong to a delayed exchange. */
   readonly areDelayed: boolean
   readonly hrefOf: (index: number) => string
 }
 
-/** Without those that say nothing of these. */
+/** Omits columns that would be empty for these messages. */
 export function messageColumns({ items, areDelayed, hrefOf }: Shown): readonly Column<MessageItem>[] {
   const has = (property: string): boolean => items.some(({ properties }) => properties[property] !== undefined)
   return commonColumns(hrefOf).flatMap((column) => {
@@ -76,13 +75,13 @@ function commonColumns(hrefOf: (index: number) => string): readonly Column<Messa
           {state === 'ready' || state === 'scheduled' ? (
             state
           ) : state === 'unacked' ? (
-            <Tag text="held" tone="fair" title={holderText(holder)} />
+            <Tag text="unacked" tone="fair" title={holderText(holder)} />
           ) : state === 'delayed' ? (
-            <Tag text={`rests ${durationText(Math.max(0, (due ?? 0) - Date.now()))}`} tone="quiet" />
+            <Tag text={`retry in ${durationText(Math.max(0, (due ?? 0) - Date.now()))}`} tone="quiet" />
           ) : (
-            <Tag text="leaving" tone="quiet" />
+            <Tag text="dead-lettering" tone="quiet" />
           )}
-          {redelivered ? <Tag text="was out before" tone="quiet" /> : null}
+          {redelivered ? <Tag text="redelivered" tone="quiet" /> : null}
         </span>
       ),
     },
@@ -117,7 +116,7 @@ function commonColumns(hrefOf: (index: number) => string): readonly Column<Messa
             <Name text={payload} />
           </span>
         ) : (
-          <span class="quiet">octets</span>
+          <span class="quiet">binary</span>
         ),
     },
     { id: 'size', title: 'Size', fields: [], isNumber: true, cell: ({ payload_bytes: bytes }) => bytesText(bytes) },

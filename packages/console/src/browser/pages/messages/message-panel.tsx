@@ -1,4 +1,4 @@
-/** One message whole: where it comes from, its headers, its body. Its address can be sent. */
+/** The details of one message: origin, headers and body. The panel has a shareable URL. */
 
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -16,7 +16,7 @@ import { deathsOf } from './death-path.ts'
 import { Body } from './message-body.tsx'
 import { headersOf, holderText, type MessageItem } from './message-shape.ts'
 
-/** Of a body, until all of it is asked for. */
+/** The size of the initial body preview. */
 const PART_BYTES = 50_000
 
 interface PanelProps {
@@ -38,7 +38,7 @@ export function MessagePanel({ queue, index }: PanelProps): JSX.Element {
   return (
     <Panel title={`Message ${index}`} parameter="message">
       {error === undefined ? null : error.status === 404 ? (
-        <p>It is not in this queue any more: it was acknowledged, expired or deleted.</p>
+        <p>The message is no longer in this queue. It was acknowledged, expired or deleted.</p>
       ) : (
         <Failure error={error} what="message" />
       )}
@@ -86,17 +86,17 @@ function Origin({ queue: { vhost, name }, message }: Pick<PanelProps, 'queue'> &
         [
           'State',
           state === 'unacked'
-            ? `held ${holderText(holder)}`
+            ? `unacknowledged ${holderText(holder)}`
             : state === 'leaving'
-              ? 'its dead letter is under way'
+              ? 'being dead-lettered'
               : state === 'delayed'
-                ? 'rests before a retry'
+                ? 'waiting for a delayed retry'
                 : state === 'scheduled'
                   ? 'scheduled'
-                  : 'waits',
+                  : 'ready',
         ],
-        state === 'delayed' ? ['Ready again', <At key="d" ms={message.due ?? undefined} />] : undefined,
-        count === null || count === undefined || count === 0 ? undefined : ['Came back', counted(count, 'time')],
+        state === 'delayed' ? ['Retry at', <At key="d" ms={message.due ?? undefined} />] : undefined,
+        count === null || count === undefined || count === 0 ? undefined : ['Requeued', counted(count, 'Time')],
         ['Size', bytesText(message.payload_bytes)],
       ]}
     />
@@ -108,11 +108,11 @@ function Deaths({ vhost, message }: { readonly vhost: string; readonly message: 
   if (deaths.length === 0) return null
   return (
     <>
-      <h3>How it came here</h3>
+      <h3>Dead-letter history</h3>
       <ol class="way">
         {deaths.map(({ queue, how, count, atMs, exchange, keys }) => (
           <li key={`${queue} ${how}`}>
-            published to <Name text={exchange === '' ? 'the default exchange' : exchange} /> with{' '}
+            published to <Name text={exchange === '' ? 'the default exchange' : exchange} /> with routing key{' '}
             <Name text={keys.join(', ')} />, {how} in <ObjectLink to={hashOf(['queues', vhost, queue])} name={queue} />
             {count > 1 ? `, ${count} times` : ''}{' '}
             <span class="quiet">

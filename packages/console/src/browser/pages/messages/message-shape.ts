@@ -1,14 +1,14 @@
-/** Messages as the API shows them without taking them. */
+/** The types of the message browsing API. */
 import type { Table } from '../../state/shapes.ts'
 import { durationText } from '../../text/times.ts'
 
 export interface MessageItem {
-  /** Names it in its queue for ever. */
+  /** Identifies the message permanently within its queue. */
   readonly index: number
   readonly state: 'ready' | 'unacked' | 'leaving' | 'delayed' | 'scheduled'
   readonly arrived: number | null
   readonly expires?: number | null
-  /** When one that is delayed is ready again. */
+  /** When a delayed message becomes ready. */
   readonly due?: number | null
   readonly redelivered: boolean
   readonly delivery_count?: number | null
@@ -28,7 +28,7 @@ export interface MessageItem {
 
 export interface MessagePage {
   readonly items: readonly MessageItem[]
-  /** Where to go on. */
+  /** The index at which the next page starts. */
   readonly next: number | null
   readonly scanned: number
   readonly end: boolean

@@ -1,4 +1,4 @@
-/** What is in a queue. Nothing is taken, marked or delayed by looking. */
+/** The message browser. Browsing does not consume or delay messages, or mark them as redelivered. */
 import type { JSX } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
@@ -25,7 +25,7 @@ export function MessagesTab({ queue }: { readonly queue: Queue }): JSX.Element {
   const wanted = wantedOf(query)
   const found = useMessages(queue, wanted)
   const [picked, select] = useState<ReadonlySet<string>>(new Set())
-  // What is not shown any more is not moved or deleted unseen.
+  // Only visible messages count as selected, so that hidden ones are never moved or deleted.
   const selected = found.items.map(({ index }) => String(index)).filter((index) => picked.has(index))
   const purposes = usePurposes(queue)
   const purpose = purposes.find(({ kind }) => kind === openForm())
@@ -90,7 +90,7 @@ function List({ queue, found, wanted, picked, select }: ListProps): JSX.Element 
   return (
     <>
       {items.length === 0 ? (
-        <Notice tone="plain" title={isSearch(wanted) ? 'None found so far.' : 'There are no messages here.'} />
+        <Notice tone="plain" title={isSearch(wanted) ? 'No matches so far.' : 'No messages.'} />
       ) : (
         <div class="listed">
           <Table
@@ -105,10 +105,10 @@ function List({ queue, found, wanted, picked, select }: ListProps): JSX.Element 
       )}
       <div class="pages">
         {found.isEnd ? (
-          <span class="quiet">That is all.</span>
+          <span class="quiet">End of queue.</span>
         ) : (
           <button type="button" aria-disabled={found.isBusy} onClick={found.isBusy ? undefined : found.more}>
-            {found.isBusy ? 'Looking …' : 'Go on'}
+            {found.isBusy ? 'Planning …' : 'Load more'}
           </button>
         )}
       </div>
@@ -119,21 +119,21 @@ function List({ queue, found, wanted, picked, select }: ListProps): JSX.Element 
 function summary({ items, count, scanned }: Found, wanted: Wanted, { messages = 0 }: Queue): string {
   const part = count > items.length ? `; the last ${items.length} are shown` : ''
   if (!isSearch(wanted)) return `${countText(count)} of ${counted(Math.max(count, messages), 'message')}${part}, as of`
-  return `${countText(scanned)} of ${countText(Math.max(scanned, messages))} looked through, ${countText(count)} found${part}, as of`
+  return `${countText(scanned)} of ${countText(Math.max(scanned, messages))} searched, ${countText(count)} found${part}, as of`
 }
 
 function SaveButton({ queue, wanted }: { readonly queue: Queue; readonly wanted: Wanted }): JSX.Element {
   const [word, setWord] = useState('')
   const run = (): void => {
-    setWord('Asking …')
+    setWord('Exporting …')
     saveFound(queue, wanted).then(
-      ({ count, isAll }) => setWord(isAll ? '' : `Saved the first ${countText(count)}`),
+      ({ count, isAll }) => setWord(isAll ? '' : `Exported the first ${countText(count)}`),
       (error: unknown) => setWord(reasonOf(error)),
     )
   }
   return (
-    <button type="button" title="All that the search finds, one line of JSON each" onClick={run}>
-      {word === '' ? 'Save all' : word}
+    <button type="button" title="Download all matching messages as JSON lines" onClick={run}>
+      {word === '' ? 'Export all' : word}
     </button>
   )
 }
@@ -171,7 +171,7 @@ function Search({ wanted, onAgain }: { readonly wanted: Wanted; readonly onAgain
         ]}
       />
       <button type="submit" class="main-action">
-        Look
+        Search
       </button>
     </form>
   )
@@ -179,7 +179,7 @@ function Search({ wanted, onAgain }: { readonly wanted: Wanted; readonly onAgain
 
 type SearchFieldProps = { readonly [Name in 'name' | 'label' | 'value' | 'placeholder']: string }
 
-/** It follows the address, and stays the same element: so the focus stays in it after Enter. */
+/** Updates from the URL without remounting, so that the field keeps the focus after Enter. */
 function SearchField({ name, label, value, placeholder }: SearchFieldProps): JSX.Element {
   const input = useRef<HTMLInputElement>(null)
   useLayoutEffect(() => {

@@ -1,4 +1,4 @@
-/** All messages that a search finds, as a file: one line of JSON each, as `publish` takes it. */
+/** Exports search results as JSON lines in the format of the publish API. */
 import { save } from '../../parts/download.ts'
 import { apiPath, ask } from '../../state/api.ts'
 import type { Queue } from '../../state/shapes.ts'
@@ -7,14 +7,17 @@ import { exactText } from '../../text/exact-json.ts'
 import type { MessagePage } from './message-shape.ts'
 import { searchQuery, type Wanted } from './wanted.ts'
 
-/** The file is made in the memory of the browser. */
+/** The file is built in the browser's memory. */
 const MESSAGES_MAX = 20_000
 const CHARACTERS_MAX = 100_000_000
-/** What the API gives at most, of a page and of a body. */
+/** The API's maximum page size and body size. */
 const COUNT = 500
 const BODY_BYTES = 1024 ** 2
 
-/** How many are in it, and whether that is all. Of a larger body `payload_bytes` tells that it is cut. Rejects with ApiError. */
+/**
+ * Returns the number of exported messages and whether the export is complete. Larger bodies are truncated, which
+ * `payload_bytes` reveals. Rejects with ApiError.
+ */
 export async function saveFound(
   { vhost, name }: Queue,
   wanted: Wanted,

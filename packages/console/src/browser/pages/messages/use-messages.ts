@@ -1,4 +1,4 @@
-/** Messages of a queue, piece by piece: the broker looks through so many, and goes on when asked. */
+/** Pages through a queue's messages. The broker scans a limited number per request. */
 
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ROWS_MAX } from '../../parts/list/selection.ts'
@@ -7,7 +7,7 @@ import type { MessageItem, MessagePage } from './message-shape.ts'
 import { searchQuery, type Wanted } from './wanted.ts'
 
 export interface Found {
-  /** The last ones of `count`: whoever goes on leaves the first behind. */
+  /** The most recent `ROWS_MAX` of the `count` results. */
   readonly items: readonly MessageItem[]
   readonly count: number
   readonly scanned: number
@@ -16,7 +16,7 @@ export interface Found {
   readonly isBusy: boolean
   readonly error: ApiError | undefined
   readonly seenAtMs: number
-  /** Goes on where it stopped. */
+  /** Loads the next page. */
   more(): void
   again(): void
 }
@@ -37,7 +37,7 @@ const NOTHING = {
 export function useMessages({ vhost, name }: { vhost: string; name: string }, wanted: Wanted): Found {
   const [found, setFound] = useState<Omit<Found, 'more' | 'again'>>(NOTHING)
   const [turn, setTurn] = useState(0)
-  // Counts searches: the answer to an earlier one, also to its “Go on”, must not pass for what this one has found.
+  // Numbers the searches, so that a late response to an earlier search is ignored.
   const search = useRef(0)
   const look = async (from: string, before: Pick<Found, 'items' | 'count' | 'scanned'>): Promise<void> => {
     const own = search.current

@@ -1,4 +1,4 @@
-/** Which messages somebody looks for, as the address says it, and as the API and `ctl` take it. */
+/** Converts the message filter in the URL to API parameters and `ctl` flags. */
 
 export interface Wanted {
   readonly from: string
@@ -18,7 +18,7 @@ export function isSearch({ contains, routingKey, header }: Wanted): boolean {
   return contains !== '' || routingKey !== '' || header !== ''
 }
 
-/** For `messages` of a queue. */
+/** The query parameters for browsing messages. */
 export function searchQuery(wanted: Wanted): Readonly<Record<string, string>> {
   const { headers = {}, ...others } = foundBy(wanted)
   const named = Object.entries(headers).map(([name, value]) => [`header.${encodeURIComponent(name)}`, value])
@@ -31,7 +31,7 @@ interface Filter {
   readonly headers?: Readonly<Record<string, string>>
 }
 
-/** For `select.found` of a move. */
+/** The `select.found` field of a move request. */
 export function foundBy({ contains, routingKey, header }: Wanted): Filter {
   const [name = '', ...value] = header.split('=')
   return {

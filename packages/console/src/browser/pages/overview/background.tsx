@@ -1,4 +1,4 @@
-/** What one looks up now and then: how often things come and go, and which ports are open. */
+/** The churn and listener tables of the overview. */
 import type { JSX } from 'preact'
 import { PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
@@ -25,13 +25,13 @@ export function Churn({ overview: { churn_rates: churn } }: { readonly overview:
     cell: text,
   })
   const columns: readonly Column<ChurnRow>[] = [
-    { id: 'what', title: 'What', fields: [], isHead: true, cell: ({ title }) => title },
+    { id: 'what', title: 'Operation', fields: [], isHead: true, cell: ({ title }) => title },
     { ...number('came', 'Opened', ({ came }) => countText(churn?.[came])), isMain: true },
-    number('coming', 'a second', ({ came }) => <PerSecond of={rateOrZero(churn, came)} />),
+    number('coming', 'Rate', ({ came }) => <PerSecond of={rateOrZero(churn, came)} />),
     { ...number('went', 'Closed', ({ went }) => countText(churn?.[went])), isMain: true },
-    number('going', 'a second', ({ went }) => <PerSecond of={rateOrZero(churn, went)} />),
+    number('going', 'Rate', ({ went }) => <PerSecond of={rateOrZero(churn, went)} />),
   ]
-  return <Table label="Coming and going" columns={columns} rows={CHURN} keyOf={({ title }) => title} />
+  return <Table label="Churn" columns={columns} rows={CHURN} keyOf={({ title }) => title} />
 }
 
 type NodePorts = readonly [node: string, listeners: readonly Listener[]]
@@ -46,7 +46,7 @@ const PORTS: readonly Column<NodePorts>[] = [
   },
   {
     id: 'ports',
-    title: 'Listens on',
+    title: 'Listeners',
     fields: [],
     isMain: true,
     cell: ([, listeners]) => <PortList listeners={listeners} />,
@@ -55,7 +55,7 @@ const PORTS: readonly Column<NodePorts>[] = [
 
 export function Ports({ listeners }: { readonly listeners: readonly Listener[] }): JSX.Element {
   const rows = [...Map.groupBy(listeners, ({ node }) => node)]
-  return <Table label="Ports" columns={PORTS} rows={rows} keyOf={([node]) => node} />
+  return <Table label="Listeners" columns={PORTS} rows={rows} keyOf={([node]) => node} />
 }
 
 export function PortList({ listeners }: { readonly listeners: readonly Listener[] }): JSX.Element {

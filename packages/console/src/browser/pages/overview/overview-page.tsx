@@ -1,4 +1,4 @@
-/** The whole cluster, or one vhost, at a glance: what needs attention first. */
+/** The overview of the cluster or one vhost, with findings first. */
 import type { JSX } from 'preact'
 import { PerSecond } from '../../parts/amount.tsx'
 import { Chart } from '../../parts/chart/chart.tsx'
@@ -25,10 +25,10 @@ const RATES: readonly RateLine[] = [
   ['confirm', 'confirmed', 4],
   ['redeliver', 'redelivered', 5],
 ]
-/** Counted only where something went wrong: nobody wants two more lines at zero. */
+/** These lines are only drawn if their counters are above zero. */
 const UNROUTABLE: readonly RateLine[] = [
-  ['drop_unroutable', 'lost: no queue', 3],
-  ['return_unroutable', 'returned: no queue', 5],
+  ['drop_unroutable', 'unroutable (dropped)', 3],
+  ['return_unroutable', 'unroutable (returned)', 5],
 ]
 
 export function OverviewPage(): JSX.Element {
@@ -37,7 +37,7 @@ export function OverviewPage(): JSX.Element {
   const { value: overview, error } = useLive<Overview>(
     withQuery(path, { ...historyQuery(['lengths', 'msg_rates'], rangeOf()), ...UNKNOWN_RATES }),
   )
-  // The numbers of the vhost before would pass for those of one that is refused.
+  // Otherwise the previous vhost's figures would be shown for a vhost that the user cannot access.
   if (vhost !== undefined && error !== undefined && error.status >= 400 && error.status < 500)
     return <Failure error={error} what={`vhost ${vhost}`} />
   if (overview === undefined) return error === undefined ? <Loading /> : <Failure error={error} what="overview" />
@@ -53,7 +53,7 @@ export function OverviewPage(): JSX.Element {
       <Attention />
       <Numbers overview={overview} />
       <div class="charts">
-        <Chart title="Messages in queues" series={lengthSeries(overview.queue_totals)} text={countText} />
+        <Chart title="Queued messages" series={lengthSeries(overview.queue_totals)} text={countText} />
         <Chart
           title="Messages per second"
           note="the mean of each 5 s"
@@ -67,11 +67,11 @@ export function OverviewPage(): JSX.Element {
         </Section>
       ) : null}
       <div class="columns">
-        <Section title={vhost === undefined ? 'Coming and going' : 'Coming and going, in all vhosts'}>
+        <Section title={vhost === undefined ? 'Churn' : 'Churn in all vhosts'}>
           <Churn overview={overview} />
         </Section>
         {overview.listeners === undefined ? null : (
-          <Section title="Ports">
+          <Section title="Listeners">
             <Ports listeners={overview.listeners} />
           </Section>
         )}

@@ -1,4 +1,4 @@
-/** How far back charts go; it stands in the address. */
+/** The time range of the charts, stored in the URL. */
 import type { JSX } from 'preact'
 import { RANGES, type RangeName } from '../../parts/chart/history.ts'
 import { AddressChoice } from '../../parts/page-head.tsx'

@@ -1,4 +1,4 @@
-/** What can be done with a queue, as far as the queue and the user's permissions allow it. */
+/** The actions that a queue's state and the user's permissions allow. */
 import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import type { Rights } from '../../state/rights.ts'
@@ -15,7 +15,7 @@ export function QueueActions({ queue, rights }: { readonly queue: Queue; readonl
   const { vhost, name, messages_delayed: resting = 0 } = queue
   const keeper = keeperOf(name)
   const form = openForm()
-  // What a connection has for itself is locked for all others.
+  // An exclusive queue is locked to its owning connection.
   const isShared = queue.exclusive !== true
   const isServed = isShared && queue.state !== 'down'
   const mayPublish = rights.publish && keeper === undefined
@@ -23,10 +23,10 @@ export function QueueActions({ queue, rights }: { readonly queue: Queue; readonl
   const mayChange = rights.configure && isServed && !name.startsWith('amq.')
   return (
     <>
-      {rights.read && isServed && resting > 0 ? <FormLink form="pauses">End pauses</FormLink> : null}
+      {rights.read && isServed && resting > 0 ? <FormLink form="pauses">Retry now</FormLink> : null}
       {mayPublish ? <FormLink form="publish">Publish</FormLink> : null}
       {mayBind ? <FormLink form="bind">Bind</FormLink> : null}
-      {mayChange ? <FormLink form="change">Change</FormLink> : null}
+      {mayChange ? <FormLink form="change">Edit</FormLink> : null}
       {mayChange ? <Spreading queue={queue} /> : null}
       {rights.read && isServed ? (
         <button type="button" onClick={() => askToPurge(queue)}>

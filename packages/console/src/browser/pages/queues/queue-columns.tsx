@@ -1,4 +1,3 @@
-/** What a list says of queues. */
 import { Count } from '../../parts/amount.tsx'
 import { Sparkline } from '../../parts/chart/sparkline.tsx'
 import type { Column } from '../../parts/list/column.ts'
@@ -55,7 +54,7 @@ const ALL: readonly Column<Queue>[] = [
   },
   {
     id: 'vhost',
-    title: 'Vhost',
+    title: 'Virtual host',
     fields: ['vhost'],
     sort: 'vhost',
     cell: ({ vhost }) => vhost,
@@ -89,7 +88,7 @@ const ALL: readonly Column<Queue>[] = [
   },
   {
     id: 'node',
-    title: 'Leader and mirrors',
+    title: 'Replicas',
     sort: 'node',
     fields: ['node', 'slave_nodes', 'synchronised_slave_nodes', 'members', 'online'],
     cell: (queue) => <Replicas queue={queue} />,
@@ -99,7 +98,7 @@ const ALL: readonly Column<Queue>[] = [
   number('messages_unacknowledged', 'Unacked'),
   number('messages_delayed', 'Delayed', { isExtra: true }),
   number('message_groups', 'Groups', { isExtra: true }),
-  number('messages_deduplicated', 'Left out', { isExtra: true }),
+  number('messages_deduplicated', 'Duplicates', { isExtra: true }),
   number('messages', 'Total', { isExtra: true }),
   {
     id: 'trend',
@@ -107,8 +106,8 @@ const ALL: readonly Column<Queue>[] = [
     fields: ['messages'],
     cell: (queue, atMs) => <Sparkline name={queueKey(queue)} value={queue.messages} atMs={atMs} />,
   },
-  rate('publish', 'In'),
-  rate('deliver_get', 'Out'),
+  rate('publish', 'Incoming'),
+  rate('deliver_get', 'Outgoing'),
   rate('ack', 'Acked'),
   number('consumers', 'Consumers', { isMain: true }),
   {

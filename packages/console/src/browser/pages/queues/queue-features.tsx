@@ -1,4 +1,4 @@
-/** What sort of queue it is, in small words. */
+/** A queue's type and arguments as short tags. */
 import type { JSX } from 'preact'
 import { Tag } from '../../parts/name.tsx'
 import type { Queue } from '../../state/shapes.ts'
@@ -6,26 +6,26 @@ import type { Queue } from '../../state/shapes.ts'
 const ARGUMENTS: Readonly<Record<string, string>> = {
   'x-message-ttl': 'TTL',
   'x-expires': 'expires',
-  'x-max-length': 'limit',
-  'x-max-length-bytes': 'limit of bytes',
+  'x-max-length': 'max length',
+  'x-max-length-bytes': 'max bytes',
   'x-overflow': 'overflow',
-  'x-dead-letter-exchange': 'dead letters',
-  'x-dead-letter-routing-key': 'dead letter key',
+  'x-dead-letter-exchange': 'DLX',
+  'x-dead-letter-routing-key': 'DLK',
   'x-delivery-limit': 'delivery limit',
-  'x-consumer-timeout': 'ack timeout',
-  'x-delayed-retry-type': 'pauses',
-  'x-message-deduplication': 'each once',
-  'x-message-group-key': 'groups in order',
-  'x-retain-dropped': 'keeps dropped',
-  'x-retain-dropped-bytes': 'keeps dropped bytes',
+  'x-consumer-timeout': 'consumer timeout',
+  'x-delayed-retry-type': 'delayed retry',
+  'x-message-deduplication': 'deduplication',
+  'x-message-group-key': 'message groups',
+  'x-retain-dropped': 'retain dropped',
+  'x-retain-dropped-bytes': 'retain dropped bytes',
   'x-trace-sampling-rate': 'traced',
   'x-internal-purpose': 'federation',
   'x-max-priority': 'priorities',
-  'x-single-active-consumer': 'single consumer',
+  'x-single-active-consumer': 'single active consumer',
   'x-queue-mode': 'lazy',
 }
 
-/** They say more of another one. */
+/** Arguments that get no tag, because they only refine another setting. */
 const DETAILS =
   /^x-(?:queue-type|delayed-retry-(?:min|max|multiplier)|cache-\w+|queue-(?:leader|master)-locator|queue-version)$/
 

@@ -1,5 +1,3 @@
-/** Adding a queue. */
-
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
@@ -44,22 +42,35 @@ export function QueueForm(): JSX.Element {
       >
         <VhostField vhost={vhost} access="configure" onChange={setVhost} />
         <TextField label="Name" value={name} onChange={setName} isRequired />
-        <ChoiceField label="Type" value={type} values={QUEUE_TYPES} onChange={setType} />
+        <ChoiceField label="Type" apiKey="x-queue-type" value={type} values={QUEUE_TYPES} onChange={setType} />
         {type === 'quorum' ? null : (
           <>
             <CheckField
               label="Durable"
-              help="it is there again after a restart, with its persistent messages"
+              apiKey="durable"
+              help="The queue and its persistent messages survive a broker restart."
               value={isDurable}
               onChange={setDurable}
             />
-            <CheckField label="Delete it when its last consumer goes" value={isAutoDelete} onChange={setAutoDelete} />
+            <CheckField
+              label="Auto-delete"
+              apiKey="auto_delete"
+              help="Deletes the queue when its last consumer is cancelled."
+              value={isAutoDelete}
+              onChange={setAutoDelete}
+            />
           </>
         )}
         {running.length < 2 ? null : (
-          <ChoiceField label="Leader" value={node} values={[['', 'any node'], ...running]} onChange={setNode} />
+          <ChoiceField
+            label="Leader"
+            apiKey="node"
+            value={node}
+            values={[['', 'any node'], ...running]}
+            onChange={setNode}
+          />
         )}
-        <ArgumentEditor legend="Rules" known={QUEUE_ARGUMENTS} rows={rows} onChange={setRows} />
+        <ArgumentEditor legend="Arguments" known={QUEUE_ARGUMENTS} rows={rows} onChange={setRows} />
       </Form>
     </Panel>
   )

@@ -1,5 +1,3 @@
-/** One queue. */
-
 import type { JSX } from 'preact'
 import { historyQuery } from '../../parts/chart/history.ts'
 import { State } from '../../parts/name.tsx'
@@ -26,10 +24,10 @@ import { QueueRoutes } from './queue-routes.tsx'
 import { QueueState } from './queue-state.tsx'
 
 const TABS = [
-  { id: 'state', title: 'State' },
+  { id: 'state', title: 'Overview' },
   { id: 'messages', title: 'Messages' },
   { id: 'clients', title: 'Clients' },
-  { id: 'routes', title: 'Routes' },
+  { id: 'routes', title: 'Bindings' },
 ] as const
 const DROPPED = { id: 'dropped', title: 'Dropped' } as const
 
@@ -43,7 +41,7 @@ export function QueuePage({ vhost, name }: QueueName): JSX.Element {
   const { value: queue, error } = useLive<Queue>(
     withQuery(apiPath('queues', vhost, name), { ...history, ...UNKNOWN_RATES }),
   )
-  // The address may have a former name of it.
+  // The URL may contain a former name, so the lookup uses the current one.
   const rights = useRights('queues', vhost, queue?.name)
   return (
     <>

@@ -1,4 +1,4 @@
-/** What is asked before queues are emptied or deleted. */
+/** Confirmations for purging and deleting queues. */
 import { askFirst } from '../../parts/question.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath, ask, withQuery } from '../../state/api.ts'
@@ -9,13 +9,13 @@ import { countKept } from './kept/use-kept.ts'
 
 type Asked = Pick<Queue, 'name' | 'vhost' | 'messages' | 'messages_unacknowledged' | 'consumers'>
 
-/** One that was said to be empty or unused has to be so still. */
+/** A queue shown as empty or unused is only deleted if that is still true. */
 function deletion({ vhost, name, messages, consumers }: Asked): () => Promise<unknown> {
   const query = { 'if-empty': messages === 0 ? true : undefined, 'if-unused': consumers === 0 ? true : undefined }
   return () => ask(withQuery(apiPath('queues', vhost, name), query), { method: 'DELETE' })
 }
 
-/** Those that rest go, too; those that consumers hold do not. */
+/** A purge includes delayed messages but not unacknowledged ones. */
 function purgedOf({ messages = 0, messages_unacknowledged: held = 0 }: Asked): number {
   return messages - held
 }
@@ -24,7 +24,7 @@ function purging({ vhost, name }: Asked): () => Promise<unknown> {
   return () => ask(apiPath('queues', vhost, name, 'contents'), { method: 'DELETE' })
 }
 
-/** Looks first, so that the question names what is there now. */
+/** Fetches the bindings first, so that the confirmation shows current counts. */
 export async function askToDelete({ vhost, name }: Asked): Promise<void> {
   const [queue, bindings, kept] = await Promise.all([
     ask<Queue>(apiPath('queues', vhost, name)),
@@ -36,17 +36,17 @@ export async function askToDelete({ vhost, name }: Asked): Promise<void> {
     title: `Delete queue ${name}?`,
     vhost,
     lines: [
-      ...(messages > 0 ? [`${counted(messages, 'message')} will be lost`] : ['It is empty']),
-      ...(kept > 0 ? [`${counted(kept, 'message')} that it has dropped and keeps will be lost`] : []),
-      ...(consumers > 0 ? [`${counted(consumers, 'consumer')} will be cancelled`] : ['Nobody consumes from it']),
-      ...(bindings.length > 1 ? [`${counted(bindings.length - 1, 'binding')} will go`] : []),
+      ...(messages > 0 ? [`${counted(messages, 'message')} will be lost`] : ['The queue is empty']),
+      ...(kept > 0 ? [`${counted(kept, 'message')} retained after being dropped will be lost`] : []),
+      ...(consumers > 0 ? [`${counted(consumers, 'consumer')} will be cancelled`] : ['The queue has no consumers']),
+      ...(bindings.length > 1 ? [`${counted(bindings.length - 1, 'binding')} will be deleted`] : []),
     ],
     typed: messages + kept + consumers > 0 ? name : undefined,
     button: `Delete queue ${name}`,
     steps: [{ name, run: deletion(queue) }],
     onDone: (failed) => {
       if (failed.length === 0) go(hashOf(['queues']))
-      // It may be empty or unused no more: the question names what is there now. If that cannot be seen, it stays as it is.
+      // The queue may have gained messages or consumers. Ask again with new counts, or keep the dialog if that fails.
       else askToDelete(queue).catch(() => undefined)
     },
   })
@@ -58,7 +58,7 @@ export function askToPurge(queue: Asked): void {
   askFirst({
     title: `Purge queue ${name}?`,
     vhost,
-    lines: [`${counted(ready, 'message')} will be lost`, 'Those that consumers hold stay with them'],
+    lines: [`${counted(ready, 'message')} will be lost`, 'Unacknowledged messages are not purged'],
     typed: ready > 0 ? name : undefined,
     button: `Purge queue ${name}`,
     steps: [{ name, run: purging(queue) }],
@@ -68,7 +68,7 @@ export function askToPurge(queue: Asked): void {
 
 const LISTED_MAX = 500
 
-/** `keep` is told those that it has failed with. */
+/** `keep` receives the queues for which the action failed. */
 export function askForSeveral<One extends Asked>(
   action: 'Delete' | 'Purge',
   queues: readonly One[],

@@ -1,4 +1,4 @@
-/** How messages come to a queue, and where its dead letters go. */
+/** A queue's bindings and dead-letter routes. */
 
 import type { JSX } from 'preact'
 import { Facts, Section } from '../../parts/facts.tsx'
@@ -20,10 +20,10 @@ export function QueueRoutes({ queue, mayUnbind }: { readonly queue: Queue; reado
         <BindingTable live={bindings} end="source" mayUnbind={mayUnbind} />
       </Section>
       <div>
-        <Section title="Its dead letters">
+        <Section title="Dead-lettering">
           <DeadLetters queue={queue} />
         </Section>
-        <Section title="Gets the dead letters of">
+        <Section title="Dead-letter sources">
           <DeadLetterSources queue={queue} />
         </Section>
       </div>
@@ -38,15 +38,16 @@ function DeadLetters({ queue }: { readonly queue: Queue }): JSX.Element {
   if (exchange === undefined)
     return (
       <p class="quiet">
-        Messages that expire, are rejected or do not fit are{' '}
-        {keepsDropped(queue) ? 'kept for a while, under “Dropped”' : 'deleted'}: there is no dead letter exchange.
+        Expired, rejected and overflowed messages are{' '}
+        {keepsDropped(queue) ? 'retained in the “Dropped” tab' : 'deleted'}, because the queue has no dead letter
+        exchange.
       </p>
     )
   return (
     <Facts
       facts={[
         ['Exchange', <ObjectLink key="x" to={hashOf(['exchanges', vhost, exchangePart(exchange)])} name={exchange} />],
-        ['Routing key', typeof key === 'string' ? <Name key="k" text={key} /> : 'as published'],
+        ['Routing key', typeof key === 'string' ? <Name key="k" text={key} /> : 'original routing key'],
       ]}
     />
   )
@@ -54,8 +55,7 @@ function DeadLetters({ queue }: { readonly queue: Queue }): JSX.Element {
 
 function DeadLetterSources({ queue: { vhost, name } }: { readonly queue: Queue }): JSX.Element {
   const sources = useLive<readonly string[]>(apiPath('queues', vhost, name, 'dead-letter-sources'), false).value
-  if (sources === undefined || sources.length === 0)
-    return <p class="quiet">{sources === undefined ? '' : 'no queue'}</p>
+  if (sources === undefined || sources.length === 0) return <p class="quiet">{sources === undefined ? '' : 'None.'}</p>
   return (
     <ul class="names">
       {sources.map((source) => (

@@ -1,4 +1,4 @@
-/** How a queue is: depth, rates, where it lives, and what rules it. */
+/** A queue's figures, charts, settings and replicas. */
 
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
@@ -18,8 +18,8 @@ import { QueueRate } from './queue-rate.tsx'
 import { numberRule } from './queue-rules.ts'
 
 const RATES: readonly RateLine[] = [
-  ['publish', 'in', 1],
-  ['deliver_get', 'out', 2],
+  ['publish', 'published', 1],
+  ['deliver_get', 'delivered', 2],
   ['ack', 'acknowledged', 3],
   ['redeliver', 'redelivered', 4],
 ]
@@ -34,22 +34,22 @@ export function QueueState({ queue }: { readonly queue: Queue }): JSX.Element {
           { name: 'Unacknowledged', value: countText(queue.messages_unacknowledged) },
           ...(queue.messages_delayed === undefined
             ? []
-            : [{ name: 'Delayed', value: countText(queue.messages_delayed), note: 'rest before a retry' }]),
+            : [{ name: 'Delayed', value: countText(queue.messages_delayed), note: 'waiting for a retry' }]),
           ...(queue.message_groups === undefined
             ? []
-            : [{ name: 'Groups', value: countText(queue.message_groups), note: 'each at one consumer' }]),
+            : [{ name: 'Groups', value: countText(queue.message_groups), note: 'one consumer per group' }]),
           ...(queue.messages_deduplicated === undefined
             ? []
             : [
                 {
-                  name: 'Left out',
+                  name: 'Duplicates',
                   value: countText(queue.messages_deduplicated),
-                  note: `${counted(queue.deduplication_ids ?? 0, 'id')} known`,
+                  note: `${counted(queue.deduplication_ids ?? 0, 'ID')} cached`,
                 },
               ]),
           { name: 'Consumers', value: countText(queue.consumers), tone: isIdle(queue) ? 'fair' : undefined },
-          { name: 'In', value: <QueueRate queue={queue} counter="publish" /> },
-          { name: 'Out', value: <QueueRate queue={queue} counter="deliver_get" /> },
+          { name: 'Incoming', value: <QueueRate queue={queue} counter="publish" /> },
+          { name: 'Outgoing', value: <QueueRate queue={queue} counter="deliver_get" /> },
           { name: 'Acknowledged', value: <QueueRate queue={queue} counter="ack" /> },
           { name: 'Oldest message', value: isKnown(oldest) ? durationText(oldest * 1000) : '–' },
           { name: 'Size', value: bytesText(queue.message_bytes) },
@@ -66,7 +66,7 @@ export function QueueState({ queue }: { readonly queue: Queue }): JSX.Element {
         />
       </div>
       <div class="columns">
-        <Section title="Rules">
+        <Section title="Settings">
           <Rules queue={queue} />
         </Section>
         <Section title="Replicas" actions={<Synchronise queue={queue} />}>
@@ -92,10 +92,10 @@ function Rules({ queue }: { readonly queue: Queue }): JSX.Element {
         former.length === 0 ? undefined : ['Former names', <Name key="f" text={former.join(', ')} />],
         ['Arguments', <Arguments key="a" table={queue.arguments} />],
         ['Policy', policy ? link(policy) : <span class="quiet">none</span>],
-        operators ? ['Operators’ policy', link(operators, 'operator')] : undefined,
-        ['Policies come to', <Arguments key="e" table={queue.effective_policy_definition} />],
-        limitFact('Limit of messages', queue.messages_ready, numberRule(queue, 'max-length'), countText),
-        limitFact('Limit of size', queue.message_bytes_ready, numberRule(queue, 'max-length-bytes'), bytesText),
+        operators ? ['Operator policy', link(operators, 'operator')] : undefined,
+        ['Effective policy', <Arguments key="e" table={queue.effective_policy_definition} />],
+        limitFact('Max length', queue.messages_ready, numberRule(queue, 'max-length'), countText),
+        limitFact('Max length bytes', queue.message_bytes_ready, numberRule(queue, 'max-length-bytes'), bytesText),
       ]}
     />
   )
@@ -120,19 +120,19 @@ function Places({ queue }: { readonly queue: Queue }): JSX.Element {
         ['Leader', queue.node],
         others === undefined
           ? [
-              'Others',
+              'Other replicas',
               <span key="o" class="quiet">
-                none: the messages are on this node alone
+                none: the queue is not replicated
               </span>,
             ]
           : [
-              'Others',
+              'Other replicas',
               <ul key="o" class="plain">
                 {others.map((node) => (
                   <li key={node}>
                     {node}{' '}
                     <span class={`state ${inSync.has(node) ? 'good' : 'bad'}`}>
-                      {inSync.has(node) ? 'in step' : 'behind'}
+                      {inSync.has(node) ? 'in sync' : 'out of sync'}
                     </span>
                   </li>
                 ))}
@@ -150,7 +150,7 @@ function Places({ queue }: { readonly queue: Queue }): JSX.Element {
   )
 }
 
-/** Of a mirrored queue with a mirror that lags. */
+/** Shown for a mirrored queue with an unsynchronised mirror. */
 function Synchronise({ queue }: { readonly queue: Queue }): JSX.Element | null {
   const [error, setError] = useState('')
   const { vhost, name, slave_nodes: mirrors = [], synchronised_slave_nodes: inSync = [] } = queue

@@ -1,4 +1,3 @@
-/** All queues. */
 import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
@@ -40,7 +39,7 @@ export function QueuesPage(): JSX.Element {
           </>
         )}
         filters={<VhostChoice />}
-        empty={<p>There are no queues yet. Applications declare them, or you do.</p>}
+        empty={<p>No queues yet.</p>}
       />
       {openForm() === 'add' ? <QueueForm /> : null}
     </>

@@ -1,4 +1,4 @@
-/** Where a queue lives: its leader, and how many others have all that it has. */
+/** A queue's leader and its number of in-sync replicas. */
 import type { JSX } from 'preact'
 import { Tag } from '../../parts/name.tsx'
 import type { Queue } from '../../state/shapes.ts'
@@ -8,7 +8,7 @@ interface ReplicaCount {
   readonly all: number
 }
 
-/** Without the leader; undefined for a queue that has no replicas. */
+/** Excludes the leader. Returns undefined for an unreplicated queue. */
 export function replicasOf(queue: Queue): ReplicaCount | undefined {
   const { members, online, slave_nodes: mirrors, synchronised_slave_nodes: inSync } = queue
   if (members !== undefined) return { all: members.length - 1, inSync: Math.max(0, (online?.length ?? 0) - 1) }
@@ -24,7 +24,7 @@ export function Replicas({ queue }: { readonly queue: Queue }): JSX.Element {
         <Tag
           text={count.inSync === count.all ? `+${count.all}` : `+${count.inSync} of ${count.all}`}
           tone={count.inSync === count.all ? 'good' : 'bad'}
-          title={`${count.inSync} of ${count.all} other replicas have all messages`}
+          title={`${count.inSync} of ${count.all} other replicas are in sync`}
         />
       )}
     </span>

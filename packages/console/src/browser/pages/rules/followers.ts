@@ -1,4 +1,4 @@
-/** For how many queues and exchanges each policy holds. Asked once, and after a change: it takes all their names. */
+/** Counts the queues and exchanges that use each policy. The request lists them all, so it is not polled. */
 import { withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import type { Policy, Queue } from '../../state/shapes.ts'
@@ -8,14 +8,14 @@ import type { PolicyKind } from './policy-form.tsx'
 
 type Follower = Pick<Queue, 'vhost' | 'policy' | 'operator_policy'>
 
-/** The list without numbers is quicker, but does not name the operators' policies. */
+/** The list is faster without statistics, but then omits operator policies. */
 export function followersQuery(kind: PolicyKind, column: string): Readonly<Record<string, string | boolean>> {
   return kind === 'policies'
     ? { disable_stats: true, columns: `${column},policy` }
     : { columns: `${column},operator_policy` }
 }
 
-/** `2 queues, 1 exchange` */
+/** Returns a function that formats the counts, such as `2 queues, 1 exchange`. */
 export function useFollowers(kind: PolicyKind): (policy: Policy) => string {
   const field = kind === 'policies' ? 'policy' : 'operator_policy'
   const query = followersQuery(kind, 'vhost')

@@ -1,4 +1,4 @@
-/** Arguments of queues and exchanges, and keys of policies, as people know them. */
+/** Labels and help for queue arguments, exchange arguments and policy keys. */
 import type { KnownArgument } from '../../parts/form/argument-values.ts'
 
 const RETRY_TYPES = ['all', 'failed', 'returned', 'disabled']
@@ -9,121 +9,146 @@ export const QUEUE_TYPES = [
   ['quorum', 'quorum: replicated on three nodes'],
 ] as const
 
-/** With their names as policy keys; as arguments they begin with `x-`. */
+/** Listed by policy key. The queue argument adds the prefix `x-`. */
 const BOTH: readonly KnownArgument[] = [
-  { name: 'message-ttl', title: 'Messages expire after', kind: 'duration', help: 'such as 30 s, 5 min or 2 h' },
-  { name: 'max-length', title: 'At most so many messages', kind: 'count', help: 'that wait to be delivered' },
-  { name: 'max-length-bytes', title: 'At most so large', kind: 'bytes', help: 'such as 64 MiB; bodies that wait' },
+  {
+    name: 'message-ttl',
+    title: 'Message TTL',
+    kind: 'duration',
+    help: 'How long a message can stay in the queue, for example 30 s or 2 h.',
+  },
+  { name: 'max-length', title: 'Max length', kind: 'count', help: 'The maximum number of ready messages.' },
+  {
+    name: 'max-length-bytes',
+    title: 'Max length bytes',
+    kind: 'bytes',
+    help: 'The maximum total body size of ready messages, for example 64 MiB.',
+  },
   {
     name: 'overflow',
-    title: 'When it is full',
+    title: 'Overflow behaviour',
     kind: 'text',
     choices: OVERFLOW,
-    help: 'drop-head deletes the oldest; reject-publish refuses new ones',
+    help: 'drop-head drops the oldest messages; reject-publish rejects new ones.',
   },
   {
     name: 'dead-letter-exchange',
-    title: 'Dead letters go to exchange',
+    title: 'Dead letter exchange',
     kind: 'text',
-    help: 'what expires, is rejected or does not fit; empty: the default exchange',
+    help: 'Receives expired, rejected and overflowed messages. Empty means the default exchange.',
   },
   {
     name: 'dead-letter-routing-key',
-    title: 'Dead letters get the key',
+    title: 'Dead letter routing key',
     kind: 'text',
-    help: 'else they keep their own',
+    help: 'Default: the original routing key.',
   },
   {
     name: 'delivery-limit',
-    title: 'A message may come back',
+    title: 'Delivery limit',
     kind: 'count',
-    help: 'so many times, then it is a dead letter',
+    help: 'How many times a message can be requeued before it is dead-lettered.',
   },
   {
     name: 'delayed-retry-type',
-    title: 'What comes back rests',
+    title: 'Delayed retry',
     kind: 'text',
     choices: RETRY_TYPES,
-    help: 'all of it; only what was rejected or lost with its consumer; only what was given back by nack',
+    help: 'Which requeued messages are delayed: all, failed (rejected, or the consumer was lost) or returned (nacked).',
   },
   {
     name: 'delayed-retry-min',
-    title: 'The first pause',
+    title: 'Minimum retry delay',
     kind: 'duration',
-    help: 'of what comes back; then longer each time',
+    help: 'The delay before the first retry.',
   },
-  { name: 'delayed-retry-max', title: 'The longest pause', kind: 'duration', help: 'else it is as long each time' },
+  {
+    name: 'delayed-retry-max',
+    title: 'Maximum retry delay',
+    kind: 'duration',
+    help: 'Without a maximum, the delay is constant.',
+  },
   {
     name: 'delayed-retry-multiplier',
-    title: 'Pauses grow by the factor',
+    title: 'Retry delay multiplier',
     kind: 'count',
-    help: 'else each is longer by the first pause',
+    help: 'Without a multiplier, each retry adds the minimum delay.',
   },
   {
     name: 'retain-dropped',
-    title: 'What it drops is kept for',
+    title: 'Dropped message retention',
     kind: 'duration',
-    help: 'to be looked at and brought back; not with a dead letter exchange',
+    help: 'How long dropped messages can be browsed and restored. Ignored with a dead letter exchange.',
   },
   {
     name: 'retain-dropped-bytes',
-    title: 'What it drops is kept up to',
+    title: 'Dropped message size limit',
     kind: 'bytes',
-    help: 'such as 64 MiB; the oldest go first',
+    help: 'For example 64 MiB. The oldest messages are deleted first.',
   },
   {
     name: 'expires',
-    title: 'The queue is deleted unused after',
+    title: 'Auto expire',
     kind: 'duration',
-    help: 'without a consumer, a get or a declare',
+    help: 'Deletes the queue after this long without a consumer, get or declare.',
   },
   {
     name: 'consumer-timeout',
-    title: 'Consumers acknowledge within',
+    title: 'Consumer timeout',
     kind: 'duration',
-    help: 'else their channel is closed, and the messages come back',
+    help: 'Closes the channel and requeues its messages if a delivery is not acknowledged in time.',
   },
   {
     name: 'trace-sampling-rate',
-    title: 'Messages traced by OpenTelemetry',
+    title: 'Trace sampling rate',
     kind: 'number',
-    help: 'a share from 0 to 1; those too whose clients have decided so',
+    help: 'The fraction of messages traced with OpenTelemetry, from 0 to 1, in addition to those sampled by clients.',
   },
   {
     name: 'queue-leader-locator',
-    title: 'Its leader is',
+    title: 'Leader locator',
     kind: 'text',
     choices: ['client-local', 'balanced', 'random'],
-    help: 'the node that the client is on, the one with fewest, or any',
+    help: 'The client’s node, the node with the fewest leaders, or a random node.',
   },
 ]
 
-/** With the same names as arguments and as policy keys. */
+/** These keys are the same in arguments and policies. */
 const DEDUPLICATION: readonly KnownArgument[] = [
   {
     name: 'x-message-deduplication',
-    title: 'Each message once',
+    title: 'Message deduplication',
     kind: 'yes',
-    help: 'told by the header x-deduplication-header',
+    help: 'Discards messages with a repeated x-deduplication-header.',
   },
-  { name: 'x-cache-ttl', title: 'Ids are remembered for', kind: 'duration', help: 'else while the message is there' },
-  { name: 'x-cache-size', title: 'Ids remembered', kind: 'count', help: 'so many, the last ones' },
+  {
+    name: 'x-cache-ttl',
+    title: 'Deduplication cache TTL',
+    kind: 'duration',
+    help: 'Default: an ID is cached while its message is in the queue.',
+  },
+  {
+    name: 'x-cache-size',
+    title: 'Deduplication cache size',
+    kind: 'count',
+    help: 'The number of recent IDs to cache.',
+  },
 ]
 
 export const QUEUE_ARGUMENTS: readonly KnownArgument[] = [
   ...BOTH.map((one) => ({ ...one, name: `x-${one.name}` })),
-  { name: 'x-max-priority', title: 'Priorities up to', kind: 'count', help: '1 to 255; few are quicker than many' },
+  { name: 'x-max-priority', title: 'Maximum priority', kind: 'count', help: '1 to 255. Fewer priorities are faster.' },
   {
     name: 'x-single-active-consumer',
-    title: 'One consumer at a time',
+    title: 'Single active consumer',
     kind: 'yes',
-    help: 'the others wait until it goes',
+    help: 'Other consumers stay on standby until the active one is cancelled.',
   },
   {
     name: 'x-message-group-key',
-    title: 'In order by header',
+    title: 'Message group key',
     kind: 'text',
-    help: 'messages with the same value there go to one consumer at a time',
+    help: 'Messages with the same value in this header go to one consumer at a time.',
   },
   ...DEDUPLICATION,
 ]
@@ -131,74 +156,89 @@ export const QUEUE_ARGUMENTS: readonly KnownArgument[] = [
 export const EXCHANGE_ARGUMENTS: readonly KnownArgument[] = [
   {
     name: 'alternate-exchange',
-    title: 'What no binding takes goes to exchange',
+    title: 'Alternate exchange',
     kind: 'text',
-    help: 'else it is returned, or dropped',
+    help: 'Receives messages that would otherwise be unroutable.',
   },
   {
     name: 'x-delayed-type',
-    title: 'Then it works as',
+    title: 'Delayed exchange type',
     kind: 'text',
     choices: ['direct', 'topic', 'fanout', 'headers'],
-    help: 'x-delayed-message: when the time has come',
+    help: 'For x-delayed-message: how messages are routed after their delay.',
   },
-  { name: 'hash-header', title: 'Spread by header', kind: 'text', help: 'x-consistent-hash: else by the routing key' },
+  {
+    name: 'hash-header',
+    title: 'Hash header',
+    kind: 'text',
+    help: 'For x-consistent-hash: hashes this header instead of the routing key.',
+  },
   {
     name: 'x-cache-size',
-    title: 'Remembers ids',
+    title: 'Deduplication cache size',
     kind: 'count',
-    help: 'x-message-deduplication: so many, the last ones',
+    help: 'For x-message-deduplication: the number of recent IDs to cache.',
   },
-  { name: 'x-cache-ttl', title: 'Ids are remembered for', kind: 'duration', help: 'x-message-deduplication: at most' },
-  { name: 'x-recent-history-length', title: 'Remembers', kind: 'count', help: 'x-recent-history: so many messages' },
+  {
+    name: 'x-cache-ttl',
+    title: 'Deduplication cache TTL',
+    kind: 'duration',
+    help: 'For x-message-deduplication: how long an ID is cached.',
+  },
+  {
+    name: 'x-recent-history-length',
+    title: 'History length',
+    kind: 'count',
+    help: 'For x-recent-history: the number of messages to replay.',
+  },
 ]
 
 export const POLICY_KEYS: readonly KnownArgument[] = [
   {
     name: 'ha-mode',
-    title: 'Mirrored on',
+    title: 'Mirroring mode',
     kind: 'text',
     choices: ['all', 'exactly', 'nodes'],
-    help: 'all nodes, so many, or those that are named; not for quorum queues',
+    help: 'All nodes, an exact number, or named nodes. Classic queues only.',
   },
   {
     name: 'ha-params',
-    title: 'So many replicas, or these nodes',
+    title: 'Mirroring parameters',
     kind: 'json',
-    help: '2, or ["rabbit@a", "rabbit@b"]',
+    help: 'A replica count such as 2, or node names such as ["rabbit@a", "rabbit@b"].',
   },
   {
     name: 'ha-sync-mode',
-    title: 'Late mirrors are filled',
+    title: 'Mirror sync mode',
     kind: 'text',
     choices: ['automatic', 'manual'],
-    help: 'at once, or when somebody asks',
+    help: 'Whether new mirrors are synchronised automatically or on request.',
   },
   {
     name: 'min-in-sync',
-    title: 'Confirms need replicas in step',
+    title: 'Minimum in-sync replicas',
     kind: 'count',
-    help: 'with fewer, publishes are refused',
+    help: 'Publishes are rejected while fewer replicas are in sync.',
   },
   ...BOTH,
   {
     name: 'message-group-key',
     title: 'Message group key',
     kind: 'text',
-    help: 'messages with the same value in this header go to one consumer at a time',
+    help: 'Messages with the same value in this header go to one consumer at a time.',
   },
   {
     name: 'federation-upstream-set',
-    title: 'Gets messages from',
+    title: 'Federation upstream set',
     kind: 'text',
-    help: 'other clusters: a set of upstreams, or all that the vhost has',
+    help: 'The name of an upstream set, or all for every upstream in the vhost.',
   },
-  { name: 'federation-upstream', title: 'Gets messages from upstream', kind: 'text', help: 'of one other cluster' },
+  { name: 'federation-upstream', title: 'Federation upstream', kind: 'text', help: 'The name of a single upstream.' },
   ...DEDUPLICATION,
   {
     name: 'alternate-exchange',
-    title: 'What no binding takes goes to exchange',
+    title: 'Alternate exchange',
     kind: 'text',
-    help: 'for exchanges',
+    help: 'For exchanges: receives messages that would otherwise be unroutable.',
   },
 ]

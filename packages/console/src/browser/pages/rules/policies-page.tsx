@@ -1,5 +1,3 @@
-/** Policies of users and operators, in the order in which they count. */
-
 import type { JSX } from 'preact'
 import { Arguments } from '../../parts/facts.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
@@ -38,7 +36,7 @@ function columns(
     },
     {
       id: 'vhost',
-      title: 'Vhost',
+      title: 'Virtual host',
       fields: ['vhost'],
       sort: 'vhost',
       cell: ({ vhost }) => vhost,
@@ -59,7 +57,7 @@ function columns(
     },
     {
       id: 'to',
-      title: 'Applies to',
+      title: 'Apply to',
       fields: ['apply-to'],
       sort: 'apply-to',
       cell: (policy) => policy['apply-to'],
@@ -67,12 +65,12 @@ function columns(
     },
     {
       id: 'definition',
-      title: 'Says',
+      title: 'Definition',
       fields: ['definition'],
       cell: ({ definition }) => <Arguments table={definition} />,
       text: ({ definition }) => JSON.stringify(definition),
     },
-    { id: 'followers', title: 'Holds for', fields: [], cell: followers, text: followers },
+    { id: 'followers', title: 'In effect for', fields: [], cell: followers, text: followers },
     {
       id: 'priority',
       title: 'Priority',
@@ -104,18 +102,18 @@ export function PoliciesPage(): JSX.Element {
   const followers = useFollowers(kind)
   return (
     <>
-      <nav class="tabs" aria-label="whose policies">
+      <nav class="tabs" aria-label="Policy type">
         <a href={hashOf(['policies'])} aria-current={isOperators ? undefined : 'page'}>
           Policies
         </a>
         <a href={hashOf(['policies'], { kind: 'operator' })} aria-current={isOperators ? 'page' : undefined}>
-          Operators’ policies
+          Operator policies
         </a>
       </nav>
       <ListPage<Policy>
         noun="policy"
         plural="policies"
-        title={isOperators ? 'Operators’ policies' : 'Policies'}
+        title={isOperators ? 'Operator policies' : 'Policies'}
         path={vhostPath(kind)}
         isPaged={false}
         sort="-priority"
@@ -124,7 +122,7 @@ export function PoliciesPage(): JSX.Element {
         nameOf={({ name, pattern }) => `${name} ${pattern}`}
         filters={<VhostChoice />}
         actions={isChangeable ? <FormLink form="add">Add a policy</FormLink> : null}
-        empty={<p>There are none. A policy gives rules to all queues and exchanges whose names match its pattern.</p>}
+        empty={<p>No policies. A policy applies settings to all queues and exchanges whose names match its pattern.</p>}
       />
       {openForm() === 'add' && isChangeable ? <PolicyForm kind={kind} policy={undefined} /> : null}
     </>

@@ -1,4 +1,3 @@
-/** Adding a policy, and changing one. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
@@ -20,12 +19,12 @@ const TARGETS = [
   ['all', 'queues and exchanges'],
   ['classic_queues', 'classic queues'],
   ['quorum_queues', 'quorum queues'],
-  ['streams', 'streams (there are none)'],
+  ['streams', 'streams'],
 ] as const
 
 interface PolicyFormProps {
   readonly kind: PolicyKind
-  /** Undefined: a new one. */
+  /** Undefined when adding a policy. */
   readonly policy: Policy | undefined
 }
 
@@ -46,13 +45,13 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
   const problem = !table.ok
     ? table.problem
     : rows.length === 0
-      ? 'A policy needs at least one rule.'
+      ? 'Add at least one key to the definition.'
       : /^-?\d+$/.test(priority)
         ? undefined
-        : 'The priority is a whole number.'
+        : 'The priority must be a whole number.'
   const flags = ['--priority', priority, '--apply-to', target, '-p', where]
   return (
-    <Panel title={policy === undefined ? 'Add a policy' : `Change ${policy.name}`}>
+    <Panel title={policy === undefined ? 'Add a policy' : `Edit ${policy.name}`}>
       <Form
         action={policy === undefined ? 'Add policy' : 'Save policy'}
         request={{ method: 'PUT', path: apiPath(kind, where, name), body }}
@@ -68,19 +67,23 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
         ) : null}
         <TextField
           label="Pattern"
-          help="a regular expression: ^orders\. takes names that begin with “orders.”, .* takes all"
+          apiKey="pattern"
+          help="A regular expression. ^orders\. matches names that start with “orders.”. An empty pattern matches every name."
           value={pattern}
           onChange={setPattern}
           isCode
         />
-        {isOperators ? null : <ChoiceField label="Applies to" value={target} values={TARGETS} onChange={setTarget} />}
+        {isOperators ? null : (
+          <ChoiceField label="Apply to" apiKey="apply-to" value={target} values={TARGETS} onChange={setTarget} />
+        )}
         <TextField
           label="Priority"
-          help="one policy counts for each queue: that with the largest number"
+          apiKey="priority"
+          help="If several policies match, the one with the highest priority applies."
           value={priority}
           onChange={setPriority}
         />
-        <ArgumentEditor legend="Rules" known={POLICY_KEYS} rows={rows} onChange={setRows} />
+        <ArgumentEditor legend="Definition" known={POLICY_KEYS} rows={rows} onChange={setRows} />
         <PolicyPreview
           vhost={where}
           policy={problem === undefined ? { ...body, name, operator: isOperators } : undefined}

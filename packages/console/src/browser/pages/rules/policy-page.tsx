@@ -1,4 +1,3 @@
-/** One policy, and what it holds for now. */
 import type { JSX } from 'preact'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
@@ -31,7 +30,7 @@ export function PolicyPage({ vhost, name }: { readonly vhost: string; readonly n
         actions={
           policy === undefined || !isChangeable ? null : (
             <>
-              <FormLink form="change">Change</FormLink>
+              <FormLink form="change">Edit</FormLink>
               <button type="button" class="danger" onClick={() => askToDeletePolicy(kind, policy, () => go(list))}>
                 Delete
               </button>
@@ -46,7 +45,7 @@ export function PolicyPage({ vhost, name }: { readonly vhost: string; readonly n
         ) : null
       ) : (
         <div class="columns">
-          <Section title="Rules">
+          <Section title="Policy">
             <Facts
               facts={[
                 [
@@ -55,13 +54,13 @@ export function PolicyPage({ vhost, name }: { readonly vhost: string; readonly n
                     <Name text={policy.pattern} />
                   </code>,
                 ],
-                ['Applies to', policy['apply-to']],
+                ['Apply to', policy['apply-to']],
                 ['Priority', policy.priority],
-                ['Says', <Arguments key="a" table={policy.definition} />],
+                ['Definition', <Arguments key="a" table={policy.definition} />],
               ]}
             />
           </Section>
-          <Section title="Queues that follow it">
+          <Section title="Queues using this policy">
             <Followers kind={kind} policy={policy} />
           </Section>
         </div>
@@ -85,7 +84,7 @@ function Followers({
   if (queues === undefined) return <Loading />
   const field = kind === 'policies' ? 'policy' : 'operator_policy'
   const found = queues.filter((queue) => queue[field] === name)
-  if (found.length === 0) return <p class="quiet">None at the moment.</p>
+  if (found.length === 0) return <p class="quiet">None.</p>
   return (
     <>
       <p class="quiet">{counted(found.length, 'queue')}</p>

@@ -1,4 +1,4 @@
-/** What a policy would do to each queue and exchange, before it is saved. */
+/** Previews a policy's effect on each queue and exchange. */
 import type { JSX } from 'preact'
 import { Name } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
@@ -20,14 +20,14 @@ interface Effects {
     readonly effects: readonly string[]
   }[]
   readonly total: number
-  /** So many of the first; absent from older nodes. */
+  /** The number of leading items that change. Older nodes omit it. */
   readonly changed?: number
   readonly rivals: readonly string[]
 }
 
 const SHOWN_MAX = 50
 
-/** `policy` is undefined while it is not whole. */
+/** `policy` is undefined while the form is invalid. */
 export function PolicyPreview({
   vhost,
   policy,
@@ -43,14 +43,16 @@ export function PolicyPreview({
   if (value === undefined) return null
   const { items, total, changed = total, rivals } = value
   return (
-    <section class="preview" aria-label="What it will change" aria-live="polite">
-      <h3>{changed === 0 ? 'It changes nothing that is there now.' : `It changes ${counted(changed, 'object')}`}</h3>
+    <section class="preview" aria-label="Policy preview" aria-live="polite">
+      <h3>
+        {changed === 0 ? 'No existing queue or exchange will change.' : `${counted(changed, 'object')} will change`}
+      </h3>
       {total === changed ? null : (
-        <p class="quiet">It goes on holding for {counted(total - changed, 'object')}, with the same rules.</p>
+        <p class="quiet">The policy still applies to {counted(total - changed, 'object')} with the same definition.</p>
       )}
       {rivals.length === 0 ? null : (
-        <Notice tone="fair" title={`${rivals.join(', ')} matches some of the same, with the same priority.`}>
-          The first by name holds. Give one of them another priority.
+        <Notice tone="fair" title={`Overlaps with ${rivals.join(', ')} at the same priority.`}>
+          The first policy by name applies. Give the policies different priorities.
         </Notice>
       )}
       <ul>

@@ -1,4 +1,3 @@
-/** What is asked before a policy goes. */
 import { askFirst } from '../../parts/question.tsx'
 import { apiPath, ask } from '../../state/api.ts'
 import type { Policy } from '../../state/shapes.ts'
@@ -9,8 +8,8 @@ export function askToDeletePolicy(kind: PolicyKind, { vhost, name, pattern }: Po
     title: `Delete policy ${name}?`,
     vhost,
     lines: [
-      `What matches “${pattern}” follows the policy with the next priority, or none`,
-      'Queues that were mirrored by it alone keep their messages on one node',
+      `Objects matching “${pattern}” will use the matching policy with the next highest priority, if any`,
+      'Queues mirrored only by this policy will lose their mirrors',
     ],
     button: 'Delete policy',
     steps: [{ name, run: () => ask(apiPath(kind, vhost, name), { method: 'DELETE' }) }],

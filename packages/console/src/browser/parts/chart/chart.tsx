@@ -1,4 +1,4 @@
-/** Lines over time, with what they are now, what they were under the pointer, and the same as a table. */
+/** A time series chart with a legend that follows the pointer, and an equivalent table. */
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { shortCount } from '../../text/amounts.ts'
@@ -7,7 +7,7 @@ import { areaOf, axisOf, type Frame, frameOf, lineOf, type Series, xOf, yOf } fr
 
 interface ChartProps {
   readonly title: string
-  /** Beside the title, while the pointer names no time. */
+  /** Shown beside the title unless the pointer is over the chart. */
   readonly note?: string
   readonly series: readonly Series[]
   readonly text: (value: number) => string
@@ -15,7 +15,7 @@ interface ChartProps {
 }
 
 const HEIGHT = 168
-/** Above and below the lines. The word that stands in for them is as high, so that nothing moves when they come. */
+/** Space for the axis labels. The placeholder has the same height, so that the layout does not shift. */
 const MARGINS = 20
 const TABLE_ROWS = 12
 
@@ -48,7 +48,7 @@ export function Chart({ title, note, series, text, height = HEIGHT }: ChartProps
       <div ref={area} class="plot" onPointerMove={follow} onPointerLeave={() => setPointerMs(undefined)}>
         {isEmpty ? (
           <p class="quiet" style={{ height: `${height + MARGINS}px` }}>
-            The line begins with the next looks, in a few seconds.
+            Collecting samples …
           </p>
         ) : null}
         {isEmpty ? null : <Lines frame={frame} series={series} pointerMs={pointerMs} />}
@@ -117,7 +117,7 @@ function Legend({
   )
 }
 
-/** What the lines show, for those who do not see them. */
+/** The chart's data as a table, for screen readers. */
 function Numbers({ title, series, text }: Pick<ChartProps, 'title' | 'series' | 'text'>) {
   const [isOpen, setOpen] = useState(false)
   const times = series[0]?.points.map(({ atMs }) => atMs) ?? []
@@ -125,13 +125,13 @@ function Numbers({ title, series, text }: Pick<ChartProps, 'title' | 'series' | 
   const shown = isOpen ? times.filter((_, index) => (times.length - 1 - index) % every === 0).reverse() : []
   return (
     <details class="numbers" onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary>As a table</summary>
+      <summary>Show as table</summary>
       <div class="scroll">
         <table>
           <caption class="unseen">{title}</caption>
           <thead>
             <tr>
-              <th scope="col">time</th>
+              <th scope="col">Time</th>
               {series.map(({ name }) => (
                 <th scope="col" key={name} class="number">
                   {name}

@@ -1,8 +1,8 @@
-/** Lines out of the history that the API gives. */
+/** Converts the API's samples to chart series. */
 import type { Counted, Rate } from '../../state/shapes.ts'
 import { type Point, ratesOf, type Series } from './scale.ts'
 
-/** Seconds, as the API keeps them. */
+/** In seconds. */
 export const RANGES = { minute: { age: 60, step: 5 }, 'ten minutes': { age: 600, step: 5 } } as const
 export type RangeName = keyof typeof RANGES
 
@@ -16,7 +16,7 @@ export function historyQuery(groups: readonly string[], range: RangeName): Reado
   )
 }
 
-/** Oldest first. */
+/** Returns the points oldest first. */
 export function pointsOf(details: Rate | number | undefined): readonly Point[] {
   const samples = typeof details === 'object' ? (details.samples ?? []) : []
   return samples.map(({ sample, timestamp }) => ({ atMs: timestamp, value: sample })).reverse()

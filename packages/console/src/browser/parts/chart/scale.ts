@@ -1,4 +1,4 @@
-/** Where values are drawn. */
+/** Chart geometry: axes, coordinates and SVG paths. */
 
 export interface Point {
   readonly atMs: number
@@ -7,17 +7,17 @@ export interface Point {
 
 export interface Series {
   readonly name: string
-  /** 1 to 6: a colour, and a kind of line. */
+  /** 1 to 5. Selects the colour and dash pattern. */
   readonly colour: number
   readonly points: readonly Point[]
 }
 
-/** The end of an axis that begins at 0, with the distance of its lines: 3 to 5 of them, at round numbers. */
+/** Chooses the maximum and step of a zero-based axis, for 3 to 5 grid lines at round values. */
 export function axisOf(largest: number): { readonly end: number; readonly step: number } {
   if (!(largest > 0)) return { end: 1, step: 1 }
   const rough = largest / 4
   const power = 10 ** Math.floor(Math.log10(rough))
-  // Labels have one digit behind the point: 0.25 would be none.
+  // Labels have one decimal, which cannot show 0.25.
   const factors = power < 1 ? [1, 2, 5, 10] : [1, 2, 2.5, 5, 10]
   const step = (factors.find((factor) => factor * power >= rough) ?? 10) * power
   return { end: Math.ceil(largest / step - 1e-9) * step, step }
@@ -57,14 +57,14 @@ export function lineOf(frame: Frame, points: readonly Point[]): string {
   return `M${points.map(({ atMs, value }) => `${xOf(frame, atMs)} ${yOf(frame, value)}`).join('L')}`
 }
 
-/** What lies below a line. */
+/** The path of the area below a line. */
 export function areaOf(frame: Frame, points: readonly Point[]): string {
   const [first, last] = [points[0], points.at(-1)]
   if (first === undefined || last === undefined || points.length < 2) return ''
   return `${lineOf(frame, points)}L${xOf(frame, last.atMs)} ${frame.height}L${xOf(frame, first.atMs)} ${frame.height}Z`
 }
 
-/** Growth per second between samples of a counter, oldest first. One that begins anew has no rate there. */
+/** Converts counter samples, oldest first, to rates per second. Intervals with a counter reset are skipped. */
 export function ratesOf(samples: readonly Point[]): readonly Point[] {
   const points = samples.filter((_, index) => !isLate(samples, index))
   return points.slice(1).flatMap((point, index) => {
@@ -74,7 +74,9 @@ export function ratesOf(samples: readonly Point[]): readonly Point[] {
   })
 }
 
-/** The broker looked a little later than the sample says: it repeats the one before, and the next holds the growth of both. */
+/**
+ * Detects a sample that the broker took late: it repeats the previous value, and the next one covers both intervals.
+ */
 function isLate(samples: readonly Point[], index: number): boolean {
   const [earlier, before, own, next] = [-2, -1, 0, 1].map((step) => samples[index + step]?.value)
   return index > 0 && own === before && own !== next && own !== earlier

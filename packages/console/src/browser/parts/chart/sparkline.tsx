@@ -1,4 +1,4 @@
-/** How a number has moved since the page was opened, small enough for a row of a table. */
+/** A small chart of a value since the page was opened. */
 import type { JSX } from 'preact'
 
 const POINTS_MAX = 40
@@ -6,7 +6,7 @@ const KEYS_MAX = 2_000
 const [WIDTH, HEIGHT] = [64, 18]
 const trails = new Map<string, { readonly atMs: number; readonly value: number }[]>()
 
-/** Notes `value` at the time of a look; one look counts once, however often it is drawn. */
+/** Records `value` once per `atMs`, however often the component renders. */
 export function Sparkline({
   name,
   value,

@@ -1,4 +1,4 @@
-/** Arguments as rows: those that the console knows by their titles, and any other by key, type and value. */
+/** Edits an argument table. Known keys have a label and help; custom keys take a type and a value. */
 
 import type { JSX } from 'preact'
 import { bytesText } from '../../text/amounts.ts'
@@ -15,9 +15,9 @@ interface EditorProps {
 
 const OTHER = 'other'
 const KINDS: readonly (readonly [ArgumentKind, string])[] = [
-  ['text', 'text'],
+  ['text', 'string'],
   ['number', 'number'],
-  ['yes', 'yes or no'],
+  ['yes', 'boolean'],
   ['list', 'list'],
   ['json', 'JSON'],
 ]
@@ -39,7 +39,7 @@ export function ArgumentEditor({ legend, known, rows, onChange }: EditorProps): 
           <button
             type="button"
             class="plain"
-            aria-label={`Leave out ${row.name}`}
+            aria-label={`Remove ${row.name}`}
             onClick={() => onChange(rows.filter((one) => one !== row))}
           >
             <Icon name="close" />
@@ -59,10 +59,10 @@ export function ArgumentEditor({ legend, known, rows, onChange }: EditorProps): 
           .filter(({ name }) => !rows.some((row) => row.name === name))
           .map(({ name, title }) => (
             <option key={name} value={name}>
-              {title}
+              {title} ({name})
             </option>
           ))}
-        <option value={OTHER}>Another, by its name</option>
+        <option value={OTHER}>Custom key</option>
       </select>
     </fieldset>
   )
@@ -91,8 +91,8 @@ function Row({ row, known, onChange }: RowProps): JSX.Element {
   return (
     <div class="other">
       <input
-        aria-label="Name"
-        placeholder="name"
+        aria-label="Key"
+        placeholder="key"
         value={row.name}
         onInput={({ currentTarget: { value } }) => onChange({ ...row, name: value })}
       />
@@ -114,7 +114,7 @@ function Row({ row, known, onChange }: RowProps): JSX.Element {
   )
 }
 
-/** A time or a size the other way round: with its unit, or as the broker takes it. */
+/** Shows a typed duration or size in the other notation: with a unit, or as the raw number. */
 function readAs({ kind, text }: ArgumentRow): JSX.Element | null {
   const value = kind === 'duration' || kind === 'bytes' ? argumentValue(kind, text) : undefined
   if (typeof value !== 'number') return null
@@ -136,7 +136,7 @@ function Value({ label, row, choices, onChange }: ValueProps) {
     <select aria-label={label} value={row.text} onChange={({ currentTarget }) => change(currentTarget.value)}>
       {values.map((value) => (
         <option key={value} value={value}>
-          {row.kind === 'yes' ? (value === 'true' ? 'yes' : 'no') : value}
+          {value}
         </option>
       ))}
     </select>

@@ -1,21 +1,20 @@
-/** Arguments as people type them, and as the broker takes them: `5 min` is 300000. */
+/** Converts between typed argument values and API values, such as `5 min` and 300000. */
 import { ExactNumber } from '../../text/exact-json.ts'
 import { parseDuration } from '../../text/times.ts'
 
 export type ArgumentKind = 'duration' | 'count' | 'bytes' | 'text' | 'yes' | 'number' | 'list' | 'json'
 
-/** One that the console knows. */
 export interface KnownArgument {
   readonly name: string
   readonly title: string
   readonly kind: ArgumentKind
   readonly help: string
-  /** The only values there are. */
+  /** The allowed values. */
   readonly choices?: readonly string[]
 }
 
 export interface ArgumentRow {
-  /** Stays while the row is changed. */
+  /** A stable key for rendering. */
   readonly id: number
   readonly name: string
   readonly kind: ArgumentKind
@@ -29,27 +28,27 @@ export type ArgumentOutcome =
 export function argumentTable(rows: readonly ArgumentRow[]): ArgumentOutcome {
   const table = new Map<string, unknown>()
   for (const { name, kind, text } of rows) {
-    if (name.trim() === '') return { ok: false, problem: 'An argument needs a name.' }
-    if (table.has(name)) return { ok: false, problem: `“${name}” is there twice.` }
+    if (name.trim() === '') return { ok: false, problem: 'Every argument needs a name.' }
+    if (table.has(name)) return { ok: false, problem: `“${name}” is set twice.` }
     const value = argumentValue(kind, text)
-    if (value === undefined) return { ok: false, problem: `${name}: ${WANTED[kind]}` }
+    if (value === undefined) return { ok: false, problem: `${name} must be ${WANTED[kind]}.` }
     table.set(name, value)
   }
   return { ok: true, table: Object.fromEntries(table) }
 }
 
 const WANTED: Readonly<Record<ArgumentKind, string>> = {
-  duration: 'a time such as “30 s”, “5 min” or “2 h”, or milliseconds',
+  duration: 'a duration such as “30 s”, “5 min” or “2 h”, or milliseconds',
   count: 'a whole number',
   bytes: 'a size such as “64 MiB”, or a number of bytes',
-  text: 'a text',
-  yes: 'yes or no',
+  text: 'a string',
+  yes: 'true or false',
   number: 'a number',
-  list: 'texts, separated by commas',
+  list: 'comma-separated strings',
   json: 'JSON',
 }
 
-/** Undefined when `text` is nothing of that kind. */
+/** Returns undefined if `text` is invalid for the kind. */
 export function argumentValue(kind: ArgumentKind, text: string): unknown {
   switch (kind) {
     case 'duration':
@@ -95,7 +94,7 @@ export function parseBytes(text: string): number | undefined {
   return match === null || power === undefined ? undefined : Math.round(Number(match[1]) * 1024 ** power)
 }
 
-/** A value that exists, ready to be changed. */
+/** Converts an existing value to an editable row. */
 export function rowOf(id: number, name: string, value: unknown, known: readonly KnownArgument[]): ArgumentRow {
   const kind = known.find((one) => one.name === name)?.kind ?? kindOf(value)
   const isList = kind === 'list' && Array.isArray(value)

@@ -1,9 +1,11 @@
-/** Fields with their labels above and help below. Each shows what it is given, and tells what is typed. */
+/** Controlled form fields with a label and help text. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useId } from 'preact/hooks'
 
 interface FieldProps {
   readonly label: string
+  /** The field's name in the HTTP API, shown beside the label. */
+  readonly apiKey?: string | undefined
   readonly help?: ComponentChildren
 }
 
@@ -16,12 +18,12 @@ interface TextProps extends FieldProps {
   readonly isSecret?: boolean
   readonly placeholder?: string
   readonly isWrong?: boolean
-  /** Values that exist, to choose from. */
+  /** Suggestions for autocompletion. */
   readonly known?: readonly string[]
 }
 
 export function TextField(props: TextProps): JSX.Element {
-  const { label, help, value, onChange, lines, isCode, known } = props
+  const { label, apiKey, help, value, onChange, lines, isCode, known } = props
   const id = useId()
   const common = {
     id,
@@ -36,7 +38,7 @@ export function TextField(props: TextProps): JSX.Element {
   }
   return (
     <div class="field">
-      <label for={id}>{label}</label>
+      <Label id={id} label={label} apiKey={apiKey} />
       {props.isSecret === true ? (
         <input {...common} type="password" onInput={(event) => onChange(event.currentTarget.value)} />
       ) : known !== undefined ? (
@@ -58,6 +60,14 @@ export function TextField(props: TextProps): JSX.Element {
   )
 }
 
+function Label({ id, label, apiKey }: FieldProps & { readonly id: string }): JSX.Element {
+  return (
+    <span>
+      <label for={id}>{label}</label> {apiKey === undefined ? null : <code>{apiKey}</code>}
+    </span>
+  )
+}
+
 function Help({ id, help }: { readonly id: string; readonly help: ComponentChildren }): JSX.Element | null {
   return help === undefined ? null : (
     <small class="quiet" id={id}>
@@ -72,11 +82,18 @@ interface ChoiceProps<Value extends string> extends FieldProps {
   readonly onChange: (value: Value) => void
 }
 
-export function ChoiceField<Value extends string>({ label, help, value, values, onChange }: ChoiceProps<Value>) {
+export function ChoiceField<Value extends string>({
+  label,
+  apiKey,
+  help,
+  value,
+  values,
+  onChange,
+}: ChoiceProps<Value>) {
   const id = useId()
   return (
     <div class="field">
-      <label for={id}>{label}</label>
+      <Label id={id} label={label} apiKey={apiKey} />
       <select
         id={id}
         value={value}
@@ -102,15 +119,21 @@ interface CheckProps extends FieldProps {
   readonly onChange: (value: boolean) => void
 }
 
-export function CheckField({ label, help, value, onChange }: CheckProps): JSX.Element {
+export function CheckField({ label, apiKey, help, value, onChange }: CheckProps): JSX.Element {
   const id = useId()
   return (
     <div class="check">
-      <input id={id} type="checkbox" checked={value} onChange={(event) => onChange(event.currentTarget.checked)} />
-      <label for={id}>
-        {label}
-        {help === undefined ? null : <small class="quiet">{help}</small>}
-      </label>
+      <input
+        id={id}
+        type="checkbox"
+        aria-describedby={help === undefined ? undefined : `${id}-help`}
+        checked={value}
+        onChange={(event) => onChange(event.currentTarget.checked)}
+      />
+      <div>
+        <Label id={id} label={label} apiKey={apiKey} />
+        <Help id={`${id}-help`} help={help} />
+      </div>
     </div>
   )
 }

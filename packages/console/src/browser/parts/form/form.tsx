@@ -1,4 +1,4 @@
-/** Fields, what is wrong with them, and the button that sends them; the same as commands. */
+/** A form that sends API requests, shows errors, and lists the equivalent commands. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ask, reasonOf } from '../../state/api.ts'
@@ -9,18 +9,18 @@ import { Notice } from '../notice.tsx'
 import { askFirst, type Question } from '../question.tsx'
 
 interface FormProps {
-  /** What the button does: `Add queue`. */
+  /** The label of the submit button. */
   readonly action: string
   readonly request: ApiRequest
-  /** Sent once the first has been answered. */
+  /** Sent after `request` has succeeded. */
   readonly next?: ApiRequest | undefined
-  /** What has to be mended first; the button stays, and says it. */
+  /** A validation error. The button stays enabled and shows the error when pressed. */
   readonly problem?: string | undefined
-  /** The same with `ctl`, if there is such a command. */
+  /** The arguments of the equivalent `ctl` command, if there is one. */
   readonly ctl?: readonly string[] | undefined
-  /** Where it takes more than one. */
+  /** Further `ctl` commands. */
   readonly nextCtl?: readonly (readonly string[])[]
-  /** Asked first, where something is lost by it. */
+  /** A confirmation to show before a destructive change. */
   readonly question?: Omit<Question, 'steps' | 'onDone'> | undefined
   readonly onDone: (answer: unknown) => void
   readonly children: ComponentChildren
@@ -70,7 +70,7 @@ export function Form({
       {children}
       {error === '' ? null : <Notice tone="bad" title={error} />}
       <div class="actions">
-        {/* One that is disabled would lose the focus. */}
+        {/* A disabled button would lose the focus. */}
         <button type="submit" class="main-action" aria-disabled={isBusy}>
           {action}
         </button>
@@ -96,7 +96,7 @@ function Commands({ requests, ctl }: CommandsProps): JSX.Element {
   const lines = [...ctl.map((words) => shellLine(['ctl', ...words])), ...requests.map(ownCurlLine)]
   return (
     <details class="commands">
-      <summary>As a command</summary>
+      <summary>Equivalent commands</summary>
       <CommandLines lines={lines} />
     </details>
   )

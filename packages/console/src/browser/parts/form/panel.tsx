@@ -1,4 +1,4 @@
-/** A form beside the page that it belongs to, at an address of its own: `?form=add`. */
+/** A side panel opened by a query parameter, such as `?form=add`. */
 
 import type { ComponentChildren, JSX } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
@@ -23,11 +23,11 @@ export function closeForm(): void {
 interface PanelProps {
   readonly title: string
   readonly children: ComponentChildren
-  /** Of the address, which opens it; `form` unless said otherwise. */
+  /** The query parameter that opens the panel. Default: `form`. */
   readonly parameter?: string
 }
 
-/** The way to a form, as a button. */
+/** A button that opens a form. */
 export function FormLink({
   form,
   children,
@@ -45,11 +45,11 @@ export function FormLink({
 export function Panel({ title, children, parameter }: PanelProps): JSX.Element {
   const close = parameter === undefined ? closeForm : () => changeQuery({ [parameter]: undefined }, true)
   const panel = useRef<HTMLElement>(null)
-  // At once: a frame later somebody may be in another field, and what is typed would go to the first.
+  // A layout effect: a frame later, the user may already be typing in another field.
   useLayoutEffect(() => {
     const before = document.activeElement
     const field = panel.current?.querySelector<HTMLElement>('input:not([type="hidden"]), select, textarea')
-    // Where there is no field, it is on “Close”: Esc works, and a second Enter sets nothing off.
+    // Without a field, “Close” gets the focus, so that Esc works and a repeated Enter submits nothing.
     const first = field ?? panel.current?.querySelector('button')
     first?.focus()
     return () => {
@@ -57,7 +57,7 @@ export function Panel({ title, children, parameter }: PanelProps): JSX.Element {
     }
   }, [])
   useLayoutEffect(() => {
-    // What had the focus may have gone: a form has given way to its result.
+    // The focus falls back to the body when a result replaces the form.
     const press = ({ key, target }: KeyboardEvent): void => {
       if (key === 'Escape' && target === document.body && document.querySelector('dialog[open]') === null) close()
     }

@@ -1,4 +1,4 @@
-/** One column of a list. */
+/** Column definitions for tables. */
 import type { ComponentChildren } from 'preact'
 import { UNKNOWN_RATES } from '../../state/shapes.ts'
 import type { Cell } from '../../text/csv.ts'
@@ -6,24 +6,24 @@ import type { Cell } from '../../text/csv.ts'
 export interface Column<Row> {
   readonly id: string
   readonly title: string
-  /** What the API is asked for. */
+  /** The API fields that the column needs. */
   readonly fields: readonly string[]
-  /** The field by which it sorts; without one it does not. */
+  /** The field to sort by. Without one, the column is not sortable. */
   readonly sort?: string
   readonly isNumber?: boolean
-  /** Shown only when the user chooses it. */
+  /** Hidden until the user selects the column. */
   readonly isExtra?: boolean
-  /** Also on small screens. */
+  /** Also shown on small screens. */
   readonly isMain?: boolean
-  /** The object itself: the cell is the heading of its row. */
+  /** The cell is the row header. */
   readonly isHead?: boolean
-  /** `atMs`: of the look that brought the row. */
+  /** `atMs` is when the row was fetched. */
   readonly cell: (row: Row, atMs: number) => ComponentChildren
-  /** For files; without one the column is no part of them. */
+  /** The CSV value. Without one, the column is not exported. */
   readonly text?: (row: Row) => Cell
 }
 
-/** The columns to show: the usual ones, with what the user has added and taken away. */
+/** The default columns, adjusted by the user's choices. */
 export function shownColumns<Row>(
   columns: readonly Column<Row>[],
   chosen: ReadonlyMap<string, boolean>,
@@ -31,7 +31,7 @@ export function shownColumns<Row>(
   return columns.filter(({ id, isExtra, isHead }) => isHead === true || (chosen.get(id) ?? isExtra !== true))
 }
 
-/** What the API is asked for these columns; `more`: what every row needs besides. */
+/** The query that requests the fields of these columns, plus the fields in `more`. */
 export function columnsQuery<Row>(
   columns: readonly Column<Row>[],
   more: readonly string[] = [],

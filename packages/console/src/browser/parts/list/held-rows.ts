@@ -1,16 +1,16 @@
-/** Rows that keep their places while somebody points at them, moves through them by keys or marks text in them. */
+/** Freezes the row order while the pointer, the focus or a text selection is in the table. */
 import { useRef, useState } from 'preact/hooks'
 
 export interface HeldRows<Row> {
   readonly rows: readonly Row[]
-  /** There is another order, or there are other rows, than those shown. */
+  /** Whether the latest rows differ from the displayed ones in order or membership. */
   readonly isOld: boolean
   release(): void
-  /** For the element around the rows. */
+  /** Event handlers for the table element. */
   readonly watch: { readonly onPointerEnter: () => void; readonly onPointerLeave: () => void }
 }
 
-/** `view` names what the user asked for: another page or order is shown at once. */
+/** `view` identifies the requested page, filter and sort order. A change of view is shown immediately. */
 export function useHeldRows<Row>(fresh: readonly Row[], keyOf: (row: Row) => string, view: string): HeldRows<Row> {
   const [isPointed, setPointed] = useState(false)
   const [, redraw] = useState(0)
@@ -32,7 +32,7 @@ export function useHeldRows<Row>(fresh: readonly Row[], keyOf: (row: Row) => str
   }
 }
 
-/** Connections of the broker itself may have one name: who is who of them does not matter. */
+/** Compares keys by position, because the broker's internal connections can share a name. */
 export function hasSameOrder<Row>(before: readonly Row[], fresh: readonly Row[], keyOf: (row: Row) => string): boolean {
   return (
     before.length === fresh.length &&
@@ -43,7 +43,7 @@ export function hasSameOrder<Row>(before: readonly Row[], fresh: readonly Row[],
   )
 }
 
-/** The new values at the old places; what is gone stays until the rows are released. */
+/** Updates values in the old order. Deleted rows stay until the order is released. */
 export function inPlace<Row>(
   before: readonly Row[],
   fresh: readonly Row[],
@@ -53,7 +53,7 @@ export function inPlace<Row>(
   return before.map((row) => byKey.get(keyOf(row)) ?? row)
 }
 
-/** Text of a table is marked, perhaps to be copied. */
+/** Whether text in a table is selected. */
 function hasMark(): boolean {
   const selection = getSelection()
   if (selection === null || selection.isCollapsed) return false
@@ -62,7 +62,7 @@ function hasMark(): boolean {
   return element?.closest('tbody') != null
 }
 
-/** By keys: a click leaves the focus behind in a row, too, long after the pointer has gone. */
+/** Only keyboard focus counts, because a click leaves the focus in a row after the pointer has left. */
 function hasFocus(): boolean {
   return document.querySelector('tbody :focus-visible') !== null
 }

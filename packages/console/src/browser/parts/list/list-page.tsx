@@ -1,4 +1,6 @@
-/** A list on a page of its own: filter, columns, order, pages, selection and a file of it. Its address holds all of that. */
+/**
+ * A list page with filtering, column choice, sorting, paging, selection and CSV export. The view is stored in the URL.
+ */
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { address, changeQuery } from '../../state/address-bar.ts'
@@ -16,26 +18,26 @@ import { foundHere, type Selection, selectHere, selectionOf, selectionQuery } fr
 import { Table } from './table.tsx'
 
 export interface ListPageProps<Row> {
-  /** `queue` */
+  /** The singular noun, such as `queue`. */
   readonly noun: string
-  /** Where it is not the noun with an s. */
+  /** Only needed for irregular plurals. */
   readonly plural?: string
   readonly title: string
-  /** Of the API. */
+  /** The API path. */
   readonly path: string
-  /** Whether the API gives single pages; else it gives all, and they are selected here. */
+  /** Whether the API pages the list. Otherwise the browser filters, sorts and pages it. */
   readonly isPaged: boolean
   readonly columns: readonly Column<Row>[]
   readonly keyOf: (row: Row) => string
   readonly nameOf: (row: Row) => string
   readonly sort?: string
-  /** More of the query: what every row needs besides its columns. */
+  /** API fields needed in addition to those of the columns. */
   readonly fields?: readonly string[]
   readonly filters?: ComponentChildren
   readonly actions?: ComponentChildren
-  /** What can be done with those that are selected. `keep`: those that stay so, for it has failed with them. */
+  /** Renders the actions for the selected rows. `keep` leaves the failed rows selected. */
   readonly bulk?: (rows: readonly Row[], keep: (failed?: readonly Row[]) => void) => ComponentChildren
-  /** What to say when there is none at all. */
+  /** Shown when the unfiltered list is empty. */
   readonly empty: ComponentChildren
 }
 
@@ -129,13 +131,13 @@ function pathOf<Row>(
   return withQuery(path, { ...(isPaged ? selectionQuery(wanted) : {}), ...columnsQuery(columns, fields) })
 }
 
-/** The part of the list that the address names; undefined before it has come. */
+/** Loads the page selected by the URL. `page` is undefined while loading. */
 function usePage<Row>(props: ListPageProps<Row>, shown: readonly Column<Row>[], wanted: Selection) {
   const { isPaged, nameOf } = props
   const live: Live<Page<Row> | readonly Row[]> = useLive(pathOf(props, shown, wanted))
   const { value } = live
   useEffect(() => {
-    // A page behind the last one, after rows have gone.
+    // The requested page no longer exists because rows were deleted.
     if (isPaged && live.error?.status === 400 && wanted.page > 1) changeQuery({ page: undefined })
   }, [live.error])
   if (value === undefined) return { live, page: undefined, error: live.error }
@@ -156,7 +158,7 @@ function Nothing<Row>({
 }: ListPageProps<Row> & { page: Page<Row>; wanted: Selection }): JSX.Element {
   if (page.total_count === 0 || wanted.name === '') return <div class="empty">{empty}</div>
   return (
-    <Notice tone="plain" title={`None of ${counted(page.total_count, noun, plural)} has “${wanted.name}” in its name.`}>
+    <Notice tone="plain" title={`No matches for “${wanted.name}” in ${counted(page.total_count, noun, plural)}.`}>
       <button type="button" onClick={() => changeQuery({ name: undefined, page: undefined })}>
         Show all
       </button>

@@ -1,4 +1,4 @@
-/** What stands above a list: its filter, its columns, and a file of what is found. */
+/** A list's toolbar: filter, column menu and CSV export. */
 
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -22,15 +22,15 @@ interface ToolsProps<Row> {
   readonly filters: ComponentChildren
   readonly wanted: Selection
   readonly isWrong: boolean
-  /** With all columns. */
+  /** The API path that requests all columns. */
   readonly path: string
   readonly isPaged: boolean
-  /** Of a list that the API gives whole: all that the filter finds. */
+  /** All filtered rows of a list that the API does not page. */
   readonly rows: readonly Row[]
 }
 
 const TYPING_MS = 250
-/** As many as a spreadsheet likes. */
+/** Bounds the memory and the number of requests of an export. */
 const FILE_ROWS_MAX = 20_000
 const FILE_PAGE_SIZE = 500
 
@@ -69,7 +69,7 @@ export function ListTools<Row>(props: ToolsProps<Row>): JSX.Element {
 
 function NameFilter({ noun, name, isWrong }: { noun: string; name: string; isWrong: boolean }): JSX.Element {
   const [timer, setTimer] = useState<ReturnType<typeof setTimeout> | undefined>(undefined)
-  // The address follows the keys a moment later: until then the field has what is typed, not what the address says.
+  // The URL is updated after a delay, so the field keeps its own state.
   const [typed, setTyped] = useState(name)
   useEffect(() => setTyped(name), [name])
   useEffect(() => () => clearTimeout(timer), [timer])
@@ -83,10 +83,10 @@ function NameFilter({ noun, name, isWrong }: { noun: string; name: string; isWro
       <Icon name="search" />
       <input
         type="search"
-        placeholder={`Name of the ${noun}, or /pattern/`}
+        placeholder={`Filter by ${noun} name or /regex/`}
         value={typed}
         aria-invalid={isWrong}
-        title={isWrong ? 'This is no regular expression' : undefined}
+        title={isWrong ? 'Invalid regular expression' : undefined}
         onInput={(event) => type(event.currentTarget.value)}
       />
     </label>
@@ -96,7 +96,7 @@ function NameFilter({ noun, name, isWrong }: { noun: string; name: string; isWro
 function FileButton<Row>({ plural, columns, path, isPaged, rows }: ToolsProps<Row>): JSX.Element {
   const [state, setState] = useState('')
   const run = async (): Promise<void> => {
-    setState('Asking …')
+    setState('Exporting …')
     try {
       const all = isPaged ? await allPages<Row>(path) : rows
       const texts = columns.flatMap(({ title, text }) => (text === undefined ? [] : [{ title, text }]))
@@ -109,11 +109,7 @@ function FileButton<Row>({ plural, columns, path, isPaged, rows }: ToolsProps<Ro
     }
   }
   return (
-    <button
-      type="button"
-      onClick={() => void run()}
-      title="Everything that the filter finds, as a file for spreadsheets"
-    >
+    <button type="button" onClick={() => void run()} title="Download the filtered list as CSV">
       <Icon name="download" /> {state === '' ? 'CSV' : state}
     </button>
   )

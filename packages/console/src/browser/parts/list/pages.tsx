@@ -1,4 +1,4 @@
-/** The way from page to page, and word of rows that wait to be moved. */
+/** Pagination controls, and the button that releases a frozen row order. */
 import type { JSX } from 'preact'
 import { changeQuery } from '../../state/address-bar.ts'
 import type { Page } from '../../state/shapes.ts'
@@ -29,9 +29,9 @@ export function Pages({ page, isOld, onRelease }: PagesProps): JSX.Element {
           </button>
         </nav>
       )}
-      {/* Always there, so that nothing moves when it is needed. */}
+      {/* Always rendered, so that the layout does not shift. */}
       <button type="button" class={`plain ${isOld ? '' : 'unseen'}`} disabled={!isOld} onClick={onRelease}>
-        The order has changed: sort again
+        The order has changed: refresh the list
       </button>
     </div>
   )

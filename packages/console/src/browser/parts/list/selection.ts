@@ -1,17 +1,17 @@
-/** Which part of a list is wanted, as its address says it, and the same done here for lists that the API gives whole. */
+/** A list's filter, sort order and page. They are applied in the browser for lists that the API does not page. */
 import type { Page } from '../../state/shapes.ts'
 
 export interface Selection {
-  /** A part of the name whatever the case, or `/pattern/`. */
+  /** A case-insensitive substring, or `/pattern/`. */
   readonly name: string
-  /** `messages`, or `-messages` for the largest first. */
+  /** A field name, prefixed with `-` for descending order. */
   readonly sort: string
-  /** From 1. */
+  /** Starts at 1. */
   readonly page: number
 }
 
 export const PAGE_SIZE = 100
-/** Of any table: more take too long to draw anew. */
+/** Larger tables take too long to re-render. */
 export const ROWS_MAX = 200
 
 export function selectionOf(query: Readonly<Record<string, string>>, preset = ''): Selection {
@@ -23,12 +23,11 @@ export function selectionOf(query: Readonly<Record<string, string>>, preset = ''
   }
 }
 
-/** The text between the slashes of a pattern; undefined for a plain text. */
+/** Returns the pattern between the slashes, or undefined for a plain substring. */
 export function patternOf(name: string): string | undefined {
   return /^\/(.+)\/$/.exec(name)?.[1]
 }
 
-/** As the API takes it. */
 export function selectionQuery({ name, sort, page }: Selection): Readonly<Record<string, string | undefined>> {
   const pattern = patternOf(name)
   return {
@@ -39,7 +38,7 @@ export function selectionQuery({ name, sort, page }: Selection): Readonly<Record
   }
 }
 
-/** Throws SyntaxError for a pattern that is none. */
+/** Throws SyntaxError for an invalid pattern. */
 export function foundHere<Row>(
   rows: readonly Row[],
   { name, sort }: Selection,
@@ -51,7 +50,7 @@ export function foundHere<Row>(
   return found
 }
 
-/** One page of them. Throws as `foundHere`. */
+/** Returns one page. Throws SyntaxError for an invalid pattern. */
 export function selectHere<Row>(rows: readonly Row[], wanted: Selection, nameOf: (row: Row) => string): Page<Row> {
   const { page } = wanted
   const found = foundHere(rows, wanted, nameOf)
@@ -81,7 +80,7 @@ function orderOf(path: readonly string[], direction: 1 | -1): (left: unknown, ri
   return (left, right) => {
     const [a, b] = [valueAt(left, path), valueAt(right, path)]
     if (typeof a === 'number' && typeof b === 'number') return (a - b) * direction
-    // What has no value comes last, whichever way.
+    // Missing values sort last in both directions.
     if (a === undefined || b === undefined) return a === b ? 0 : a === undefined ? 1 : -1
     return String(a).localeCompare(String(b), 'en') * direction
   }

@@ -1,4 +1,4 @@
-/** Rows and columns. Sorted by its headings, if `onSort` is there. */
+/** A data table. The headers sort it if `onSort` is given. */
 
 import type { JSX } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
@@ -13,7 +13,7 @@ export interface TableProps<Row> {
   readonly rows: readonly Row[]
   readonly keyOf: (row: Row) => string
   readonly atMs?: number
-  /** `messages`, or `-messages` for the largest first. */
+  /** A field name, prefixed with `-` for descending order. */
   readonly sort?: string
   readonly onSort?: (sort: string) => void
   readonly selected?: ReadonlySet<string> | undefined
@@ -56,17 +56,17 @@ export function Table<Row>(props: TableProps<Row>): JSX.Element {
       </table>
       {rows.length > ROWS_MAX ? (
         <p class="quiet">
-          The first {ROWS_MAX} of {countText(rows.length)}.
+          Showing the first {ROWS_MAX} of {countText(rows.length)}.
         </p>
       ) : null}
     </div>
   )
 }
 
-/** Room for `999/s` and `1,000` from the beginning. */
+/** Reserves space for `999/s` and `1,000`. */
 const DIGITS_MIN = 5
 
-/** A column of numbers stays as wide as it once was: else the others move, and their rows wrap anew, with each look. */
+/** Numeric columns never shrink, so that the layout does not shift on every refresh. */
 function keepWidths({ tHead, tBodies }: HTMLTableElement): void {
   const rows = [...(tBodies[0]?.rows ?? [])]
   for (const head of tHead?.querySelectorAll<HTMLTableCellElement>('.number') ?? []) {
@@ -97,7 +97,7 @@ function Head<Row>({ columns, rows, keyOf, sort = '', onSort, selected, onSelect
           <th scope="col" class="pick">
             <input
               type="checkbox"
-              aria-label="select all that are shown"
+              aria-label="select all rows on this page"
               checked={hasAll}
               onChange={() => onSelect(hasAll ? new Set() : new Set(all))}
             />
@@ -128,7 +128,7 @@ function orderOf<Row>(column: Column<Row>, sort: string): 'ascending' | 'descend
   return sort.startsWith('-') ? 'descending' : 'ascending'
 }
 
-/** The first click on a number shows the largest first, on a text the beginning of the alphabet. */
+/** The first click sorts numbers in descending order and text in ascending order. */
 export function nextSort<Row>({ sort: field = '', isNumber }: Column<Row>, sort: string): string {
   const [first, second] = isNumber === true ? [`-${field}`, field] : [field, `-${field}`]
   return sort === first ? second : first

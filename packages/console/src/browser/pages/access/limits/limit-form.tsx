@@ -1,4 +1,3 @@
-/** Sets a limit of any vhost or user. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
@@ -11,8 +10,8 @@ import type { UserRecord } from '../../../state/shapes.ts'
 import { LIMITS, type OwnerKind, parseLimit } from './known-limits.ts'
 
 const KINDS = [
-  ['vhost', 'a vhost'],
-  ['user', 'a user'],
+  ['vhost', 'Virtual host'],
+  ['user', 'User'],
 ] as const
 
 export function LimitForm(): JSX.Element {
@@ -30,10 +29,10 @@ export function LimitForm(): JSX.Element {
       <Form
         action="Set limit"
         request={{ method: 'PUT', path: apiPath(`${kind}-limits`, name, chosen?.name ?? ''), body: { value } }}
-        problem={value === undefined ? `At most: ${wanted}.` : undefined}
+        problem={value === undefined ? `The maximum must be ${wanted}.` : undefined}
         onDone={closeForm}
       >
-        <ChoiceField label="Of" value={kind} values={KINDS} onChange={setKind} />
+        <ChoiceField label="Scope" value={kind} values={KINDS} onChange={setKind} />
         <TextField
           label="Name"
           value={name}
@@ -43,12 +42,13 @@ export function LimitForm(): JSX.Element {
         />
         <ChoiceField
           label="Limit"
+          apiKey={chosen?.name}
           help={chosen?.help}
           value={chosen?.name ?? ''}
           values={known.map((one) => [one.name, one.title] as const)}
           onChange={setLimit}
         />
-        <TextField label="At most" help={wanted} value={text} onChange={setText} isRequired />
+        <TextField label="Maximum" help={wanted} value={text} onChange={setText} isRequired />
       </Form>
     </Panel>
   )

@@ -1,4 +1,3 @@
-/** How full a limit is. */
 import type { JSX } from 'preact'
 import { Meter } from '../../../parts/facts.tsx'
 import { type KnownLimit, type LimitUsage, limitIn, usageText } from './known-limits.ts'
@@ -14,7 +13,7 @@ export function LimitMeter({
   const { name } = known
   if (usage.used[name] === undefined)
     return (
-      <span class="quiet" title="Counted as soon as there is a limit">
+      <span class="quiet" title="Usage is only tracked when a limit is set">
         –
       </span>
     )

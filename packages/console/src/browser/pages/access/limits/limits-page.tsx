@@ -1,4 +1,4 @@
-/** All limits that are set, the fullest first. */
+/** All configured limits, highest usage first. */
 import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../../parts/form/panel.tsx'
 import type { Column } from '../../../parts/list/column.ts'
@@ -13,7 +13,7 @@ import { fullness, type KnownLimit, LIMITS, type LimitUsage, limitIn, type Owner
 import { LimitForm } from './limit-form.tsx'
 import { LimitMeter } from './limit-meter.tsx'
 
-/** Rows in the document. */
+/** Keeps the table quick to render. */
 const SHOWN_MAX = 200
 
 interface SetLimit {
@@ -26,7 +26,7 @@ interface SetLimit {
 const COLUMNS: readonly Column<SetLimit>[] = [
   {
     id: 'name',
-    title: 'Of',
+    title: 'Scope',
     fields: [],
     isHead: true,
     cell: ({ kind, name }) =>
@@ -63,9 +63,7 @@ export function LimitsPage(): JSX.Element {
         ) : null
       ) : rows.length === 0 ? (
         <div class="empty">
-          <p>
-            There are none: each vhost{isAdministrator.value ? ' and each user' : ''} may have what the nodes can bear.
-          </p>
+          <p>No limits are set for any vhost{isAdministrator.value ? ' or user' : ''}.</p>
         </div>
       ) : (
         <div class="listed">
@@ -77,7 +75,7 @@ export function LimitsPage(): JSX.Element {
           />
         </div>
       )}
-      {rows.length > SHOWN_MAX ? <p class="quiet">These are the {SHOWN_MAX} fullest.</p> : null}
+      {rows.length > SHOWN_MAX ? <p class="quiet">Showing the {SHOWN_MAX} limits with the highest usage.</p> : null}
       {openForm() === 'add' && isAdministrator.value ? <LimitForm /> : null}
     </>
   )

@@ -1,4 +1,4 @@
-/** Limits of one vhost or user, with how full they are: each can be set and taken away. */
+/** Shows and edits the limits of one vhost or user. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Loading, Notice } from '../../../parts/notice.tsx'
@@ -30,7 +30,7 @@ export function Limits({ kind, name }: { readonly kind: OwnerKind; readonly name
 interface LimitProps {
   readonly known: KnownLimit
   readonly usage: LimitUsage
-  /** Where it is set. */
+  /** The API path that sets the limit. */
   readonly path: string
   readonly limit: number | undefined
 }
@@ -43,7 +43,9 @@ function Limit({ known, usage, path, limit }: LimitProps): JSX.Element {
     try {
       if (text?.trim() === '') await ask(path, { method: 'DELETE' })
       else if (value === undefined)
-        throw new Error(known.isBytes === true ? 'A size such as “64 MiB”, or a number of bytes' : 'A whole number')
+        throw new Error(
+          known.isBytes === true ? 'Enter a size such as “64 MiB”, or a number of bytes.' : 'Enter a whole number.',
+        )
       else await ask(path, { method: 'PUT', body: { value } })
       setText(undefined)
       setError('')
@@ -67,11 +69,13 @@ function Limit({ known, usage, path, limit }: LimitProps): JSX.Element {
         void save()
       }}
     >
-      <span title={known.help}>{known.title}</span>
+      <span title={known.help}>
+        {known.title} <code class="quiet">{known.name}</code>
+      </span>
       {meter}
       <span class="set">
         <input
-          aria-label={`${known.title}: at most`}
+          aria-label={`${known.title}: maximum`}
           placeholder="no limit"
           value={text ?? limit ?? ''}
           onInput={(event) => setText(event.currentTarget.value)}

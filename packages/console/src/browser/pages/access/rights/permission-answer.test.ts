@@ -4,8 +4,10 @@ import { answerText } from './permission-answer.ts'
 test('an answer names the line that decides', () => {
   const text = (allowed: boolean, kind: string, pattern: string | null) =>
     answerText({ allowed, by: { kind, pattern } })
-  expect(text(true, 'permission', '^orders')).toBe('Yes: the pattern “^orders” matches.')
-  expect(text(false, 'permission', '')).toBe('No: the pattern is empty, and allows nothing.')
-  expect(text(false, 'topic_permission', '^eu')).toBe('No: the limit of topics “^eu” does not match the routing key.')
+  expect(text(true, 'permission', '^orders')).toBe('Allowed: the pattern “^orders” matches.')
+  expect(text(false, 'permission', '')).toBe('Denied: an empty pattern matches nothing.')
+  expect(text(false, 'topic_permission', '^eu')).toBe(
+    'Denied: the topic permission “^eu” does not match the routing key.',
+  )
   expect(text(false, 'no_permission', null)).toContain('no permissions in this vhost')
 })

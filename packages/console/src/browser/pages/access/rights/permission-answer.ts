@@ -1,4 +1,4 @@
-/** A yes or no with its reason, in words. */
+/** Explains the result of a permission check. */
 
 export interface Answered {
   readonly allowed: boolean
@@ -6,20 +6,20 @@ export interface Answered {
 }
 
 export function answerText({ allowed, by: { kind, pattern } }: Answered): string {
-  const word = allowed ? 'Yes' : 'No'
+  const word = allowed ? 'Allowed' : 'Denied'
   const match = allowed ? 'matches' : 'does not match'
   switch (kind) {
     case 'no_permission':
-      return 'No: the user has no permissions in this vhost.'
+      return 'Denied: the user has no permissions in this vhost.'
     case 'no_vhost':
-      return 'No: there is no such vhost.'
+      return 'Denied: the vhost does not exist.'
     case 'no_user':
-      return 'No: there is no such user.'
+      return 'Denied: the user does not exist.'
     case 'topic_permission':
-      return `${word}: the limit of topics “${pattern}” ${match} the routing key.`
+      return `${word}: the topic permission “${pattern}” ${match} the routing key.`
     default:
       return pattern === ''
-        ? 'No: the pattern is empty, and allows nothing.'
+        ? 'Denied: an empty pattern matches nothing.'
         : `${word}: the pattern “${pattern}” ${match}.`
   }
 }

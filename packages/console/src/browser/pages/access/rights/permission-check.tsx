@@ -1,4 +1,4 @@
-/** Whether a user may do something, and by which line. */
+/** Tests whether a user has a permission, and shows the pattern that decides it. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
@@ -8,9 +8,9 @@ import { VhostField } from '../../vhost-choice.tsx'
 import { type Answered, answerText } from './permission-answer.ts'
 
 const ACTIONS = [
-  ['write', 'send to'],
-  ['read', 'receive from'],
-  ['configure', 'declare or delete'],
+  ['write', 'Write'],
+  ['read', 'Read'],
+  ['configure', 'Configure'],
 ] as const
 
 export function PermissionCheck({
@@ -30,9 +30,9 @@ export function PermissionCheck({
     <>
       <div class="search">
         <VhostField vhost={vhost} onChange={setVhost} />
-        <ChoiceField label="May" value={action} values={ACTIONS} onChange={setAction} />
+        <ChoiceField label="Permission" value={action} values={ACTIONS} onChange={setAction} />
         <TextField label="Queue or exchange" value={object} onChange={setObject} placeholder="orders" />
-        <TextField label="With the routing key" value={key} onChange={setKey} placeholder="any" />
+        <TextField label="Routing key" value={key} onChange={setKey} placeholder="any" />
       </div>
       <div aria-live="polite">
         {answer === undefined ? null : <Notice tone={answer.allowed ? 'good' : 'fair'} title={answerText(answer)} />}

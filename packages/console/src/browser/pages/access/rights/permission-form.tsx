@@ -1,4 +1,4 @@
-/** What a user may do in a vhost: three patterns, with presets for what is usual. */
+/** Forms for a user's permissions and topic permissions. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
@@ -14,11 +14,11 @@ import { PRESETS, type PresetName, presetOf } from './rights-word.ts'
 
 type Preset = PresetName | 'own'
 const PRESET_TEXTS = [
-  ['all', 'everything'],
-  ['consume', 'receive only'],
-  ['publish', 'send only'],
-  ['look', 'look only, in the console'],
-  ['own', 'as these patterns say'],
+  ['all', 'full access'],
+  ['consume', 'consume only'],
+  ['publish', 'publish only'],
+  ['look', 'view only'],
+  ['own', 'custom patterns'],
 ] as const
 
 export function PermissionForm({
@@ -46,25 +46,29 @@ export function PermissionForm({
     />
   )
   return (
-    <Panel title={`What ${user} may do`}>
+    <Panel title={`Permissions of ${user}`}>
       <Form
-        action="Save rights"
+        action="Set permissions"
         request={{ method: 'PUT', path: apiPath('permissions', vhost, user), body: { configure, write, read } }}
         ctl={['set_permissions', '-p', vhost, user, configure, write, read]}
         onDone={closeForm}
       >
         <VhostField vhost={vhost} onChange={setVhost} />
         <ChoiceField
-          label="May"
+          label="Preset"
           value={preset}
           values={PRESET_TEXTS}
           onChange={(name) => {
             if (name !== 'own') setRights(PRESETS[name])
           }}
         />
-        {field('configure', 'Declare and delete', 'a pattern for names of queues and exchanges; empty: none, .* : all')}
-        {field('write', 'Send to', 'exchanges to publish to; queues to bind')}
-        {field('read', 'Receive from', 'queues to consume from; exchanges to bind to')}
+        {field(
+          'configure',
+          'Configure',
+          'Regular expression for the queues and exchanges that the user can declare and delete. Empty matches nothing; .* matches everything.',
+        )}
+        {field('write', 'Write', 'Exchanges to publish to, and queues to bind.')}
+        {field('read', 'Read', 'Queues to consume from, and exchanges to bind to.')}
         <Matches vhost={vhost} patterns={{ configure, write, read }} />
       </Form>
     </Panel>
@@ -77,17 +81,31 @@ export function TopicForm({ user }: { readonly user: string }): JSX.Element {
   const [write, setWrite] = useState('.*')
   const [read, setRead] = useState('.*')
   return (
-    <Panel title={`Limit the routing keys of ${user}`}>
+    <Panel title={`Topic permissions of ${user}`}>
       <Form
-        action="Save limit"
+        action="Set topic permissions"
         request={{ method: 'PUT', path: apiPath('topic-permissions', vhost, user), body: { exchange, write, read } }}
         ctl={['set_topic_permissions', '-p', vhost, user, exchange, write, read]}
         onDone={closeForm}
       >
         <VhostField vhost={vhost} onChange={setVhost} />
         <TextField label="Topic exchange" value={exchange} onChange={setExchange} isRequired />
-        <TextField label="Keys to send with" help="a pattern" isCode value={write} onChange={setWrite} />
-        <TextField label="Keys to bind with" help="a pattern" isCode value={read} onChange={setRead} />
+        <TextField
+          label="Write routing keys"
+          apiKey="write"
+          help="Regular expression."
+          isCode
+          value={write}
+          onChange={setWrite}
+        />
+        <TextField
+          label="Read routing keys"
+          apiKey="read"
+          help="Regular expression."
+          isCode
+          value={read}
+          onChange={setRead}
+        />
       </Form>
     </Panel>
   )

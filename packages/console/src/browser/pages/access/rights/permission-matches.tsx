@@ -1,4 +1,4 @@
-/** What patterns match now. */
+/** Previews the queues and exchanges that permission patterns match. */
 import type { JSX } from 'preact'
 import { Name } from '../../../parts/name.tsx'
 import { Notice } from '../../../parts/notice.tsx'
@@ -13,9 +13,9 @@ interface Matched {
 
 type Action = 'configure' | 'write' | 'read'
 const TITLES: Readonly<Record<Action, string>> = {
-  configure: 'Declare and delete',
-  write: 'Send to',
-  read: 'Receive from',
+  configure: 'Configure',
+  write: 'Write',
+  read: 'Read',
 }
 const SHOWN_MAX = 12
 
@@ -32,8 +32,8 @@ export function Matches({ vhost, patterns }: MatchesProps): JSX.Element | null {
   if (error !== undefined && error.status === 400) return <Notice tone="fair" title={error.message} />
   if (value === undefined) return null
   return (
-    <section class="preview" aria-label="What it comes to" aria-live="polite">
-      <h3>What is there now</h3>
+    <section class="preview" aria-label="Permission preview" aria-live="polite">
+      <h3>Matching queues and exchanges</h3>
       <ul>
         {(['configure', 'write', 'read'] as const).map((action) => {
           const { queues, exchanges, total } = value[action]

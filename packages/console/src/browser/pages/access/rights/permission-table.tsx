@@ -1,4 +1,4 @@
-/** Rights as three patterns, in words where they are simple. */
+/** Tables of permissions and topic permissions. */
 import type { JSX } from 'preact'
 import { formHref } from '../../../parts/form/panel.tsx'
 import type { Column } from '../../../parts/list/column.ts'
@@ -9,12 +9,12 @@ import { apiPath, ask } from '../../../state/api.ts'
 import type { Permission, TopicPermission } from '../../../state/shapes.ts'
 import { hashOf } from '../../../text/address.ts'
 
-/** `end`: what the rows name; the page is about the other. */
+/** The first column: users on a vhost's page, vhosts on a user's page. */
 type End = 'user' | 'vhost'
 
 export function patternText(pattern: string): JSX.Element {
   if (pattern === '.*') return <span>all</span>
-  if (pattern === '' || pattern === '^$') return <span class="quiet">nothing</span>
+  if (pattern === '' || pattern === '^$') return <span class="quiet">none</span>
   return (
     <code>
       <Name text={pattern} />
@@ -25,7 +25,7 @@ export function patternText(pattern: string): JSX.Element {
 const link = (end: End, name: string): JSX.Element => <ObjectLink to={hashOf([`${end}s`, name])} name={name} />
 
 export function PermissionTable({ permissions, end }: { permissions: readonly Permission[]; end: End }): JSX.Element {
-  if (permissions.length === 0) return <p class="quiet">There are none.</p>
+  if (permissions.length === 0) return <p class="quiet">None.</p>
   const pattern = (id: 'configure' | 'write' | 'read', title: string): Column<Permission> => ({
     id,
     title,
@@ -36,14 +36,14 @@ export function PermissionTable({ permissions, end }: { permissions: readonly Pe
   const columns: readonly Column<Permission>[] = [
     {
       id: 'end',
-      title: end === 'user' ? 'User' : 'Vhost',
+      title: end === 'user' ? 'User' : 'Virtual host',
       fields: [],
       isHead: true,
       cell: (one) => link(end, one[end]),
     },
-    pattern('configure', 'Declare and delete'),
-    pattern('write', 'Send to'),
-    pattern('read', 'Receive from'),
+    pattern('configure', 'Configure'),
+    pattern('write', 'Write'),
+    pattern('read', 'Read'),
     {
       id: 'clear',
       title: '',
@@ -53,43 +53,44 @@ export function PermissionTable({ permissions, end }: { permissions: readonly Pe
         <>
           {end === 'vhost' ? (
             <a class="button plain small" href={`${formHref('permit')}&of=${encodeURIComponent(permission.vhost)}`}>
-              Change
+              Edit
             </a>
           ) : null}
           <button type="button" class="plain small" onClick={() => askToClear(permission)}>
-            Take away
+            Clear
           </button>
         </>
       ),
     },
   ]
-  return <Table label="Rights" columns={columns} rows={permissions} keyOf={({ user, vhost }) => `${user} ${vhost}`} />
+  return (
+    <Table label="Permissions" columns={columns} rows={permissions} keyOf={({ user, vhost }) => `${user} ${vhost}`} />
+  )
 }
 
 function askToClear({ user, vhost }: Permission): void {
   askFirst({
-    title: `Take vhost ${vhost} away from ${user}?`,
-    lines: [`${user} can no longer use anything there`],
-    button: 'Take away',
+    title: `Clear the permissions of ${user} in vhost ${vhost}?`,
+    lines: [`${user} will lose access to this vhost`],
+    button: 'Clear',
     steps: [{ name: user, run: () => ask(apiPath('permissions', vhost, user), { method: 'DELETE' }) }],
     onDone: () => undefined,
   })
 }
 
 export function TopicTable({ permissions, end }: { permissions: readonly TopicPermission[]; end: End }): JSX.Element {
-  if (permissions.length === 0)
-    return <p class="quiet">None: routing keys are not looked at, only the names of exchanges and queues.</p>
+  if (permissions.length === 0) return <p class="quiet">None. Routing keys are not restricted.</p>
   const columns: readonly Column<TopicPermission>[] = [
     {
       id: 'end',
-      title: end === 'user' ? 'User' : 'Vhost',
+      title: end === 'user' ? 'User' : 'Virtual host',
       fields: [],
       isHead: true,
       cell: (one) => link(end, one[end]),
     },
     { id: 'exchange', title: 'Exchange', fields: [], isMain: true, cell: ({ exchange }) => <Name text={exchange} /> },
-    { id: 'write', title: 'Keys to send with', fields: [], isMain: true, cell: ({ write }) => patternText(write) },
-    { id: 'read', title: 'Keys to bind with', fields: [], isMain: true, cell: ({ read }) => patternText(read) },
+    { id: 'write', title: 'Write routing keys', fields: [], isMain: true, cell: ({ write }) => patternText(write) },
+    { id: 'read', title: 'Read routing keys', fields: [], isMain: true, cell: ({ read }) => patternText(read) },
     {
       id: 'clear',
       title: '',
@@ -101,9 +102,9 @@ export function TopicTable({ permissions, end }: { permissions: readonly TopicPe
           class="plain small"
           onClick={() =>
             askFirst({
-              title: `Lift the limit of ${user} on ${exchange}?`,
-              lines: ['Any routing key can be used there'],
-              button: 'Lift limit',
+              title: `Clear the topic permissions of ${user} on ${exchange}?`,
+              lines: ['The user will be able to use any routing key on this exchange'],
+              button: 'Clear topic permissions',
               steps: [
                 {
                   name: exchange,
@@ -114,14 +115,14 @@ export function TopicTable({ permissions, end }: { permissions: readonly TopicPe
             })
           }
         >
-          Lift
+          Clear
         </button>
       ),
     },
   ]
   return (
     <Table
-      label="Limits of topics"
+      label="Topic permissions"
       columns={columns}
       rows={permissions}
       keyOf={({ user, vhost, exchange }) => `${user} ${vhost} ${exchange}`}

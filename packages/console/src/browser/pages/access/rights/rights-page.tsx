@@ -1,4 +1,4 @@
-/** What everybody may do everywhere: a row a user, a column a vhost. */
+/** The permission matrix, with one row per user and one column per vhost. */
 import type { JSX } from 'preact'
 import type { Column } from '../../../parts/list/column.ts'
 import { ListPage } from '../../../parts/list/list-page.tsx'
@@ -9,7 +9,7 @@ import type { Permission, UserRecord } from '../../../state/shapes.ts'
 import { hashOf } from '../../../text/address.ts'
 import { rightsWord } from './rights-word.ts'
 
-/** Columns that are there at first; the others can be chosen, up to a number that a browser can draw. */
+/** The number of vhost columns shown by default. Users can add more, up to `VHOSTS_MAX`. */
 const SHOWN_MAX = 8
 const VHOSTS_MAX = 200
 
@@ -63,12 +63,12 @@ function Cell({
     <a
       class="grant"
       href={hashOf(['users', user], { form: 'permit', of: vhost })}
-      title={`${user} in ${vhost}: change`}
+      title={`Edit the permissions of ${user} in ${vhost}`}
     >
-      {word === undefined ? <span class="quiet">nothing</span> : word}
-      {word === 'some' ? (
+      {word === undefined ? <span class="quiet">no access</span> : word}
+      {word === 'custom' ? (
         <small class="quiet">
-          {['declare', 'send', 'receive'].map((action, index) =>
+          {['configure', 'write', 'read'].map((action, index) =>
             patterns[index] === '' ? null : (
               <span key={action}>
                 {action}{' '}
@@ -89,7 +89,7 @@ export function RightsPage(): JSX.Element {
   return (
     <ListPage<UserRecord>
       noun="user"
-      title="Rights"
+      title="Permissions"
       path="api/users"
       isPaged={false}
       sort="name"

@@ -1,4 +1,4 @@
-/** What three patterns come to, in a word. */
+/** Named presets for the configure, write and read patterns. */
 import type { Permission } from '../../../state/shapes.ts'
 
 export const PRESETS = {
@@ -9,7 +9,7 @@ export const PRESETS = {
 } as const
 export type PresetName = keyof typeof PRESETS
 
-const WORDS = { all: 'everything', consume: 'receive only', publish: 'send only', look: 'look only' } as const
+const WORDS = { all: 'full access', consume: 'consume only', publish: 'publish only', look: 'view only' } as const
 
 export function presetOf({
   configure,
@@ -22,8 +22,8 @@ export function presetOf({
   })
 }
 
-/** `some`: only what the patterns match. */
+/** The label of the matching preset, or `custom`. */
 export function rightsWord(permission: Permission): string {
   const preset = presetOf(permission)
-  return preset === undefined ? 'some' : WORDS[preset]
+  return preset === undefined ? 'custom' : WORDS[preset]
 }

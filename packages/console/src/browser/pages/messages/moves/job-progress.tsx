@@ -1,4 +1,4 @@
-/** How far a job is, and an end to it. It goes on when the page is closed. */
+/** Shows a job's progress and stops it. The job continues if the page is closed. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Name, State } from '../../../parts/name.tsx'
@@ -9,7 +9,7 @@ import { hashOf } from '../../../text/address.ts'
 import { rateText } from '../../../text/amounts.ts'
 import { type Job, placeOf, progressText } from './move-text.ts'
 
-/** `first`: as it was when it began. */
+/** `first` is the job's initial state, shown until the first refresh. */
 export function JobProgress({ first, onEnded }: { readonly first: Job; readonly onEnded: () => void }): JSX.Element {
   const job = useLive<Job>(apiPath('jobs', first.id)).value ?? first
   const isOver = job.state !== 'running'

@@ -1,4 +1,3 @@
-/** Moves that are under way, and those of late. */
 import type { JSX } from 'preact'
 import type { Column } from '../../../parts/list/column.ts'
 import { ListPage } from '../../../parts/list/list-page.tsx'
@@ -38,15 +37,15 @@ const COLUMNS: readonly Column<Job>[] = [
   },
   {
     id: 'user',
-    title: 'By',
+    title: 'User',
     fields: [],
     sort: 'user',
-    cell: ({ user }) => user ?? 'the command line',
+    cell: ({ user }) => user ?? 'ctl',
     text: ({ user }) => user,
   },
   {
     id: 'started',
-    title: 'Began',
+    title: 'Started',
     fields: [],
     sort: 'started',
     isNumber: true,
@@ -68,7 +67,7 @@ export function JobsPage(): JSX.Element {
       fields={'id vhost queue to user state reason done failed skipped skipped_reasons total started'.split(' ')}
       keyOf={({ id }) => id}
       nameOf={({ queue }) => queue}
-      empty={<p>There are none. Messages are moved from the tab “Messages” of their queue.</p>}
+      empty={<p>No jobs. Move or delete messages from the “Messages” tab of a queue.</p>}
     />
   )
 }

@@ -1,4 +1,4 @@
-/** Moving, deleting, restoring or sending messages: which, where to, and what that comes to, before anything moves. */
+/** The form that moves, deletes, restores or sends messages, with a preview of the result. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { CheckField, ChoiceField, TextField } from '../../../parts/form/fields.tsx'
@@ -20,25 +20,25 @@ import { type Forecast, type Job, lossText, skippedWords } from './move-text.ts'
 
 interface MoveProps extends MoveSource {
   readonly queue: Queue
-  /** They are dead letters, which mostly go back. */
+  /** Whether the messages were dead-lettered, which makes the original queue the default destination. */
   readonly isDead: boolean
-  /** The job has ended: the queue holds something else. */
+  /** Called when the job ends, to reload the message list. */
   readonly onEnded: () => void
 }
 
 const TARGETS = [
-  ['queue', 'a queue'],
-  ['exchange', 'an exchange, to be routed anew'],
-  ['origin', 'the queue where each one died'],
+  ['queue', 'Queue'],
+  ['exchange', 'Exchange'],
+  ['origin', 'Original queue (redrive)'],
 ] as const
 
 const LEADS = {
-  move: 'Each leaves this queue when its new place has confirmed it.',
-  copy: 'Their new place gets a copy of each.',
-  delete: 'They are gone for good. Those that consumers hold stay with them.',
+  move: 'Each message is removed from this queue once the destination has confirmed it.',
+  copy: 'The messages are copied and also stay in this queue.',
+  delete: 'The messages are deleted permanently. Unacknowledged messages are not affected.',
   restore:
-    'They come to the end of the queue. Raise its limit first: one that is still full drops its oldest for them.',
-  send: 'They take the bindings of the exchange now, whatever time they were waiting for.',
+    'The messages are appended to the queue. Raise its length limit first, or a full queue will drop its oldest messages.',
+  send: 'The messages are routed by the exchange now, regardless of their remaining delay.',
 } as const
 
 export function MoveForm(props: MoveProps): JSX.Element {
@@ -61,7 +61,7 @@ export function MoveForm(props: MoveProps): JSX.Element {
     dry_run: true,
   })
   const action = `${draft.isCopy ? 'Copy' : purpose.verb} messages${purpose.kind === 'send' ? ' now' : ''}`
-  // Beside a queue's own messages, those that are kept for it must not be taken for them.
+  // The title distinguishes dropped and delayed messages from the queue's own messages.
   const kept = keeperOf(queue.name)?.kind
   const title = `${purpose.verb} ${kept === 'dropped' || kept === 'delayed' ? `${kept} ` : ''}messages of ${purpose.owner}`
   if (job !== undefined)
@@ -71,8 +71,9 @@ export function MoveForm(props: MoveProps): JSX.Element {
       </Panel>
     )
   const isLoss = purpose.kind === 'delete'
-  // The question counts what goes, so it waits for the count of what is chosen now.
-  const counting = isLoss && !forecast.isFresh ? 'They are still being counted.' : undefined
+  // The confirmation states a count, so submitting waits for the preview of the current selection.
+  const counting =
+    isLoss && !forecast.isFresh ? 'The messages are still being counted. Try again in a moment.' : undefined
   const lines = forecast.value === undefined ? [] : [lossText(forecast.value)]
   const question = { title: `${title}?`, vhost: queue.vhost, lines, typed: purpose.owner, button: action }
   return (
@@ -87,20 +88,21 @@ export function MoveForm(props: MoveProps): JSX.Element {
       >
         <p class="quiet">{LEADS[draft.isCopy ? 'copy' : purpose.kind]}</p>
         <ChoiceField
-          label="Which"
+          label="Messages"
           value={draft.which}
           values={choicesOf(props, draft)}
           onChange={(which) => set({ which })}
         />
         {draft.which === 'first' ? (
-          <TextField label="How many" value={draft.first} onChange={(first) => set({ first })} />
+          <TextField label="Count" value={draft.first} onChange={(first) => set({ first })} />
         ) : null}
         {purpose.kind === 'move' ? <TargetFields vhost={queue.vhost} draft={draft} set={set} /> : null}
         <TextField
-          label="At most so many a second"
+          label="Rate limit"
+          apiKey="rate"
           value={draft.rate}
           onChange={(rate) => set({ rate })}
-          placeholder="no limit"
+          placeholder="messages per second"
         />
         <Outlook vhost={queue.vhost} forecast={forecast.value} problem={forecast.error?.message} />
       </Form>
@@ -108,17 +110,17 @@ export function MoveForm(props: MoveProps): JSX.Element {
   )
 }
 
-/** What is chosen stays among them, also when the selection or the search is cleared meanwhile. */
+/** The current choice remains available even if the selection or search is cleared. */
 function choicesOf({ queue, selected, wanted }: MoveProps, { which }: MoveDraft) {
-  const picked = `the ${counted(selected.length, 'message')} that ${selected.length === 1 ? 'is' : 'are'} selected`
-  // A move knows no beginning but that of the queue.
-  const found = wanted.from === '' ? 'all that the search finds' : 'all that match, whatever “From” says'
+  const picked = counted(selected.length, 'selected message')
+  // A move always starts at the head of the queue.
+  const found = wanted.from === '' ? 'all search results' : 'all matches, ignoring “From”'
   return [
     ...(selected.length > 0 || which === 'selected' ? [['selected', picked] as const] : []),
     ...(isSearch(wanted) || which === 'found' ? [['found', found] as const] : []),
     [
       'first',
-      wanted.order === 'desc' || wanted.from !== '' ? 'the first ones of the queue' : 'the first ones',
+      wanted.order === 'desc' || wanted.from !== '' ? 'the first messages in the queue' : 'the first messages',
     ] as const,
     ['all', `all ${countText(queue.messages)}`] as const,
   ]
@@ -135,19 +137,31 @@ function TargetFields({ vhost, draft, set }: TargetProps): JSX.Element {
   const known = useKnownNames(target === 'exchange' ? 'exchanges' : 'queues', vhost, target === 'origin' ? '' : place)
   return (
     <>
-      <ChoiceField label="To" value={target} values={TARGETS} onChange={(chosen) => set({ target: chosen })} />
+      <ChoiceField label="Destination" value={target} values={TARGETS} onChange={(chosen) => set({ target: chosen })} />
       {target === 'origin' ? null : (
-        <TextField label="Its name" value={place} onChange={(text) => set({ place: text })} known={known} isRequired />
+        <TextField
+          label="Destination name"
+          value={place}
+          onChange={(text) => set({ place: text })}
+          known={known}
+          isRequired
+        />
       )}
       {target === 'exchange' ? (
         <TextField
-          label="With the key"
+          label="Routing key"
+          apiKey="routing_key"
           value={key}
           onChange={(text) => set({ key: text })}
-          placeholder="each its own"
+          placeholder="original routing key"
         />
       ) : null}
-      <CheckField label="They stay here, too" value={isCopy} onChange={(isOn) => set({ isCopy: isOn })} />
+      <CheckField
+        label="Copy instead of move"
+        apiKey="copy"
+        value={isCopy}
+        onChange={(isOn) => set({ isCopy: isOn })}
+      />
     </>
   )
 }
@@ -164,8 +178,8 @@ function Outlook({ vhost, forecast, problem }: OutlookProps): JSX.Element | null
   if (forecast.deleted !== undefined) return <Notice tone="fair" title={`${lossText(forecast)}.`} />
   const { targets, scanned, end } = forecast
   return (
-    <section class="preview" aria-label="What will move" aria-live="polite">
-      <h3>{targets.length === 0 ? 'Nothing will move.' : 'What will move'}</h3>
+    <section class="preview" aria-label="Move preview" aria-live="polite">
+      <h3>{targets.length === 0 ? 'No messages will be moved.' : 'Move preview'}</h3>
       <ul>
         {targets.map(({ queue, messages }) => (
           <li key={queue}>
@@ -178,7 +192,7 @@ function Outlook({ vhost, forecast, problem }: OutlookProps): JSX.Element | null
           </li>
         ))}
       </ul>
-      {end ? null : <p class="quiet">Of the first {countText(scanned)}; there are more.</p>}
+      {end ? null : <p class="quiet">Based on the first {countText(scanned)} messages.</p>}
     </section>
   )
 }

@@ -27,6 +27,6 @@ test('a move is the same for the API and for ctl', () => {
 })
 
 test('a search or a selection that has become empty does not stand for all', () => {
-  expect(moveOrder({ ...source, wanted: wantedOf({}) }, draft).problem).toBe('Nothing is searched for.')
-  expect(moveOrder(source, { ...draft, which: 'selected' }).problem).toBe('None is selected.')
+  expect(moveOrder({ ...source, wanted: wantedOf({}) }, draft).problem).toBe('Enter a search first.')
+  expect(moveOrder(source, { ...draft, which: 'selected' }).problem).toBe('Select at least one message.')
 })

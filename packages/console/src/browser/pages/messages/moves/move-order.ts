@@ -1,21 +1,21 @@
-/** What the form for moving comes to, for the API and for `ctl`. */
+/** Converts the move form into an API request and a `ctl` command. */
 import { foundBy, searchFlags, type Wanted } from '../wanted.ts'
 
 export interface Purpose {
-  /** `restore`: dropped messages go back; `send`: delayed ones go now. It is the name of the form, too. */
+  /** `restore` requeues dropped messages and `send` routes delayed ones now. Also the form's name in the URL. */
   readonly kind: 'move' | 'delete' | 'restore' | 'send'
   readonly verb: string
-  /** The queue or exchange that they are of; it may keep them in another queue. */
+  /** The queue or exchange that the messages belong to. A separate queue may store them. */
   readonly owner: string
 }
 
-/** As it is typed. */
+/** The form's raw input. */
 export interface MoveDraft {
   readonly which: 'selected' | 'found' | 'first' | 'all'
   readonly first: string
   readonly target: 'queue' | 'exchange' | 'origin'
   readonly place: string
-  /** Empty: each keeps its own. */
+  /** Empty keeps the original routing key. */
   readonly key: string
   readonly rate: string
   readonly isCopy: boolean
@@ -24,17 +24,17 @@ export interface MoveDraft {
 export interface MoveSource {
   readonly queue: { readonly vhost: string; readonly name: string }
   readonly purpose: Purpose
-  /** Indexes. */
+  /** The indexes of the selected messages. */
   readonly selected: readonly string[]
   readonly wanted: Wanted
 }
 
 export interface MoveOrder {
-  /** Of the path of the API. */
+  /** The segments of the API path. */
   readonly parts: readonly string[]
   readonly body: object
   readonly ctl: readonly string[]
-  /** What has to be mended first. */
+  /** A validation error that blocks submitting. */
   readonly problem: string | undefined
 }
 
@@ -75,9 +75,9 @@ function targetOf({ kind, owner }: Purpose, { target, place, key }: MoveDraft): 
 
 function problemOf({ purpose, selected, wanted }: MoveSource, draft: MoveDraft): string | undefined {
   const { which, first, target, place, rate } = draft
-  if (which === 'selected' && selected.length === 0) return 'None is selected.'
-  if (which === 'found' && searchFlags(wanted).length === 0) return 'Nothing is searched for.'
-  if (which === 'first' && !/^[1-9]\d*$/.test(first)) return 'How many is a whole number above 0.'
-  if (purpose.kind === 'move' && target !== 'origin' && place === '') return 'Say where to.'
-  return rate === '' || Number(rate) > 0 ? undefined : 'The rate is a number above 0.'
+  if (which === 'selected' && selected.length === 0) return 'Select at least one message.'
+  if (which === 'found' && searchFlags(wanted).length === 0) return 'Enter a search first.'
+  if (which === 'first' && !/^[1-9]\d*$/.test(first)) return 'The count must be a positive whole number.'
+  if (purpose.kind === 'move' && target !== 'origin' && place === '') return 'Enter a destination.'
+  return rate === '' || Number(rate) > 0 ? undefined : 'The rate limit must be a positive number.'
 }

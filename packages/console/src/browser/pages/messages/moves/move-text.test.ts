@@ -28,5 +28,5 @@ test('a job tells how far it is, and why it failed', () => {
     ended: 1,
   }
   expect(progressText(job)).toBe('1,200 of 5,000, 3 came back, another node leads the queue')
-  expect([placeOf(job), placeOf({ to: { kind: 'queue', name: 'q' } })]).toEqual(['where they died', 'queue q'])
+  expect([placeOf(job), placeOf({ to: { kind: 'queue', name: 'q' } })]).toEqual(['original queue', 'queue q'])
 })

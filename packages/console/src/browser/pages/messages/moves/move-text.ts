@@ -1,9 +1,9 @@
-/** Moving messages in words: what would go where, and how far it is. */
+/** Describes move previews and job progress. */
 import { counted, countText } from '../../../text/amounts.ts'
 
 export interface Forecast {
   readonly targets: readonly { readonly queue: string; readonly messages: number }[]
-  /** Of those that go nowhere. */
+  /** Set when the messages are deleted instead of moved. */
   readonly deleted?: number
   readonly skipped: Readonly<Record<string, number>>
   readonly scanned: number
@@ -30,28 +30,28 @@ export interface Job {
 }
 
 const SKIPPED: Readonly<Record<string, string>> = {
-  no_origin: 'never died anywhere, so there is no place to send them back to',
-  gone: 'died in a queue that is gone',
-  unroutable: 'would reach no queue',
-  invalid_deliver_at: 'would be refused because of an unreadable x-deliver-at header',
-  refused: 'would go where you may not write',
+  no_origin: 'will be skipped: never dead-lettered',
+  gone: 'will be skipped: the original queue was deleted',
+  unroutable: 'will be skipped: unroutable',
+  invalid_deliver_at: 'will be skipped: invalid x-deliver-at header',
+  refused: 'will be skipped: no write permission on the destination',
 }
 
-/** Those that would stay, with the reason. */
+/** Lists the messages that would be skipped, by reason. */
 export function skippedWords({ skipped }: Forecast): readonly string[] {
   return Object.entries(skipped)
     .filter(([, count]) => count > 0)
     .map(([code, count]) => `${counted(count, 'message')} ${SKIPPED[code] ?? code}`)
 }
 
-/** Of more than can be looked at in a second only the least is known. */
+/** The count is a lower bound if the preview did not scan the whole queue. */
 export function lossText({ deleted = 0, end }: Forecast): string {
   return `${end ? '' : 'At least '}${counted(deleted, 'message')} will be lost`
 }
 
 export function placeOf({ to }: Pick<Job, 'to'>): string {
-  if (to.kind === 'nowhere') return 'nowhere: deleted'
-  return to.kind === 'origin' ? 'where they died' : `${to.kind} ${to.name === '' ? '(default)' : (to.name ?? '')}`
+  if (to.kind === 'nowhere') return 'deleted'
+  return to.kind === 'origin' ? 'original queue' : `${to.kind} ${to.name === '' ? '(default)' : (to.name ?? '')}`
 }
 
 const SKIP_REASONS: Readonly<Record<string, string>> = {
@@ -69,7 +69,7 @@ export function progressText(job: Job): string {
   const { done, failed, skipped, total, state, reason, skipped_reasons: reasons } = job
   const parts = [
     `${countText(done)} of ${countText(Math.max(total, done + failed + skipped))}`,
-    ...(failed > 0 ? [`${countText(failed)} came back`] : []),
+    ...(failed > 0 ? [`${countText(failed)} requeued`] : []),
     ...(skipped > 0 && reasons === undefined ? [`${countText(skipped)} skipped`] : []),
     ...Object.entries(reasons ?? {}).map(
       ([code, count]) => `${countText(count)} skipped (${SKIP_REASONS[code] ?? code})`,

@@ -1,4 +1,4 @@
-/** What can be done with the messages of a queue, by what the queue is and what the user may. */
+/** The message operations that the queue's kind and the user's permissions allow. */
 import { useRights } from '../../../state/rights.ts'
 import type { Queue } from '../../../state/shapes.ts'
 import { keeperOf } from '../../queues/kept/keeper.ts'

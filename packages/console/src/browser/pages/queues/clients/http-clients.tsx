@@ -1,4 +1,4 @@
-/** How a program without a client of AMQP sends to a queue, and takes from it. */
+/** Example requests for publishing to a queue and consuming from it over HTTP. */
 import type { JSX } from 'preact'
 import { CommandLines, ownCurlLine } from '../../../parts/command-lines.tsx'
 import { Section } from '../../../parts/facts.tsx'
@@ -14,11 +14,11 @@ export function HttpClients({ queue, rights }: { readonly queue: Queue; readonly
     <CommandLines lines={[ownCurlLine({ method: 'POST', path: apiPath(...parts), body })]} />
   )
   return (
-    <Section title="Over plain HTTP">
+    <Section title="Publish and consume over HTTP">
       <div class="form">
         {rights.publish ? (
           <div>
-            Publish up to 10,000 at a time; the answer comes when all are safe.
+            Publish up to 10,000 messages per request. The response is sent once all are confirmed.
             {post(['exchanges', vhost, DEFAULT_EXCHANGE, 'messages'], {
               messages: [{ routing_key: name, payload: 'hello' }],
             })}
@@ -27,11 +27,11 @@ export function HttpClients({ queue, rights }: { readonly queue: Queue; readonly
         {rights.read ? (
           <>
             <div>
-              Take some, and wait for the first.
+              Fetch messages, waiting for the first one if the queue is empty.
               {post(['queues', vhost, name, 'messages', 'take'], { count: 100, wait_ms: 20_000 })}
             </div>
             <div>
-              Acknowledge them by the token that came with them; else they are back after a minute.
+              Acknowledge the messages with the token from the response, or they are requeued after a minute.
               {post(['taken', 'TOKEN'])}
             </div>
           </>

@@ -1,4 +1,4 @@
-/** Who is connected to a queue. */
+/** A queue's consumers and publishers. */
 import type { JSX } from 'preact'
 import { Count, PerSecond } from '../../../parts/amount.tsx'
 import { Section } from '../../../parts/facts.tsx'
@@ -30,7 +30,7 @@ export function QueueClients({ queue }: { readonly queue: Queue }): JSX.Element 
     <>
       <Section title="Consumers">
         {consumers.length === 0 ? (
-          <p class="quiet">Nobody consumes from this queue.</p>
+          <p class="quiet">No consumers.</p>
         ) : (
           <Table
             label="Consumers"
@@ -51,7 +51,7 @@ export function QueueClients({ queue }: { readonly queue: Queue }): JSX.Element 
   )
 }
 
-/** The leader of a queue knows its consumers; what each gets is counted where it is connected. */
+/** The queue's leader lists the consumers, but their counters come from the nodes that they are connected to. */
 function useCounters({ vhost, name }: Queue): (consumer: Consumer) => Consumer | undefined {
   const query = { queue: name, ...columnsQuery(consumerRates(), ['consumer_tag', 'channel_details.name']) }
   const found = useLive<readonly Consumer[]>(withQuery(apiPath('consumers', vhost), query)).value ?? []
@@ -68,7 +68,7 @@ interface Holder {
 
 type HeldBy = (consumer: Consumer) => Holder | undefined
 
-/** What each consumer has, and has not acknowledged. */
+/** Looks up each consumer's unacknowledged messages. */
 function useHolders({ vhost, name }: Queue): HeldBy {
   const holders = useLive<readonly Holder[]>(apiPath('queues', vhost, name, 'holders')).value ?? []
   const byConsumer = new Map(holders.map((holder) => [JSON.stringify([holder.channel, holder.consumer_tag]), holder]))
@@ -79,7 +79,7 @@ function held(heldBy: HeldBy): readonly Column<Consumer>[] {
   return [
     {
       id: 'held',
-      title: 'Holds',
+      title: 'Unacked',
       fields: [],
       isNumber: true,
       isMain: true,
@@ -87,7 +87,7 @@ function held(heldBy: HeldBy): readonly Column<Consumer>[] {
     },
     {
       id: 'oldest',
-      title: 'Oldest for',
+      title: 'Oldest unacked',
       fields: [],
       isNumber: true,
       cell: (consumer) => {
@@ -118,15 +118,15 @@ const PUBLISHERS: readonly Column<Publisher>[] = [
   { id: 'user', title: 'User', fields: [], cell: ({ user }) => user },
   {
     id: 'exchange',
-    title: 'Through exchange',
+    title: 'Exchange',
     fields: [],
     isMain: true,
     cell: ({ exchange }) => (exchange === '' ? <span class="quiet">default</span> : <Name text={exchange} />),
   },
-  { id: 'key', title: 'Last key', fields: [], cell: ({ routing_key: key }) => <Name text={key} /> },
+  { id: 'key', title: 'Last routing key', fields: [], cell: ({ routing_key: key }) => <Name text={key} /> },
   {
     id: 'rate',
-    title: 'Publishes',
+    title: 'Publish rate',
     fields: [],
     isNumber: true,
     isMain: true,
@@ -136,10 +136,10 @@ const PUBLISHERS: readonly Column<Publisher>[] = [
 
 type ConnectionOf = (name: string | undefined) => Connection | undefined
 
-/** Connections that are asked for their names. */
+/** The API's maximum page size. */
 const NAMED_MAX = 500
 
-/** What clients call themselves, and which library they use. */
+/** Looks up the client-provided name and client library of a connection. */
 function useConnections(vhost: string): ConnectionOf {
   const columns = 'name,user_provided_name,client_properties.product,client_properties.version'
   const path = withQuery(apiPath('vhosts', vhost, 'connections'), { page: 1, page_size: NAMED_MAX, columns })
@@ -174,7 +174,7 @@ function library<Row>(connectionOf: (row: Row) => Connection | undefined): Colum
   }
 }
 
-/** By what their channels sent last. */
+/** Lists the channels whose latest message was routed to the queue. */
 function Publishers({
   queue: { vhost, name },
   connectionOf,
@@ -190,7 +190,7 @@ function Publishers({
   return (
     <Section title="Publishers">
       {publishers.length === 0 ? (
-        <p class="quiet">Nobody who is connected has published to it last.</p>
+        <p class="quiet">No open channel sent its latest message to this queue.</p>
       ) : (
         <Table
           label="Publishers"

@@ -1,4 +1,4 @@
-/** Another name, type or arguments for a queue that is in use. */
+/** Changes the name, type or arguments of an existing queue. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../../parts/form/argument-editor.tsx'
@@ -25,30 +25,42 @@ export function ChangeForm({ queue }: { readonly queue: Queue }): JSX.Element {
     ...(useLive<readonly Policy[]>(apiPath('operator-policies', vhost), false).value ?? []),
   ]
   const { body, ctl, problem, losses } = queueChange(queue, { before, draft, policies })
-  const question = { title: `Change queue ${name}?`, vhost, lines: losses, typed: name, button: 'Change queue' }
+  const question = { title: `Change queue ${name}?`, vhost, lines: losses, typed: name, button: 'Save queue' }
   return (
-    <Panel title={`Change ${name}`}>
+    <Panel title={`Edit ${name}`}>
       <Form
-        action="Change queue"
+        action="Save queue"
         request={{ method: 'POST', path: apiPath('queues', vhost, name, 'change'), body }}
         ctl={ctl}
         problem={problem}
         question={losses.length === 0 ? undefined : question}
         onDone={() => go(hashOf(['queues', vhost, draft.name]))}
       >
-        <p class="quiet">Messages, bindings and consumers stay with it, and no client has to be restarted.</p>
+        <p class="quiet">The queue keeps its messages, bindings and consumers. Clients do not need to reconnect.</p>
         <TextField
           label="Name"
-          help="the old name still works; policies follow the new one"
+          help="The old name remains as an alias. Policies match the new name."
           value={draft.name}
           onChange={(text) => set({ name: text })}
           isRequired
         />
-        <ChoiceField<string> label="Type" value={draft.type} values={QUEUE_TYPES} onChange={(type) => set({ type })} />
-        <ArgumentEditor legend="Rules" known={QUEUE_ARGUMENTS} rows={draft.rows} onChange={(rows) => set({ rows })} />
+        <ChoiceField<string>
+          label="Type"
+          apiKey="x-queue-type"
+          value={draft.type}
+          values={QUEUE_TYPES}
+          onChange={(type) => set({ type })}
+        />
+        <ArgumentEditor
+          legend="Arguments"
+          known={QUEUE_ARGUMENTS}
+          rows={draft.rows}
+          onChange={(rows) => set({ rows })}
+        />
         <CheckField
-          label="Forget what it was"
-          help="clients that use a former name, or declare it with former arguments, no longer reach it"
+          label="Forget former names and arguments"
+          apiKey="forget"
+          help="Clients that use a former name, or declare the queue with former arguments, will no longer reach it."
           value={draft.forgets}
           onChange={(forgets) => set({ forgets })}
         />

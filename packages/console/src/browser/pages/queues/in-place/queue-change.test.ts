@@ -17,16 +17,16 @@ test('only what differs is sent, and what is taken away as null', () => {
 })
 
 test('what cannot go together is a problem, and so is no change at all', () => {
-  expect(change(queue, before, { ...before, type: 'quorum' }).problem).toContain('no priorities')
+  expect(change(queue, before, { ...before, type: 'quorum' }).problem).toContain('do not support x-max-priority')
   expect(change({ ...queue, durable: false }, before, { ...before, type: 'quorum', rows: [] }).problem).toContain(
     'transient',
   )
-  expect(change(queue, before, before).problem).toBe('Nothing is changed.')
+  expect(change(queue, before, before).problem).toBe('No changes to save.')
 })
 
 test('a limit below what waits is a loss, unless the queue refuses instead', () => {
   const draft = { ...before, rows: [priorities, limit] }
-  expect(change(queue, before, draft).losses).toEqual(['6 messages will be dropped, the oldest first'])
+  expect(change(queue, before, draft).losses).toEqual(['6 messages will be dropped, oldest first'])
   const refusing = { ...queue, effective_policy_definition: { overflow: 'reject-publish' } }
   expect(change(refusing, before, draft).losses).toEqual([])
 })
@@ -43,7 +43,7 @@ test('a policy with a limit that the new name or type may come under is a loss',
   const losses = (changes: Partial<Draft>, ...policies: readonly Policy[]) =>
     queueChange(queue, { before, draft: { ...before, ...changes }, policies }).losses
   expect(losses({ name: 'new' }, policy('^new$', 'queues'))).toEqual([
-    '6 messages will be dropped if it comes under the policy short',
+    '6 messages will be dropped if the policy short applies',
   ])
   expect(losses({ name: 'new' }, policy('^other$', 'all'), policy('.*', 'exchanges'))).toEqual([])
   expect(losses({ name: 'new' }, policy('(?i)NEW', 'all'))).toHaveLength(1)

@@ -1,4 +1,4 @@
-/** What a change in place comes to: only what differs is sent, so that what others change meanwhile stays. */
+/** Builds a queue change request. Only changed fields are sent, so that concurrent changes are preserved. */
 import { type ArgumentRow, argumentTable } from '../../../parts/form/argument-values.ts'
 import type { Policy, Queue, Table } from '../../../state/shapes.ts'
 import { bytesText, counted, isKnown } from '../../../text/amounts.ts'
@@ -12,16 +12,15 @@ export interface Draft {
 }
 
 export interface QueueChange {
-  /** As the API takes it. */
   readonly body: { readonly name?: string; readonly type?: string; readonly arguments?: Table; readonly forget?: true }
   readonly ctl: readonly string[]
-  /** What has to be mended first. */
+  /** A validation error that blocks submitting. */
   readonly problem: string | undefined
-  /** What is dropped at once. */
+  /** Describes the messages that the change would drop immediately. */
   readonly losses: readonly string[]
 }
 
-/** `before`: as the form began; `policies`: of the vhost, the operator's too. */
+/** `before` is the form's initial state. `policies` includes the vhost's operator policies. */
 export function queueChange(
   queue: Queue,
   {
@@ -46,7 +45,7 @@ export function queueChange(
     ...(body.arguments === undefined ? [] : ['--arguments', exactText(body.arguments)]),
     ...(draft.forgets ? ['--forget'] : []),
   ]
-  const nothing = Object.keys(body).length === 0 ? 'Nothing is changed.' : undefined
+  const nothing = Object.keys(body).length === 0 ? 'No changes to save.' : undefined
   const problem = changed.ok ? (conflictOf(queue, draft) ?? nothing) : changed.problem
   const rules = { ...queue.arguments, ...table }
   const isOther = body.name !== undefined || body.type !== undefined
@@ -59,19 +58,20 @@ function isSame(left: ArgumentRow, right: ArgumentRow): boolean {
   return left.name === right.name && left.kind === right.kind && left.text === right.text
 }
 
-/** What cannot go together, in a queue that is changed or added. */
+/** Returns an error for incompatible settings of a new or changed queue. */
 export function conflictOf(
   { durable, auto_delete }: Pick<Queue, 'durable' | 'auto_delete'>,
   { type, rows }: Pick<Draft, 'type' | 'rows'>,
 ): string | undefined {
   const has = (name: string): boolean => rows.some((row) => row.name === name)
-  if (has('x-max-priority') && has('x-message-group-key')) return 'A queue has priorities or groups, not both.'
+  if (has('x-max-priority') && has('x-message-group-key'))
+    return 'A queue cannot have both priorities and message groups.'
   if (has('x-dead-letter-routing-key') && !has('x-dead-letter-exchange'))
-    return 'A key for dead letters needs an exchange for them.'
+    return 'A dead letter routing key requires a dead letter exchange.'
   if (type !== 'quorum') return undefined
-  if (has('x-max-priority')) return 'A quorum queue has no priorities.'
+  if (has('x-max-priority')) return 'Quorum queues do not support x-max-priority.'
   if (durable === false) return 'A transient queue cannot become a quorum queue.'
-  return auto_delete === true ? 'A queue that goes with its last consumer cannot become a quorum queue.' : undefined
+  return auto_delete === true ? 'An auto-delete queue cannot become a quorum queue.' : undefined
 }
 
 function lossesOf(queue: Queue, rules: Table): readonly string[] {
@@ -80,15 +80,18 @@ function lossesOf(queue: Queue, rules: Table): readonly string[] {
     'max-length': rules['x-max-length'],
     'max-length-bytes': rules['x-max-length-bytes'],
   }
-  return excessOf(queue, limits).map((what) => `${what} will be dropped, the oldest first`)
+  return excessOf(queue, limits).map((what) => `${what} will be dropped, oldest first`)
 }
 
 function lossesBy({ name, definition }: Policy, queue: Queue, rules: Table): readonly string[] {
   const limits = { ...definition, overflow: rules['x-overflow'] ?? definition['overflow'] }
-  return excessOf(queue, limits).map((what) => `${what} will be dropped if it comes under the policy ${name}`)
+  return excessOf(queue, limits).map((what) => `${what} will be dropped if the policy ${name} applies`)
 }
 
-/** Only the broker can tell: one of higher priority may win, and its patterns are not quite a browser's. In doubt it is named. */
+/**
+ * Errs towards true: a policy of higher priority may win, and the broker's regular expressions differ slightly from the
+ * browser's.
+ */
 function mayTake({ pattern, 'apply-to': takes }: Policy, { name, type }: Draft): boolean {
   if (!['all', 'queues', `${type}_queues`].includes(takes)) return false
   try {
@@ -98,7 +101,7 @@ function mayTake({ pattern, 'apply-to': takes }: Policy, { name, type }: Draft):
   }
 }
 
-/** `limits` by their names in a policy. */
+/** `limits` uses policy keys. */
 function excessOf(
   { messages_ready: ready = 0, message_bytes_ready: bytes = 0 }: Queue,
   limits: Table,

@@ -1,4 +1,4 @@
-/** A backlog that has to stay in order by key is shared by more consumers, and is one line again afterwards. */
+/** Spreads an ordered backlog over several consumers by key, and joins it again. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
@@ -9,11 +9,11 @@ import { useLive } from '../../../state/live.ts'
 import type { Queue } from '../../../state/shapes.ts'
 
 const KEYS = [
-  ['header', 'the same value in a header'],
-  ['routing-key', 'the same routing key'],
+  ['header', 'Header value'],
+  ['routing-key', 'Routing key'],
 ] as const
 
-/** The way to spread it, or to join it, with its form; nothing for a queue that can be neither. */
+/** The “Spread” or “Join” button with its form. Renders nothing if the queue supports neither. */
 export function Spreading({ queue }: { readonly queue: Queue }): JSX.Element | null {
   const { vhost, name, arguments: table = {} } = queue
   const hasGroups = 'x-message-group-key' in table
@@ -45,14 +45,14 @@ function SpreadForm({ queue: { vhost, name } }: { readonly queue: Queue }): JSX.
         onDone={closeForm}
       >
         <p class="quiet">
-          For a backlog that one consumer cannot work off: any number share it, and what belongs together is at one of
-          them at a time. No message is moved. Then start more consumers on this queue.
+          Shares an ordered backlog between consumers. Messages with the same key go to one consumer at a time, and no
+          messages are moved. Start more consumers afterwards.
         </p>
-        <ChoiceField label="In order stays what has" value={key} values={KEYS} onChange={setKey} />
+        <ChoiceField label="Preserve order by" value={key} values={KEYS} onChange={setKey} />
         {key === 'header' ? (
           <TextField
             label="Header"
-            help="messages without it go to anybody"
+            help="Messages without this header go to any consumer."
             value={header}
             onChange={setHeader}
             isRequired
@@ -73,8 +73,8 @@ function JoinForm({ queue: { vhost, name } }: { readonly queue: Queue }): JSX.El
         onDone={closeForm}
       >
         <p class="quiet">
-          It is one line again, with a single active consumer if it had that before. It gives out nothing more until
-          what its consumers hold is settled, so that the order holds.
+          Restores a single order, and the single active consumer if the queue had one. Deliveries pause until all
+          unacknowledged messages are settled.
         </p>
       </Form>
     </Panel>

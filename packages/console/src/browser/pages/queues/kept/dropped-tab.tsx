@@ -1,4 +1,4 @@
-/** What a queue has dropped and keeps for a while: to look at, and to bring back. */
+/** The tab for browsing and restoring a queue's dropped messages. */
 import type { JSX } from 'preact'
 import { Loading } from '../../../parts/notice.tsx'
 import type { Queue } from '../../../state/shapes.ts'
@@ -7,14 +7,14 @@ import { durationText } from '../../../text/times.ts'
 import { MessagesTab } from '../../messages/messages-tab.tsx'
 import { numberRule, textRule } from '../queue-rules.ts'
 
-/** Whether it is told to; what it has kept before may be there without that. */
+/** Messages retained earlier may still exist when this is false. */
 export function keepsDropped(queue: Queue): boolean {
   return (numberRule(queue, 'retain-dropped') ?? numberRule(queue, 'retain-dropped-bytes')) !== undefined
 }
 
 interface DroppedProps {
   readonly queue: Queue
-  /** Where they are; see `useKept`. */
+  /** The storage queue; see `useKept`. */
   readonly kept: Queue | null | undefined
 }
 
@@ -23,24 +23,20 @@ export function DroppedTab({ queue, kept }: DroppedProps): JSX.Element {
   return (
     <>
       <p class="lead quiet">{ruleText(queue)}</p>
-      {kept === null ? (
-        <div class="empty">Nothing has been dropped and kept so far.</div>
-      ) : (
-        <MessagesTab queue={kept} />
-      )}
+      {kept === null ? <div class="empty">No dropped messages.</div> : <MessagesTab queue={kept} />}
     </>
   )
 }
 
 function ruleText(queue: Queue): string {
-  if (!keepsDropped(queue)) return 'It keeps nothing more of what it drops; the rule for that is retain-dropped.'
+  if (!keepsDropped(queue)) return 'Newly dropped messages are not retained. Set retain-dropped to retain them.'
   if (textRule(queue, 'dead-letter-exchange') !== undefined)
-    return 'It keeps nothing more of what it drops: that goes to its dead letter exchange.'
-  if (queue.durable === false) return 'A transient queue keeps nothing of what it drops.'
+    return 'Newly dropped messages are not retained, because they go to the dead letter exchange.'
+  if (queue.durable === false) return 'A transient queue does not retain dropped messages.'
   const [ms, bytes] = [numberRule(queue, 'retain-dropped'), numberRule(queue, 'retain-dropped-bytes')]
   const bounds = [
     ...(ms === undefined ? [] : [`for ${durationText(ms)}`]),
     ...(bytes === undefined ? [] : [`up to ${bytesText(bytes)}`]),
   ]
-  return `What expires, does not fit or is rejected is kept ${bounds.join(', ')}.`
+  return `Expired, overflowed and rejected messages are retained ${bounds.join(', ')}.`
 }

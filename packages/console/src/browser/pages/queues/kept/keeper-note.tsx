@@ -1,20 +1,21 @@
-/** On the page of a queue that the broker has made: for whom it keeps messages. */
+/** Links an internal storage queue to the queue or exchange that it belongs to. */
 import type { JSX } from 'preact'
 import { ObjectLink } from '../../../parts/name.tsx'
 import { hashOf } from '../../../text/address.ts'
 import type { Keeper } from './keeper.ts'
 
 const WORDS = {
-  dropped: ['queue', 'has dropped'],
-  delayed: ['exchange', 'has yet to send'],
-  history: ['exchange', 'gives to new bindings'],
+  dropped: ['queue', 'dropped messages'],
+  delayed: ['exchange', 'delayed messages'],
+  history: ['exchange', 'recent history'],
 } as const
 
 export function KeeperNote({ vhost, keeper }: { readonly vhost: string; readonly keeper: Keeper }): JSX.Element {
-  const [noun, does] = WORDS[keeper.kind]
+  const [noun, contents] = WORDS[keeper.kind]
   return (
     <p class="lead quiet">
-      It holds what the {noun} <ObjectLink to={hashOf([`${noun}s`, vhost, keeper.owner])} name={keeper.owner} /> {does}.
+      This queue stores the {contents} of {noun}{' '}
+      <ObjectLink to={hashOf([`${noun}s`, vhost, keeper.owner])} name={keeper.owner} />.
     </p>
   )
 }

@@ -1,10 +1,10 @@
-/** Queues that the broker has made to keep messages for a queue or an exchange; their names say for which. */
+/** Internal queues that store messages for a queue or exchange. The name identifies the owner. */
 
 const PREFIXES = { dropped: 'amq.dropped.', delayed: 'amq.delayed.', history: 'amq.recent-history.' } as const
 
 export interface Keeper {
   readonly kind: keyof typeof PREFIXES
-  /** The queue that has dropped them, or the exchange that keeps them. */
+  /** The queue or exchange that the messages belong to. */
   readonly owner: string
 }
 
@@ -12,7 +12,7 @@ export function keeperName({ kind, owner }: Keeper): string {
   return `${PREFIXES[kind]}${owner}`
 }
 
-/** Undefined for a queue of a user. */
+/** Returns undefined for an ordinary queue. */
 export function keeperOf(name: string): Keeper | undefined {
   const kind = (['dropped', 'delayed', 'history'] as const).find((one) => name.startsWith(PREFIXES[one]))
   return kind === undefined ? undefined : { kind, owner: name.slice(PREFIXES[kind].length) }

@@ -1,4 +1,4 @@
-/** Messages that came back rest before the next attempt; when what failed is mended they need not. */
+/** Ends the retry delay of all delayed messages in a queue. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Form } from '../../../parts/form/form.tsx'
@@ -12,19 +12,19 @@ export function PausesForm({ queue }: { readonly queue: Queue }): JSX.Element {
   const { vhost, name, messages_delayed: resting = 0 } = queue
   const [ended, setEnded] = useState<number | undefined>(undefined)
   return (
-    <Panel title={`End the pauses in ${name}`}>
+    <Panel title={`Retry delayed messages in ${name}`}>
       <Form
-        action="End pauses"
+        action="Retry now"
         request={{ method: 'DELETE', path: apiPath('queues', vhost, name, 'pauses') }}
         ctl={['end_pauses', '-p', vhost, name]}
         onDone={(answer) => setEnded((answer as { readonly messages: number }).messages)}
       >
         <p class="quiet">
-          Resting now: {counted(resting, 'message')}. All that rest are ready at once; what fails again rests as long as
-          it would have.
+          Delayed: {counted(resting, 'message')}. All delayed messages become ready immediately. A message that fails
+          again continues with its normal backoff.
         </p>
         <div aria-live="polite">
-          {ended === undefined ? null : <Notice tone="good" title={`${counted(ended, 'pause')} ended.`} />}
+          {ended === undefined ? null : <Notice tone="good" title={`${counted(ended, 'message')} made ready.`} />}
         </div>
       </Form>
     </Panel>

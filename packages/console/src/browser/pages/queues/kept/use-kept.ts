@@ -1,25 +1,25 @@
-/** The queue in which messages are kept for another queue, or for an exchange. */
+/** Looks up the internal queue that stores messages for a queue or exchange. */
 import { apiPath, ask, withQuery } from '../../../state/api.ts'
 import { useLive } from '../../../state/live.ts'
 import type { Page, Queue } from '../../../state/shapes.ts'
 import { type Keeper, keeperName } from './keeper.ts'
 
-/** Of those with its name in theirs: it stands before all that begin with it. */
+/** The name filter matches substrings, but the exact name sorts before the names that extend it. */
 const SOUGHT_MAX = 20
 
-/** Null: there is none, for nothing was kept so far; undefined: not known yet. */
+/** Returns null if the storage queue does not exist, and undefined while loading. */
 export function useKept(vhost: string, keeper: Keeper | undefined): Queue | null | undefined {
   const path = keeper === undefined ? undefined : keptPath(vhost, keeper)
   const { value, path: answered } = useLive<Page<Queue>>(path)
   return keeper === undefined || value === undefined || answered !== path ? undefined : keptIn(value, keeper)
 }
 
-/** How many messages are kept now. Rejects with ApiError. */
+/** Counts the stored messages. Rejects with ApiError. */
 export async function countKept(vhost: string, keeper: Keeper): Promise<number> {
   return keptIn(await ask<Page<Queue>>(keptPath(vhost, keeper)), keeper)?.messages ?? 0
 }
 
-/** Sought in the list, where it is no error that there is none. */
+/** Queries the list, because fetching a missing queue would log a 404 in the browser. */
 function keptPath(vhost: string, keeper: Keeper): string {
   const query = {
     page: 1,
