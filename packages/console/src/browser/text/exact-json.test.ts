@@ -19,3 +19,10 @@ test('numbers that JavaScript would change keep their digits', () => {
   expect(exactText(parseExact(text))).toBe(text)
   expect(parseExact('{"two":2}')).toEqual({ two: 2 })
 })
+
+test('time and output grow linearly with the length and the nesting depth', () => {
+  const value = Array.from({ length: 50_000 }, (_, id) => ({ id, tags: [], nested: { text: 'a' } }))
+  expect(indentedJson(JSON.stringify(value))).toBe(JSON.stringify(value, null, 2))
+  const deep = '['.repeat(20_000) + ']'.repeat(20_000)
+  expect(indentedJson(deep)?.length).toBeLessThan(100 * deep.length)
+})

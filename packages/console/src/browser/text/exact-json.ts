@@ -1,6 +1,8 @@
 /** Lossless JSON handling: numbers keep their digits (`9007199254740993`, `1.0`) and strings keep their escapes. */
 
 const INDENT = '  '
+/** Deeper levels are not indented further, or the output would grow with the square of the nesting depth. */
+const DEPTH_MAX = 32
 
 /** Changes only white space. Returns undefined for invalid JSON. */
 export function indentedJson(text: string): string | undefined {
@@ -9,24 +11,24 @@ export function indentedJson(text: string): string | undefined {
   } catch {
     return undefined
   }
-  let [result, depth] = ['', 0]
+  const parts: string[] = []
+  let depth = 0
+  let isAfterOpening = false
   // Each token is a string, a punctuation character, or a number or literal.
-  for (const [token] of text.matchAll(/"(?:[^"\\]|\\.)*"|[[\]{},:]|[^\s[\]{},:"]+/g)) {
-    if (token === '{' || token === '[') {
-      depth += 1
-      result += token + lineAt(depth)
-    } else if (token === '}' || token === ']') {
-      depth -= 1
-      const isEmpty = /[[{]\n *$/.test(result)
-      result = isEmpty ? result.trimEnd() + token : result + lineAt(depth) + token
-    } else if (token === ',') result += token + lineAt(depth)
-    else result += token === ':' ? ': ' : token
+  for (const [token] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{},:]|[^\s[\]{},:"]+/g)) {
+    const isClosing = token === '}' || token === ']'
+    if (isClosing) depth -= 1
+    // An empty object or array stays on one line.
+    if (isClosing !== isAfterOpening) parts.push(lineAt(depth))
+    parts.push(token === ':' ? ': ' : token === ',' ? token + lineAt(depth) : token)
+    isAfterOpening = token === '{' || token === '['
+    if (isAfterOpening) depth += 1
   }
-  return result
+  return parts.join('')
 }
 
 function lineAt(depth: number): string {
-  return `\n${INDENT.repeat(depth)}`
+  return `\n${INDENT.repeat(Math.min(depth, DEPTH_MAX))}`
 }
 
 /** The source text of a number that JavaScript would round or reformat. */

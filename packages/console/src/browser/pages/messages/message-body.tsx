@@ -1,6 +1,6 @@
 /** Shows a message body as JSON, text or hex. The content is never interpreted as markup. */
 import type { JSX } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useMemo, useState } from 'preact/hooks'
 import { Notice } from '../../parts/notice.tsx'
 import { go } from '../../state/address-bar.ts'
 import { ApiError, askBytes, withQuery } from '../../state/api.ts'
@@ -22,7 +22,7 @@ interface BodyProps {
 type Form = 'json' | 'text' | 'hex'
 
 export function Body({ vhost, message, rawPath, onWhole }: BodyProps): JSX.Element {
-  const given = bytesOf(message.payload)
+  const given = useMemo(() => bytesOf(message.payload), [message])
   const isWhole = given.length === message.payload_bytes
   const packing = packingOf(message.properties['content_encoding'], given)
   const [unpacked, setUnpacked] = useState<Uint8Array | undefined>(undefined)
@@ -30,8 +30,9 @@ export function Body({ vhost, message, rawPath, onWhole }: BodyProps): JSX.Eleme
   const [word, setWord] = useState('')
   useEffect(() => setUnpacked(undefined), [message])
   const bytes = unpacked ?? given
-  const text = textOf(bytes, isWhole)
-  const json = text === undefined || !isWhole ? undefined : indentedJson(text)
+  // The page re-renders on every refresh, and a body can be megabytes long.
+const text = useMemo(() => textOf(bytes, isWhole), [bytes])
+  const json = useMemo(() => (text === undefined || !isWhole ? undefined : indentedJson(text)), [text, isWhole])
   const forms: readonly Form[] = [
     ...(json === undefined ? [] : ['json' as const]),
     ...(text === undefined ? [] : ['text' as const]),
