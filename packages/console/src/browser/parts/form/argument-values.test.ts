@@ -1,3 +1,4 @@
+import { exactText, parseExact } from '../../text/exact-json.ts'
 import { expect, test } from 'vitest'
 import { argumentTable, argumentValue, rowOf } from './argument-values.ts'
 
@@ -27,4 +28,11 @@ test('a table that is shown for changing comes out as it was', () => {
   const known = [{ name: 'ha-params', title: '', kind: 'list', help: '' } as const]
   const rows = Object.entries(table).map(([name, value], id) => rowOf(id, name, value, known))
   expect(argumentTable(rows)).toEqual({ ok: true, table })
+})
+
+test('a republished header keeps the digits of large and decimal numbers', () => {
+  const text = '{"id":9007199254740993,"nested":{"price":1.0}}'
+  const rows = Object.entries(Object(parseExact(text))).map(([name, value], id) => rowOf(id, name, value, []))
+  const outcome = argumentTable(rows)
+  expect(outcome.ok && exactText(outcome.table)).toBe(text)
 })

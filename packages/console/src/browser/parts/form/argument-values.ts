@@ -1,5 +1,5 @@
 /** Converts between typed argument values and API values, such as `5 min` and 300000. */
-import { ExactNumber } from '../../text/exact-json.ts'
+import { ExactNumber, exactText, parseExact } from '../../text/exact-json.ts'
 import { parseDuration } from '../../text/times.ts'
 
 export type ArgumentKind = 'duration' | 'count' | 'bytes' | 'text' | 'yes' | 'number' | 'list' | 'json'
@@ -79,7 +79,7 @@ function exactNumber(text: string): number | ExactNumber {
 
 function parsedJson(text: string): unknown {
   try {
-    return JSON.parse(text) as unknown
+    return parseExact(text)
   } catch {
     return undefined
   }
@@ -98,11 +98,11 @@ export function parseBytes(text: string): number | undefined {
 export function rowOf(id: number, name: string, value: unknown, known: readonly KnownArgument[]): ArgumentRow {
   const kind = known.find((one) => one.name === name)?.kind ?? kindOf(value)
   const isList = kind === 'list' && Array.isArray(value)
-  return { id, name, kind, text: isList ? value.join(', ') : typeof value === 'string' ? value : JSON.stringify(value) }
+  return { id, name, kind, text: isList ? value.join(', ') : typeof value === 'string' ? value : exactText(value) }
 }
 
 function kindOf(value: unknown): ArgumentKind {
-  if (typeof value === 'number') return 'number'
+  if (typeof value === 'number' || value instanceof ExactNumber) return 'number'
   if (typeof value === 'boolean') return 'yes'
   return typeof value === 'string' ? 'text' : 'json'
 }
