@@ -1,20 +1,38 @@
+import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { curlLine, shellLine, shownJson } from './shell.ts'
+import { ctlWords, curlLine, hasCredentials, shellLine, shownJson } from './shell.ts'
 
 test('a quote in a name stays one in the shell', () => {
   expect(shellLine(['ctl', 'delete_queue', "it's $HOME; rm"])).toBe(`ctl delete_queue 'it'\\''s $HOME; rm'`)
   expect(shellLine([''])).toBe("''")
 })
 
-test('a command to copy holds no password', () => {
-  const request = { method: 'PUT', path: 'api/users/anna', body: { password: 'secret', tags: 'management' } } as const
-  const line = curlLine(request, { base: 'http://127.0.0.1:15672/', user: 'guest' })
-  expect(line).toBe(
-    `curl -u guest -X PUT http://127.0.0.1:15672/api/users/anna -d '{"password":"...","tags":"management"}'`,
+test('a request that sets a password is not offered as a curl line', () => {
+  const request = { method: 'PUT', path: 'api/users/anna' } as const
+  expect(hasCredentials({ ...request, body: { password: 'secret' } })).toBe(true)
+  expect(hasCredentials({ ...request, body: { password_hash: 'hash' } })).toBe(true)
+  expect(hasCredentials(request)).toBe(false)
+  expect(curlLine({ ...request, body: { tags: 'management' } }, { base: 'http://127.0.0.1:15672/', user: 'guest' })).toBe(
+    `curl -u guest -X PUT http://127.0.0.1:15672/api/users/anna -d '{"tags":"management"}'`,
   )
 })
 
-test('nor does it hold the password in the address of a broker', () => {
+test('a command takes the passwords of URIs from variables, and does not run without them', () => {
+  const value = (first: string, second: string) => JSON.stringify({ a: `amqp://u:${first}@a`, b: `amqps://u:${second}@b/v` })
+  const line = shellLine(['printf', '%s', value("secret'@secret", 'secret')])
+  const run = (env: Record<string, string>) => execFileSync('/bin/sh', ['-c', line], { env, encoding: 'utf8', stdio: 'pipe' })
+  expect(line).not.toContain('secret')
+  expect(run({ URI_PASSWORD_1: 'one', URI_PASSWORD_2: 'two' })).toBe(value('one', 'two'))
+  expect(() => run({ URI_PASSWORD_1: 'one' })).toThrow('URI_PASSWORD_2')
+})
+
+test('a name that starts with a dash is not read as an option', () => {
+  expect(ctlWords('change_queue', ['--help'], { vhost: '-v', name: '-n', forget: true, type: undefined }).join(' ')).toBe(
+    'change_queue --vhost=-v --name=-n --forget -- --help',
+  )
+})
+
+test('the password in a URI is masked for display', () => {
   expect(shownJson({ 'src-uri': ['amqp://mover:secret@old-1/shop', 'amqp://old-2'] })).toBe(
     '{"src-uri":["amqp://mover:...@old-1/shop","amqp://old-2"]}',
   )

@@ -1,4 +1,5 @@
-/** Builds the shell commands that are equivalent to a form. */
+/** Builds the shell commands that are equivalent to a form. They never contain a password or a placeholder for one. */
+import { exactText } from './exact-json.ts'
 
 export interface ApiRequest {
   readonly method: 'PUT' | 'POST' | 'DELETE'
@@ -7,25 +8,52 @@ export interface ApiRequest {
   readonly body?: unknown
 }
 
-/** One line for `sh`; what needs quotes has them. */
-export function shellLine(words: readonly string[]): string {
-  return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`)).join(' ')
+/** Options by name, without dashes. `true` is a flag; `false` and undefined are omitted. */
+export type CtlOptions = Readonly<Record<string, string | boolean | undefined>>
+
+/** The password in an AMQP URI inside JSON text. */
+const URI_PASSWORD = /(?<=amqps?:\/\/[^:@/"]*:)(?:[^/"\\]|\\.)*(?=@)/g
+
+/** The words of a `ctl` command, arranged so that a name that starts with a dash is not read as an option. */
+export function ctlWords(command: string, values: readonly string[], { vhost, ...others }: CtlOptions = {}): string[] {
+  const scope = optionWords('vhost', vhost)
+  const options = Object.entries(others).flatMap(([name, value]) => optionWords(name, value))
+  return values.some((value) => value.startsWith('-'))
+    ? [command, ...scope, ...options, '--', ...values]
+    : [command, ...scope, ...values, ...options]
 }
 
-/** Without a password: curl asks for it. `base` is the address of the console. */
+function optionWords(name: string, value: CtlOptions[string]): readonly string[] {
+  if (typeof value !== 'string') return value === true ? [`--${name}`] : []
+  return value.startsWith('-') ? [`--${name}=${value}`] : [name === 'vhost' ? '-p' : `--${name}`, value]
+}
+
+/** Quotes words for `sh`. A password in a URI becomes a variable, and the shell refuses to run if that is unset. */
+export function shellLine(words: readonly string[]): string {
+  let passwords = 0
+  const variable = (): string => {
+    passwords += 1
+    return `'"\${URI_PASSWORD_${passwords}:?}"'`
+  }
+  const quote = (word: string): string => {
+    const quoted = `'${word.replaceAll("'", `'\\''`)}'`
+    return word.startsWith('{"') ? quoted.replace(URI_PASSWORD, variable) : quoted
+  }
+  return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : quote(word))).join(' ')
+}
+
+/** `base` is the console's URL. curl prompts for the user's own password. */
 export function curlLine({ method, path, body }: ApiRequest, { base, user }: { base: string; user: string }): string {
-  const content = body === undefined ? [] : ['-d', shownJson(body)]
+  const content = body === undefined ? [] : ['-d', exactText(body)]
   return shellLine(['curl', '-u', user, '-X', method, base + path, ...content])
 }
 
-/** Without passwords and their hashes, those in addresses of brokers neither. */
-export function shownJson(value: unknown): string {
-  return JSON.stringify(value, (name: string, inner: unknown) =>
-    name === 'password' || name === 'password_hash' ? '...' : typeof inner === 'string' ? shownAddress(inner) : inner,
-  )
+/** A request that sets a user's password gets no curl line, because curl cannot prompt for a part of the body. */
+export function hasCredentials({ body }: ApiRequest): boolean {
+  return 'password' in Object(body) || 'password_hash' in Object(body)
 }
 
-/** `amqp://mover:secret@old-1/shop` with `...` for the password. */
-function shownAddress(text: string): string {
-  return text.replace(/^(amqps?:\/\/[^:@/]*:)[^@/]*(?=@)/, '$1...')
+/** JSON for display, with the passwords in AMQP URIs masked. */
+export function shownJson(value: unknown): string {
+  return exactText(value).replace(URI_PASSWORD, '...')
 }

@@ -1,3 +1,4 @@
+import { ctlWords } from '../../text/shell.ts'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
@@ -95,13 +96,14 @@ interface Typed {
   readonly rights: PresetName
 }
 
-/** Dots stand for the password. */
+/** `ctl` prompts for the password, because the commands omit it. */
 function commandsOf({ name, isNew, secret, tags, vhost, rights }: Typed): readonly (readonly string[])[] {
   const { configure, write, read } = PRESETS[rights]
   return [
-    ...(isNew ? [['add_user', name, '...']] : secret === 'set' ? [['change_password', name, '...']] : []),
-    ...(secret === 'none' ? [['clear_password', name]] : []),
-    ['set_user_tags', name, ...tags],
-    ...(vhost === '' ? [] : [['set_permissions', '-p', vhost, name, configure, write, read]]),
+    ...(isNew ? [ctlWords('add_user', secret === 'none' ? [name, ''] : [name])] : []),
+    ...(!isNew && secret === 'set' ? [ctlWords('change_password', [name])] : []),
+    ...(secret === 'none' ? [ctlWords('clear_password', [name])] : []),
+    ctlWords('set_user_tags', [name, ...tags]),
+    ...(vhost === '' ? [] : [ctlWords('set_permissions', [name, configure, write, read], { vhost })]),
   ]
 }

@@ -1,3 +1,4 @@
+import { ctlWords } from '../../text/shell.ts'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
@@ -18,18 +19,14 @@ export function VhostForm({ vhost }: { readonly vhost: Vhost | undefined }): JSX
     tracing: isTraced,
     ...(vhost === undefined && type === 'quorum' ? { default_queue_type: type } : {}),
   }
-  const flags = [
-    ...(description === '' ? [] : ['--description', description]),
-    ...(tags === '' ? [] : ['--tags', tags]),
-    ...(type === 'quorum' ? ['--default-queue-type', type] : []),
-  ]
+  const options = { description: description || undefined, tags: tags || undefined, 'default-queue-type': type === 'quorum' && type }
   return (
     <Panel title={vhost === undefined ? 'Add a virtual host' : `Edit ${vhost.name}`}>
       <Form
         action={vhost === undefined ? 'Add virtual host' : 'Save virtual host'}
         request={{ method: 'PUT', path: apiPath('vhosts', name), body }}
-        ctl={vhost === undefined ? ['add_vhost', name, ...flags] : undefined}
-        nextCtl={isTraced === (vhost?.tracing === true) ? [] : [[isTraced ? 'trace_on' : 'trace_off', '-p', name]]}
+        ctl={vhost === undefined ? ctlWords('add_vhost', [name], options) : undefined}
+        nextCtl={isTraced === (vhost?.tracing === true) ? [] : [ctlWords(isTraced ? 'trace_on' : 'trace_off', [], { vhost: name })]}
         onDone={closeForm}
       >
         {vhost === undefined ? (

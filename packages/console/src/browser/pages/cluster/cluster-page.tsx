@@ -1,4 +1,5 @@
 /** The cluster page: members, resource usage and cluster-wide settings. */
+import { ctlWords } from '../../text/shell.ts'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Section } from '../../parts/facts.tsx'
@@ -23,7 +24,7 @@ function NameForm(): JSX.Element {
       <Form
         action="Save name"
         request={{ method: 'PUT', path: 'api/cluster-name', body: { name } }}
-        ctl={['set_cluster_name', name]}
+        ctl={ctlWords('set_cluster_name', [name])}
         onDone={closeForm}
       >
         <TextField

@@ -1,3 +1,5 @@
+import { exactText } from '../../text/exact-json.ts'
+import { ctlWords } from '../../text/shell.ts'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
@@ -82,7 +84,7 @@ export function ShovelForm({ shovel }: { readonly shovel: Parameter | undefined 
       <Form
         action={shovel === undefined ? 'Add shovel' : 'Save shovel'}
         request={{ method: 'PUT', path: apiPath('parameters', 'shovel', where, name), body: { value } }}
-        ctl={['set_parameter', '-p', where, 'shovel', name, shownJson(value)]}
+        ctl={ctlWords('set_parameter', ['shovel', name, exactText(value)], { vhost: where })}
         problem={table.ok ? undefined : table.problem}
         onDone={closeForm}
       >

@@ -1,3 +1,5 @@
+import { exactText } from '../../text/exact-json.ts'
+import { ctlWords } from '../../text/shell.ts'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
@@ -65,7 +67,7 @@ export function UpstreamForm({ upstream }: { readonly upstream: Parameter | unde
       <Form
         action={upstream === undefined ? 'Add upstream' : 'Save upstream'}
         request={{ method: 'PUT', path: apiPath('parameters', COMPONENT, where, name), body: { value } }}
-        ctl={['set_parameter', '-p', where, COMPONENT, name, shownJson(value)]}
+        ctl={ctlWords('set_parameter', [COMPONENT, name, exactText(value)], { vhost: where })}
         problem={table.ok ? undefined : table.problem}
         onDone={() => go(hashOf(['federation-upstreams']))}
       >

@@ -1,4 +1,5 @@
 /** Converts the message filter in the URL to API parameters and `ctl` flags. */
+import { type CtlOptions } from '../../text/shell.ts'
 
 export interface Wanted {
   readonly from: string
@@ -41,11 +42,6 @@ export function foundBy({ contains, routingKey, header }: Wanted): Filter {
   }
 }
 
-export function searchFlags(wanted: Wanted): readonly string[] {
-  const { contains, routing_key: key, headers = {} } = foundBy(wanted)
-  return [
-    ...(contains === undefined ? [] : ['--contains', contains]),
-    ...(key === undefined ? [] : ['--routing-key', key]),
-    ...Object.entries(headers).flatMap(([name, value]) => ['--header', value === '' ? name : `${name}=${value}`]),
-  ]
+export function searchFlags({ contains, routingKey, header }: Wanted): CtlOptions {
+  return { contains: contains || undefined, 'routing-key': routingKey || undefined, header: header.replace(/^([^=]*)=$/, '$1') || undefined }
 }

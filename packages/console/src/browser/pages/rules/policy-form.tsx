@@ -1,3 +1,5 @@
+import { exactText } from '../../text/exact-json.ts'
+import { ctlWords } from '../../text/shell.ts'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
@@ -49,13 +51,13 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
       : /^-?\d+$/.test(priority)
         ? undefined
         : 'The priority must be a whole number.'
-  const flags = ['--priority', priority, '--apply-to', target, '-p', where]
+  const options = { vhost: where, priority, 'apply-to': target }
   return (
     <Panel title={policy === undefined ? 'Add a policy' : `Edit ${policy.name}`}>
       <Form
         action={policy === undefined ? 'Add policy' : 'Save policy'}
         request={{ method: 'PUT', path: apiPath(kind, where, name), body }}
-        ctl={[isOperators ? 'set_operator_policy' : 'set_policy', name, pattern, JSON.stringify(definition), ...flags]}
+        ctl={ctlWords(isOperators ? 'set_operator_policy' : 'set_policy', [name, pattern, exactText(definition)], options)}
         problem={problem}
         onDone={closeForm}
       >

@@ -3,7 +3,7 @@ import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ask, reasonOf } from '../../state/api.ts'
 import { lookAgain } from '../../state/live.ts'
-import { type ApiRequest, shellLine } from '../../text/shell.ts'
+import { type ApiRequest, hasCredentials, shellLine } from '../../text/shell.ts'
 import { CommandLines, ownCurlLine } from '../command-lines.tsx'
 import { Notice } from '../notice.tsx'
 import { askFirst, type Question } from '../question.tsx'
@@ -93,7 +93,7 @@ interface CommandsProps {
 }
 
 function Commands({ requests, ctl }: CommandsProps): JSX.Element {
-  const lines = [...ctl.map((words) => shellLine(['ctl', ...words])), ...requests.map(ownCurlLine)]
+  const lines = [...ctl.map((words) => shellLine(['ctl', ...words])), ...requests.filter((one) => !hasCredentials(one)).map(ownCurlLine)]
   return (
     <details class="commands">
       <summary>Equivalent commands</summary>

@@ -1,4 +1,5 @@
 /** Forms for a user's permissions and topic permissions. */
+import { ctlWords } from '../../../text/shell.ts'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
@@ -50,7 +51,7 @@ export function PermissionForm({
       <Form
         action="Set permissions"
         request={{ method: 'PUT', path: apiPath('permissions', vhost, user), body: { configure, write, read } }}
-        ctl={['set_permissions', '-p', vhost, user, configure, write, read]}
+        ctl={ctlWords('set_permissions', [user, configure, write, read], { vhost })}
         onDone={closeForm}
       >
         <VhostField vhost={vhost} onChange={setVhost} />
@@ -85,7 +86,7 @@ export function TopicForm({ user }: { readonly user: string }): JSX.Element {
       <Form
         action="Set topic permissions"
         request={{ method: 'PUT', path: apiPath('topic-permissions', vhost, user), body: { exchange, write, read } }}
-        ctl={['set_topic_permissions', '-p', vhost, user, exchange, write, read]}
+        ctl={ctlWords('set_topic_permissions', [user, exchange, write, read], { vhost })}
         onDone={closeForm}
       >
         <VhostField vhost={vhost} onChange={setVhost} />

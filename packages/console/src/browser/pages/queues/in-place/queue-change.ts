@@ -1,4 +1,5 @@
 /** Builds a queue change request. Only changed fields are sent, so that concurrent changes are preserved. */
+import { ctlWords } from '../../../text/shell.ts'
 import { type ArgumentRow, argumentTable } from '../../../parts/form/argument-values.ts'
 import type { Policy, Queue, Table } from '../../../state/shapes.ts'
 import { bytesText, counted, isKnown } from '../../../text/amounts.ts'
@@ -38,13 +39,8 @@ export function queueChange(
     ...(Object.keys(table).length === 0 ? {} : { arguments: table }),
     ...(draft.forgets ? { forget: true } : {}),
   }
-  const ctl = [
-    ...['change_queue', '-p', queue.vhost, queue.name],
-    ...(body.name === undefined ? [] : ['--name', body.name]),
-    ...(body.type === undefined ? [] : ['--type', body.type]),
-    ...(body.arguments === undefined ? [] : ['--arguments', exactText(body.arguments)]),
-    ...(draft.forgets ? ['--forget'] : []),
-  ]
+  const ctl = ctlWords('change_queue', [queue.name], {
+vhost: queue.vhost, name: body.name, type: body.type, arguments: body.arguments && exactText(body.arguments), forget: draft.forgets })
   const nothing = Object.keys(body).length === 0 ? 'No changes to save.' : undefined
   const problem = changed.ok ? (conflictOf(queue, draft) ?? nothing) : changed.problem
   const rules = { ...queue.arguments, ...table }

@@ -1,4 +1,5 @@
 /** Spreads an ordered backlog over several consumers by key, and joins it again. */
+import { ctlWords } from '../../../text/shell.ts'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
@@ -41,7 +42,7 @@ function SpreadForm({ queue: { vhost, name } }: { readonly queue: Queue }): JSX.
       <Form
         action="Spread queue"
         request={{ method: 'POST', path: apiPath('queues', vhost, name, 'spread'), body: { by } }}
-        ctl={['spread_queue', '-p', vhost, name, '--by', by]}
+        ctl={ctlWords('spread_queue', [name], { vhost, by })}
         onDone={closeForm}
       >
         <p class="quiet">
@@ -69,7 +70,7 @@ function JoinForm({ queue: { vhost, name } }: { readonly queue: Queue }): JSX.El
       <Form
         action="Join queue"
         request={{ method: 'POST', path: apiPath('queues', vhost, name, 'join') }}
-        ctl={['join_queue', '-p', vhost, name]}
+        ctl={ctlWords('join_queue', [name], { vhost })}
         onDone={closeForm}
       >
         <p class="quiet">

@@ -1,4 +1,5 @@
 /** Ends the retry delay of all delayed messages in a queue. */
+import { ctlWords } from '../../../text/shell.ts'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Form } from '../../../parts/form/form.tsx'
@@ -16,7 +17,7 @@ export function PausesForm({ queue }: { readonly queue: Queue }): JSX.Element {
       <Form
         action="Retry now"
         request={{ method: 'DELETE', path: apiPath('queues', vhost, name, 'pauses') }}
-        ctl={['end_pauses', '-p', vhost, name]}
+        ctl={ctlWords('end_pauses', [name], { vhost })}
         onDone={(answer) => setEnded((answer as { readonly messages: number }).messages)}
       >
         <p class="quiet">
