@@ -23,6 +23,17 @@ export function queueEffects(
   ]
 }
 
+/** The effects that discard messages which the queue already contains. */
+export function queueLosses({ before, after }: QueueChange, numbers: StatisticsJson | undefined): string[] {
+  const { overflow, expiresMs = Infinity } = after.settings
+  const isAtRisk = numbers === undefined || (numbers.messagesReady > 0 && numbers.consumers === 0)
+  const expiresSooner = isAtRisk && expiresMs < (before.settings.expiresMs ?? Infinity)
+  return [
+    ...(overflow === 'drop-head' ? limitEffects(after.settings, numbers) : []),
+    ...(expiresSooner ? [`is deleted with its messages after ${expiresMs} ms without use`] : []),
+  ]
+}
+
 function replicaEffects({ before, after }: QueueChange, nameOf: (node: NodeId) => string): string[] {
   const added = after.mirrors.filter((node) => !before.mirrors.includes(node) && node !== before.leader)
   const removed = before.mirrors.filter((node) => !after.mirrors.includes(node) && node !== after.leader)

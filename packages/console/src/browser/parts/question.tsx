@@ -28,7 +28,7 @@ export interface Question {
   readonly steps: readonly Step[]
   /** Adds a reason field, whose value the steps read from `reason`. */
   readonly hasReason?: boolean
-  readonly onDone: (failed: readonly string[]) => void
+  readonly onDone?: (failed: readonly string[]) => void
 }
 
 const question = signal<Question | undefined>(undefined)
@@ -64,7 +64,7 @@ function Dialog({ title, vhost, lines, typed, button, steps, hasReason, onDone }
     }
     setBusy(false)
     setFailures(failed)
-    onDone(failed.map(([name]) => name))
+    onDone?.(failed.map(([name]) => name))
     setTimeout(lookAgain) // Deferred, so that a deleted object's page is no longer shown.
     if (failed.length === 0) close()
   }

@@ -1,3 +1,4 @@
+import { replaceWarning } from '../../parts/form/form.tsx'
 import { ctlWords } from '../../text/shell.ts'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
@@ -52,7 +53,8 @@ export function UserForm({ user }: { readonly user: UserRecord | undefined }): J
             ? undefined
             : { method: 'PUT', path: apiPath('permissions', vhost, name), body: { ...PRESETS[rights] } }
         }
-        nextCtl={commandsOf({ name, isNew: user === undefined, secret, tags, vhost, rights })}
+        question={() => (user === undefined ? replaceWarning('user', name, 'api/users') : undefined)}
+nextCtl={commandsOf({ name, isNew: user === undefined, secret, tags, vhost, rights })}
         problem={secret === 'set' && password === '' ? 'Enter a password.' : undefined}
         onDone={() => (user === undefined ? go(hashOf(['users', name])) : closeForm())}
       >

@@ -1,3 +1,4 @@
+import { replaceWarning } from '../../parts/form/form.tsx'
 import { ctlWords } from '../../text/shell.ts'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
@@ -26,7 +27,8 @@ export function VhostForm({ vhost }: { readonly vhost: Vhost | undefined }): JSX
         action={vhost === undefined ? 'Add virtual host' : 'Save virtual host'}
         request={{ method: 'PUT', path: apiPath('vhosts', name), body }}
         ctl={vhost === undefined ? ctlWords('add_vhost', [name], options) : undefined}
-        nextCtl={isTraced === (vhost?.tracing === true) ? [] : [ctlWords(isTraced ? 'trace_on' : 'trace_off', [], { vhost: name })]}
+        question={() => (vhost === undefined ? replaceWarning('vhost', name, 'api/vhosts') : undefined)}
+nextCtl={isTraced === (vhost?.tracing === true) ? [] : [ctlWords(isTraced ? 'trace_on' : 'trace_off', [], { vhost: name })]}
         onDone={closeForm}
       >
         {vhost === undefined ? (

@@ -20,7 +20,6 @@ function askToEnable(name: string): void {
     ],
     button: 'Enable',
     steps: [{ name, run: () => ask(apiPath('feature-flags', name, 'enable'), { method: 'PUT', body: {} }) }],
-    onDone: () => undefined,
   })
 }
 

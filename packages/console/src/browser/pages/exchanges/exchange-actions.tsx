@@ -96,6 +96,5 @@ export function askToUnbind({
           ask(apiPath('bindings', vhost, 'e', source, kind, destination, properties_key), { method: 'DELETE' }),
       },
     ],
-    onDone: () => undefined,
   })
 }

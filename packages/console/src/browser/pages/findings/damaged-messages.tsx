@@ -59,7 +59,6 @@ export function DamagedMessages({
       lines: [`${count} could not be read from disk. Only the records of the loss will be deleted`],
       button: 'Clear records',
       steps: [{ name, run: () => ask(path, { method: 'DELETE' }) }],
-      onDone: () => undefined,
     })
   return (
     <Section

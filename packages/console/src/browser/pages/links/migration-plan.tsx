@@ -130,7 +130,6 @@ function Planned({ plan, of }: { readonly plan: Plan; readonly of: Addresses }):
       ],
       button: 'Start migration',
       steps: [{ name: 'migration', run: () => ask('api/migration', { method: 'PUT', body: of }) }],
-      onDone: () => undefined,
     })
   return (
     <>

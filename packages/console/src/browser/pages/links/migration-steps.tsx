@@ -90,7 +90,6 @@ function askToTurn({ from, goal }: Pick<StepsProps, 'from' | 'goal'>): void {
         run: () => ask('api/migration', { method: 'PUT', body: { goal: isBack ? 'there' : 'here' } }),
       },
     ],
-    onDone: () => undefined,
   })
 }
 
@@ -110,6 +109,5 @@ function askToFinish(left: readonly string[]): void {
     steps: [
       { name: 'migration', run: () => ask(`api/migration${isForced ? '?force=true' : ''}`, { method: 'DELETE' }) },
     ],
-    onDone: () => undefined,
   })
 }

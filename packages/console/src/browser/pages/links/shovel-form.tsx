@@ -1,3 +1,4 @@
+import { replaceWarning } from '../../parts/form/form.tsx'
 import { exactText } from '../../text/exact-json.ts'
 import { ctlWords } from '../../text/shell.ts'
 import type { JSX } from 'preact'
@@ -85,7 +86,8 @@ export function ShovelForm({ shovel }: { readonly shovel: Parameter | undefined 
         action={shovel === undefined ? 'Add shovel' : 'Save shovel'}
         request={{ method: 'PUT', path: apiPath('parameters', 'shovel', where, name), body: { value } }}
         ctl={ctlWords('set_parameter', ['shovel', name, exactText(value)], { vhost: where })}
-        problem={table.ok ? undefined : table.problem}
+        question={() => (shovel === undefined ? replaceWarning('shovel', name, apiPath('parameters', 'shovel', where)) : undefined)}
+problem={table.ok ? undefined : table.problem}
         onDone={closeForm}
       >
         {shovel === undefined ? (

@@ -1,3 +1,4 @@
+import { replaceWarning } from '../../parts/form/form.tsx'
 import { exactText } from '../../text/exact-json.ts'
 import { ctlWords } from '../../text/shell.ts'
 import type { JSX } from 'preact'
@@ -68,7 +69,8 @@ export function UpstreamForm({ upstream }: { readonly upstream: Parameter | unde
         action={upstream === undefined ? 'Add upstream' : 'Save upstream'}
         request={{ method: 'PUT', path: apiPath('parameters', COMPONENT, where, name), body: { value } }}
         ctl={ctlWords('set_parameter', [COMPONENT, name, exactText(value)], { vhost: where })}
-        problem={table.ok ? undefined : table.problem}
+        question={() => (upstream === undefined ? replaceWarning('upstream', name, apiPath('parameters', COMPONENT, where)) : undefined)}
+problem={table.ok ? undefined : table.problem}
         onDone={() => go(hashOf(['federation-upstreams']))}
       >
         {upstream === undefined ? (

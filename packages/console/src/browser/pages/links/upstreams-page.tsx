@@ -98,6 +98,5 @@ function askToDelete({ vhost, name }: Parameter): void {
     lines: [`The upstream’s links will stop; messages already in vhost ${vhost} will be kept`],
     button: 'Delete upstream',
     steps: [{ name, run: () => ask(apiPath('parameters', UPSTREAM, vhost, name), { method: 'DELETE' }) }],
-    onDone: () => undefined,
   })
 }

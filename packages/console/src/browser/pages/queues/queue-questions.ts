@@ -62,7 +62,6 @@ export function askToPurge(queue: Asked): void {
     typed: ready > 0 ? name : undefined,
     button: `Purge queue ${name}`,
     steps: [{ name, run: purging(queue) }],
-    onDone: () => undefined,
   })
 }
 

@@ -1,3 +1,4 @@
+import { replaceWarning, type Warning } from '../../parts/form/form.tsx'
 import { exactText } from '../../text/exact-json.ts'
 import { ctlWords } from '../../text/shell.ts'
 import type { JSX } from 'preact'
@@ -11,7 +12,7 @@ import { apiPath } from '../../state/api.ts'
 import type { Policy } from '../../state/shapes.ts'
 import { useVhost, VhostField } from '../vhost-choice.tsx'
 import { POLICY_KEYS } from './known-arguments.ts'
-import { PolicyPreview } from './policy-preview.tsx'
+import { PolicyPreview, policyLosses } from './policy-preview.tsx'
 
 export type PolicyKind = 'policies' | 'operator-policies'
 
@@ -51,6 +52,14 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
       : /^-?\d+$/.test(priority)
         ? undefined
         : 'The priority must be a whole number.'
+  const previewed = { ...body, name, operator: isOperators }
+  const question = async (): Promise<Warning | undefined> => {
+    const replaced = policy === undefined ? await replaceWarning('policy', name, apiPath(kind, where)) : undefined
+    const losses = await policyLosses(where, previewed)
+    if (losses.length === 0) return replaced
+    const lines = [...(replaced?.lines ?? []), ...losses]
+    return { title: `Apply policy ${name}?`, vhost: where, lines, typed: name, button: 'Apply and drop messages' }
+  }
   const options = { vhost: where, priority, 'apply-to': target }
   return (
     <Panel title={policy === undefined ? 'Add a policy' : `Edit ${policy.name}`}>
@@ -59,6 +68,7 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
         request={{ method: 'PUT', path: apiPath(kind, where, name), body }}
         ctl={ctlWords(isOperators ? 'set_operator_policy' : 'set_policy', [name, pattern, exactText(definition)], options)}
         problem={problem}
+question={question}
         onDone={closeForm}
       >
         {policy === undefined ? (
@@ -88,7 +98,7 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
         <ArgumentEditor legend="Definition" known={POLICY_KEYS} rows={rows} onChange={setRows} />
         <PolicyPreview
           vhost={where}
-          policy={problem === undefined ? { ...body, name, operator: isOperators } : undefined}
+          policy={problem === undefined ? previewed : undefined}
         />
       </Form>
     </Panel>

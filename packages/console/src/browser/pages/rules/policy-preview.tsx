@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { Name } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
-import { apiPath } from '../../state/api.ts'
+import { apiPath, ask } from '../../state/api.ts'
 import { usePreview } from '../../state/preview.ts'
 import { counted } from '../../text/amounts.ts'
 import { exactText } from '../../text/exact-json.ts'
@@ -18,6 +18,7 @@ interface Effects {
     readonly before: Followed
     readonly after: Followed
     readonly effects: readonly string[]
+readonly losses?: readonly string[]
   }[]
   readonly total: number
   /** The number of leading items that change. Older nodes omit it. */
@@ -71,6 +72,16 @@ export function PolicyPreview({
       {changed > SHOWN_MAX ? <p class="quiet">and {counted(changed - SHOWN_MAX, 'more', 'more')}</p> : null}
     </section>
   )
+}
+
+/** Asks again instead of using the displayed preview, which may be out of date or still loading. */
+export async function policyLosses(vhost: string, policy: { readonly definition: object }): Promise<readonly string[]> {
+  const { items, changed = 0 } = await ask<Effects>(apiPath('policy-preview', vhost), { method: 'POST', body: policy })
+  // An older node does not single out the losses, so all of its effects are confirmed.
+  const lines = items.flatMap(({ object, effects, losses = effects }) => losses.map((loss) => `${object.name}: ${loss}`))
+  const hasLimit = ['max-length', 'max-length-bytes', 'expires'].some((key) => key in policy.definition)
+  if (!hasLimit || changed <= items.length) return lines
+  return [...lines, `${counted(changed - items.length, 'more object')} could not be checked and may lose messages`]
 }
 
 function rules({ policy, definition }: Followed): string {

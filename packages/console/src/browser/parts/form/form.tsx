@@ -8,6 +8,8 @@ import { CommandLines, ownCurlLine } from '../command-lines.tsx'
 import { Notice } from '../notice.tsx'
 import { askFirst, type Question } from '../question.tsx'
 
+export type Warning = Omit<Question, 'steps' | 'onDone'>
+
 interface FormProps {
   /** The label of the submit button. */
   readonly action: string
@@ -20,8 +22,8 @@ interface FormProps {
   readonly ctl?: readonly string[] | undefined
   /** Further `ctl` commands. */
   readonly nextCtl?: readonly (readonly string[])[]
-  /** A confirmation to show before a destructive change. */
-  readonly question?: Omit<Question, 'steps' | 'onDone'> | undefined
+  /** Called on submit. Returns the confirmation to show if the change is destructive. */
+readonly question?: (() => Warning | undefined | Promise<Warning | undefined>) | undefined
   readonly onDone: (answer: unknown) => void
   readonly children: ComponentChildren
 }
@@ -52,14 +54,13 @@ export function Form({
       return
     }
     setError('')
-    if (question !== undefined) {
-      askFirst({ ...question, steps: [{ name: action, run }], onDone: () => undefined })
-      return
-    }
     setBusy(true)
     try {
-      await run()
-      lookAgain()
+      const warning = await question?.()
+      if (warning === undefined) {
+        await run()
+        lookAgain()
+      } else askFirst({ ...warning, steps: [{ name: action, run }] })
     } catch (failure) {
       setError(reasonOf(failure))
     }
@@ -68,19 +69,28 @@ export function Form({
   return (
     <form class="form" onSubmit={(event) => void submit(event)} onInput={() => setError('')}>
       {children}
-      {error === '' ? null : <Notice tone="bad" title={error} />}
-      <div class="actions">
-        {/* A disabled button would lose the focus. */}
-        <button type="submit" class="main-action" aria-disabled={isBusy}>
-          {action}
-        </button>
-      </div>
       <Commands
         requests={next === undefined ? [request] : [request, next]}
         ctl={ctl === undefined ? nextCtl : [ctl, ...nextCtl]}
       />
+      <footer class="submit">
+        {error === '' ? null : <Notice tone="bad" title={error} />}
+        {/* A disabled button would lose the focus. */}
+        <button type="submit" class="main-action" aria-disabled={isBusy}>
+          {action}
+        </button>
+      </footer>
     </form>
   )
+}
+
+/** The API's PUT also overwrites, so a form that adds an object checks the list at `path` for the name first. */
+export async function replaceWarning(noun: string, name: string, path: string): Promise<Warning | undefined> {
+  const existing = await ask<readonly { readonly name: string }[]>(path, { query: { columns: 'name' } })
+  if (!existing.some((one) => one.name === name)) return undefined
+  const lost = noun === 'user' ? 'password and tags' : 'settings'
+  const lines = [`The ${noun} ${name} already exists. Its ${lost} will be replaced`]
+  return { title: `Replace ${noun} ${name}?`, lines, button: `Replace ${noun}` }
 }
 
 function send({ path, method, body = {} }: ApiRequest): Promise<unknown> {

@@ -74,7 +74,6 @@ function askToClear({ user, vhost }: Permission): void {
     lines: [`${user} will lose access to this vhost`],
     button: 'Clear',
     steps: [{ name: user, run: () => ask(apiPath('permissions', vhost, user), { method: 'DELETE' }) }],
-    onDone: () => undefined,
   })
 }
 
@@ -111,7 +110,6 @@ export function TopicTable({ permissions, end }: { permissions: readonly TopicPe
                   run: () => ask(apiPath('topic-permissions', vhost, user, exchange), { method: 'DELETE' }),
                 },
               ],
-              onDone: () => undefined,
             })
           }
         >

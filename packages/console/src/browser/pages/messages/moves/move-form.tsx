@@ -83,7 +83,7 @@ export function MoveForm(props: MoveProps): JSX.Element {
         ctl={ctl}
         request={{ method: 'POST', path, body }}
         problem={problem ?? counting}
-        question={isLoss ? question : undefined}
+        question={() => (isLoss ? question : undefined)}
         onDone={(answer) => setJob(answer as Job)}
       >
         <p class="quiet">{LEADS[draft.isCopy ? 'copy' : purpose.kind]}</p>

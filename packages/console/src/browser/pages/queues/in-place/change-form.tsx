@@ -33,7 +33,7 @@ export function ChangeForm({ queue }: { readonly queue: Queue }): JSX.Element {
         request={{ method: 'POST', path: apiPath('queues', vhost, name, 'change'), body }}
         ctl={ctl}
         problem={problem}
-        question={losses.length === 0 ? undefined : question}
+        question={() => (losses.length === 0 ? undefined : question)}
         onDone={() => go(hashOf(['queues', vhost, draft.name]))}
       >
         <p class="quiet">The queue keeps its messages, bindings and consumers. Clients do not need to reconnect.</p>
