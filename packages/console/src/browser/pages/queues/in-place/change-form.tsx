@@ -15,7 +15,8 @@ import { hashOf } from '../../../text/address.ts'
 import { QUEUE_ARGUMENTS, QUEUE_TYPES } from '../../rules/known-arguments.ts'
 import { type Draft, queueChange } from './queue-change.ts'
 
-export function ChangeForm({ queue }: { readonly queue: Queue }): JSX.Element {
+/** Renaming needs the configure, write and read permissions on the old and the new name. */
+export function ChangeForm({ queue, mayRename }: { readonly queue: Queue; readonly mayRename: boolean }): JSX.Element {
   const { vhost, name } = queue
   const [before] = useState(() => draftOf(queue))
   const [draft, setDraft] = useState(before)
@@ -37,13 +38,7 @@ export function ChangeForm({ queue }: { readonly queue: Queue }): JSX.Element {
         onDone={() => go(hashOf(['queues', vhost, draft.name]))}
       >
         <p class="quiet">The queue keeps its messages, bindings and consumers. Clients do not need to reconnect.</p>
-        <TextField
-          label="Name"
-          help="The old name remains as an alias. Policies match the new name."
-          value={draft.name}
-          onChange={(text) => set({ name: text })}
-          isRequired
-        />
+        {mayRename ? <TextField label="Name" help="The old name remains as an alias. Policies match the new name, and you need all three permissions on it." value={draft.name} onChange={(text) => set({ name: text })} isRequired /> : null}
         <ChoiceField<string>
           label="Type"
           apiKey="x-queue-type"
