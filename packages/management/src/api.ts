@@ -241,7 +241,7 @@ export class Api {
     if (declared === undefined) throw new HttpRefusal(405, undefined, { allow })
     demandRouteEnabled(this.#options.restrictions, method, route)
     if (declared.needs === 'nobody') return declared.run({ node: this.#node })
-    return this.#run(declared, request, url, found.params as Readonly<Record<string, string>>)
+    return this.#run(declared, request, url, unescapeDots(found.params as Readonly<Record<string, string>>, url.searchParams))
   }
 
   async #run(
@@ -292,7 +292,7 @@ export class Api {
     const ageMs = ageMsOf(request)
     if (ageMs === 0 || visitor.user.rights !== undefined) return run()
     // With any change of the metadata, rights among them, it is another question.
-    return this.#shared.get(`${app.metadata.generation} ${visitor.user.name} ${url.href}`, ageMs, run)
+    return this.#shared.get(`${app.metadata.generation} ${visitor.user.name} ${request.url}`, ageMs, run)
   }
 
   /** Throws HttpRefusal while it is stopped. */
@@ -374,4 +374,17 @@ function vhostMissing(method: string | undefined, path: string): HttpRefusal {
 function allowed(resource: Resource): string {
   const methods = Object.keys(resource)
   return [...(methods.includes('GET') ? ['HEAD'] : []), ...methods, 'OPTIONS'].join(', ')
+}
+
+/**
+ * URL parsers resolve the path segments `.` and `..`, so they cannot name an object. With `escaped_dots=true`, the
+ * client appends two dots to every name that consists only of dots. Removes that parameter from `query`.
+ */
+function unescapeDots(
+  parameters: Readonly<Record<string, string>>,
+  query: URLSearchParams,
+): Readonly<Record<string, string>> {
+  if (query.get('escaped_dots') !== 'true') return parameters
+  query.delete('escaped_dots')
+  return Object.fromEntries(Object.entries(parameters).map(([key, name]) => [key, name.replace(/^\.\.(?=\.+$)/, '')]))
 }

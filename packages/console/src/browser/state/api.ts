@@ -40,7 +40,10 @@ export function whenSignedOut(callback: () => void): void {
 
 /** Builds a path such as `api/queues/%2F/tasks`. It is relative, because the console may be served under a prefix. */
 export function apiPath(...parts: readonly string[]): string {
-  return `api/${parts.map(encodeURIComponent).join('/')}`
+  if (!parts.some((part) => part === '.' || part === '..')) return `api/${parts.map(encodeURIComponent).join('/')}`
+  // Browsers resolve these two segments even when they are percent-encoded. The node removes the two extra dots.
+  const escaped = parts.map((part) => (/^\.+$/.test(part) ? `${part}..` : encodeURIComponent(part)))
+  return `api/${escaped.join('/')}?escaped_dots=true`
 }
 
 export function withQuery(path: string, query: AskOptions['query'] = {}): string {

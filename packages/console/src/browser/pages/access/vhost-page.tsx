@@ -98,7 +98,7 @@ function NodeStates({ vhost: { cluster_state: states = {} } }: { readonly vhost:
 }
 
 async function askToDelete(name: string): Promise<void> {
-  const queues = await ask<Page<unknown>>(`${apiPath('queues', name)}?page=1&page_size=1&columns=name`)
+  const queues = await ask<Page<unknown>>(apiPath('queues', name), { query: { page: 1, page_size: 1, columns: 'name' } })
   const vhost = await ask<Vhost>(apiPath('vhosts', name))
   askFirst({
     title: `Delete vhost ${name}?`,

@@ -1,5 +1,6 @@
 /** The details of one message: origin, headers and body. The panel has a shareable URL. */
 
+import { withQuery } from '../../state/api.ts'
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Arguments, Facts } from '../../parts/facts.tsx'
@@ -53,7 +54,7 @@ export function MessagePanel({ queue, index }: PanelProps): JSX.Element {
           <Body
             vhost={queue.vhost}
             message={message}
-            rawPath={`${path}?raw`}
+            rawPath={withQuery(path, { raw: '' })}
             onWhole={isWhole ? undefined : () => setWhole(true)}
           />
           <h3>Headers</h3>

@@ -79,7 +79,7 @@ function Row({ row, known, onChange }: RowProps): JSX.Element {
     return (
       <div class="field">
         <span>
-          {known.title} <code>{known.name}</code>
+          {known.title} <code class="api-key">{known.name}</code>
         </span>
         <Value label={known.title} row={row} choices={known.choices} onChange={onChange} />
         <small class="quiet">

@@ -63,7 +63,7 @@ export function TextField(props: TextProps): JSX.Element {
 function Label({ id, label, apiKey }: FieldProps & { readonly id: string }): JSX.Element {
   return (
     <span>
-      <label for={id}>{label}</label> {apiKey === undefined ? null : <code>{apiKey}</code>}
+      <label for={id}>{label}</label> {apiKey === undefined ? null : <code class="api-key">{apiKey}</code>}
     </span>
   )
 }

@@ -70,7 +70,7 @@ function Limit({ known, usage, path, limit }: LimitProps): JSX.Element {
       }}
     >
       <span title={known.help}>
-        {known.title} <code class="quiet">{known.name}</code>
+        {known.title} <code class="api-key">{known.name}</code>
       </span>
       {meter}
       <span class="set">
