@@ -150,7 +150,9 @@ describe.runIf(hasBrowser)('in a browser', () => {
     await form.getByLabel('Name', { exact: true }).fill('anna')
     await form.getByLabel('New password').fill('secret')
     await form.getByText('Equivalent commands').click()
-    expect((await form.locator('pre').allInnerTexts()).join('\n')).toMatch(/^ctl add_user anna\n(?!.*(?:secret|\.\.\.))/s)
+    expect((await form.locator('pre').allInnerTexts()).join('\n')).toMatch(
+      /^ctl add_user anna\n(?!.*(?:secret|\.\.\.))/s,
+    )
     await form.getByRole('button', { name: 'Add user' }).click()
     await page.getByText('This user has no access to any virtual host').waitFor()
     await page.getByRole('link', { name: 'Set permissions' }).click()

@@ -241,7 +241,12 @@ export class Api {
     if (declared === undefined) throw new HttpRefusal(405, undefined, { allow })
     demandRouteEnabled(this.#options.restrictions, method, route)
     if (declared.needs === 'nobody') return declared.run({ node: this.#node })
-    return this.#run(declared, request, url, unescapeDots(found.params as Readonly<Record<string, string>>, url.searchParams))
+    return this.#run(
+      declared,
+      request,
+      url,
+      unescapeDots(found.params as Readonly<Record<string, string>>, url.searchParams),
+    )
   }
 
   async #run(

@@ -22,8 +22,8 @@ export type PolicyEffect = {
   readonly after: Followed
   /** What changes for it, in words. */
   readonly effects: readonly string[]
-/** The effects that discard existing messages. */
-readonly losses: readonly string[]
+  /** The effects that discard existing messages. */
+  readonly losses: readonly string[]
 }
 
 /** `definition`: what policy and operator policy come to. */
@@ -76,8 +76,8 @@ export async function policyEffects(
       before: { policy: named(before), definition: plain(definitionBefore) },
       after: { policy: named(after), definition: plain(definitionAfter) },
       effects: queueEffects(queue, numbers.get(before.uid), nameOf),
-losses: queueLosses(queue, numbers.get(before.uid)),
-}
+      losses: queueLosses(queue, numbers.get(before.uid)),
+    }
   }
   return ok({
     items: shown.map((one) => ('after' in one ? queueEffect(one) : exchangeEffect(one))),
@@ -99,7 +99,7 @@ function exchangeEffect({ before, policyAfter }: PolicyPreview['exchanges'][numb
     },
     after: { policy: policyAfter?.name ?? null, definition: plain(policyAfter?.definition) },
     effects: isNew ? [`unroutable messages go to alternate exchange ${next}`] : [],
-losses: [],
+    losses: [],
   }
 }
 

@@ -64,3 +64,16 @@ export function meaning({ status, message }: ApiError): string {
 export function Loading(): JSX.Element {
   return <p class="loading">Loading …</p>
 }
+
+/** Shown above an object's details until they load, or if they fail to. The frame reports a node that is not responding. */
+export function LoadState({
+  value,
+  error,
+  ...subject
+}: Omit<FailureProps, 'error'> & {
+  readonly value: unknown
+  readonly error: ApiError | undefined
+}): JSX.Element | null {
+  if (error === undefined) return value === undefined ? <Loading /> : null
+  return error.status === 0 ? null : <Failure error={error} {...subject} />
+}

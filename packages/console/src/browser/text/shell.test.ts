@@ -12,24 +12,26 @@ test('a request that sets a password is not offered as a curl line', () => {
   expect(hasCredentials({ ...request, body: { password: 'secret' } })).toBe(true)
   expect(hasCredentials({ ...request, body: { password_hash: 'hash' } })).toBe(true)
   expect(hasCredentials(request)).toBe(false)
-  expect(curlLine({ ...request, body: { tags: 'management' } }, { base: 'http://127.0.0.1:15672/', user: 'guest' })).toBe(
-    `curl -u guest -X PUT http://127.0.0.1:15672/api/users/anna -d '{"tags":"management"}'`,
-  )
+  expect(
+    curlLine({ ...request, body: { tags: 'management' } }, { base: 'http://127.0.0.1:15672/', user: 'guest' }),
+  ).toBe(`curl -u guest -X PUT http://127.0.0.1:15672/api/users/anna -d '{"tags":"management"}'`)
 })
 
 test('a command takes the passwords of URIs from variables, and does not run without them', () => {
-  const value = (first: string, second: string) => JSON.stringify({ a: `amqp://u:${first}@a`, b: `amqps://u:${second}@b/v` })
+  const value = (first: string, second: string) =>
+    JSON.stringify({ a: `amqp://u:${first}@a`, b: `amqps://u:${second}@b/v` })
   const line = shellLine(['printf', '%s', value("secret'@secret", 'secret')])
-  const run = (env: Record<string, string>) => execFileSync('/bin/sh', ['-c', line], { env, encoding: 'utf8', stdio: 'pipe' })
+  const run = (env: Record<string, string>) =>
+    execFileSync('/bin/sh', ['-c', line], { env, encoding: 'utf8', stdio: 'pipe' })
   expect(line).not.toContain('secret')
   expect(run({ URI_PASSWORD_1: 'one', URI_PASSWORD_2: 'two' })).toBe(value('one', 'two'))
   expect(() => run({ URI_PASSWORD_1: 'one' })).toThrow('URI_PASSWORD_2')
 })
 
 test('a name that starts with a dash is not read as an option', () => {
-  expect(ctlWords('change_queue', ['--help'], { vhost: '-v', name: '-n', forget: true, type: undefined }).join(' ')).toBe(
-    'change_queue --vhost=-v --name=-n --forget -- --help',
-  )
+  expect(
+    ctlWords('change_queue', ['--help'], { vhost: '-v', name: '-n', forget: true, type: undefined }).join(' '),
+  ).toBe('change_queue --vhost=-v --name=-n --forget -- --help')
 })
 
 test('the password in a URI is masked for display', () => {

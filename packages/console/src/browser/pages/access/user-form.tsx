@@ -1,30 +1,22 @@
-import { replaceWarning } from '../../parts/form/form.tsx'
-import { ctlWords } from '../../text/shell.ts'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { Form } from '../../parts/form/form.tsx'
+import { Form, replaceWarning } from '../../parts/form/form.tsx'
 import { closeForm, Panel } from '../../parts/form/panel.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath } from '../../state/api.ts'
 import { vhosts } from '../../state/cluster.ts'
 import type { UserRecord } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
+import { ctlWords } from '../../text/shell.ts'
 import { visibleText } from '../../text/visible-text.ts'
-import { PRESETS, type PresetName } from './rights/rights-word.ts'
+import { PRESET_CHOICES, PRESETS, type PresetName } from './rights/rights-word.ts'
 
 const TAGS: readonly (readonly [tag: string, gives: string])[] = [
   ['management', 'Console access for the user’s own vhosts.'],
   ['policymaker', 'As management, and can manage policies and parameters.'],
   ['monitoring', 'As management, and can see all connections and nodes.'],
   ['administrator', 'Full access.'],
-]
-
-const RIGHTS: readonly (readonly [PresetName, string])[] = [
-  ['all', 'full access'],
-  ['consume', 'consume only'],
-  ['publish', 'publish only'],
-  ['look', 'view only'],
 ]
 
 type Secret = 'keep' | 'set' | 'none'
@@ -54,7 +46,7 @@ export function UserForm({ user }: { readonly user: UserRecord | undefined }): J
             : { method: 'PUT', path: apiPath('permissions', vhost, name), body: { ...PRESETS[rights] } }
         }
         question={() => (user === undefined ? replaceWarning('user', name, 'api/users') : undefined)}
-nextCtl={commandsOf({ name, isNew: user === undefined, secret, tags, vhost, rights })}
+        nextCtl={commandsOf({ name, isNew: user === undefined, secret, tags, vhost, rights })}
         problem={secret === 'set' && password === '' ? 'Enter a password.' : undefined}
         onDone={() => (user === undefined ? go(hashOf(['users', name])) : closeForm())}
       >
@@ -70,7 +62,9 @@ nextCtl={commandsOf({ name, isNew: user === undefined, secret, tags, vhost, righ
             onChange={setVhost}
           />
         ) : null}
-        {vhost === '' ? null : <ChoiceField label="Permissions" value={rights} values={RIGHTS} onChange={setRights} />}
+        {vhost === '' ? null : (
+          <ChoiceField label="Permissions" value={rights} values={PRESET_CHOICES} onChange={setRights} />
+        )}
         <fieldset class="form">
           <legend>Tags</legend>
           {TAGS.map(([tag, gives]) => (

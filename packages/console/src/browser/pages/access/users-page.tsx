@@ -40,7 +40,6 @@ function columns(rights: Rights): readonly Column<UserRecord>[] {
     {
       id: 'vhosts',
       title: 'Virtual hosts',
-      fields: [],
       isMain: true,
       cell: (user) =>
         vhostsOf(user).length === 0 ? (

@@ -1,12 +1,11 @@
-import { replaceWarning } from '../../parts/form/form.tsx'
-import { ctlWords } from '../../text/shell.ts'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { Form } from '../../parts/form/form.tsx'
+import { Form, replaceWarning } from '../../parts/form/form.tsx'
 import { closeForm, Panel } from '../../parts/form/panel.tsx'
 import { apiPath } from '../../state/api.ts'
 import type { Vhost } from '../../state/shapes.ts'
+import { ctlWords } from '../../text/shell.ts'
 
 export function VhostForm({ vhost }: { readonly vhost: Vhost | undefined }): JSX.Element {
   const [name, setName] = useState(vhost?.name ?? '')
@@ -20,7 +19,11 @@ export function VhostForm({ vhost }: { readonly vhost: Vhost | undefined }): JSX
     tracing: isTraced,
     ...(vhost === undefined && type === 'quorum' ? { default_queue_type: type } : {}),
   }
-  const options = { description: description || undefined, tags: tags || undefined, 'default-queue-type': type === 'quorum' && type }
+  const options = {
+    description: description || undefined,
+    tags: tags || undefined,
+    'default-queue-type': type === 'quorum' && type,
+  }
   return (
     <Panel title={vhost === undefined ? 'Add a virtual host' : `Edit ${vhost.name}`}>
       <Form
@@ -28,7 +31,11 @@ export function VhostForm({ vhost }: { readonly vhost: Vhost | undefined }): JSX
         request={{ method: 'PUT', path: apiPath('vhosts', name), body }}
         ctl={vhost === undefined ? ctlWords('add_vhost', [name], options) : undefined}
         question={() => (vhost === undefined ? replaceWarning('vhost', name, 'api/vhosts') : undefined)}
-nextCtl={isTraced === (vhost?.tracing === true) ? [] : [ctlWords(isTraced ? 'trace_on' : 'trace_off', [], { vhost: name })]}
+        nextCtl={
+          isTraced === (vhost?.tracing === true)
+            ? []
+            : [ctlWords(isTraced ? 'trace_on' : 'trace_off', [], { vhost: name })]
+        }
         onDone={closeForm}
       >
         {vhost === undefined ? (

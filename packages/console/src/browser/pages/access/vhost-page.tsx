@@ -3,7 +3,7 @@ import { PerSecond } from '../../parts/amount.tsx'
 import { Facts, Section, Stats } from '../../parts/facts.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { State } from '../../parts/name.tsx'
-import { Failure, Loading } from '../../parts/notice.tsx'
+import { LoadState } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { askFirst } from '../../parts/question.tsx'
 import { go } from '../../state/address-bar.ts'
@@ -40,12 +40,8 @@ export function VhostPage({ name }: { readonly name: string }): JSX.Element {
           )
         }
       />
-      {error === undefined || error.status === 0 ? null : <Failure error={error} what={`vhost ${name}`} name={name} />}
-      {vhost === undefined ? (
-        error === undefined ? (
-          <Loading />
-        ) : null
-      ) : (
+      <LoadState value={vhost} error={error} what={`vhost ${name}`} name={name} />
+      {vhost === undefined ? null : (
         <>
           <Stats
             stats={[
@@ -98,7 +94,9 @@ function NodeStates({ vhost: { cluster_state: states = {} } }: { readonly vhost:
 }
 
 async function askToDelete(name: string): Promise<void> {
-  const queues = await ask<Page<unknown>>(apiPath('queues', name), { query: { page: 1, page_size: 1, columns: 'name' } })
+  const queues = await ask<Page<unknown>>(apiPath('queues', name), {
+    query: { page: 1, page_size: 1, columns: 'name' },
+  })
   const vhost = await ask<Vhost>(apiPath('vhosts', name))
   askFirst({
     title: `Delete vhost ${name}?`,

@@ -1,12 +1,13 @@
 import type { JSX } from 'preact'
-import { Count, PerSecond } from '../../parts/amount.tsx'
+import { Count } from '../../parts/amount.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import type { Column } from '../../parts/list/column.ts'
+import { countColumn, rateColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
 import { useLive } from '../../state/live.ts'
 import { isAdministrator } from '../../state/session.ts'
-import { rateOrZero, type Vhost } from '../../state/shapes.ts'
+import type { Vhost } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { LIMITS, type LimitUsage } from './limits/known-limits.ts'
 import { LimitMeter } from './limits/limit-meter.tsx'
@@ -27,30 +28,13 @@ export function vhostState({ cluster_state: states = {} }: Vhost): string {
 }
 
 function columns(usages: Usages): readonly Column<Vhost>[] {
-  const number = (id: 'messages_ready' | 'messages_unacknowledged', title: string): Column<Vhost> => ({
-    id,
-    title,
-    fields: [id],
-    sort: id,
-    isNumber: true,
-    isMain: id === 'messages_ready',
-    cell: ({ [id]: value }) => <Count of={value ?? 0} />,
-    text: ({ [id]: value }) => value,
-  })
-  const rate = (id: string, title: string): Column<Vhost> => ({
-    id,
-    title,
-    fields: [`message_stats.${id}_details.rate`],
-    sort: `message_stats.${id}_details.rate`,
-    isNumber: true,
-    cell: ({ message_stats: stats }) => <PerSecond of={rateOrZero(stats, id)} />,
-    text: ({ message_stats: stats }) => rateOrZero(stats, id),
-  })
+  const number = (id: 'messages_ready' | 'messages_unacknowledged', title: string): Column<Vhost> =>
+    countColumn(id, title, { isMain: id === 'messages_ready', cell: (vhost) => <Count of={vhost[id] ?? 0} /> })
+
   const limits = LIMITS.filter(({ of }) => of.includes('vhost')).map(
     (known): Column<Vhost> => ({
       id: known.name,
       title: known.title,
-      fields: [],
       isNumber: true,
       isExtra: !USUAL.includes(known.name),
       cell: ({ name }) => <LimitMeter known={known} usage={usages.get(name)} />,
@@ -68,13 +52,7 @@ function columns(usages: Usages): readonly Column<Vhost>[] {
         isAdministrator.value ? <ObjectLink to={hashOf(['vhosts', name])} name={name} /> : <Name text={name} />,
       text: ({ name }) => name,
     },
-    {
-      id: 'description',
-      title: 'Description',
-      fields: ['description'],
-      cell: ({ description = '' }) => <Name text={description} />,
-      text: ({ description }) => description,
-    },
+    textColumn('description', 'Description'),
     {
       id: 'state',
       title: 'State',
@@ -85,8 +63,8 @@ function columns(usages: Usages): readonly Column<Vhost>[] {
     },
     number('messages_ready', 'Ready'),
     number('messages_unacknowledged', 'Unacked'),
-    rate('publish', 'Incoming'),
-    rate('deliver_get', 'Outgoing'),
+    rateColumn('publish', 'Incoming'),
+    rateColumn('deliver_get', 'Outgoing'),
     ...limits,
   ]
 }

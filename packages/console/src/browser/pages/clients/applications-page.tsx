@@ -1,12 +1,13 @@
 /** Connections grouped by application: the client-provided name without its instance number. */
+
 import type { JSX } from 'preact'
-import { Count, PerSecond } from '../../parts/amount.tsx'
+import { PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
+import { countColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink, Tag } from '../../parts/name.tsx'
 import { address } from '../../state/address-bar.ts'
 import { apiPath, ask, withQuery } from '../../state/api.ts'
-import { hasVhosts } from '../../state/cluster.ts'
 import type { Application, Connection, Page } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText, trafficText } from '../../text/amounts.ts'
@@ -63,14 +64,7 @@ const ALL: readonly Column<Application>[] = [
     ),
     text: ({ name }) => name,
   },
-  {
-    id: 'user',
-    title: 'User',
-    fields: ['user'],
-    sort: 'user',
-    cell: ({ user: name }) => <Name text={name} />,
-    text: ({ user: name }) => name,
-  },
+  textColumn('user', 'User'),
   {
     id: 'vhosts',
     title: 'Virtual hosts',
@@ -85,15 +79,7 @@ const ALL: readonly Column<Application>[] = [
     cell: ({ clients }) => <Name text={clients.join(', ')} />,
     text: ({ clients }) => clients.join(' '),
   },
-  {
-    id: 'hosts',
-    title: 'Hosts',
-    fields: ['hosts'],
-    sort: 'hosts',
-    isNumber: true,
-    cell: ({ hosts }) => countText(hosts),
-    text: ({ hosts }) => hosts,
-  },
+  countColumn('hosts', 'Hosts'),
   {
     id: 'connections',
     title: 'Connections',
@@ -108,21 +94,12 @@ const ALL: readonly Column<Application>[] = [
     ),
     text: ({ connections }) => connections,
   },
-  {
-    id: 'channels',
-    title: 'Channels',
-    fields: ['channels'],
-    sort: 'channels',
-    isNumber: true,
-    cell: ({ channels }) => <Count of={channels} />,
-    text: ({ channels }) => channels,
-  },
+  countColumn('channels', 'Channels'),
   traffic('recv_oct', 'From clients'),
   traffic('send_oct', 'To clients'),
   {
     id: 'close',
     title: '',
-    fields: [],
     isMain: true,
     cell: (application) =>
       mayClose(application) ? (
@@ -146,7 +123,7 @@ export function ApplicationsPage(): JSX.Element {
       title="Applications"
       path={vhostPath('applications')}
       isPaged
-      columns={ALL.filter(({ id }) => id !== 'vhosts' || hasVhosts.value)}
+      columns={ALL}
       keyOf={({ name, user: of }) => connectionsOf({ name, user: of })}
       nameOf={({ name }) => name}
       filters={<VhostChoice />}

@@ -5,7 +5,7 @@ import { Facts, Section } from '../../parts/facts.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { ObjectLink, State } from '../../parts/name.tsx'
-import { Failure, Loading } from '../../parts/notice.tsx'
+import { LoadState } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
@@ -15,7 +15,7 @@ import { hashOf } from '../../text/address.ts'
 import { countText, rateText } from '../../text/amounts.ts'
 import { RangeChoice, rangeOf } from '../overview/range.tsx'
 import { VhostChoice } from '../vhost-choice.tsx'
-import { channelColumns, channelKey } from './channel-columns.tsx'
+import { CHANNEL_COLUMNS, channelKey } from './channel-columns.tsx'
 import { askToClose, mayClose } from './client-questions.ts'
 import { clientsPath } from './connections-page.tsx'
 import { CONSUMER_COLUMNS, consumerKey } from './consumer-columns.tsx'
@@ -27,7 +27,7 @@ export function ChannelsPage(): JSX.Element {
       title="Channels"
       path={clientsPath('channels')}
       isPaged
-      columns={channelColumns()}
+      columns={CHANNEL_COLUMNS}
       keyOf={channelKey}
       nameOf={({ name }) => name}
       filters={<VhostChoice />}
@@ -54,12 +54,8 @@ export function ChannelPage({ name }: { readonly name: string }): JSX.Element {
         tags={<State state={channel?.state} />}
         actions={channel === undefined ? null : <CloseButton channel={channel} />}
       />
-      {error === undefined || error.status === 0 ? null : <Failure error={error} what={`channel ${name}`} />}
-      {channel === undefined ? (
-        error === undefined ? (
-          <Loading />
-        ) : null
-      ) : (
+      <LoadState value={channel} error={error} what={`channel ${name}`} />
+      {channel === undefined ? null : (
         <>
           <div class="charts">
             <RangeChoice />

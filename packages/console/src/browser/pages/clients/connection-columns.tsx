@@ -1,12 +1,12 @@
 import type { JSX } from 'preact'
 import { PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
+import { countColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
 import { At } from '../../parts/time.tsx'
-import { hasNodes, hasVhosts } from '../../state/cluster.ts'
 import type { Connection } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
-import { countText, trafficText } from '../../text/amounts.ts'
+import { trafficText } from '../../text/amounts.ts'
 
 export function connectionKey({ name }: { readonly name: string }): string {
   return hashOf(['connections', name])
@@ -55,16 +55,7 @@ const traffic = (id: 'recv_oct' | 'send_oct', title: string): Column<Connection>
   text: ({ [`${id}_details` as const]: details }) => details?.rate,
 })
 
-const text = (id: 'vhost' | 'node' | 'user', title: string): Column<Connection> => ({
-  id,
-  title,
-  fields: [id],
-  sort: id,
-  cell: ({ [id]: value = '' }) => <Name text={value} />,
-  text: ({ [id]: value }) => value,
-})
-
-const ALL: readonly Column<Connection>[] = [
+export const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
   {
     id: 'name',
     title: 'Name',
@@ -74,9 +65,9 @@ const ALL: readonly Column<Connection>[] = [
     cell: (connection) => <ConnectionName connection={connection} />,
     text: ({ name }) => name,
   },
-  text('user', 'User'),
-  text('vhost', 'Virtual host'),
-  text('node', 'Node'),
+  textColumn('user', 'User'),
+  textColumn('vhost', 'Virtual host'),
+  textColumn('node', 'Node'),
   {
     id: 'state',
     title: 'State',
@@ -102,16 +93,7 @@ const ALL: readonly Column<Connection>[] = [
     cell: ({ ssl }) => (ssl === true ? 'yes' : 'no'),
     text: ({ ssl }) => ssl,
   },
-  {
-    id: 'channels',
-    title: 'Channels',
-    fields: ['channels'],
-    sort: 'channels',
-    isNumber: true,
-    isMain: true,
-    cell: ({ channels }) => countText(channels),
-    text: ({ channels }) => channels,
-  },
+  countColumn('channels', 'Channels', { isMain: true }),
   traffic('recv_oct', 'From client'),
   traffic('send_oct', 'To client'),
   {
@@ -124,7 +106,3 @@ const ALL: readonly Column<Connection>[] = [
     text: ({ connected_at: ms }) => (ms === undefined ? undefined : new Date(ms).toISOString()),
   },
 ]
-
-export function connectionColumns(): readonly Column<Connection>[] {
-  return ALL.filter(({ id }) => (id === 'vhost' ? hasVhosts.value : id === 'node' ? hasNodes.value : true))
-}

@@ -3,9 +3,10 @@ import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, rateSeries } from '../../parts/chart/history.ts'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
 import { columnsQuery } from '../../parts/list/column.ts'
+import { relevantColumns } from '../../parts/list/common-columns.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { Name } from '../../parts/name.tsx'
-import { Failure, Loading } from '../../parts/notice.tsx'
+import { LoadState } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
 import { go } from '../../state/address-bar.ts'
@@ -15,14 +16,14 @@ import type { Channel, Connection, Counted } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, countText, trafficText } from '../../text/amounts.ts'
 import { RangeChoice, rangeOf } from '../overview/range.tsx'
-import { channelColumns, channelKey } from './channel-columns.tsx'
+import { CHANNEL_COLUMNS, channelKey } from './channel-columns.tsx'
 import { askToClose, mayClose } from './client-questions.ts'
 import { ConnectionState, libraryOf } from './connection-columns.tsx'
 
 export function ConnectionPage({ name }: { readonly name: string }): JSX.Element {
   const path = withQuery(apiPath('connections', name), historyQuery(['data_rates'], rangeOf()))
   const { value: connection, error } = useLive<Connection>(path)
-  const columns = channelColumns()
+  const columns = relevantColumns(CHANNEL_COLUMNS)
   const channels = useLive<readonly Channel[]>(
     withQuery(apiPath('connections', name, 'channels'), columnsQuery(columns)),
   ).value
@@ -44,12 +45,8 @@ export function ConnectionPage({ name }: { readonly name: string }): JSX.Element
         }
         tags={connection === undefined ? null : <ConnectionState connection={connection} />}
       />
-      {error === undefined || error.status === 0 ? null : <Failure error={error} what={`connection ${name}`} />}
-      {connection === undefined ? (
-        error === undefined ? (
-          <Loading />
-        ) : null
-      ) : (
+      <LoadState value={connection} error={error} what={`connection ${name}`} />
+      {connection === undefined ? null : (
         <>
           <div class="charts">
             <RangeChoice />

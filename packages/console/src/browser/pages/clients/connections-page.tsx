@@ -9,7 +9,7 @@ import { hashOf } from '../../text/address.ts'
 import { VhostChoice } from '../vhost-choice.tsx'
 import { askedClients, askedText } from './applications-page.tsx'
 import { askToClose, mayClose } from './client-questions.ts'
-import { connectionColumns, connectionKey } from './connection-columns.tsx'
+import { CONNECTION_COLUMNS, connectionKey } from './connection-columns.tsx'
 
 /** The API path of the connections or channels in the selected vhost, or in all vhosts. */
 export function clientsPath(what: string): string {
@@ -25,7 +25,7 @@ export function ConnectionsPage(): JSX.Element {
       title="Connections"
       path={withQuery(clientsPath('connections'), { ...asked })}
       isPaged
-      columns={connectionColumns()}
+      columns={CONNECTION_COLUMNS}
       keyOf={connectionKey}
       nameOf={({ name }) => name}
       filters={

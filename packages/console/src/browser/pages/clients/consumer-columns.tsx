@@ -1,11 +1,11 @@
-import { Count, PerSecond } from '../../parts/amount.tsx'
+import { PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
-import { Name, ObjectLink, State } from '../../parts/name.tsx'
+import { countColumn, textColumn } from '../../parts/list/common-columns.tsx'
+import { ObjectLink, State } from '../../parts/name.tsx'
 import { type Consumer, rateOrZero } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
 
-const HELD = 'messages_unacknowledged'
 const NOT_TOLD =
   'Unknown: the consumer’s node has not reported yet, or the consumer belongs to another user and you lack the monitoring tag.'
 
@@ -48,15 +48,7 @@ export const CONSUMER_COLUMNS: readonly Column<Consumer>[] = [
       queue === undefined ? null : <ObjectLink to={hashOf(['queues', queue.vhost, queue.name])} name={queue.name} />,
     text: ({ queue }) => queue?.name,
   },
-  {
-    id: 'tag',
-    title: 'Consumer tag',
-    fields: ['consumer_tag'],
-    sort: 'consumer_tag',
-    isHead: true,
-    cell: ({ consumer_tag: tag }) => <Name text={tag} />,
-    text: ({ consumer_tag: tag }) => tag,
-  },
+  textColumn('consumer_tag', 'Consumer tag', { id: 'tag', isHead: true }),
   {
     id: 'channel',
     title: 'Channel',
@@ -83,16 +75,7 @@ export const CONSUMER_COLUMNS: readonly Column<Consumer>[] = [
     cell: ({ prefetch_count: count }) => (count === 0 ? 'no limit' : countText(count)),
     text: ({ prefetch_count: count }) => count,
   },
-  {
-    id: 'held',
-    title: 'Unacked',
-    fields: [HELD],
-    sort: HELD,
-    isNumber: true,
-    isMain: true,
-    cell: ({ messages_unacknowledged: count }) => <Count of={count} />,
-    text: ({ messages_unacknowledged: count }) => count,
-  },
+  countColumn('messages_unacknowledged', 'Unacked', { id: 'held', isMain: true }),
   ...consumerRates(),
   {
     id: 'ack',

@@ -1,5 +1,5 @@
 /** The cluster page: members, resource usage and cluster-wide settings. */
-import { ctlWords } from '../../text/shell.ts'
+
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Section } from '../../parts/facts.tsx'
@@ -12,6 +12,7 @@ import { At } from '../../parts/time.tsx'
 import { COLOURS, type Colour, clusterColour, clusterName, hasNodes } from '../../state/cluster.ts'
 import { useLive } from '../../state/live.ts'
 import { isAdministrator } from '../../state/session.ts'
+import { ctlWords } from '../../text/shell.ts'
 import { type ClusterFacts, clusterWord, separations } from './cluster-text.ts'
 import { KeptAside } from './kept-aside.tsx'
 import { memberColumns } from './member-columns.tsx'

@@ -21,7 +21,6 @@ export function DiskWork({ node }: { readonly node: Counted }): JSX.Element | nu
   const number = (title: string, cell: Column<Sort>['cell'], isMain = false): Column<Sort> => ({
     id: title,
     title,
-    fields: [],
     isNumber: true,
     isMain,
     cell,
@@ -38,7 +37,7 @@ export function DiskWork({ node }: { readonly node: Counted }): JSX.Element | nu
     )
   }
   const columns: readonly Column<Sort>[] = [
-    { id: 'what', title: 'Operation', fields: [], isHead: true, cell: ({ title }) => title },
+    { id: 'what', title: 'Operation', isHead: true, cell: ({ title }) => title },
     number('Rate', ({ field }) => <PerSecond of={rateOrZero(node, `${field}_count`)} />, true),
     number('Throughput', ({ field, hasBytes }) =>
       hasBytes ? <PerSecond of={rateOrZero(node, `${field}_bytes`)} text={trafficText} /> : null,

@@ -1,7 +1,8 @@
 import type { JSX } from 'preact'
 import type { Column } from '../../parts/list/column.ts'
+import { textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
-import { Name, State } from '../../parts/name.tsx'
+import { State } from '../../parts/name.tsx'
 import { askFirst } from '../../parts/question.tsx'
 import { apiPath, ask } from '../../state/api.ts'
 
@@ -24,16 +25,8 @@ function askToEnable(name: string): void {
 }
 
 const COLUMNS: readonly Column<Flag>[] = [
-  {
-    id: 'name',
-    title: 'Name',
-    fields: ['name'],
-    sort: 'name',
-    isHead: true,
-    cell: ({ name }) => <Name text={name} />,
-    text: ({ name }) => name,
-  },
-  { id: 'desc', title: 'Description', fields: ['desc'], cell: ({ desc }) => desc, text: ({ desc }) => desc },
+  textColumn('name', 'Name', { isHead: true }),
+  textColumn('desc', 'Description'),
   {
     id: 'state',
     title: 'State',
@@ -46,7 +39,6 @@ const COLUMNS: readonly Column<Flag>[] = [
   {
     id: 'enable',
     title: '',
-    fields: [],
     isMain: true,
     cell: ({ name, state }) =>
       state === 'disabled' ? (

@@ -17,22 +17,20 @@ const COLUMNS: readonly Column<Kept>[] = [
   {
     id: 'queue',
     title: 'Queue',
-    fields: [],
     isHead: true,
     cell: ({ vhost, queue }) =>
       queue === '' ? '(unnamed)' : <ObjectLink to={hashOf(['queues', vhost, queue])} name={queue} />,
   },
-  { id: 'node', title: 'Node', fields: [], cell: ({ node }) => <Name text={node} /> },
+  { id: 'node', title: 'Node', cell: ({ node }) => <Name text={node} /> },
   {
     id: 'messages',
     title: 'Messages',
-    fields: [],
     isNumber: true,
     isMain: true,
     cell: ({ messages }) => countText(messages),
   },
-  { id: 'way', title: 'Republishing', fields: [], isMain: true, cell: (kept) => <WayBack kept={kept} /> },
-  { id: 'file', title: 'File', fields: [], cell: ({ file }) => <Name text={file} /> },
+  { id: 'way', title: 'Republishing', isMain: true, cell: (kept) => <WayBack kept={kept} /> },
+  { id: 'file', title: 'File', cell: ({ file }) => <Name text={file} /> },
 ]
 
 function WayBack({ kept: { state, reason, vhost, queue } }: { readonly kept: Kept }): JSX.Element {

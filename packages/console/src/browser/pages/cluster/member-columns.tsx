@@ -18,7 +18,6 @@ export function memberColumns({ metadata_leader: leader }: ClusterFacts): readon
     {
       id: 'name',
       title: 'Name',
-      fields: [],
       isHead: true,
       cell: ({ name, type }) => (
         <span class="tags">
@@ -28,18 +27,16 @@ export function memberColumns({ metadata_leader: leader }: ClusterFacts): readon
         </span>
       ),
     },
-    { id: 'state', title: 'State', fields: [], isMain: true, cell: (member) => <State state={stateWord(member)} /> },
+    { id: 'state', title: 'State', isMain: true, cell: (member) => <State state={stateWord(member)} /> },
     {
       id: 'led',
       title: 'Leaders',
-      fields: [],
       isNumber: true,
       cell: ({ queues_led: count }) => <Count of={count} />,
     },
     {
       id: 'mirrors',
       title: 'Mirrors in sync',
-      fields: [],
       isNumber: true,
       cell: ({ mirrors, mirrors_in_step: inSync }) =>
         inSync === mirrors ? (
@@ -51,14 +48,12 @@ export function memberColumns({ metadata_leader: leader }: ClusterFacts): readon
     {
       id: 'connections',
       title: 'Connections',
-      fields: [],
       isNumber: true,
       cell: ({ state }) => <Count of={state?.connections} />,
     },
     {
       id: 'stop',
       title: 'Safe to stop',
-      fields: [],
       isMain: true,
       cell: (member) =>
         !member.running ? null : member.may_be_stopped ? (

@@ -3,7 +3,7 @@ import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, pointsOf } from '../../parts/chart/history.ts'
 import { Facts, Section, Stats } from '../../parts/facts.tsx'
 import { State, Tag } from '../../parts/name.tsx'
-import { Failure, Loading, Notice } from '../../parts/notice.tsx'
+import { LoadState, Notice } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
@@ -32,12 +32,8 @@ export function NodePage({ name }: { readonly name: string }): JSX.Element {
           )
         }
       />
-      {error === undefined || error.status === 0 ? null : <Failure error={error} what={`node ${name}`} />}
-      {node === undefined ? (
-        error === undefined ? (
-          <Loading />
-        ) : null
-      ) : node.running === true ? (
+      <LoadState value={node} error={error} what={`node ${name}`} />
+      {node === undefined ? null : node.running === true ? (
         <Running node={node} />
       ) : (
         <Notice tone="bad" title="This node is not running.">

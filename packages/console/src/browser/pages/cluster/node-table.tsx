@@ -93,7 +93,7 @@ const COLUMNS: readonly Column<Node>[] = [
 ]
 
 export function NodeTable(): JSX.Element {
-  const fields = COLUMNS.flatMap((column) => column.fields).join(',')
+  const fields = COLUMNS.flatMap((column) => column.fields ?? []).join(',')
   const { value: nodes, error } = useLive<readonly Node[]>(withQuery('api/nodes', { columns: fields }))
   if (nodes === undefined) return error === undefined ? <Loading /> : <Failure error={error} what="nodes" />
   return <Table label="Nodes" columns={COLUMNS} rows={nodes} keyOf={({ name }) => name} />

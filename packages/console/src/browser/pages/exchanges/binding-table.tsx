@@ -25,21 +25,18 @@ export function BindingTable({ live, end, mayUnbind }: BindingTableProps): JSX.E
     {
       id: 'end',
       title: end === 'source' ? 'From' : 'To',
-      fields: [],
       isHead: true,
       cell: end === 'source' ? Source : Destination,
     },
-    { id: 'key', title: 'Routing key', fields: [], isMain: true, cell: ({ routing_key: key }) => <Name text={key} /> },
+    { id: 'key', title: 'Routing key', isMain: true, cell: ({ routing_key: key }) => <Name text={key} /> },
     {
       id: 'arguments',
       title: 'Arguments',
-      fields: [],
       cell: ({ arguments: table }) => (Object.keys(table).length === 0 ? null : <Arguments table={table} />),
     },
     {
       id: 'unbind',
       title: '',
-      fields: [],
       isMain: true,
       cell: (binding) =>
         binding.source === '' || !mayUnbind ? null : (

@@ -3,7 +3,7 @@ import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, rateSeries } from '../../parts/chart/history.ts'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
 import { ObjectLink, Tag } from '../../parts/name.tsx'
-import { Failure, Loading } from '../../parts/notice.tsx'
+import { Loading, LoadState } from '../../parts/notice.tsx'
 import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
@@ -52,14 +52,8 @@ export function ExchangePage({ vhost, name }: { readonly vhost: string; readonly
           )
         }
       />
-      {error === undefined || error.status === 0 ? null : (
-        <Failure error={error} what={`exchange ${name}`} name={name} />
-      )}
-      {exchange === undefined ? (
-        error === undefined ? (
-          <Loading />
-        ) : null
-      ) : (
+      <LoadState value={exchange} error={error} what={`exchange ${name}`} name={name} />
+      {exchange === undefined ? null : (
         <>
           {keeper?.kind !== 'delayed' ? null : (
             <Tabs tabs={[STATE, { ...DELAYED, title: `${DELAYED.title} (${countText(waiting)})` }]} />

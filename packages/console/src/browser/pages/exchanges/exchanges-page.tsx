@@ -1,13 +1,12 @@
 import type { JSX } from 'preact'
-import { PerSecond } from '../../parts/amount.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import type { Column } from '../../parts/list/column.ts'
+import { rateColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { InVhost, ObjectLink, Tag } from '../../parts/name.tsx'
 import { address } from '../../state/address-bar.ts'
-import { hasVhosts } from '../../state/cluster.ts'
 import { mayAccess } from '../../state/rights.ts'
-import { type Exchange, rateOrZero } from '../../state/shapes.ts'
+import type { Exchange } from '../../state/shapes.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { VhostChoice, vhostPath } from '../vhost-choice.tsx'
 import { ExchangeForm } from './exchange-form.tsx'
@@ -15,17 +14,6 @@ import { ExchangeForm } from './exchange-form.tsx'
 export function exchangeKey({ vhost, name }: { readonly vhost: string; readonly name: string }): string {
   return hashOf(['exchanges', vhost, exchangePart(name)])
 }
-
-const rate = (field: string, title: string): Column<Exchange> => ({
-  id: field,
-  title,
-  fields: [`message_stats.${field}_details.rate`],
-  isNumber: true,
-  isMain: true,
-  sort: `message_stats.${field}_details.rate`,
-  cell: ({ message_stats }) => <PerSecond of={rateOrZero(message_stats, field)} />,
-  text: ({ message_stats }) => rateOrZero(message_stats, field),
-})
 
 const COLUMNS: readonly Column<Exchange>[] = [
   {
@@ -42,22 +30,8 @@ const COLUMNS: readonly Column<Exchange>[] = [
     ),
     text: ({ name }) => name,
   },
-  {
-    id: 'vhost',
-    title: 'Virtual host',
-    fields: ['vhost'],
-    sort: 'vhost',
-    cell: ({ vhost }) => vhost,
-    text: ({ vhost }) => vhost,
-  },
-  {
-    id: 'type',
-    title: 'Type',
-    fields: ['type'],
-    sort: 'type',
-    cell: ({ type }) => type,
-    text: ({ type }) => type,
-  },
+  textColumn('vhost', 'Virtual host'),
+  textColumn('type', 'Type'),
   {
     id: 'features',
     title: 'Features',
@@ -65,17 +39,9 @@ const COLUMNS: readonly Column<Exchange>[] = [
     cell: (exchange) => <ExchangeFeatures exchange={exchange} />,
     text: ({ durable }) => (durable === true ? 'durable' : 'transient'),
   },
-  {
-    id: 'policy',
-    title: 'Policy',
-    fields: ['policy'],
-    sort: 'policy',
-    isExtra: true,
-    cell: ({ policy }) => policy,
-    text: ({ policy }) => policy,
-  },
-  rate('publish_in', 'Incoming'),
-  rate('publish_out', 'Routed'),
+  textColumn('policy', 'Policy', { isExtra: true }),
+  rateColumn('publish_in', 'Incoming', { isMain: true }),
+  rateColumn('publish_out', 'Routed', { isMain: true }),
 ]
 
 export function ExchangeFeatures({ exchange }: { readonly exchange: Exchange }): JSX.Element {
@@ -103,7 +69,7 @@ export function ExchangesPage(): JSX.Element {
         title="Exchanges"
         path={vhostPath('exchanges')}
         isPaged
-        columns={COLUMNS.filter(({ id }) => id !== 'vhost' || hasVhosts.value)}
+        columns={COLUMNS}
         keyOf={exchangeKey}
         nameOf={({ name }) => name}
         filters={<VhostChoice />}

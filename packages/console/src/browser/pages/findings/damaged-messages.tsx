@@ -25,18 +25,17 @@ interface Damaged {
 const SHOWN_MAX = 100
 
 const COLUMNS: readonly Column<Damaged>[] = [
-  { id: 'index', title: 'First index', fields: [], isHead: true, isNumber: true, cell: ({ index }) => index },
+  { id: 'index', title: 'First index', isHead: true, isNumber: true, cell: ({ index }) => index },
   {
     id: 'messages',
     title: 'Messages',
-    fields: [],
     isNumber: true,
     isMain: true,
     cell: ({ messages }) => countText(messages),
   },
-  { id: 'node', title: 'Node', fields: [], isMain: true, cell: ({ node }) => node },
-  { id: 'file', title: 'File', fields: [], cell: ({ file }) => <code>{file}</code> },
-  { id: 'found', title: 'Results', fields: [], cell: ({ found }) => <At ms={found} /> },
+  { id: 'node', title: 'Node', isMain: true, cell: ({ node }) => node },
+  { id: 'file', title: 'File', cell: ({ file }) => <code>{file}</code> },
+  { id: 'found', title: 'Results', cell: ({ found }) => <At ms={found} /> },
 ]
 
 export function DamagedMessages({

@@ -1,11 +1,9 @@
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
+import { ActionButton } from '../../parts/action-button.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
-import { apiPath, ask, reasonOf } from '../../state/api.ts'
-import { hasNodes, hasVhosts } from '../../state/cluster.ts'
-import { lookAgain } from '../../state/live.ts'
+import { apiPath } from '../../state/api.ts'
 import { isPolicymaker } from '../../state/session.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { VhostChoice, vhostPath } from '../vhost-choice.tsx'
@@ -31,7 +29,6 @@ const ALL: readonly Column<FederationLink>[] = [
   {
     id: 'name',
     title: 'Local exchange or queue',
-    fields: [],
     isHead: true,
     cell: (link) => (
       <ObjectLink
@@ -45,11 +42,10 @@ const ALL: readonly Column<FederationLink>[] = [
     ),
     text: nameOf,
   },
-  { id: 'type', title: 'Kind', fields: [], sort: 'type', cell: ({ type }) => type, text: ({ type }) => type },
+  { id: 'type', title: 'Kind', sort: 'type', cell: ({ type }) => type, text: ({ type }) => type },
   {
     id: 'vhost',
     title: 'Virtual host',
-    fields: [],
     sort: 'vhost',
     cell: ({ vhost }) => vhost,
     text: ({ vhost }) => vhost,
@@ -57,17 +53,15 @@ const ALL: readonly Column<FederationLink>[] = [
   {
     id: 'upstream',
     title: 'Upstream',
-    fields: [],
     sort: 'upstream',
     isMain: true,
     cell: ({ upstream }) => <Name text={upstream} />,
     text: ({ upstream }) => upstream,
   },
-  { id: 'uri', title: 'Address', fields: [], cell: ({ uri }) => <Name text={uri} />, text: ({ uri }) => uri },
+  { id: 'uri', title: 'Address', cell: ({ uri }) => <Name text={uri} />, text: ({ uri }) => uri },
   {
     id: 'status',
     title: 'State',
-    fields: [],
     sort: 'status',
     isMain: true,
     cell: ({ status }) => <State state={status === 'error' ? 'failed' : status} />,
@@ -76,29 +70,17 @@ const ALL: readonly Column<FederationLink>[] = [
   {
     id: 'error',
     title: 'Error',
-    fields: [],
     cell: ({ error = '' }) => <Name text={error} />,
     text: ({ error }) => error,
   },
-  { id: 'node', title: 'Node', fields: [], sort: 'node', cell: ({ node }) => node, text: ({ node }) => node },
-  { id: 'restart', title: '', fields: [], cell: (link) => <Restart link={link} /> },
+  { id: 'node', title: 'Node', sort: 'node', cell: ({ node }) => node, text: ({ node }) => node },
+  { id: 'restart', title: '', cell: (link) => <Restart link={link} /> },
 ]
 
 function Restart({ link: { vhost, id, node } }: { readonly link: FederationLink }): JSX.Element | null {
-  const [error, setError] = useState('')
   if (!isPolicymaker.value) return null
-  const run = (): void => {
-    const path = apiPath('federation-links', 'vhost', vhost, id, node, 'restart')
-    ask(path, { method: 'DELETE' }).then(lookAgain, (failure: unknown) => setError(reasonOf(failure)))
-  }
-  return (
-    <>
-      <button type="button" class="plain small" onClick={run}>
-        Restart
-      </button>
-      {error === '' ? null : <span role="alert">{error}</span>}
-    </>
-  )
+  const path = apiPath('federation-links', 'vhost', vhost, id, node, 'restart')
+  return <ActionButton label="Restart" isSmall method="DELETE" path={path} />
 }
 
 export function FederationPage(): JSX.Element {
@@ -110,7 +92,7 @@ export function FederationPage(): JSX.Element {
         title="Federation"
         path={vhostPath('federation-links')}
         isPaged={false}
-        columns={ALL.filter(({ id }) => (id === 'vhost' ? hasVhosts.value : id === 'node' ? hasNodes.value : true))}
+        columns={ALL}
         keyOf={({ id, node }) => `${id} ${node}`}
         nameOf={(link) => `${nameOf(link)} ${link.upstream}`}
         filters={<VhostChoice />}

@@ -1,11 +1,12 @@
 /** Plans a migration from RabbitMQ, or shows the progress of the current one. */
+
 import type { JSX } from 'preact'
 import { Count, PerSecond } from '../../parts/amount.tsx'
 import { Section, Stats } from '../../parts/facts.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
-import { Failure, Loading, Notice } from '../../parts/notice.tsx'
+import { LoadState, Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
 import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
@@ -42,7 +43,6 @@ type NumberField = 'messages_here' | 'messages_there' | 'consumers_here' | 'cons
 const count = (id: NumberField, title: string, isMain = false): Column<MigratedQueue> => ({
   id,
   title,
-  fields: [],
   isNumber: true,
   isMain,
   cell: (queue) => <Count of={queue[id]} />,
@@ -52,14 +52,12 @@ const COLUMNS: readonly Column<MigratedQueue>[] = [
   {
     id: 'name',
     title: 'Queue',
-    fields: [],
     isHead: true,
     cell: ({ vhost, name }) => <ObjectLink to={hashOf(['queues', vhost, name])} name={name} />,
   },
   {
     id: 'to',
     title: 'Direction',
-    fields: [],
     cell: ({ to }) => (to === null ? 'not moving' : to === 'here' ? 'to Warren' : 'to RabbitMQ'),
   },
   count('messages_there', 'Messages in RabbitMQ', true),
@@ -69,11 +67,10 @@ const COLUMNS: readonly Column<MigratedQueue>[] = [
   {
     id: 'published',
     title: 'Published to RabbitMQ',
-    fields: [],
     isNumber: true,
     cell: ({ published_there: rate }) => <PerSecond of={rate} />,
   },
-  { id: 'problem', title: 'Problem', fields: [], cell: ({ problem }) => <Name text={problem ?? ''} /> },
+  { id: 'problem', title: 'Problem', cell: ({ problem }) => <Name text={problem ?? ''} /> },
 ]
 
 export function MigrationPage(): JSX.Element {
@@ -84,16 +81,8 @@ export function MigrationPage(): JSX.Element {
       <header class="page-head">
         <h1>Migration</h1>
       </header>
-      {error === undefined || error.status === 0 ? null : <Failure error={error} what="the migration" />}
-      {migration === undefined ? (
-        error === undefined ? (
-          <Loading />
-        ) : null
-      ) : migration === null ? (
-        <MigrationPlan />
-      ) : (
-        <Progress migration={migration} />
-      )}
+      <LoadState value={migration} error={error} what="the migration" />
+      {migration === undefined ? null : migration === null ? <MigrationPlan /> : <Progress migration={migration} />}
     </>
   )
 }

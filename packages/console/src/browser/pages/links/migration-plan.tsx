@@ -41,21 +41,20 @@ interface Addresses {
 }
 
 const KINDS: readonly Column<PlannedKind>[] = [
-  { id: 'what', title: 'In RabbitMQ', fields: [], isHead: true, cell: ({ what }) => <Name text={what} /> },
-  { id: 'count', title: 'Count', fields: [], isNumber: true, isMain: true, cell: ({ count }) => countText(count) },
-  { id: 'messages', title: 'Messages', fields: [], isNumber: true, cell: ({ messages }) => countText(messages) },
-  { id: 'becomes', title: 'In Warren', fields: [], isMain: true, cell: ({ becomes }) => <Name text={becomes} /> },
+  { id: 'what', title: 'In RabbitMQ', isHead: true, cell: ({ what }) => <Name text={what} /> },
+  { id: 'count', title: 'Count', isNumber: true, isMain: true, cell: ({ count }) => countText(count) },
+  { id: 'messages', title: 'Messages', isNumber: true, cell: ({ messages }) => countText(messages) },
+  { id: 'becomes', title: 'In Warren', isMain: true, cell: ({ becomes }) => <Name text={becomes} /> },
 ]
 const DIFFERENCES: readonly Column<Difference>[] = [
   {
     id: 'name',
     title: 'Object',
-    fields: [],
     isHead: true,
     cell: ({ kind, name }) => <Name text={`${kind} ${name}`} />,
   },
-  { id: 'vhost', title: 'Virtual host', fields: [], cell: ({ vhost }) => vhost },
-  { id: 'means', title: 'Effect', fields: [], isMain: true, cell: ({ means }) => <Name text={means} /> },
+  { id: 'vhost', title: 'Virtual host', cell: ({ vhost }) => vhost },
+  { id: 'means', title: 'Effect', isMain: true, cell: ({ means }) => <Name text={means} /> },
 ]
 /** Keeps the table quick to render. */
 const SHOWN_MAX = 100

@@ -1,16 +1,14 @@
-import { replaceWarning } from '../../parts/form/form.tsx'
-import { exactText } from '../../text/exact-json.ts'
-import { ctlWords } from '../../text/shell.ts'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { type ArgumentRow, argumentTable, type KnownArgument, rowOf } from '../../parts/form/argument-values.ts'
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { Form } from '../../parts/form/form.tsx'
+import { Form, replaceWarning } from '../../parts/form/form.tsx'
 import { closeForm, Panel } from '../../parts/form/panel.tsx'
 import { apiPath } from '../../state/api.ts'
 import type { Table } from '../../state/shapes.ts'
-import { shownJson } from '../../text/shell.ts'
+import { exactText } from '../../text/exact-json.ts'
+import { ctlWords } from '../../text/shell.ts'
 import { useVhost, VhostField } from '../vhost-choice.tsx'
 import type { Parameter } from './shovel.ts'
 
@@ -86,8 +84,10 @@ export function ShovelForm({ shovel }: { readonly shovel: Parameter | undefined 
         action={shovel === undefined ? 'Add shovel' : 'Save shovel'}
         request={{ method: 'PUT', path: apiPath('parameters', 'shovel', where, name), body: { value } }}
         ctl={ctlWords('set_parameter', ['shovel', name, exactText(value)], { vhost: where })}
-        question={() => (shovel === undefined ? replaceWarning('shovel', name, apiPath('parameters', 'shovel', where)) : undefined)}
-problem={table.ok ? undefined : table.problem}
+        question={() =>
+          shovel === undefined ? replaceWarning('shovel', name, apiPath('parameters', 'shovel', where)) : undefined
+        }
+        problem={table.ok ? undefined : table.problem}
         onDone={closeForm}
       >
         {shovel === undefined ? (

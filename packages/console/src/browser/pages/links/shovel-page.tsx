@@ -1,15 +1,15 @@
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
+import { ActionButton } from '../../parts/action-button.tsx'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { Name } from '../../parts/name.tsx'
-import { Failure, Loading, Notice } from '../../parts/notice.tsx'
+import { LoadState, Notice } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { askFirst } from '../../parts/question.tsx'
 import { At } from '../../parts/time.tsx'
 import { go } from '../../state/address-bar.ts'
-import { apiPath, ask, reasonOf } from '../../state/api.ts'
-import { lookAgain, useLive } from '../../state/live.ts'
+import { apiPath, ask } from '../../state/api.ts'
+import { useLive } from '../../state/live.ts'
 import { isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
 import { shownJson } from '../../text/shell.ts'
@@ -34,12 +34,8 @@ export function ShovelPage({ vhost, name }: ShovelPageProps): JSX.Element {
         tags={shovel === undefined ? null : <ShovelState shovel={shovel} />}
         actions={parameter === undefined ? null : <Actions vhost={vhost} name={name} />}
       />
-      {error === undefined || error.status === 0 ? null : <Failure error={error} what={`shovel ${name}`} name={name} />}
-      {shovel === undefined ? (
-        error === undefined ? (
-          <Loading />
-        ) : null
-      ) : (
+      <LoadState value={shovel} error={error} what={`shovel ${name}`} name={name} />
+      {shovel === undefined ? null : (
         <>
           {shovel.reason === undefined ? null : (
             <Notice tone="bad" title="The shovel is not running and will retry automatically.">
@@ -77,23 +73,10 @@ function withoutPasswords({ value }: Parameter): Parameter['value'] {
 }
 
 function Actions({ vhost, name }: ShovelPageProps): JSX.Element {
-  const [error, setError] = useState('')
-  const restart = (): void => {
-    ask(apiPath('shovels', 'vhost', vhost, name, 'restart'), { method: 'DELETE' }).then(
-      () => {
-        setError('')
-        lookAgain()
-      },
-      (failure: unknown) => setError(reasonOf(failure)),
-    )
-  }
   return (
     <>
-      {error === '' ? null : <span role="alert">{error}</span>}
       <FormLink form="change">Edit</FormLink>
-      <button type="button" onClick={restart}>
-        Restart
-      </button>
+      <ActionButton label="Restart" method="DELETE" path={apiPath('shovels', 'vhost', vhost, name, 'restart')} />
       <button type="button" class="danger" onClick={() => askToDelete({ vhost, name })}>
         Delete
       </button>

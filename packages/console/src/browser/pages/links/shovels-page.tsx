@@ -3,7 +3,6 @@ import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
-import { hasNodes, hasVhosts } from '../../state/cluster.ts'
 import { isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
 import { VhostChoice, vhostPath } from '../vhost-choice.tsx'
@@ -15,7 +14,6 @@ const ALL: readonly Column<Shovel>[] = [
   {
     id: 'name',
     title: 'Name',
-    fields: [],
     sort: 'name',
     isHead: true,
     cell: ({ vhost, name }) => <ObjectLink to={hashOf(['shovels', vhost, name])} name={name} />,
@@ -24,7 +22,6 @@ const ALL: readonly Column<Shovel>[] = [
   {
     id: 'vhost',
     title: 'Virtual host',
-    fields: [],
     sort: 'vhost',
     cell: ({ vhost }) => vhost,
     text: ({ vhost }) => vhost,
@@ -32,23 +29,21 @@ const ALL: readonly Column<Shovel>[] = [
   {
     id: 'state',
     title: 'State',
-    fields: [],
     sort: 'state',
     isMain: true,
     cell: (shovel) => <ShovelState shovel={shovel} />,
     text: ({ state }) => state,
   },
-  { id: 'from', title: 'Source', fields: [], cell: (shovel) => <Name text={fromText(shovel)} />, text: fromText },
-  { id: 'to', title: 'Destination', fields: [], cell: (shovel) => <Name text={toText(shovel)} />, text: toText },
+  { id: 'from', title: 'Source', cell: (shovel) => <Name text={fromText(shovel)} />, text: fromText },
+  { id: 'to', title: 'Destination', cell: (shovel) => <Name text={toText(shovel)} />, text: toText },
   {
     id: 'reason',
     title: 'Error',
-    fields: [],
     isMain: true,
     cell: ({ reason = '' }) => <Name text={reason} />,
     text: ({ reason }) => reason,
   },
-  { id: 'node', title: 'Node', fields: [], sort: 'node', cell: ({ node }) => node, text: ({ node }) => node },
+  { id: 'node', title: 'Node', sort: 'node', cell: ({ node }) => node, text: ({ node }) => node },
 ]
 
 export function ShovelState({ shovel: { state, blocked_status: blocked } }: { readonly shovel: Shovel }): JSX.Element {
@@ -65,7 +60,7 @@ export function ShovelsPage(): JSX.Element {
         path={vhostPath('shovels')}
         isPaged={false}
         sort="name"
-        columns={ALL.filter(({ id }) => (id === 'vhost' ? hasVhosts.value : id === 'node' ? hasNodes.value : true))}
+        columns={ALL}
         keyOf={({ vhost, name }) => JSON.stringify([vhost, name])}
         nameOf={({ name }) => name}
         filters={<VhostChoice />}

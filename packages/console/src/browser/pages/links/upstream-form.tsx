@@ -1,17 +1,15 @@
-import { replaceWarning } from '../../parts/form/form.tsx'
-import { exactText } from '../../text/exact-json.ts'
-import { ctlWords } from '../../text/shell.ts'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { type ArgumentRow, argumentTable, type KnownArgument, rowOf } from '../../parts/form/argument-values.ts'
 import { TextField } from '../../parts/form/fields.tsx'
-import { Form } from '../../parts/form/form.tsx'
+import { Form, replaceWarning } from '../../parts/form/form.tsx'
 import { Panel } from '../../parts/form/panel.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath } from '../../state/api.ts'
 import { hashOf } from '../../text/address.ts'
-import { shownJson } from '../../text/shell.ts'
+import { exactText } from '../../text/exact-json.ts'
+import { ctlWords } from '../../text/shell.ts'
 import { useVhost, VhostField } from '../vhost-choice.tsx'
 import type { Parameter } from './shovel.ts'
 
@@ -69,8 +67,10 @@ export function UpstreamForm({ upstream }: { readonly upstream: Parameter | unde
         action={upstream === undefined ? 'Add upstream' : 'Save upstream'}
         request={{ method: 'PUT', path: apiPath('parameters', COMPONENT, where, name), body: { value } }}
         ctl={ctlWords('set_parameter', [COMPONENT, name, exactText(value)], { vhost: where })}
-        question={() => (upstream === undefined ? replaceWarning('upstream', name, apiPath('parameters', COMPONENT, where)) : undefined)}
-problem={table.ok ? undefined : table.problem}
+        question={() =>
+          upstream === undefined ? replaceWarning('upstream', name, apiPath('parameters', COMPONENT, where)) : undefined
+        }
+        problem={table.ok ? undefined : table.problem}
         onDone={() => go(hashOf(['federation-upstreams']))}
       >
         {upstream === undefined ? (

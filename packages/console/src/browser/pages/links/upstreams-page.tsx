@@ -7,7 +7,6 @@ import { Name } from '../../parts/name.tsx'
 import { askFirst } from '../../parts/question.tsx'
 import { address } from '../../state/address-bar.ts'
 import { apiPath, ask } from '../../state/api.ts'
-import { hasVhosts } from '../../state/cluster.ts'
 import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { shownJson } from '../../text/shell.ts'
@@ -21,7 +20,6 @@ const ALL: readonly Column<Parameter>[] = [
   {
     id: 'name',
     title: 'Name',
-    fields: [],
     sort: 'name',
     isHead: true,
     cell: ({ vhost, name }) => (
@@ -34,7 +32,6 @@ const ALL: readonly Column<Parameter>[] = [
   {
     id: 'vhost',
     title: 'Virtual host',
-    fields: [],
     sort: 'vhost',
     cell: ({ vhost }) => vhost,
     text: ({ vhost }) => vhost,
@@ -42,7 +39,6 @@ const ALL: readonly Column<Parameter>[] = [
   {
     id: 'value',
     title: 'Definition',
-    fields: [],
     isMain: true,
     cell: ({ value }) => <Arguments table={JSON.parse(shownJson(value)) as Parameter['value']} />,
     text: ({ value }) => shownJson(value),
@@ -50,7 +46,6 @@ const ALL: readonly Column<Parameter>[] = [
   {
     id: 'delete',
     title: '',
-    fields: [],
     isMain: true,
     cell: (upstream) => (
       <button type="button" class="plain small" onClick={() => askToDelete(upstream)}>
@@ -74,7 +69,7 @@ export function UpstreamsPage(): JSX.Element {
         path={apiPath('parameters', UPSTREAM)}
         isPaged={false}
         sort="name"
-        columns={ALL.filter(({ id }) => id !== 'vhost' || hasVhosts.value)}
+        columns={ALL}
         keyOf={(upstream) => JSON.stringify([upstream.vhost, upstream.name])}
         nameOf={(upstream) => upstream.name}
         actions={<FormLink form="add">Add an upstream</FormLink>}

@@ -31,14 +31,14 @@ export function Body({ vhost, message, rawPath, onWhole }: BodyProps): JSX.Eleme
   useEffect(() => setUnpacked(undefined), [message])
   const bytes = unpacked ?? given
   // The page re-renders on every refresh, and a body can be megabytes long.
-const text = useMemo(() => textOf(bytes, isWhole), [bytes])
+  const text = useMemo(() => textOf(bytes, isWhole), [bytes])
   const json = useMemo(() => (text === undefined || !isWhole ? undefined : indentedJson(text)), [text, isWhole])
   const forms: readonly Form[] = [
     ...(json === undefined ? [] : ['json' as const]),
     ...(text === undefined ? [] : ['text' as const]),
-    'binary',
+    'hex',
   ]
-  const form = chosen !== undefined && forms.includes(chosen) ? chosen : (forms[0] ?? 'binary')
+  const form = chosen !== undefined && forms.includes(chosen) ? chosen : (forms[0] ?? 'hex')
   const shown = form === 'json' ? (json ?? '') : form === 'text' ? (text ?? '') : hexDump(bytes)
   const copy = (content: string): void => {
     navigator.clipboard.writeText(content).then(

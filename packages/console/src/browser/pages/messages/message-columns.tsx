@@ -10,7 +10,6 @@ import { headersOf, holderText, type MessageItem } from './message-shape.ts'
 const DUE: Column<MessageItem> = {
   id: 'due',
   title: 'Due',
-  fields: [],
   isMain: true,
   cell: ({ expires }) => <At ms={expires ?? undefined} />,
 }
@@ -18,7 +17,6 @@ const DUE: Column<MessageItem> = {
 const DEATH: Column<MessageItem> = {
   id: 'death',
   title: 'Dead-letter reason',
-  fields: [],
   cell: (item) => {
     const last = deathsOf(headersOf(item)).at(-1)
     return last === undefined ? null : <Name text={`${last.queue}: ${last.how}`} />
@@ -28,7 +26,6 @@ const DEATH: Column<MessageItem> = {
 const ID: Column<MessageItem> = {
   id: 'id',
   title: 'Message ID',
-  fields: [],
   cell: ({ properties }) => <Name text={String(properties['message_id'] ?? '')} />,
 }
 
@@ -58,7 +55,6 @@ function commonColumns(hrefOf: (index: number) => string): readonly Column<Messa
     {
       id: 'index',
       title: 'Index',
-      fields: [],
       isHead: true,
       cell: ({ index }) => (
         <a class="whole" href={hrefOf(index)}>
@@ -69,7 +65,6 @@ function commonColumns(hrefOf: (index: number) => string): readonly Column<Messa
     {
       id: 'state',
       title: 'State',
-      fields: [],
       cell: ({ state, held_by: holder, due, redelivered }) => (
         <span class="tags">
           {state === 'ready' || state === 'scheduled' ? (
@@ -88,7 +83,6 @@ function commonColumns(hrefOf: (index: number) => string): readonly Column<Messa
     {
       id: 'age',
       title: 'Age',
-      fields: [],
       isNumber: true,
       isMain: true,
       cell: ({ arrived }) => (arrived === null ? '–' : durationText(Math.max(0, Date.now() - arrived))),
@@ -96,20 +90,17 @@ function commonColumns(hrefOf: (index: number) => string): readonly Column<Messa
     {
       id: 'exchange',
       title: 'Exchange',
-      fields: [],
       cell: ({ exchange }) => (exchange === '' ? <span class="quiet">default</span> : <Name text={exchange} />),
     },
-    { id: 'key', title: 'Routing key', fields: [], isMain: true, cell: ({ routing_key: key }) => <Name text={key} /> },
+    { id: 'key', title: 'Routing key', isMain: true, cell: ({ routing_key: key }) => <Name text={key} /> },
     {
       id: 'type',
       title: 'Type',
-      fields: [],
       cell: ({ properties }) => <Name text={String(properties['content_type'] ?? '')} />,
     },
     {
       id: 'body',
       title: 'Body',
-      fields: [],
       cell: ({ payload, payload_encoding: encoding }) =>
         encoding === 'string' ? (
           <span class="glimpse">
@@ -119,6 +110,6 @@ function commonColumns(hrefOf: (index: number) => string): readonly Column<Messa
           <span class="quiet">binary</span>
         ),
     },
-    { id: 'size', title: 'Size', fields: [], isNumber: true, cell: ({ payload_bytes: bytes }) => bytesText(bytes) },
+    { id: 'size', title: 'Size', isNumber: true, cell: ({ payload_bytes: bytes }) => bytesText(bytes) },
   ]
 }

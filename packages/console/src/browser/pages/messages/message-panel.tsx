@@ -1,6 +1,5 @@
 /** The details of one message: origin, headers and body. The panel has a shareable URL. */
 
-import { withQuery } from '../../state/api.ts'
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Arguments, Facts } from '../../parts/facts.tsx'
@@ -8,7 +7,7 @@ import { Panel } from '../../parts/form/panel.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
-import { ApiError, apiPath, ask } from '../../state/api.ts'
+import { ApiError, apiPath, ask, withQuery } from '../../state/api.ts'
 import type { Queue } from '../../state/shapes.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { bytesText, counted } from '../../text/amounts.ts'

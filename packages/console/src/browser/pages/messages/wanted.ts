@@ -1,5 +1,5 @@
 /** Converts the message filter in the URL to API parameters and `ctl` flags. */
-import { type CtlOptions } from '../../text/shell.ts'
+import type { CtlOptions } from '../../text/shell.ts'
 
 export interface Wanted {
   readonly from: string
@@ -43,5 +43,9 @@ export function foundBy({ contains, routingKey, header }: Wanted): Filter {
 }
 
 export function searchFlags({ contains, routingKey, header }: Wanted): CtlOptions {
-  return { contains: contains || undefined, 'routing-key': routingKey || undefined, header: header.replace(/^([^=]*)=$/, '$1') || undefined }
+  return {
+    contains: contains || undefined,
+    'routing-key': routingKey || undefined,
+    header: header.replace(/^([^=]*)=$/, '$1') || undefined,
+  }
 }

@@ -20,12 +20,11 @@ export function Churn({ overview: { churn_rates: churn } }: { readonly overview:
   const number = (id: string, title: string, text: Column<ChurnRow>['cell']): Column<ChurnRow> => ({
     id,
     title,
-    fields: [],
     isNumber: true,
     cell: text,
   })
   const columns: readonly Column<ChurnRow>[] = [
-    { id: 'what', title: 'Operation', fields: [], isHead: true, cell: ({ title }) => title },
+    { id: 'what', title: 'Operation', isHead: true, cell: ({ title }) => title },
     { ...number('came', 'Opened', ({ came }) => countText(churn?.[came])), isMain: true },
     number('coming', 'Rate', ({ came }) => <PerSecond of={rateOrZero(churn, came)} />),
     { ...number('went', 'Closed', ({ went }) => countText(churn?.[went])), isMain: true },
@@ -40,14 +39,12 @@ const PORTS: readonly Column<NodePorts>[] = [
   {
     id: 'node',
     title: 'Node',
-    fields: [],
     isHead: true,
     cell: ([node]) => <ObjectLink to={hashOf(['nodes', node])} name={node} />,
   },
   {
     id: 'ports',
     title: 'Listeners',
-    fields: [],
     isMain: true,
     cell: ([, listeners]) => <PortList listeners={listeners} />,
   },

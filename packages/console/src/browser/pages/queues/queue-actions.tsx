@@ -41,7 +41,9 @@ export function QueueActions({ queue, rights }: { readonly queue: Queue; readonl
       {form === 'pauses' && rights.read ? <PausesForm queue={queue} /> : null}
       {form === 'publish' && mayPublish ? <PublishForm vhost={vhost} exchange="" routingKey={name} /> : null}
       {form === 'bind' && rights.write ? <BindForm vhost={vhost} toQueue={name} /> : null}
-      {form === 'change' && rights.configure ? <ChangeForm queue={queue} mayRename={rights.read && rights.write} /> : null}
+      {form === 'change' && rights.configure ? (
+        <ChangeForm queue={queue} mayRename={rights.read && rights.write} />
+      ) : null}
     </>
   )
 }

@@ -1,43 +1,27 @@
-import { Count } from '../../parts/amount.tsx'
 import { Sparkline } from '../../parts/chart/sparkline.tsx'
 import type { Column } from '../../parts/list/column.ts'
+import { countColumn, rateColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { InVhost, ObjectLink, State } from '../../parts/name.tsx'
-import { hasNodes, hasVhosts } from '../../state/cluster.ts'
 import type { Queue } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, isKnown } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { Features } from './queue-features.tsx'
 import { QueueRate, queueRate } from './queue-rate.tsx'
-import { Replicas, replicasOf } from './replicas.tsx'
+import { Replicas } from './replicas.tsx'
 
 export function queueKey({ vhost, name }: { readonly vhost: string; readonly name: string }): string {
   return hashOf(['queues', vhost, name])
 }
 
-const number = (id: keyof Queue & string, title: string, more: Partial<Column<Queue>> = {}): Column<Queue> => ({
-  id,
-  title,
-  fields: [id],
-  sort: id,
-  isNumber: true,
-  cell: (queue) => <Count of={queue[id]} />,
-  text: (queue) => (isKnown(queue[id]) ? Number(queue[id]) : undefined),
-  ...more,
-})
+const rate = (counter: string, title: string): Column<Queue> =>
+  rateColumn(counter, title, {
+    fields: ['messages', `message_stats.${counter}_details.rate`],
+    cell: (queue) => <QueueRate queue={queue} counter={counter} />,
+    text: (queue) => queueRate(queue, counter),
+  })
 
-const rate = (field: string, title: string, more: Partial<Column<Queue>> = {}): Column<Queue> => ({
-  id: field,
-  title,
-  fields: ['messages', `message_stats.${field}_details.rate`],
-  isNumber: true,
-  sort: `message_stats.${field}_details.rate`,
-  cell: (queue) => <QueueRate queue={queue} counter={field} />,
-  text: (queue) => queueRate(queue, field),
-  ...more,
-})
-
-const ALL: readonly Column<Queue>[] = [
+export const QUEUE_COLUMNS: readonly Column<Queue>[] = [
   {
     id: 'name',
     title: 'Name',
@@ -52,14 +36,7 @@ const ALL: readonly Column<Queue>[] = [
     ),
     text: ({ name }) => name,
   },
-  {
-    id: 'vhost',
-    title: 'Virtual host',
-    fields: ['vhost'],
-    sort: 'vhost',
-    cell: ({ vhost }) => vhost,
-    text: ({ vhost }) => vhost,
-  },
+  textColumn('vhost', 'Virtual host'),
   {
     id: 'type',
     title: 'Type',
@@ -94,12 +71,12 @@ const ALL: readonly Column<Queue>[] = [
     cell: (queue) => <Replicas queue={queue} />,
     text: ({ node }) => node,
   },
-  number('messages_ready', 'Ready', { isMain: true }),
-  number('messages_unacknowledged', 'Unacked'),
-  number('messages_delayed', 'Delayed', { isExtra: true }),
-  number('message_groups', 'Groups', { isExtra: true }),
-  number('messages_deduplicated', 'Duplicates', { isExtra: true }),
-  number('messages', 'Total', { isExtra: true }),
+  countColumn('messages_ready', 'Ready', { isMain: true }),
+  countColumn('messages_unacknowledged', 'Unacked'),
+  countColumn('messages_delayed', 'Delayed', { isExtra: true }),
+  countColumn('message_groups', 'Groups', { isExtra: true }),
+  countColumn('messages_deduplicated', 'Duplicates', { isExtra: true }),
+  countColumn('messages', 'Total', { isExtra: true }),
   {
     id: 'trend',
     title: 'Trend',
@@ -109,7 +86,7 @@ const ALL: readonly Column<Queue>[] = [
   rate('publish', 'Incoming'),
   rate('deliver_get', 'Outgoing'),
   rate('ack', 'Acked'),
-  number('consumers', 'Consumers', { isMain: true }),
+  countColumn('consumers', 'Consumers', { isMain: true }),
   {
     id: 'oldest',
     title: 'Oldest',
@@ -119,13 +96,6 @@ const ALL: readonly Column<Queue>[] = [
     cell: ({ oldest_message_age_seconds: age }) => (isKnown(age) ? durationText(age * 1000) : '–'),
     text: ({ oldest_message_age_seconds: age }) => age,
   },
-  number('message_bytes', 'Size', { isExtra: true, cell: ({ message_bytes }) => bytesText(message_bytes) }),
-  number('memory', 'Memory', { isExtra: true, cell: ({ memory }) => bytesText(memory) }),
+  countColumn('message_bytes', 'Size', { isExtra: true, cell: ({ message_bytes }) => bytesText(message_bytes) }),
+  countColumn('memory', 'Memory', { isExtra: true, cell: ({ memory }) => bytesText(memory) }),
 ]
-
-/** Without those that say nothing in this cluster. */
-export function queueColumns(): readonly Column<Queue>[] {
-  return ALL.filter(({ id }) => (id === 'vhost' ? hasVhosts.value : id === 'node' ? hasNodes.value : true))
-}
-
-export { replicasOf }

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import { historyQuery } from '../../parts/chart/history.ts'
 import { State } from '../../parts/name.tsx'
-import { Failure, Loading } from '../../parts/notice.tsx'
+import { LoadState } from '../../parts/notice.tsx'
 import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
@@ -57,8 +57,8 @@ export function QueuePage({ vhost, name }: QueueName): JSX.Element {
           )
         }
       />
-      {error === undefined || error.status === 0 ? null : <Failure error={error} what={`queue ${name}`} name={name} />}
-      {queue === undefined ? error === undefined ? <Loading /> : null : <Parts queue={queue} rights={rights} />}
+      <LoadState value={queue} error={error} what={`queue ${name}`} name={name} />
+      {queue === undefined ? null : <Parts queue={queue} rights={rights} />}
     </>
   )
 }

@@ -1,13 +1,12 @@
 /** A queue's figures, charts, settings and replicas. */
 
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
+import { ActionButton } from '../../parts/action-button.tsx'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { lengthSeries, type RateLine, rateSeries } from '../../parts/chart/history.ts'
 import { Arguments, type Fact, Facts, Meter, Section, Stats } from '../../parts/facts.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
-import { apiPath, ask, reasonOf } from '../../state/api.ts'
-import { lookAgain } from '../../state/live.ts'
+import { apiPath } from '../../state/api.ts'
 import { isAdministrator } from '../../state/session.ts'
 import type { Counted, Queue } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
@@ -152,21 +151,8 @@ function Places({ queue }: { readonly queue: Queue }): JSX.Element {
 
 /** Shown for a mirrored queue with an unsynchronised mirror. */
 function Synchronise({ queue }: { readonly queue: Queue }): JSX.Element | null {
-  const [error, setError] = useState('')
   const { vhost, name, slave_nodes: mirrors = [], synchronised_slave_nodes: inSync = [] } = queue
   if (!isAdministrator.value || mirrors.length === inSync.length) return null
-  const run = (): void => {
-    const path = apiPath('queues', vhost, name, 'actions')
-    ask(path, { method: 'POST', body: { action: 'sync' } }).then(lookAgain, (failure: unknown) =>
-      setError(reasonOf(failure)),
-    )
-  }
-  return (
-    <>
-      {error === '' ? null : <span role="alert">{error}</span>}
-      <button type="button" onClick={run}>
-        Synchronise
-      </button>
-    </>
-  )
+  const path = apiPath('queues', vhost, name, 'actions')
+  return <ActionButton label="Synchronise" method="POST" path={path} body={{ action: 'sync' }} />
 }

@@ -5,7 +5,7 @@ import { address } from '../../state/address-bar.ts'
 import { mayAccess } from '../../state/rights.ts'
 import type { Queue } from '../../state/shapes.ts'
 import { VhostChoice, vhostPath } from '../vhost-choice.tsx'
-import { queueColumns, queueKey } from './queue-columns.tsx'
+import { QUEUE_COLUMNS, queueKey } from './queue-columns.tsx'
 import { QueueForm } from './queue-form.tsx'
 import { askForSeveral } from './queue-questions.ts'
 
@@ -17,7 +17,7 @@ export function QueuesPage(): JSX.Element {
         title="Queues"
         path={vhostPath('queues')}
         isPaged
-        columns={queueColumns()}
+        columns={QUEUE_COLUMNS}
         keyOf={queueKey}
         nameOf={({ name }) => name}
         fields={['name', 'vhost', 'state', 'messages', 'messages_unacknowledged', 'consumers']}

@@ -2,10 +2,10 @@ import type { JSX } from 'preact'
 import { Arguments } from '../../parts/facts.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import type { Column } from '../../parts/list/column.ts'
+import { textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { address } from '../../state/address-bar.ts'
-import { hasVhosts } from '../../state/cluster.ts'
 import { isAdministrator, isPolicymaker } from '../../state/session.ts'
 import type { Policy } from '../../state/shapes.ts'
 import { hashOf } from '../../text/address.ts'
@@ -34,14 +34,7 @@ function columns(
       ),
       text: ({ name }) => name,
     },
-    {
-      id: 'vhost',
-      title: 'Virtual host',
-      fields: ['vhost'],
-      sort: 'vhost',
-      cell: ({ vhost }) => vhost,
-      text: ({ vhost }) => vhost,
-    },
+    textColumn('vhost', 'Virtual host'),
     {
       id: 'pattern',
       title: 'Pattern',
@@ -55,14 +48,7 @@ function columns(
       ),
       text: ({ pattern }) => pattern,
     },
-    {
-      id: 'to',
-      title: 'Apply to',
-      fields: ['apply-to'],
-      sort: 'apply-to',
-      cell: (policy) => policy['apply-to'],
-      text: (policy) => policy['apply-to'],
-    },
+    textColumn('apply-to', 'Apply to', { id: 'to' }),
     {
       id: 'definition',
       title: 'Definition',
@@ -70,7 +56,7 @@ function columns(
       cell: ({ definition }) => <Arguments table={definition} />,
       text: ({ definition }) => JSON.stringify(definition),
     },
-    { id: 'followers', title: 'In effect for', fields: [], cell: followers, text: followers },
+    { id: 'followers', title: 'In effect for', cell: followers, text: followers },
     {
       id: 'priority',
       title: 'Priority',
@@ -84,7 +70,6 @@ function columns(
     {
       id: 'delete',
       title: '',
-      fields: [],
       cell: (policy) => (
         <button type="button" class="plain small" onClick={() => askToDeletePolicy(kind, policy)}>
           Delete
@@ -92,7 +77,7 @@ function columns(
       ),
     },
   ]
-  return all.filter(({ id }) => (id === 'vhost' ? hasVhosts.value : id === 'delete' ? isChangeable : true))
+  return all.filter(({ id }) => id !== 'delete' || isChangeable)
 }
 
 export function PoliciesPage(): JSX.Element {

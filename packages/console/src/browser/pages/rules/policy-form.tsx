@@ -1,15 +1,14 @@
-import { replaceWarning, type Warning } from '../../parts/form/form.tsx'
-import { exactText } from '../../text/exact-json.ts'
-import { ctlWords } from '../../text/shell.ts'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { type ArgumentRow, argumentTable, rowOf } from '../../parts/form/argument-values.ts'
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { Form } from '../../parts/form/form.tsx'
+import { Form, replaceWarning, type Warning } from '../../parts/form/form.tsx'
 import { closeForm, Panel } from '../../parts/form/panel.tsx'
 import { apiPath } from '../../state/api.ts'
 import type { Policy } from '../../state/shapes.ts'
+import { exactText } from '../../text/exact-json.ts'
+import { ctlWords } from '../../text/shell.ts'
 import { useVhost, VhostField } from '../vhost-choice.tsx'
 import { POLICY_KEYS } from './known-arguments.ts'
 import { PolicyPreview, policyLosses } from './policy-preview.tsx'
@@ -66,9 +65,13 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
       <Form
         action={policy === undefined ? 'Add policy' : 'Save policy'}
         request={{ method: 'PUT', path: apiPath(kind, where, name), body }}
-        ctl={ctlWords(isOperators ? 'set_operator_policy' : 'set_policy', [name, pattern, exactText(definition)], options)}
+        ctl={ctlWords(
+          isOperators ? 'set_operator_policy' : 'set_policy',
+          [name, pattern, exactText(definition)],
+          options,
+        )}
         problem={problem}
-question={question}
+        question={question}
         onDone={closeForm}
       >
         {policy === undefined ? (
@@ -96,10 +99,7 @@ question={question}
           onChange={setPriority}
         />
         <ArgumentEditor legend="Definition" known={POLICY_KEYS} rows={rows} onChange={setRows} />
-        <PolicyPreview
-          vhost={where}
-          policy={problem === undefined ? previewed : undefined}
-        />
+        <PolicyPreview vhost={where} policy={problem === undefined ? previewed : undefined} />
       </Form>
     </Panel>
   )

@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
-import { Failure, Loading } from '../../parts/notice.tsx'
+import { Loading, LoadState } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { address, go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
@@ -38,12 +38,8 @@ export function PolicyPage({ vhost, name }: { readonly vhost: string; readonly n
           )
         }
       />
-      {error === undefined || error.status === 0 ? null : <Failure error={error} what={`policy ${name}`} name={name} />}
-      {policy === undefined ? (
-        error === undefined ? (
-          <Loading />
-        ) : null
-      ) : (
+      <LoadState value={policy} error={error} what={`policy ${name}`} name={name} />
+      {policy === undefined ? null : (
         <div class="columns">
           <Section title="Policy">
             <Facts

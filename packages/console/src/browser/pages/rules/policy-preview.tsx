@@ -18,7 +18,7 @@ interface Effects {
     readonly before: Followed
     readonly after: Followed
     readonly effects: readonly string[]
-readonly losses?: readonly string[]
+    readonly losses?: readonly string[]
   }[]
   readonly total: number
   /** The number of leading items that change. Older nodes omit it. */
@@ -78,7 +78,9 @@ export function PolicyPreview({
 export async function policyLosses(vhost: string, policy: { readonly definition: object }): Promise<readonly string[]> {
   const { items, changed = 0 } = await ask<Effects>(apiPath('policy-preview', vhost), { method: 'POST', body: policy })
   // An older node does not single out the losses, so all of its effects are confirmed.
-  const lines = items.flatMap(({ object, effects, losses = effects }) => losses.map((loss) => `${object.name}: ${loss}`))
+  const lines = items.flatMap(({ object, effects, losses = effects }) =>
+    losses.map((loss) => `${object.name}: ${loss}`),
+  )
   const hasLimit = ['max-length', 'max-length-bytes', 'expires'].some((key) => key in policy.definition)
   if (!hasLimit || changed <= items.length) return lines
   return [...lines, `${counted(changed - items.length, 'more object')} could not be checked and may lose messages`]

@@ -1,5 +1,5 @@
-import { exactText, parseExact } from '../../text/exact-json.ts'
 import { expect, test } from 'vitest'
+import { exactText, parseExact } from '../../text/exact-json.ts'
 import { argumentTable, argumentValue, rowOf } from './argument-values.ts'
 
 test('times and sizes are typed with units', () => {

@@ -23,7 +23,7 @@ interface FormProps {
   /** Further `ctl` commands. */
   readonly nextCtl?: readonly (readonly string[])[]
   /** Called on submit. Returns the confirmation to show if the change is destructive. */
-readonly question?: (() => Warning | undefined | Promise<Warning | undefined>) | undefined
+  readonly question?: (() => Warning | undefined | Promise<Warning | undefined>) | undefined
   readonly onDone: (answer: unknown) => void
   readonly children: ComponentChildren
 }
@@ -103,7 +103,10 @@ interface CommandsProps {
 }
 
 function Commands({ requests, ctl }: CommandsProps): JSX.Element {
-  const lines = [...ctl.map((words) => shellLine(['ctl', ...words])), ...requests.filter((one) => !hasCredentials(one)).map(ownCurlLine)]
+  const lines = [
+    ...ctl.map((words) => shellLine(['ctl', ...words])),
+    ...requests.filter((one) => !hasCredentials(one)).map(ownCurlLine),
+  ]
   return (
     <details class="commands">
       <summary>Equivalent commands</summary>

@@ -7,7 +7,7 @@ export interface Column<Row> {
   readonly id: string
   readonly title: string
   /** The API fields that the column needs. */
-  readonly fields: readonly string[]
+  readonly fields?: readonly string[]
   /** The field to sort by. Without one, the column is not sortable. */
   readonly sort?: string
   readonly isNumber?: boolean
@@ -36,7 +36,7 @@ export function columnsQuery<Row>(
   columns: readonly Column<Row>[],
   more: readonly string[] = [],
 ): Readonly<Record<string, string>> {
-  const names = [...new Set([...more, ...columns.flatMap(({ fields }) => fields)])]
+  const names = [...new Set([...more, ...columns.flatMap(({ fields = [] }) => fields)])]
   if (names.length === 0) return {}
   return { columns: names.join(','), ...(names.some((name) => name.endsWith('.rate')) ? UNKNOWN_RATES : {}) }
 }

@@ -1,6 +1,7 @@
 /**
  * A list page with filtering, column choice, sorting, paging, selection and CSV export. The view is stored in the URL.
  */
+
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { address, changeQuery } from '../../state/address-bar.ts'
@@ -11,6 +12,7 @@ import type { Page } from '../../state/shapes.ts'
 import { counted } from '../../text/amounts.ts'
 import { Failure, Loading, Notice } from '../notice.tsx'
 import { type Column, columnsQuery, shownColumns } from './column.ts'
+import { relevantColumns } from './common-columns.tsx'
 import { useHeldRows } from './held-rows.ts'
 import { ListTools } from './list-tools.tsx'
 import { Pages } from './pages.tsx'
@@ -42,7 +44,8 @@ export interface ListPageProps<Row> {
 }
 
 export function ListPage<Row>(props: ListPageProps<Row>): JSX.Element {
-  const { noun, title, columns, keyOf, bulk, filters, actions } = props
+  const { noun, title, keyOf, bulk, filters, actions } = props
+  const columns = relevantColumns(props.columns)
   const [chosen, setChosen] = useState(() => chosenColumns(noun))
   const [selected, select] = useState<ReadonlySet<string>>(new Set())
   const shown = shownColumns(columns, chosen)

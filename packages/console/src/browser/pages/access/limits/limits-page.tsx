@@ -27,17 +27,15 @@ const COLUMNS: readonly Column<SetLimit>[] = [
   {
     id: 'name',
     title: 'Scope',
-    fields: [],
     isHead: true,
     cell: ({ kind, name }) =>
       isAdministrator.value ? <ObjectLink to={hashOf([`${kind}s`, name])} name={name} /> : <Name text={name} />,
   },
-  { id: 'kind', title: 'Kind', fields: [], cell: ({ kind }) => kind },
-  { id: 'limit', title: 'Limit', fields: [], isMain: true, cell: ({ known }) => known.title },
+  { id: 'kind', title: 'Kind', cell: ({ kind }) => kind },
+  { id: 'limit', title: 'Limit', isMain: true, cell: ({ known }) => known.title },
   {
     id: 'used',
     title: 'Used',
-    fields: [],
     isMain: true,
     cell: ({ known, usage }) => <LimitMeter known={known} usage={usage} />,
   },

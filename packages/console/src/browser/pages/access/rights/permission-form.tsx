@@ -1,5 +1,5 @@
 /** Forms for a user's permissions and topic permissions. */
-import { ctlWords } from '../../../text/shell.ts'
+
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
@@ -9,18 +9,12 @@ import { address } from '../../../state/address-bar.ts'
 import { apiPath } from '../../../state/api.ts'
 import { vhosts } from '../../../state/cluster.ts'
 import type { Permission } from '../../../state/shapes.ts'
+import { ctlWords } from '../../../text/shell.ts'
 import { useVhost, VhostField } from '../../vhost-choice.tsx'
 import { Matches } from './permission-matches.tsx'
-import { PRESETS, type PresetName, presetOf } from './rights-word.ts'
+import { PRESET_CHOICES, PRESETS, type PresetName, presetOf } from './rights-word.ts'
 
 type Preset = PresetName | 'own'
-const PRESET_TEXTS = [
-  ['all', 'full access'],
-  ['consume', 'consume only'],
-  ['publish', 'publish only'],
-  ['look', 'view only'],
-  ['own', 'custom patterns'],
-] as const
 
 export function PermissionForm({
   user,
@@ -58,7 +52,7 @@ export function PermissionForm({
         <ChoiceField
           label="Preset"
           value={preset}
-          values={PRESET_TEXTS}
+          values={[...PRESET_CHOICES, ['own', 'custom patterns']]}
           onChange={(name) => {
             if (name !== 'own') setRights(PRESETS[name])
           }}

@@ -29,7 +29,6 @@ export function PermissionTable({ permissions, end }: { permissions: readonly Pe
   const pattern = (id: 'configure' | 'write' | 'read', title: string): Column<Permission> => ({
     id,
     title,
-    fields: [],
     isMain: id !== 'configure',
     cell: (permission) => patternText(permission[id]),
   })
@@ -37,7 +36,6 @@ export function PermissionTable({ permissions, end }: { permissions: readonly Pe
     {
       id: 'end',
       title: end === 'user' ? 'User' : 'Virtual host',
-      fields: [],
       isHead: true,
       cell: (one) => link(end, one[end]),
     },
@@ -47,7 +45,6 @@ export function PermissionTable({ permissions, end }: { permissions: readonly Pe
     {
       id: 'clear',
       title: '',
-      fields: [],
       isMain: true,
       cell: (permission) => (
         <>
@@ -83,17 +80,15 @@ export function TopicTable({ permissions, end }: { permissions: readonly TopicPe
     {
       id: 'end',
       title: end === 'user' ? 'User' : 'Virtual host',
-      fields: [],
       isHead: true,
       cell: (one) => link(end, one[end]),
     },
-    { id: 'exchange', title: 'Exchange', fields: [], isMain: true, cell: ({ exchange }) => <Name text={exchange} /> },
-    { id: 'write', title: 'Write routing keys', fields: [], isMain: true, cell: ({ write }) => patternText(write) },
-    { id: 'read', title: 'Read routing keys', fields: [], isMain: true, cell: ({ read }) => patternText(read) },
+    { id: 'exchange', title: 'Exchange', isMain: true, cell: ({ exchange }) => <Name text={exchange} /> },
+    { id: 'write', title: 'Write routing keys', isMain: true, cell: ({ write }) => patternText(write) },
+    { id: 'read', title: 'Read routing keys', isMain: true, cell: ({ read }) => patternText(read) },
     {
       id: 'clear',
       title: '',
-      fields: [],
       isMain: true,
       cell: ({ user, vhost, exchange }) => (
         <button

@@ -20,7 +20,6 @@ function columns(rights: Rights): readonly Column<UserRecord>[] {
   const ofVhost = (vhost: string, index: number): Column<UserRecord> => ({
     id: `vhost ${vhost}`,
     title: vhost,
-    fields: [],
     isExtra: index >= SHOWN_MAX,
     isMain: index < 2,
     cell: ({ name }) => <Cell user={name} vhost={vhost} permission={rights.get(keyOf(name, vhost))} />,

@@ -11,6 +11,8 @@ export type PresetName = keyof typeof PRESETS
 
 const WORDS = { all: 'full access', consume: 'consume only', publish: 'publish only', look: 'view only' } as const
 
+export const PRESET_CHOICES = Object.entries(WORDS) as readonly (readonly [PresetName, string])[]
+
 export function presetOf({
   configure,
   write,

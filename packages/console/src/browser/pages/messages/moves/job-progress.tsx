@@ -1,9 +1,10 @@
 /** Shows a job's progress and stops it. The job continues if the page is closed. */
+
 import type { JSX } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect } from 'preact/hooks'
+import { ActionButton } from '../../../parts/action-button.tsx'
 import { Name, State } from '../../../parts/name.tsx'
-import { Notice } from '../../../parts/notice.tsx'
-import { apiPath, ask, reasonOf } from '../../../state/api.ts'
+import { apiPath } from '../../../state/api.ts'
 import { lookAgain, useLive } from '../../../state/live.ts'
 import { hashOf } from '../../../text/address.ts'
 import { rateText } from '../../../text/amounts.ts'
@@ -42,17 +43,5 @@ export function JobProgress({ first, onEnded }: { readonly first: Job; readonly 
 }
 
 export function StopButton({ job: { id, state } }: { readonly job: Job }): JSX.Element | null {
-  const [error, setError] = useState('')
-  if (state !== 'running') return null
-  const stop = (): void => {
-    ask(apiPath('jobs', id), { method: 'DELETE' }).then(lookAgain, (failure: unknown) => setError(reasonOf(failure)))
-  }
-  return (
-    <>
-      <button type="button" onClick={stop}>
-        Stop
-      </button>
-      {error === '' ? null : <Notice tone="bad" title={error} />}
-    </>
-  )
+  return state === 'running' ? <ActionButton label="Stop" method="DELETE" path={apiPath('jobs', id)} /> : null
 }

@@ -11,17 +11,15 @@ const COLUMNS: readonly Column<Job>[] = [
   {
     id: 'queue',
     title: 'From',
-    fields: [],
     sort: 'queue',
     isHead: true,
     cell: ({ vhost, queue }) => <ObjectLink to={hashOf(['queues', vhost, queue])} name={queue} />,
     text: ({ queue }) => queue,
   },
-  { id: 'to', title: 'To', fields: [], cell: (job) => <Name text={placeOf(job)} />, text: placeOf },
+  { id: 'to', title: 'To', cell: (job) => <Name text={placeOf(job)} />, text: placeOf },
   {
     id: 'state',
     title: 'State',
-    fields: [],
     sort: 'state',
     isMain: true,
     cell: ({ state }) => <State state={state} />,
@@ -30,7 +28,6 @@ const COLUMNS: readonly Column<Job>[] = [
   {
     id: 'progress',
     title: 'Moved',
-    fields: [],
     isMain: true,
     cell: (job) => <Name text={progressText(job)} />,
     text: progressText,
@@ -38,7 +35,6 @@ const COLUMNS: readonly Column<Job>[] = [
   {
     id: 'user',
     title: 'User',
-    fields: [],
     sort: 'user',
     cell: ({ user }) => user ?? 'ctl',
     text: ({ user }) => user,
@@ -46,13 +42,12 @@ const COLUMNS: readonly Column<Job>[] = [
   {
     id: 'started',
     title: 'Started',
-    fields: [],
     sort: 'started',
     isNumber: true,
     cell: ({ started }) => <At ms={started} />,
     text: ({ started }) => new Date(started).toISOString(),
   },
-  { id: 'stop', title: '', fields: [], isMain: true, cell: (job) => <StopButton job={job} /> },
+  { id: 'stop', title: '', isMain: true, cell: (job) => <StopButton job={job} /> },
 ]
 
 export function JobsPage(): JSX.Element {

@@ -1,6 +1,5 @@
 /** Converts the move form into an API request and a `ctl` command. */
-import { ctlWords } from '../../../text/shell.ts'
-import { type CtlOptions } from '../../../text/shell.ts'
+import { type CtlOptions, ctlWords } from '../../../text/shell.ts'
 import { foundBy, isSearch, searchFlags, type Wanted } from '../wanted.ts'
 
 export interface Purpose {
@@ -48,7 +47,7 @@ export function moveOrder(source: MoveSource, draft: MoveDraft): MoveOrder {
   const { vhost, name } = queue
   const [select, which] = selectionOf(source, draft)
   const pace = draft.rate === '' ? {} : { rate: Number(draft.rate) }
-const rate = draft.rate || undefined
+  const rate = draft.rate || undefined
   const problem = problemOf(source, draft)
   if (purpose.kind === 'restore') {
     const ctl = ctlWords('restore_dropped', [purpose.owner], { vhost, ...which, rate })
@@ -74,7 +73,10 @@ function targetOf({ kind, owner }: Purpose, { target, place, key }: MoveDraft): 
   if (kind === 'send') return [{ exchange: owner }, { 'to-exchange': owner }]
   if (target === 'origin') return [{ origin: true }, { 'to-origin': true }]
   if (target === 'queue' || key === '') return [{ [target]: place }, { [`to-${target}`]: place }]
-  return [{ exchange: place, routing_key: key }, { 'to-exchange': place, 'to-key': key }]
+  return [
+    { exchange: place, routing_key: key },
+    { 'to-exchange': place, 'to-key': key },
+  ]
 }
 
 function problemOf({ purpose, selected, wanted }: MoveSource, draft: MoveDraft): string | undefined {

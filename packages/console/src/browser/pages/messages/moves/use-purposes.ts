@@ -10,8 +10,11 @@ export function usePurposes({ vhost, name }: Queue): readonly Purpose[] {
   const owners = useRights(keeper?.kind === 'dropped' ? 'queues' : 'exchanges', vhost, keeper?.owner)
   const owner = keeper?.owner ?? name
   // Restoring publishes through the default exchange, so it needs write permission on that exchange too.
-const all: readonly (readonly [Purpose, boolean])[] = [
-    [{ kind: 'restore', verb: 'Restore', owner }, keeper?.kind === 'dropped' && owners.read && owners.write && owners.publish],
+  const all: readonly (readonly [Purpose, boolean])[] = [
+    [
+      { kind: 'restore', verb: 'Restore', owner },
+      keeper?.kind === 'dropped' && owners.read && owners.write && owners.publish,
+    ],
     [{ kind: 'send', verb: 'Send', owner }, keeper?.kind === 'delayed' && own.read && owners.write],
     [{ kind: 'move', verb: 'Move', owner }, own.read],
     [{ kind: 'delete', verb: keeper?.kind === 'delayed' ? 'Cancel' : 'Delete', owner }, own.read],

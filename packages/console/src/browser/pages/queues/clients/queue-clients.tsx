@@ -80,7 +80,6 @@ function held(heldBy: HeldBy): readonly Column<Consumer>[] {
     {
       id: 'held',
       title: 'Unacked',
-      fields: [],
       isNumber: true,
       isMain: true,
       cell: (consumer) => <Count of={heldBy(consumer)?.messages ?? 0} />,
@@ -88,7 +87,6 @@ function held(heldBy: HeldBy): readonly Column<Consumer>[] {
     {
       id: 'oldest',
       title: 'Oldest unacked',
-      fields: [],
       isNumber: true,
       cell: (consumer) => {
         const holder = heldBy(consumer)
@@ -111,23 +109,20 @@ const PUBLISHERS: readonly Column<Publisher>[] = [
   {
     id: 'connection',
     title: 'Connection',
-    fields: [],
     isHead: true,
     cell: ({ connection }) => <ObjectLink to={hashOf(['connections', connection])} name={connection} />,
   },
-  { id: 'user', title: 'User', fields: [], cell: ({ user }) => user },
+  { id: 'user', title: 'User', cell: ({ user }) => user },
   {
     id: 'exchange',
     title: 'Exchange',
-    fields: [],
     isMain: true,
     cell: ({ exchange }) => (exchange === '' ? <span class="quiet">default</span> : <Name text={exchange} />),
   },
-  { id: 'key', title: 'Last routing key', fields: [], cell: ({ routing_key: key }) => <Name text={key} /> },
+  { id: 'key', title: 'Last routing key', cell: ({ routing_key: key }) => <Name text={key} /> },
   {
     id: 'rate',
     title: 'Publish rate',
-    fields: [],
     isNumber: true,
     isMain: true,
     cell: ({ publish_details: details }) => <PerSecond of={details?.rate} />,
@@ -152,7 +147,6 @@ function application<Row>(connectionOf: (row: Row) => Connection | undefined): C
   return {
     id: 'application',
     title: 'Application',
-    fields: [],
     isMain: true,
     cell: (row) => (
       <b>
@@ -166,7 +160,6 @@ function library<Row>(connectionOf: (row: Row) => Connection | undefined): Colum
   return {
     id: 'library',
     title: 'Client',
-    fields: [],
     cell: (row) => {
       const connection = connectionOf(row)
       return connection === undefined ? null : <Name text={libraryOf(connection)} />

@@ -38,7 +38,15 @@ export function ChangeForm({ queue, mayRename }: { readonly queue: Queue; readon
         onDone={() => go(hashOf(['queues', vhost, draft.name]))}
       >
         <p class="quiet">The queue keeps its messages, bindings and consumers. Clients do not need to reconnect.</p>
-        {mayRename ? <TextField label="Name" help="The old name remains as an alias. Policies match the new name, and you need all three permissions on it." value={draft.name} onChange={(text) => set({ name: text })} isRequired /> : null}
+        {mayRename ? (
+          <TextField
+            label="Name"
+            help="The old name remains as an alias. Policies match the new name, and you need all three permissions on it."
+            value={draft.name}
+            onChange={(text) => set({ name: text })}
+            isRequired
+          />
+        ) : null}
         <ChoiceField<string>
           label="Type"
           apiKey="x-queue-type"

@@ -1,9 +1,10 @@
 /** Builds a queue change request. Only changed fields are sent, so that concurrent changes are preserved. */
-import { ctlWords } from '../../../text/shell.ts'
+
 import { type ArgumentRow, argumentTable } from '../../../parts/form/argument-values.ts'
 import type { Policy, Queue, Table } from '../../../state/shapes.ts'
 import { bytesText, counted, isKnown } from '../../../text/amounts.ts'
 import { exactText } from '../../../text/exact-json.ts'
+import { ctlWords } from '../../../text/shell.ts'
 
 export interface Draft {
   readonly name: string
@@ -40,7 +41,12 @@ export function queueChange(
     ...(draft.forgets ? { forget: true } : {}),
   }
   const ctl = ctlWords('change_queue', [queue.name], {
-vhost: queue.vhost, name: body.name, type: body.type, arguments: body.arguments && exactText(body.arguments), forget: draft.forgets })
+    vhost: queue.vhost,
+    name: body.name,
+    type: body.type,
+    arguments: body.arguments && exactText(body.arguments),
+    forget: draft.forgets,
+  })
   const nothing = Object.keys(body).length === 0 ? 'No changes to save.' : undefined
   const problem = changed.ok ? (conflictOf(queue, draft) ?? nothing) : changed.problem
   const rules = { ...queue.arguments, ...table }

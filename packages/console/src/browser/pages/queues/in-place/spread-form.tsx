@@ -1,5 +1,5 @@
 /** Spreads an ordered backlog over several consumers by key, and joins it again. */
-import { ctlWords } from '../../../text/shell.ts'
+
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
@@ -8,6 +8,7 @@ import { closeForm, FormLink, openForm, Panel } from '../../../parts/form/panel.
 import { apiPath } from '../../../state/api.ts'
 import { useLive } from '../../../state/live.ts'
 import type { Queue } from '../../../state/shapes.ts'
+import { ctlWords } from '../../../text/shell.ts'
 
 const KEYS = [
   ['header', 'Header value'],

@@ -1,5 +1,5 @@
 /** Ends the retry delay of all delayed messages in a queue. */
-import { ctlWords } from '../../../text/shell.ts'
+
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Form } from '../../../parts/form/form.tsx'
@@ -8,6 +8,7 @@ import { Notice } from '../../../parts/notice.tsx'
 import { apiPath } from '../../../state/api.ts'
 import type { Queue } from '../../../state/shapes.ts'
 import { counted } from '../../../text/amounts.ts'
+import { ctlWords } from '../../../text/shell.ts'
 
 export function PausesForm({ queue }: { readonly queue: Queue }): JSX.Element {
   const { vhost, name, messages_delayed: resting = 0 } = queue
