@@ -4,7 +4,7 @@ import type { JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { go } from '../state/address-bar.ts'
 import { hashOf } from '../text/address.ts'
-import { isFinding } from './finder.tsx'
+import { isFinding } from './search-dialog.tsx'
 
 const isListed = signal(false)
 

@@ -1,6 +1,6 @@
 /** Components that display an object's figures and properties. */
 import type { ComponentChildren, JSX } from 'preact'
-import type { Table } from '../state/shapes.ts'
+import type { Table } from '../state/api-types.ts'
 import { exactText } from '../text/exact-json.ts'
 import { Name, shown } from './name.tsx'
 

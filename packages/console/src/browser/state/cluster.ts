@@ -1,7 +1,7 @@
 /** Cluster state shared by all pages: name, colour, nodes, alarms and visible vhosts. */
 import { computed, signal } from '@preact/signals'
 import { visibleText } from '../text/visible-text.ts'
-import type { Node } from './shapes.ts'
+import type { Node } from './api-types.ts'
 
 export const clusterName = signal('')
 export const vhosts = signal<readonly string[]>([])

@@ -6,11 +6,11 @@ import { closeForm, Panel } from '../../parts/form/panel.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath } from '../../state/api.ts'
 import { vhosts } from '../../state/cluster.ts'
-import type { UserRecord } from '../../state/shapes.ts'
+import type { UserRecord } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { ctlWords } from '../../text/shell.ts'
 import { visibleText } from '../../text/visible-text.ts'
-import { PRESET_CHOICES, PRESETS, type PresetName } from './rights/rights-word.ts'
+import { PRESET_CHOICES, PRESETS, type PresetName } from './permissions/permission-presets.ts'
 
 const TAGS: readonly (readonly [tag: string, gives: string])[] = [
   ['management', 'Console access for the user’s own vhosts.'],

@@ -5,7 +5,7 @@ import { ListPage } from '../../parts/list/list-page.tsx'
 import { ObjectLink, Tag } from '../../parts/name.tsx'
 import { At } from '../../parts/time.tsx'
 import { useLive } from '../../state/live.ts'
-import type { Permission, UserRecord } from '../../state/shapes.ts'
+import type { Permission, UserRecord } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { UserForm } from './user-form.tsx'
 

@@ -4,7 +4,7 @@ import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form, replaceWarning } from '../../parts/form/form.tsx'
 import { closeForm, Panel } from '../../parts/form/panel.tsx'
 import { apiPath } from '../../state/api.ts'
-import type { Vhost } from '../../state/shapes.ts'
+import type { Vhost } from '../../state/api-types.ts'
 import { ctlWords } from '../../text/shell.ts'
 
 export function VhostForm({ vhost }: { readonly vhost: Vhost | undefined }): JSX.Element {

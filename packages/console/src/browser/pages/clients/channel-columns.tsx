@@ -2,7 +2,7 @@ import { Count } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { countColumn, rateColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { ObjectLink, State, Tag } from '../../parts/name.tsx'
-import type { Channel } from '../../state/shapes.ts'
+import type { Channel } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
 

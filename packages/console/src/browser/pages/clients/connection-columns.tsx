@@ -4,7 +4,7 @@ import type { Column } from '../../parts/list/column.ts'
 import { countColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
 import { At } from '../../parts/time.tsx'
-import type { Connection } from '../../state/shapes.ts'
+import type { Connection } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { trafficText } from '../../text/amounts.ts'
 

@@ -2,7 +2,7 @@ import { PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { countColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { ObjectLink, State } from '../../parts/name.tsx'
-import { type Consumer, rateOrZero } from '../../state/shapes.ts'
+import { type Consumer, rateOrZero } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
 

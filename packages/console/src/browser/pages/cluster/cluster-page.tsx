@@ -14,7 +14,7 @@ import { useLive } from '../../state/live.ts'
 import { isAdministrator } from '../../state/session.ts'
 import { ctlWords } from '../../text/shell.ts'
 import { type ClusterFacts, clusterWord, separations } from './cluster-text.ts'
-import { KeptAside } from './kept-aside.tsx'
+import { KeptAside } from './saved-messages.tsx'
 import { memberColumns } from './member-columns.tsx'
 import { NodeTable } from './node-table.tsx'
 

@@ -3,7 +3,7 @@ import type { Column } from '../../parts/list/column.ts'
 import { textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { State } from '../../parts/name.tsx'
-import { askFirst } from '../../parts/question.tsx'
+import { askFirst } from '../../parts/confirmation.tsx'
 import { apiPath, ask } from '../../state/api.ts'
 
 interface Flag {

@@ -5,7 +5,7 @@ import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
 import type { Live } from '../../state/live.ts'
-import type { Binding } from '../../state/shapes.ts'
+import type { Binding } from '../../state/api-types.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { askToUnbind } from './exchange-actions.tsx'
 

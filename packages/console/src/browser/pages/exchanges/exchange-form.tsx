@@ -8,8 +8,8 @@ import { Panel } from '../../parts/form/panel.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath } from '../../state/api.ts'
 import { hashOf } from '../../text/address.ts'
-import { EXCHANGE_ARGUMENTS } from '../rules/known-arguments.ts'
-import { useVhost, VhostField } from '../vhost-choice.tsx'
+import { EXCHANGE_ARGUMENTS } from '../policies/known-arguments.ts'
+import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 
 const TYPES = [
   ['topic', 'topic: routes by routing key pattern'],

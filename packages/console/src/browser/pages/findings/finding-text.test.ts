@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Finding } from '../../state/shapes.ts'
+import type { Finding } from '../../state/api-types.ts'
 import { findingText } from './finding-text.ts'
 
 const told = (code: string, facts: Finding['facts']) =>

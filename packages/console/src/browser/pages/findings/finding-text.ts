@@ -1,5 +1,5 @@
 /** The title and advice for each finding code. */
-import type { Finding, Table } from '../../state/shapes.ts'
+import type { Finding, Table } from '../../state/api-types.ts'
 import { counted, countText, isKnown, rateText } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 

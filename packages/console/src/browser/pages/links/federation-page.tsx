@@ -6,7 +6,7 @@ import { Name, ObjectLink, State } from '../../parts/name.tsx'
 import { apiPath } from '../../state/api.ts'
 import { isPolicymaker } from '../../state/session.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
-import { VhostChoice, vhostPath } from '../vhost-choice.tsx'
+import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { LinkTabs } from './link-tabs.tsx'
 
 interface FederationLink {

@@ -7,7 +7,7 @@ import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
 import { Name } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
-import { askFirst } from '../../parts/question.tsx'
+import { askFirst } from '../../parts/confirmation.tsx'
 import { ask, reasonOf } from '../../state/api.ts'
 import { counted, countText } from '../../text/amounts.ts'
 

@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Name } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
-import { askFirst } from '../../parts/question.tsx'
+import { askFirst } from '../../parts/confirmation.tsx'
 import { ask, reasonOf } from '../../state/api.ts'
 import { counted, countText } from '../../text/amounts.ts'
 

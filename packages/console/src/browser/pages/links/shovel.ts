@@ -1,5 +1,5 @@
 /** Shovel status types and descriptions of a shovel's source and destination. */
-import type { Table } from '../../state/shapes.ts'
+import type { Table } from '../../state/api-types.ts'
 
 export interface Shovel {
   readonly vhost: string

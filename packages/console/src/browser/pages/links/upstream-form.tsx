@@ -10,7 +10,7 @@ import { apiPath } from '../../state/api.ts'
 import { hashOf } from '../../text/address.ts'
 import { exactText } from '../../text/exact-json.ts'
 import { ctlWords } from '../../text/shell.ts'
-import { useVhost, VhostField } from '../vhost-choice.tsx'
+import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import type { Parameter } from './shovel.ts'
 
 const COMPONENT = 'federation-upstream'

@@ -1,5 +1,5 @@
 /** Parses the `x-death` header of a dead-lettered message. */
-import type { Table } from '../../state/shapes.ts'
+import type { Table } from '../../state/api-types.ts'
 import { exactText } from '../../text/exact-json.ts'
 import { stampMs } from '../../text/times.ts'
 

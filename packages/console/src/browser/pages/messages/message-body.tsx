@@ -8,7 +8,7 @@ import { exchangePart, hashOf } from '../../text/address.ts'
 import { bytesText } from '../../text/amounts.ts'
 import { exactText, indentedJson } from '../../text/exact-json.ts'
 import { bytesOf, hexDump, type Packing, packingOf, textOf } from '../../text/payload.ts'
-import { keepDraft } from '../exchanges/draft.ts'
+import { keepDraft } from './publish-draft.ts'
 import { headersOf, type MessageItem } from './message-shape.ts'
 
 interface BodyProps {

@@ -1,5 +1,5 @@
 /** The types of the message browsing API. */
-import type { Table } from '../../state/shapes.ts'
+import type { Table } from '../../state/api-types.ts'
 import { durationText } from '../../text/times.ts'
 
 export interface MessageItem {

@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { ROWS_MAX } from '../../parts/list/selection.ts'
 import { ApiError, apiPath, ask } from '../../state/api.ts'
 import type { MessageItem, MessagePage } from './message-shape.ts'
-import { searchQuery, type Wanted } from './wanted.ts'
+import { searchQuery, type Wanted } from '../../text/message-filter.ts'
 
 export interface Found {
   /** The most recent `ROWS_MAX` of the `count` results. */

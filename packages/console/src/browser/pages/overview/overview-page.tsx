@@ -9,14 +9,14 @@ import { address } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { isMonitor } from '../../state/session.ts'
-import { type Overview, rateOrZero, UNKNOWN_RATES } from '../../state/shapes.ts'
+import { type Overview, rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText, rateText } from '../../text/amounts.ts'
 import { NodeTable } from '../cluster/node-table.tsx'
 import { Attention } from '../findings/findings.tsx'
-import { VhostChoice } from '../vhost-choice.tsx'
-import { Churn, Ports } from './background.tsx'
-import { RangeChoice, rangeOf } from './range.tsx'
+import { VhostChoice } from '../../parts/form/vhost-choice.tsx'
+import { Churn, Ports } from '../cluster/churn-and-listeners.tsx'
+import { RangeChoice, rangeOf } from '../../parts/chart/range.tsx'
 
 const RATES: readonly RateLine[] = [
   ['publish', 'published', 1],

@@ -1,15 +1,15 @@
 /** The actions that a queue's state and the user's permissions allow. */
 import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
-import type { Rights } from '../../state/rights.ts'
-import type { Queue } from '../../state/shapes.ts'
+import type { Rights } from '../../state/permissions.ts'
+import type { Queue } from '../../state/api-types.ts'
 import { BindForm } from '../exchanges/bind-form.tsx'
 import { PublishForm } from '../exchanges/publish-form.tsx'
 import { ChangeForm } from './in-place/change-form.tsx'
 import { Spreading } from './in-place/spread-form.tsx'
-import { keeperOf } from './kept/keeper.ts'
-import { PausesForm } from './kept/pauses-form.tsx'
-import { askToDelete, askToPurge } from './queue-questions.ts'
+import { keeperOf } from '../../text/storage-queue-name.ts'
+import { PausesForm } from './retry-form.tsx'
+import { askToDelete, askToPurge } from './queue-confirmations.ts'
 
 export function QueueActions({ queue, rights }: { readonly queue: Queue; readonly rights: Rights }): JSX.Element {
   const { vhost, name, messages_delayed: resting = 0 } = queue

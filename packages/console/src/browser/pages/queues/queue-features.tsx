@@ -1,7 +1,7 @@
 /** A queue's type and arguments as short tags. */
 import type { JSX } from 'preact'
 import { Tag } from '../../parts/name.tsx'
-import type { Queue } from '../../state/shapes.ts'
+import type { Queue } from '../../state/api-types.ts'
 
 const ARGUMENTS: Readonly<Record<string, string>> = {
   'x-message-ttl': 'TTL',

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { PerSecond } from '../../parts/amount.tsx'
-import { type Queue, rateOrZero } from '../../state/shapes.ts'
+import { type Queue, rateOrZero } from '../../state/api-types.ts'
 
 /** `messages` is absent if the leader did not respond. A missing counter otherwise means zero. */
 export function queueRate({ messages, message_stats: stats }: Queue, counter: string): number | undefined {

@@ -5,11 +5,11 @@ import { Facts, Section } from '../../parts/facts.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { apiPath } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import type { Binding, Queue } from '../../state/shapes.ts'
+import type { Binding, Queue } from '../../state/api-types.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { BindingTable } from '../exchanges/binding-table.tsx'
-import { keepsDropped } from './kept/dropped-tab.tsx'
-import { textRule } from './queue-rules.ts'
+import { keepsDropped } from './dropped-tab.tsx'
+import { textRule } from '../../state/queue-settings.ts'
 
 export function QueueRoutes({ queue, mayUnbind }: { readonly queue: Queue; readonly mayUnbind: boolean }): JSX.Element {
   const { vhost, name } = queue

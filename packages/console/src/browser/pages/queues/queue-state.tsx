@@ -8,13 +8,13 @@ import { Arguments, type Fact, Facts, Meter, Section, Stats } from '../../parts/
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { apiPath } from '../../state/api.ts'
 import { isAdministrator } from '../../state/session.ts'
-import type { Counted, Queue } from '../../state/shapes.ts'
+import type { Counted, Queue } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, counted, countText, isKnown, rateText } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
-import { RangeChoice } from '../overview/range.tsx'
+import { RangeChoice } from '../../parts/chart/range.tsx'
 import { QueueRate } from './queue-rate.tsx'
-import { numberRule } from './queue-rules.ts'
+import { numberRule } from '../../state/queue-settings.ts'
 
 const RATES: readonly RateLine[] = [
   ['publish', 'published', 1],

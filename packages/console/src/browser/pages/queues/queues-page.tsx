@@ -2,12 +2,12 @@ import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { address } from '../../state/address-bar.ts'
-import { mayAccess } from '../../state/rights.ts'
-import type { Queue } from '../../state/shapes.ts'
-import { VhostChoice, vhostPath } from '../vhost-choice.tsx'
+import { mayAccess } from '../../state/permissions.ts'
+import type { Queue } from '../../state/api-types.ts'
+import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { QUEUE_COLUMNS, queueKey } from './queue-columns.tsx'
 import { QueueForm } from './queue-form.tsx'
-import { askForSeveral } from './queue-questions.ts'
+import { askForSeveral } from './queue-confirmations.ts'
 
 export function QueuesPage(): JSX.Element {
   return (

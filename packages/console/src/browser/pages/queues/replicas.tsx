@@ -1,7 +1,7 @@
 /** A queue's leader and its number of in-sync replicas. */
 import type { JSX } from 'preact'
 import { Tag } from '../../parts/name.tsx'
-import type { Queue } from '../../state/shapes.ts'
+import type { Queue } from '../../state/api-types.ts'
 
 interface ReplicaCount {
   readonly inSync: number

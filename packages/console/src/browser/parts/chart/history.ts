@@ -1,5 +1,5 @@
 /** Converts the API's samples to chart series. */
-import type { Counted, Rate } from '../../state/shapes.ts'
+import type { Counted, Rate } from '../../state/api-types.ts'
 import { type Point, ratesOf, type Series } from './scale.ts'
 
 /** In seconds. */

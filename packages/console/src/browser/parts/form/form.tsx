@@ -6,7 +6,7 @@ import { lookAgain } from '../../state/live.ts'
 import { type ApiRequest, hasCredentials, shellLine } from '../../text/shell.ts'
 import { CommandLines, ownCurlLine } from '../command-lines.tsx'
 import { Notice } from '../notice.tsx'
-import { askFirst, type Question } from '../question.tsx'
+import { askFirst, type Question } from '../confirmation.tsx'
 
 export type Warning = Omit<Question, 'steps' | 'onDone'>
 

@@ -1,6 +1,6 @@
 /** Column definitions for tables. */
 import type { ComponentChildren } from 'preact'
-import { UNKNOWN_RATES } from '../../state/shapes.ts'
+import { UNKNOWN_RATES } from '../../state/api-types.ts'
 import type { Cell } from '../../text/csv.ts'
 
 export interface Column<Row> {

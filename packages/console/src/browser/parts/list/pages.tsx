@@ -1,7 +1,7 @@
 /** Pagination controls, and the button that releases a frozen row order. */
 import type { JSX } from 'preact'
 import { changeQuery } from '../../state/address-bar.ts'
-import type { Page } from '../../state/shapes.ts'
+import type { Page } from '../../state/api-types.ts'
 import { countText } from '../../text/amounts.ts'
 
 interface PagesProps {

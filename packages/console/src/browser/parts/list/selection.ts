@@ -1,5 +1,5 @@
 /** A list's filter, sort order and page. They are applied in the browser for lists that the API does not page. */
-import type { Page } from '../../state/shapes.ts'
+import type { Page } from '../../state/api-types.ts'
 
 export interface Selection {
   /** A case-insensitive substring, or `/pattern/`. */

@@ -6,7 +6,7 @@ import { closeForm, Panel } from '../../../parts/form/panel.tsx'
 import { apiPath } from '../../../state/api.ts'
 import { vhosts } from '../../../state/cluster.ts'
 import { useLive } from '../../../state/live.ts'
-import type { UserRecord } from '../../../state/shapes.ts'
+import type { UserRecord } from '../../../state/api-types.ts'
 import { LIMITS, type OwnerKind, parseLimit } from './known-limits.ts'
 
 const KINDS = [

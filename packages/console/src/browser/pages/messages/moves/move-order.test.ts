@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { wantedOf } from '../wanted.ts'
+import { wantedOf } from '../../../text/message-filter.ts'
 import { type MoveDraft, type MoveSource, moveOrder } from './move-order.ts'
 
 const draft: MoveDraft = {

@@ -1,6 +1,6 @@
 /** Converts the move form into an API request and a `ctl` command. */
 import { type CtlOptions, ctlWords } from '../../../text/shell.ts'
-import { foundBy, isSearch, searchFlags, type Wanted } from '../wanted.ts'
+import { foundBy, isSearch, searchFlags, type Wanted } from '../../../text/message-filter.ts'
 
 export interface Purpose {
   /** `restore` requeues dropped messages and `send` routes delayed ones now. Also the form's name in the URL. */

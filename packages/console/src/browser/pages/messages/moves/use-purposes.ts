@@ -1,7 +1,7 @@
 /** The message operations that the queue's kind and the user's permissions allow. */
-import { useRights } from '../../../state/rights.ts'
-import type { Queue } from '../../../state/shapes.ts'
-import { keeperOf } from '../../queues/kept/keeper.ts'
+import { useRights } from '../../../state/permissions.ts'
+import type { Queue } from '../../../state/api-types.ts'
+import { keeperOf } from '../../../text/storage-queue-name.ts'
 import type { Purpose } from './move-order.ts'
 
 export function usePurposes({ vhost, name }: Queue): readonly Purpose[] {

@@ -3,8 +3,8 @@ import type { JSX } from 'preact'
 import { CommandLines, ownCurlLine } from '../../../parts/command-lines.tsx'
 import { Section } from '../../../parts/facts.tsx'
 import { apiPath } from '../../../state/api.ts'
-import type { Rights } from '../../../state/rights.ts'
-import type { Queue } from '../../../state/shapes.ts'
+import type { Rights } from '../../../state/permissions.ts'
+import type { Queue } from '../../../state/api-types.ts'
 import { DEFAULT_EXCHANGE } from '../../../text/address.ts'
 
 export function HttpClients({ queue, rights }: { readonly queue: Queue; readonly rights: Rights }): JSX.Element | null {

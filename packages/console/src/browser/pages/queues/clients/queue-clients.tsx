@@ -14,7 +14,7 @@ import {
   type Queue,
   type Rate,
   UNKNOWN_RATES,
-} from '../../../state/shapes.ts'
+} from '../../../state/api-types.ts'
 import { hashOf } from '../../../text/address.ts'
 import { durationText } from '../../../text/times.ts'
 import { libraryOf } from '../../clients/connection-columns.tsx'

@@ -10,9 +10,9 @@ import { Notice } from '../../../parts/notice.tsx'
 import { go } from '../../../state/address-bar.ts'
 import { apiPath } from '../../../state/api.ts'
 import { useLive } from '../../../state/live.ts'
-import type { Policy, Queue } from '../../../state/shapes.ts'
+import type { Policy, Queue } from '../../../state/api-types.ts'
 import { hashOf } from '../../../text/address.ts'
-import { QUEUE_ARGUMENTS, QUEUE_TYPES } from '../../rules/known-arguments.ts'
+import { QUEUE_ARGUMENTS, QUEUE_TYPES } from '../../policies/known-arguments.ts'
 import { type Draft, queueChange } from './queue-change.ts'
 
 /** Renaming needs the configure, write and read permissions on the old and the new name. */

@@ -1,9 +1,9 @@
 /** Counts the queues and exchanges that use each policy. The request lists them all, so it is not polled. */
 import { withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import type { Policy, Queue } from '../../state/shapes.ts'
+import type { Policy, Queue } from '../../state/api-types.ts'
 import { counted, UNKNOWN } from '../../text/amounts.ts'
-import { vhostPath } from '../vhost-choice.tsx'
+import { vhostPath } from '../../parts/form/vhost-choice.tsx'
 import type { PolicyKind } from './policy-form.tsx'
 
 type Follower = Pick<Queue, 'vhost' | 'policy' | 'operator_policy'>

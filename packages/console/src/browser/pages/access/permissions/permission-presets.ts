@@ -1,5 +1,5 @@
 /** Named presets for the configure, write and read patterns. */
-import type { Permission } from '../../../state/shapes.ts'
+import type { Permission } from '../../../state/api-types.ts'
 
 export const PRESETS = {
   all: { configure: '.*', write: '.*', read: '.*' },

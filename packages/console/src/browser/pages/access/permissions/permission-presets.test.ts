@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { rightsWord } from './rights-word.ts'
+import { rightsWord } from './permission-presets.ts'
 
 test.each([
   ['.*', '.*', '.*', 'full access'],

@@ -1,11 +1,11 @@
 /** Exports search results as JSON lines in the format of the publish API. */
 import { save } from '../../parts/download.ts'
 import { apiPath, ask } from '../../state/api.ts'
-import type { Queue } from '../../state/shapes.ts'
+import type { Queue } from '../../state/api-types.ts'
 import { fileName } from '../../text/csv.ts'
 import { exactText } from '../../text/exact-json.ts'
 import type { MessagePage } from './message-shape.ts'
-import { searchQuery, type Wanted } from './wanted.ts'
+import { searchQuery, type Wanted } from '../../text/message-filter.ts'
 
 /** The file is built in the browser's memory. */
 const MESSAGES_MAX = 20_000

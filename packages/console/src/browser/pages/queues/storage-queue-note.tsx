@@ -1,8 +1,8 @@
 /** Links an internal storage queue to the queue or exchange that it belongs to. */
 import type { JSX } from 'preact'
-import { ObjectLink } from '../../../parts/name.tsx'
-import { hashOf } from '../../../text/address.ts'
-import type { Keeper } from './keeper.ts'
+import { ObjectLink } from '../../parts/name.tsx'
+import { hashOf } from '../../text/address.ts'
+import type { Keeper } from '../../text/storage-queue-name.ts'
 
 const WORDS = {
   dropped: ['queue', 'dropped messages'],

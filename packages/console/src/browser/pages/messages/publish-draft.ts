@@ -1,6 +1,6 @@
 /** Hands a message from the message browser to the publish form, for republishing. */
 import { signal } from '@preact/signals'
-import type { Table } from '../../state/shapes.ts'
+import type { Table } from '../../state/api-types.ts'
 
 export interface Draft {
   readonly routingKey: string

@@ -4,9 +4,9 @@ import { formHref } from '../../../parts/form/panel.tsx'
 import type { Column } from '../../../parts/list/column.ts'
 import { Table } from '../../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../../parts/name.tsx'
-import { askFirst } from '../../../parts/question.tsx'
+import { askFirst } from '../../../parts/confirmation.tsx'
 import { apiPath, ask } from '../../../state/api.ts'
-import type { Permission, TopicPermission } from '../../../state/shapes.ts'
+import type { Permission, TopicPermission } from '../../../state/api-types.ts'
 import { hashOf } from '../../../text/address.ts'
 
 /** The first column: users on a vhost's page, vhosts on a user's page. */

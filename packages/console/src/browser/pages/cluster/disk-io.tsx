@@ -4,7 +4,7 @@ import { Count, PerSecond } from '../../parts/amount.tsx'
 import { Section } from '../../parts/facts.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
-import { type Counted, rateOrZero } from '../../state/shapes.ts'
+import { type Counted, rateOrZero } from '../../state/api-types.ts'
 import { bytesText, isKnown, trafficText, UNKNOWN } from '../../text/amounts.ts'
 
 type Sort = { readonly title: string; readonly field: string; readonly hasBytes: boolean }

@@ -1,11 +1,11 @@
 /** The tab for browsing and restoring a queue's dropped messages. */
 import type { JSX } from 'preact'
-import { Loading } from '../../../parts/notice.tsx'
-import type { Queue } from '../../../state/shapes.ts'
-import { bytesText } from '../../../text/amounts.ts'
-import { durationText } from '../../../text/times.ts'
-import { MessagesTab } from '../../messages/messages-tab.tsx'
-import { numberRule, textRule } from '../queue-rules.ts'
+import { Loading } from '../../parts/notice.tsx'
+import type { Queue } from '../../state/api-types.ts'
+import { bytesText } from '../../text/amounts.ts'
+import { durationText } from '../../text/times.ts'
+import { MessagesTab } from '../messages/messages-tab.tsx'
+import { numberRule, textRule } from '../../state/queue-settings.ts'
 
 /** Messages retained earlier may still exist when this is false. */
 export function keepsDropped(queue: Queue): boolean {

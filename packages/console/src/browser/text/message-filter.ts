@@ -1,5 +1,5 @@
 /** Converts the message filter in the URL to API parameters and `ctl` flags. */
-import type { CtlOptions } from '../../text/shell.ts'
+import type { CtlOptions } from './shell.ts'
 
 export interface Wanted {
   readonly from: string

@@ -1,11 +1,11 @@
 /** Confirmations for purging and deleting queues. */
-import { askFirst } from '../../parts/question.tsx'
+import { askFirst } from '../../parts/confirmation.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath, ask, withQuery } from '../../state/api.ts'
-import type { Queue } from '../../state/shapes.ts'
+import type { Queue } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
-import { countKept } from './kept/use-kept.ts'
+import { countKept } from '../../state/storage-queue.ts'
 
 type Asked = Pick<Queue, 'name' | 'vhost' | 'messages' | 'messages_unacknowledged' | 'consumers'>
 

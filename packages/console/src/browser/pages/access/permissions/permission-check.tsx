@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
 import { Notice } from '../../../parts/notice.tsx'
 import { usePreview } from '../../../state/preview.ts'
-import { VhostField } from '../../vhost-choice.tsx'
+import { VhostField } from '../../../parts/form/vhost-choice.tsx'
 import { type Answered, answerText } from './permission-answer.ts'
 
 const ACTIONS = [

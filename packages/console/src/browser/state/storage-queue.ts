@@ -1,8 +1,8 @@
 /** Looks up the internal queue that stores messages for a queue or exchange. */
-import { apiPath, ask, withQuery } from '../../../state/api.ts'
-import { useLive } from '../../../state/live.ts'
-import type { Page, Queue } from '../../../state/shapes.ts'
-import { type Keeper, keeperName } from './keeper.ts'
+import { apiPath, ask, withQuery } from './api.ts'
+import { useLive } from './live.ts'
+import type { Page, Queue } from './api-types.ts'
+import { type Keeper, keeperName } from '../text/storage-queue-name.ts'
 
 /** The name filter matches substrings, but the exact name sorts before the names that extend it. */
 const SOUGHT_MAX = 20

@@ -4,7 +4,7 @@ import { PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
 import { ObjectLink } from '../../parts/name.tsx'
-import { type Listener, type Overview, rateOrZero } from '../../state/shapes.ts'
+import { type Listener, type Overview, rateOrZero } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
 

@@ -1,7 +1,7 @@
-import { askFirst, reason } from '../../parts/question.tsx'
+import { askFirst, reason } from '../../parts/confirmation.tsx'
 import { apiPath, ask } from '../../state/api.ts'
 import { isAdministrator, user } from '../../state/session.ts'
-import type { Connection } from '../../state/shapes.ts'
+import type { Connection } from '../../state/api-types.ts'
 import { counted } from '../../text/amounts.ts'
 
 type Asked = Pick<Connection, 'name' | 'user_provided_name' | 'user'>

@@ -1,6 +1,6 @@
-import { askFirst } from '../../parts/question.tsx'
+import { askFirst } from '../../parts/confirmation.tsx'
 import { apiPath, ask } from '../../state/api.ts'
-import type { Policy } from '../../state/shapes.ts'
+import type { Policy } from '../../state/api-types.ts'
 import type { PolicyKind } from './policy-form.tsx'
 
 export function askToDeletePolicy(kind: PolicyKind, { vhost, name, pattern }: Policy, onDone?: () => void): void {

@@ -5,9 +5,9 @@ import { ListPage } from '../../../parts/list/list-page.tsx'
 import { Name, ObjectLink, Tag } from '../../../parts/name.tsx'
 import { vhosts } from '../../../state/cluster.ts'
 import { useLive } from '../../../state/live.ts'
-import type { Permission, UserRecord } from '../../../state/shapes.ts'
+import type { Permission, UserRecord } from '../../../state/api-types.ts'
 import { hashOf } from '../../../text/address.ts'
-import { rightsWord } from './rights-word.ts'
+import { rightsWord } from './permission-presets.ts'
 
 /** The number of vhost columns shown by default. Users can add more, up to `VHOSTS_MAX`. */
 const SHOWN_MAX = 8
