@@ -103,7 +103,6 @@ const WITH_NODE_MODULES = new Set([
 const WITH_FOLDER_CYCLES = new Set<string>([
   'amqp',
   'broker',
-  'console',
   'control',
   'ctl',
   'management',

@@ -10,14 +10,14 @@ import { address } from './state/address-bar.ts'
 import { reasonOf } from './state/api.ts'
 import { tabTitle } from './state/cluster.ts'
 import { hasStarted } from './state/own-version.ts'
-import { isOver, recall, user } from './state/session.ts'
+import { isOver, restoreSession, user } from './state/session.ts'
 
 const AGAIN_MS = 3_000
 
 function Console(): JSX.Element {
   const [failure, setFailure] = useState('')
   const begin = (): void => {
-    recall().then(
+    restoreSession().then(
       () => setFailure(''),
       (error: unknown) => {
         setFailure(reasonOf(error))

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { Notice } from './parts/notice.tsx'
 import { LimitsPage } from './pages/access/limits/limits-page.tsx'
-import { RightsPage } from './pages/access/permissions/permissions-page.tsx'
+import { PermissionsPage } from './pages/access/permissions/permissions-page.tsx'
 import { UserPage } from './pages/access/user-page.tsx'
 import { UsersPage } from './pages/access/users-page.tsx'
 import { VhostPage } from './pages/access/vhost-page.tsx'
@@ -75,7 +75,7 @@ const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
     0: page('Users', UsersPage),
     1: ([name = '']) => ({ title: name, content: <UserPage name={name} /> }),
   },
-  rights: { 0: page('Permissions', RightsPage) },
+  rights: { 0: page('Permissions', PermissionsPage) },
   vhosts: {
     0: page('Virtual hosts', VhostsPage),
     1: ([name = '']) => ({ title: name, content: <VhostPage name={name} /> }),

@@ -5,10 +5,10 @@ import { useEffect, useState } from 'preact/hooks'
 import { Icon } from '../parts/icon.tsx'
 import { Name } from '../parts/name.tsx'
 import { Notice } from '../parts/notice.tsx'
-import { OpenQuestion } from '../parts/confirmation.tsx'
+import { ConfirmationDialog } from '../parts/confirmation.tsx'
 import { At } from '../parts/time.tsx'
 import { address } from '../state/address-bar.ts'
-import { ApiError, apiPath, ask, withQuery } from '../state/api.ts'
+import { ApiError, apiPath, callApi, withQuery } from '../state/api.ts'
 import {
   type Alarm,
   alarms,
@@ -19,22 +19,22 @@ import {
   nodes,
   vhosts,
 } from '../state/cluster.ts'
-import { lastAnswer, useLive } from '../state/live.ts'
-import { useVhostRights } from '../state/permissions.ts'
+import { lastResponse, useLive } from '../state/live.ts'
+import { useVhostPermissions } from '../state/permissions.ts'
 import { isMonitor } from '../state/session.ts'
 import type { Finding, Node } from '../state/api-types.ts'
 import { hashOf } from '../text/address.ts'
 import { counted } from '../text/amounts.ts'
-import { Finder, isFinding } from './search-dialog.tsx'
+import { SearchDialog, isSearchOpen } from './search-dialog.tsx'
 import { Keys } from './keys.tsx'
 import { menu } from './menu.ts'
 import { Preferences } from './preferences.tsx'
 
 /** A separate signal, so that the frame does not re-render on every response. */
-const isLost = computed(() => lastAnswer.value.isLost)
+const isLost = computed(() => lastResponse.value.isLost)
 
 export function Frame({ children }: { readonly children: ComponentChildren }): JSX.Element {
-  useSurroundings()
+  useClusterState()
   const [isOpen, setOpen] = useState(false)
   useEffect(() => setOpen(false), [address.value.path.join('/')])
   return (
@@ -60,7 +60,7 @@ export function Frame({ children }: { readonly children: ComponentChildren }): J
           <Name text={clusterName.value} />
         </a>
         <span class="grow" />
-        <button type="button" class="find" onClick={() => (isFinding.value = true)}>
+        <button type="button" class="find" onClick={() => (isSearchOpen.value = true)}>
           <Icon name="search" />
           <span class="wide">Search</span> <kbd class="wide">/</kbd>
           <span class="unseen narrow">Search</span>
@@ -74,8 +74,8 @@ export function Frame({ children }: { readonly children: ComponentChildren }): J
         <Alarms />
         {children}
       </main>
-      <OpenQuestion />
-      <Finder />
+      <ConfirmationDialog />
+      <SearchDialog />
       <Keys />
     </div>
   )
@@ -112,7 +112,7 @@ function Menu(): JSX.Element {
 
 /** Connectivity problems and resource alarms, shown to every user on every page. */
 function Alarms(): JSX.Element {
-  const { atMs } = lastAnswer.value
+  const { atMs } = lastResponse.value
   const told = useLive<readonly Alarm[]>(isMonitor.value ? undefined : 'api/alarms').value ?? []
   const blocking = isMonitor.value ? alarms.value : told
   return (
@@ -180,7 +180,7 @@ const hasDecodingProxy = signal(false)
 
 async function checkProxy(): Promise<void> {
   const path = withQuery(apiPath('queues', '/'), { page: 1, page_size: 1, columns: 'name' })
-  hasDecodingProxy.value = await ask(path).then(
+  hasDecodingProxy.value = await callApi(path).then(
     () => false,
     (error: unknown) => error instanceof ApiError && error.status === 404,
   )
@@ -188,9 +188,9 @@ async function checkProxy(): Promise<void> {
 
 const NODE_FIELDS = 'name,type,running,mem_alarm,disk_free_alarm,partitions'
 
-function useSurroundings(): void {
+function useClusterState(): void {
   const named = useLive<{ readonly name: string; readonly colour?: string }>('api/cluster-name', false).value
-  const seen = useVhostRights()
+  const seen = useVhostPermissions()
   const members = useLive<readonly Node[]>(isMonitor.value ? `api/nodes?columns=${NODE_FIELDS}` : undefined).value
   useEffect(() => {
     if (named === undefined) return

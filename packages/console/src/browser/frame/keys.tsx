@@ -4,7 +4,7 @@ import type { JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { go } from '../state/address-bar.ts'
 import { hashOf } from '../text/address.ts'
-import { isFinding } from './search-dialog.tsx'
+import { isSearchOpen } from './search-dialog.tsx'
 
 const isListed = signal(false)
 
@@ -34,7 +34,7 @@ export function Keys(): JSX.Element | null {
       const isSearch = event.key.toLowerCase() === 'k' && (event.ctrlKey || event.metaKey)
       if (!isSearch && (event.ctrlKey || event.metaKey || event.altKey || isTyping(event.target))) return
       const place = event.timeStamp - wentAtMs.current < TOGETHER_MS ? PLACES[event.key] : undefined
-      if (isSearch || event.key === '/') isFinding.value = true
+      if (isSearch || event.key === '/') isSearchOpen.value = true
       else if (event.key === '?') isListed.value = true
       else if (place !== undefined) go(place[1] === '' ? '#/' : hashOf([place[1]]))
       else if (event.key === 'g') {

@@ -4,11 +4,11 @@
 import { signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { askToDelete, askToPurge } from '../pages/queues/queue-confirmations.ts'
+import { confirmDelete, confirmPurge } from '../pages/queues/queue-confirmations.ts'
 import { Icon } from '../parts/icon.tsx'
 import { Name } from '../parts/name.tsx'
 import { go } from '../state/address-bar.ts'
-import { apiPath, ask } from '../state/api.ts'
+import { apiPath, callApi } from '../state/api.ts'
 import { mayAccess } from '../state/permissions.ts'
 import { theme } from '../state/settings.ts'
 import type { Queue } from '../state/api-types.ts'
@@ -22,11 +22,11 @@ interface Entry {
   readonly run: () => void
 }
 
-export const isFinding = signal(false)
+export const isSearchOpen = signal(false)
 const TYPING_MS = 120
 
-export function Finder(): JSX.Element | null {
-  return isFinding.value ? <Open /> : null
+export function SearchDialog(): JSX.Element | null {
+  return isSearchOpen.value ? <Open /> : null
 }
 
 function Open(): JSX.Element {
@@ -35,12 +35,12 @@ function Open(): JSX.Element {
   const [objects, setObjects] = useState<readonly FoundObject[]>([])
   const [at, setAt] = useState(0)
   useLayoutEffect(() => dialog.current?.showModal(), []) // A layout effect, so that the dialog receives the next keystroke.
-  const { action, name } = wishOf(text)
+  const { action, name } = parseCommand(text)
   useEffect(() => {
     const timer = setTimeout(() => {
       if (name === '') setObjects([])
       else
-        void ask<readonly FoundObject[]>('api/search', { query: { q: name.slice(0, 255) } }).then(setObjects, () =>
+        void callApi<readonly FoundObject[]>('api/search', { query: { q: name.slice(0, 255) } }).then(setObjects, () =>
           setObjects([]),
         )
     }, TYPING_MS)
@@ -48,7 +48,7 @@ function Open(): JSX.Element {
   }, [text])
   const entries = [...actions(text), ...objects.flatMap((object) => entryOf(object, action))]
   const close = (): void => {
-    isFinding.value = false
+    isSearchOpen.value = false
   }
   const choose = (entry: Entry | undefined): void => {
     if (entry === undefined) return
@@ -111,7 +111,7 @@ function Open(): JSX.Element {
 type QueueAction = 'purge' | 'delete'
 
 /** Splits a command such as `purge orders` into the action and the name to search for. */
-function wishOf(text: string): { readonly action: QueueAction | undefined; readonly name: string } {
+function parseCommand(text: string): { readonly action: QueueAction | undefined; readonly name: string } {
   const [, verb, rest] = /^\s*(purge|delete)\s+(.*)$/i.exec(text) ?? []
   if (verb === undefined) return { action: undefined, name: text.trim() }
   return { action: verb.toLowerCase() === 'purge' ? 'purge' : 'delete', name: rest?.trim() ?? '' }
@@ -123,8 +123,8 @@ function entryOf(object: FoundObject, action: QueueAction | undefined): readonly
     if (kind !== 'queue' || vhost === null) return []
     if (!mayAccess(action === 'purge' ? 'read' : 'configure', vhost)) return []
     const run = (): void => {
-      const queue = ask<Queue>(apiPath('queues', vhost, name))
-      void queue.then(action === 'purge' ? askToPurge : askToDelete, () => go(placeOf(object)))
+      const queue = callApi<Queue>(apiPath('queues', vhost, name))
+      void queue.then(action === 'purge' ? confirmPurge : confirmDelete, () => go(placeOf(object)))
     }
     return [{ kind: `queue in ${vhost}`, title: `${action === 'purge' ? 'Purge' : 'Delete'} ${name}`, run }]
   }

@@ -4,8 +4,8 @@ import { useEffect, useState } from 'preact/hooks'
 import { Icon } from '../parts/icon.tsx'
 import { Notice } from '../parts/notice.tsx'
 import { ApiError, reasonOf } from '../state/api.ts'
-import { lookAgain } from '../state/live.ts'
-import { type Provider, providerOf, signIn, signInElsewhere } from '../state/session.ts'
+import { refreshAll } from '../state/live.ts'
+import { type Provider, providerOf, signIn, signInWithProvider } from '../state/session.ts'
 
 /** Single sign-on errors, keyed by the `sign-in` query parameter that the node redirects with. */
 const PROBLEMS: Readonly<Record<string, string>> = {
@@ -13,7 +13,7 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   late: 'This sign-in has expired or was started in another browser. Try again.',
   provider: 'The identity provider did not return a token. See the node’s log for details.',
   refused: 'The identity provider’s token was rejected. See the node’s log for details.',
-  rights: 'Your token does not grant access to the console. A scope such as “rabbitmq.tag:management” is required.',
+  permissions: 'Your token does not grant access to the console. A scope such as “rabbitmq.tag:management” is required.',
 }
 
 export function SignIn({ isAgain }: { readonly isAgain: boolean }): JSX.Element {
@@ -23,9 +23,9 @@ export function SignIn({ isAgain }: { readonly isAgain: boolean }): JSX.Element 
   useEffect(() => {
     providerOf().then(setProvider, () => setProvider(undefined))
   }, [])
-  const goElsewhere = async (): Promise<void> => {
+  const redirect = async (): Promise<void> => {
     setBusy(true)
-    await signInElsewhere().catch((failure: unknown) => setError(reasonOf(failure)))
+    await signInWithProvider().catch((failure: unknown) => setError(reasonOf(failure)))
     setBusy(false)
   }
   const submit = async (event: SubmitEvent): Promise<void> => {
@@ -35,9 +35,9 @@ export function SignIn({ isAgain }: { readonly isAgain: boolean }): JSX.Element 
     setError('')
     try {
       await signIn(String(form.get('username')), String(form.get('password')))
-      lookAgain()
+      refreshAll()
     } catch (failure) {
-      setError(inWords(failure))
+      setError(signInErrorText(failure))
     }
     setBusy(false)
   }
@@ -52,7 +52,7 @@ export function SignIn({ isAgain }: { readonly isAgain: boolean }): JSX.Element 
         {asksName ? <NameAndPassword /> : null}
         {error === '' ? null : <Notice tone="bad" title={error} />}
         {provider == null ? null : (
-          <button type="button" class="main-action" disabled={isBusy} onClick={() => void goElsewhere()}>
+          <button type="button" class="main-action" disabled={isBusy} onClick={() => void redirect()}>
             Sign in with {provider.host}
           </button>
         )}
@@ -82,7 +82,7 @@ function NameAndPassword(): JSX.Element {
   )
 }
 
-function inWords(error: unknown): string {
+function signInErrorText(error: unknown): string {
   if (!(error instanceof ApiError) || error.status !== 401) return reasonOf(error)
   if (error.message === 'Login failed') return 'Incorrect username or password.'
   if (error.message === 'Not management user')

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { ask, reasonOf } from '../state/api.ts'
-import { lookAgain } from '../state/live.ts'
+import { callApi, reasonOf } from '../state/api.ts'
+import { refreshAll } from '../state/live.ts'
 import type { ApiRequest } from '../text/shell.ts'
 
 interface ActionButtonProps extends ApiRequest {
@@ -14,7 +14,7 @@ export function ActionButton({ label, isSmall = false, path, method, body }: Act
   const [error, setError] = useState('')
   const run = (): void => {
     setError('')
-    ask(path, { method, body }).then(lookAgain, (failure: unknown) => setError(reasonOf(failure)))
+    callApi(path, { method, body }).then(refreshAll, (failure: unknown) => setError(reasonOf(failure)))
   }
   return (
     <>

@@ -5,7 +5,7 @@ import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { reasonOf } from '../state/api.ts'
 import { clusterName } from '../state/cluster.ts'
-import { lookAgain } from '../state/live.ts'
+import { refreshAll } from '../state/live.ts'
 import { visibleText } from '../text/visible-text.ts'
 import { Name } from './name.tsx'
 import { Notice } from './notice.tsx'
@@ -15,7 +15,7 @@ export interface Step {
   readonly run: () => Promise<unknown>
 }
 
-export interface Question {
+export interface Confirmation {
   readonly title: string
   /** The object's vhost, if it has one. */
   readonly vhost?: string | undefined
@@ -31,20 +31,20 @@ export interface Question {
   readonly onDone?: (failed: readonly string[]) => void
 }
 
-const question = signal<Question | undefined>(undefined)
+const confirmation = signal<Confirmation | undefined>(undefined)
 /** The reason typed into the open dialog. */
 export const reason = signal('')
 
-export function askFirst(asked: Question): void {
+export function confirmAction(asked: Confirmation): void {
   reason.value = ''
-  question.value = asked
+  confirmation.value = asked
 }
 
-export function OpenQuestion(): JSX.Element | null {
-  return question.value === undefined ? null : <Dialog key={question.value.title} {...question.value} />
+export function ConfirmationDialog(): JSX.Element | null {
+  return confirmation.value === undefined ? null : <Dialog key={confirmation.value.title} {...confirmation.value} />
 }
 
-function Dialog({ title, vhost, lines, typed, button, steps, hasReason, onDone }: Question): JSX.Element {
+function Dialog({ title, vhost, lines, typed, button, steps, hasReason, onDone }: Confirmation): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null)
   const [text, setText] = useState('')
   const [done, setDone] = useState(0)
@@ -52,7 +52,7 @@ function Dialog({ title, vhost, lines, typed, button, steps, hasReason, onDone }
   const [failures, setFailures] = useState<readonly (readonly [name: string, why: string])[]>([])
   useEffect(() => dialog.current?.showModal(), [])
   const close = (): void => {
-    question.value = undefined
+    confirmation.value = undefined
   }
   const run = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
@@ -65,7 +65,7 @@ function Dialog({ title, vhost, lines, typed, button, steps, hasReason, onDone }
     setBusy(false)
     setFailures(failed)
     onDone?.(failed.map(([name]) => name))
-    setTimeout(lookAgain) // Deferred, so that a deleted object's page is no longer shown.
+    setTimeout(refreshAll) // Deferred, so that a deleted object's page is no longer shown.
     if (failed.length === 0) close()
   }
   // Invisible characters are confirmed by typing their displayed marks.

@@ -7,16 +7,16 @@ export class ApiError extends Error {
   /** The HTTP status, or 0 if there was no response. */
   readonly status: number
   /** The node responded but could not reach another node. */
-  readonly isOfOthers: boolean
+  readonly isPeerFailure: boolean
 
-  constructor(status: number, reason: string, isOfOthers = false) {
+  constructor(status: number, reason: string, isPeerFailure = false) {
     super(reason)
     this.status = status
-    this.isOfOthers = isOfOthers
+    this.isPeerFailure = isPeerFailure
   }
 }
 
-export interface AskOptions {
+export interface RequestOptions {
   readonly method?: 'GET' | 'PUT' | 'POST' | 'DELETE'
   readonly query?: Readonly<Record<string, string | number | boolean | undefined>>
   /** Sent as JSON. A `Blob` is sent as it is. */
@@ -46,7 +46,7 @@ export function apiPath(...parts: readonly string[]): string {
   return `api/${escaped.join('/')}?escaped_dots=true`
 }
 
-export function withQuery(path: string, query: AskOptions['query'] = {}): string {
+export function withQuery(path: string, query: RequestOptions['query'] = {}): string {
   const given = Object.entries(query).flatMap(([name, value]) =>
     value === undefined ? [] : [`${name}=${encodeURIComponent(value)}`],
   )
@@ -54,7 +54,7 @@ export function withQuery(path: string, query: AskOptions['query'] = {}): string
 }
 
 /** Sends a request and parses the JSON response, or returns undefined if it is empty. Rejects with ApiError. */
-export async function ask<Value>(path: string, options: AskOptions = {}): Promise<Value> {
+export async function callApi<Value>(path: string, options: RequestOptions = {}): Promise<Value> {
   const { method = 'GET', query, body, headers, isExact = false, signal } = options
   const timeout = AbortSignal.timeout(TIMEOUT_MS)
   const response = await fetch(withQuery(path, query), {
@@ -78,7 +78,7 @@ export async function ask<Value>(path: string, options: AskOptions = {}): Promis
 }
 
 /** Fetches binary content. Rejects with ApiError. */
-export async function askBytes(path: string): Promise<Uint8Array> {
+export async function fetchBytes(path: string): Promise<Uint8Array> {
   const response = await fetch(path, { headers: OWN_HEADER, signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => {
     throw new ApiError(0, 'The node is not responding.')
   })
@@ -102,11 +102,11 @@ function refusal(status: number, text: string): ApiError {
   }
   if (status === 401 && kind !== 'not_authorised') for (const callback of onSignedOut) callback()
   const words = typeof reason === 'string' ? reason : JSON.stringify(reason)
-  const isOfOthers = kind === 'unavailable' && !/ on this node$/.test(words ?? '')
+  const isPeerFailure = kind === 'unavailable' && !/ on this node$/.test(words ?? '')
   return new ApiError(
     status,
     words === '' || words === undefined ? `The node returned HTTP ${status}.` : plain(words),
-    isOfOthers,
+    isPeerFailure,
   )
 }
 

@@ -1,7 +1,7 @@
 /** Polls the API while the page is visible. */
 import { effect, signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
-import { ApiError, ask } from './api.ts'
+import { ApiError, callApi } from './api.ts'
 import { pauseMs } from './pace.ts'
 import { isOver } from './session.ts'
 import { refresh } from './settings.ts'
@@ -19,13 +19,13 @@ export interface Live<Value> {
 const NOTHING = { value: undefined, seenAtMs: 0, path: '', error: undefined } as const
 const changes = signal(0)
 /** When the last response arrived, and whether the node has stopped responding. */
-export const lastAnswer = signal<{ readonly atMs: number; readonly isLost: boolean }>({
+export const lastResponse = signal<{ readonly atMs: number; readonly isLost: boolean }>({
   atMs: Date.now(),
   isLost: false,
 })
 
 /** Refreshes all visible data immediately. Call it after a change. */
-export function lookAgain(): void {
+export function refreshAll(): void {
   changes.value += 1
 }
 
@@ -81,26 +81,26 @@ class Watch<Value> {
   /** Only one request is in flight. A refresh requested meanwhile runs after it. */
   #look(): void {
     if (this.#isAsking) this.#isStale = true
-    else if (!isOver.peek()) void this.#ask()
+    else if (!isOver.peek()) void this.#callApi()
   }
 
-  async #ask(): Promise<void> {
+  async #callApi(): Promise<void> {
     clearTimeout(this.#timer)
     this.#timer = undefined
     this.#isAsking = true
     this.#isStale = false
     const startedMs = performance.now()
     try {
-      const value = await ask<Value>(this.#path, { signal: this.#abort.signal, headers: this.#age() })
+      const value = await callApi<Value>(this.#path, { signal: this.#abort.signal, headers: this.#age() })
       this.#failures = 0
-      lastAnswer.value = { atMs: Date.now(), isLost: false }
+      lastResponse.value = { atMs: Date.now(), isLost: false }
       this.#tell(() => ({ value, seenAtMs: Date.now(), path: this.#path, error: undefined }))
     } catch (error) {
       if (this.#abort.signal.aborted) return
       const failure = error instanceof ApiError ? error : new ApiError(0, String(error))
-      const isLost = failure.status === 0 || (failure.status >= 500 && !failure.isOfOthers)
+      const isLost = failure.status === 0 || (failure.status >= 500 && !failure.isPeerFailure)
       this.#failures = isLost ? this.#failures + 1 : 0
-      lastAnswer.value = { ...lastAnswer.peek(), isLost }
+      lastResponse.value = { ...lastResponse.peek(), isLost }
       this.#tell((before) => ({ ...before, error: failure }))
     }
     this.#isAsking = false

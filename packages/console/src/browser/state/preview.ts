@@ -1,6 +1,6 @@
 /** Debounced dry-run requests that preview a form's effect. */
 import { useEffect, useState } from 'preact/hooks'
-import { ApiError, ask } from './api.ts'
+import { ApiError, callApi } from './api.ts'
 
 const TYPING_MS = 300
 
@@ -25,7 +25,7 @@ export function usePreview<Value>(path: string | undefined, body: unknown): Prev
     }
     const abort = new AbortController()
     const timer = setTimeout(() => {
-      ask<Value>(path, { method: 'POST', body, signal: abort.signal }).then(
+      callApi<Value>(path, { method: 'POST', body, signal: abort.signal }).then(
         (value) => setPreview({ value, error: undefined, asked }),
         (error: unknown) => {
           if (!abort.signal.aborted && error instanceof ApiError) setPreview({ value: undefined, error, asked })

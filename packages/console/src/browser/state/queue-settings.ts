@@ -5,13 +5,13 @@ import { isKnown } from '../text/amounts.ts'
 type Ruled = Pick<Queue, 'arguments' | 'effective_policy_definition'>
 
 /** The lower value applies. */
-export function numberRule(queue: Ruled, key: string): number | undefined {
+export function numberSetting(queue: Ruled, key: string): number | undefined {
   const given = [queue.arguments?.[`x-${key}`], queue.effective_policy_definition?.[key]].filter(isKnown)
   return given.length === 0 ? undefined : Math.min(...given)
 }
 
 /** The argument overrides the policy. */
-export function textRule(queue: Ruled, key: string): string | undefined {
+export function textSetting(queue: Ruled, key: string): string | undefined {
   const given = queue.arguments?.[`x-${key}`] ?? queue.effective_policy_definition?.[key]
   return typeof given === 'string' ? given : undefined
 }

@@ -1,6 +1,6 @@
 /** The signed-in user and their tags. The API enforces access; the console only hides what would be refused. */
 import { computed, signal } from '@preact/signals'
-import { ask, whenSignedOut } from './api.ts'
+import { callApi, whenSignedOut } from './api.ts'
 
 export interface User {
   readonly name: string
@@ -23,13 +23,13 @@ whenSignedOut(() => {
 })
 
 /** Restores an existing session. Rejects with ApiError if the node does not respond. */
-export async function recall(): Promise<void> {
-  user.value = (await ask<User | null>('api/session')) ?? undefined
+export async function restoreSession(): Promise<void> {
+  user.value = (await callApi<User | null>('api/session')) ?? undefined
 }
 
 /** Rejects with ApiError. */
 export async function signIn(username: string, password: string): Promise<void> {
-  user.value = await ask<User>('api/session', { method: 'POST', body: { username, password } })
+  user.value = await callApi<User>('api/session', { method: 'POST', body: { username, password } })
   isOver.value = false
 }
 
@@ -42,7 +42,7 @@ export interface Provider {
 
 /** Returns undefined if OAuth 2 is disabled. Rejects with ApiError. */
 export async function providerOf(): Promise<Provider | undefined> {
-  const facts = await ask<{
+  const facts = await callApi<{
     readonly oauth_enabled?: boolean
     readonly oauth_provider_url?: string
     readonly oauth_disable_basic_auth?: boolean
@@ -53,8 +53,8 @@ export async function providerOf(): Promise<Provider | undefined> {
 }
 
 /** Redirects to the identity provider. Rejects with ApiError. */
-export async function signInElsewhere(): Promise<void> {
-  const { address } = await ask<{ readonly address: string }>('api/session/provider', {
+export async function signInWithProvider(): Promise<void> {
+  const { address } = await callApi<{ readonly address: string }>('api/session/provider', {
     method: 'POST',
     body: { page: location.href },
   })
@@ -62,7 +62,7 @@ export async function signInElsewhere(): Promise<void> {
 }
 
 export async function signOut(): Promise<void> {
-  const next = await ask<{ readonly address: string } | undefined>('api/session', {
+  const next = await callApi<{ readonly address: string } | undefined>('api/session', {
     method: 'DELETE',
     body: { page: location.href },
   })

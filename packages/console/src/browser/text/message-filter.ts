@@ -1,7 +1,7 @@
 /** Converts the message filter in the URL to API parameters and `ctl` flags. */
 import type { CtlOptions } from './shell.ts'
 
-export interface Wanted {
+export interface MessageFilter {
   readonly from: string
   readonly order: 'asc' | 'desc'
   readonly contains: string
@@ -10,17 +10,17 @@ export interface Wanted {
   readonly header: string
 }
 
-export function wantedOf(query: Readonly<Record<string, string>>): Wanted {
+export function messageFilterOf(query: Readonly<Record<string, string>>): MessageFilter {
   const { from = '', order, contains = '', key = '', header = '' } = query
   return { from, order: order === 'desc' ? 'desc' : 'asc', contains, routingKey: key, header }
 }
 
-export function isSearch({ contains, routingKey, header }: Wanted): boolean {
+export function isSearch({ contains, routingKey, header }: MessageFilter): boolean {
   return contains !== '' || routingKey !== '' || header !== ''
 }
 
 /** The query parameters for browsing messages. */
-export function searchQuery(wanted: Wanted): Readonly<Record<string, string>> {
+export function searchQuery(wanted: MessageFilter): Readonly<Record<string, string>> {
   const { headers = {}, ...others } = foundBy(wanted)
   const named = Object.entries(headers).map(([name, value]) => [`header.${encodeURIComponent(name)}`, value])
   return { ...others, ...Object.fromEntries(named) }
@@ -33,7 +33,7 @@ interface Filter {
 }
 
 /** The `select.found` field of a move request. */
-export function foundBy({ contains, routingKey, header }: Wanted): Filter {
+export function foundBy({ contains, routingKey, header }: MessageFilter): Filter {
   const [name = '', ...value] = header.split('=')
   return {
     ...(contains === '' ? {} : { contains }),
@@ -42,7 +42,7 @@ export function foundBy({ contains, routingKey, header }: Wanted): Filter {
   }
 }
 
-export function searchFlags({ contains, routingKey, header }: Wanted): CtlOptions {
+export function searchFlags({ contains, routingKey, header }: MessageFilter): CtlOptions {
   return {
     contains: contains || undefined,
     'routing-key': routingKey || undefined,

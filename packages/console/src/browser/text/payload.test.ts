@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { bytesOf, hexDump, packingOf, textOf } from './payload.ts'
+import { bytesOf, hexDump, compressionOf, textOf } from './payload.ts'
 
 test('octets are text only if they are', () => {
   const bytes = bytesOf(Buffer.from('Grüße 🐇').toString('base64'))
@@ -13,7 +13,7 @@ test('other octets are shown as numbers beside what can be read', () => {
 })
 
 test('packed bodies are known by their encoding or their beginning', () => {
-  expect(packingOf('GZIP', new Uint8Array())).toBe('gzip')
-  expect(packingOf(undefined, new Uint8Array([0x1f, 0x8b, 8]))).toBe('gzip')
-  expect(packingOf('utf-8', new Uint8Array([1]))).toBeUndefined()
+  expect(compressionOf('GZIP', new Uint8Array())).toBe('gzip')
+  expect(compressionOf(undefined, new Uint8Array([0x1f, 0x8b, 8]))).toBe('gzip')
+  expect(compressionOf('utf-8', new Uint8Array([1]))).toBeUndefined()
 })

@@ -24,23 +24,23 @@ export function hexDump(bytes: Uint8Array): string {
   const lines: string[] = []
   for (let at = 0; at < bytes.length && lines.length < HEX_LINES_MAX; at += LINE_BYTES) {
     const part = [...bytes.subarray(at, at + LINE_BYTES)]
-    const octets = part.map((octet) => octet.toString(16).padStart(2, '0')).join(' ')
-    const text = part.map((octet) => (octet >= 32 && octet < 127 ? String.fromCharCode(octet) : '.')).join('')
-    lines.push(`${at.toString(16).padStart(8, '0')}  ${octets.padEnd(LINE_BYTES * 3 - 1)}  ${text}`)
+    const hexBytes = part.map((byte) => byte.toString(16).padStart(2, '0')).join(' ')
+    const text = part.map((byte) => (byte >= 32 && byte < 127 ? String.fromCharCode(byte) : '.')).join('')
+    lines.push(`${at.toString(16).padStart(8, '0')}  ${hexBytes.padEnd(LINE_BYTES * 3 - 1)}  ${text}`)
   }
   return lines.join('\n')
 }
 
 /** The node decompresses `br` and `zstd`, because browsers cannot. */
-export type Packing = 'gzip' | 'deflate' | 'br' | 'zstd'
+export type Compression = 'gzip' | 'deflate' | 'br' | 'zstd'
 
 /** The magic number of a Zstandard frame (RFC 8878). */
 const ZSTD = [0x28, 0xb5, 0x2f, 0xfd]
 
 /** Detects compression from `content_encoding` or the magic number. */
-export function packingOf(encoding: unknown, bytes: Uint8Array): Packing | undefined {
+export function compressionOf(encoding: unknown, bytes: Uint8Array): Compression | undefined {
   const named = typeof encoding === 'string' ? encoding.toLowerCase().replace('x-', '') : ''
   if (named === 'gzip' || named === 'deflate' || named === 'br' || named === 'zstd') return named
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) return 'gzip'
-  return ZSTD.every((octet, index) => bytes[index] === octet) ? 'zstd' : undefined
+  return ZSTD.every((byte, index) => bytes[index] === byte) ? 'zstd' : undefined
 }

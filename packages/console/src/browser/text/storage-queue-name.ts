@@ -2,18 +2,18 @@
 
 const PREFIXES = { dropped: 'amq.dropped.', delayed: 'amq.delayed.', history: 'amq.recent-history.' } as const
 
-export interface Keeper {
+export interface StorageQueue {
   readonly kind: keyof typeof PREFIXES
   /** The queue or exchange that the messages belong to. */
   readonly owner: string
 }
 
-export function keeperName({ kind, owner }: Keeper): string {
+export function storageQueueName({ kind, owner }: StorageQueue): string {
   return `${PREFIXES[kind]}${owner}`
 }
 
 /** Returns undefined for an ordinary queue. */
-export function keeperOf(name: string): Keeper | undefined {
+export function parseStorageQueue(name: string): StorageQueue | undefined {
   const kind = (['dropped', 'delayed', 'history'] as const).find((one) => name.startsWith(PREFIXES[one]))
   return kind === undefined ? undefined : { kind, owner: name.slice(PREFIXES[kind].length) }
 }

@@ -27,7 +27,7 @@ export function UserForm({ user }: { readonly user: UserRecord | undefined }): J
   const [password, setPassword] = useState('')
   const [tags, setTags] = useState<readonly string[]>(user?.tags ?? [])
   const [vhost, setVhost] = useState('')
-  const [rights, setRights] = useState<PresetName>('all')
+  const [preset, setPreset] = useState<PresetName>('all')
   const others = tags.filter((tag) => !TAGS.some(([known]) => known === tag))
   const credentials = { keep: { password_hash: user?.password_hash }, set: { password }, none: {} }[secret]
   const choices = [
@@ -43,10 +43,10 @@ export function UserForm({ user }: { readonly user: UserRecord | undefined }): J
         next={
           vhost === ''
             ? undefined
-            : { method: 'PUT', path: apiPath('permissions', vhost, name), body: { ...PRESETS[rights] } }
+            : { method: 'PUT', path: apiPath('permissions', vhost, name), body: { ...PRESETS[preset] } }
         }
-        question={() => (user === undefined ? replaceWarning('user', name, 'api/users') : undefined)}
-        nextCtl={commandsOf({ name, isNew: user === undefined, secret, tags, vhost, rights })}
+        confirmation={() => (user === undefined ? replaceWarning('user', name, 'api/users') : undefined)}
+        nextCtl={commandsOf({ name, isNew: user === undefined, secret, tags, vhost, preset })}
         problem={secret === 'set' && password === '' ? 'Enter a password.' : undefined}
         onDone={() => (user === undefined ? go(hashOf(['users', name])) : closeForm())}
       >
@@ -63,7 +63,7 @@ export function UserForm({ user }: { readonly user: UserRecord | undefined }): J
           />
         ) : null}
         {vhost === '' ? null : (
-          <ChoiceField label="Permissions" value={rights} values={PRESET_CHOICES} onChange={setRights} />
+          <ChoiceField label="Permissions" value={preset} values={PRESET_CHOICES} onChange={setPreset} />
         )}
         <fieldset class="form">
           <legend>Tags</legend>
@@ -89,12 +89,12 @@ interface Typed {
   readonly secret: Secret
   readonly tags: readonly string[]
   readonly vhost: string
-  readonly rights: PresetName
+  readonly preset: PresetName
 }
 
 /** `ctl` prompts for the password, because the commands omit it. */
-function commandsOf({ name, isNew, secret, tags, vhost, rights }: Typed): readonly (readonly string[])[] {
-  const { configure, write, read } = PRESETS[rights]
+function commandsOf({ name, isNew, secret, tags, vhost, preset }: Typed): readonly (readonly string[])[] {
+  const { configure, write, read } = PRESETS[preset]
   return [
     ...(isNew ? [ctlWords('add_user', secret === 'none' ? [name, ''] : [name])] : []),
     ...(!isNew && secret === 'set' ? [ctlWords('change_password', [name])] : []),

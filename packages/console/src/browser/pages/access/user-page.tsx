@@ -4,9 +4,9 @@ import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { Tag } from '../../parts/name.tsx'
 import { Failure, Loading, Notice } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
-import { askFirst } from '../../parts/confirmation.tsx'
+import { confirmAction } from '../../parts/confirmation.tsx'
 import { go } from '../../state/address-bar.ts'
-import { apiPath, ask } from '../../state/api.ts'
+import { apiPath, callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import type { Permission, TopicPermission, UserRecord } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
@@ -51,7 +51,7 @@ export function UserPage({ name }: { readonly name: string }): JSX.Element {
           user === undefined ? null : (
             <>
               <FormLink form="change">Edit</FormLink>
-              <button type="button" class="danger" onClick={() => void askToDelete(name)}>
+              <button type="button" class="danger" onClick={() => void confirmDelete(name)}>
                 Delete
               </button>
             </>
@@ -91,9 +91,9 @@ export function UserPage({ name }: { readonly name: string }): JSX.Element {
   )
 }
 
-async function askToDelete(name: string): Promise<void> {
-  const connections = await ask<readonly unknown[]>(apiPath('connections', 'username', name))
-  askFirst({
+async function confirmDelete(name: string): Promise<void> {
+  const connections = await callApi<readonly unknown[]>(apiPath('connections', 'username', name))
+  confirmAction({
     title: `Delete user ${name}?`,
     lines: [
       'The user’s permissions will be deleted',
@@ -103,7 +103,7 @@ async function askToDelete(name: string): Promise<void> {
     ],
     typed: connections.length > 0 ? name : undefined,
     button: 'Delete user',
-    steps: [{ name, run: () => ask(apiPath('users', name), { method: 'DELETE' }) }],
+    steps: [{ name, run: () => callApi(apiPath('users', name), { method: 'DELETE' }) }],
     onDone: (failed) => {
       if (failed.length === 0) go(hashOf(['users']))
     },

@@ -9,10 +9,10 @@ import type { Permission, UserRecord } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { UserForm } from './user-form.tsx'
 
-type Rights = ReadonlyMap<string, readonly Permission[]>
+type Permissions = ReadonlyMap<string, readonly Permission[]>
 
-function columns(rights: Rights): readonly Column<UserRecord>[] {
-  const vhostsOf = ({ name }: UserRecord): readonly string[] => rights.get(name)?.map(({ vhost }) => vhost) ?? []
+function columns(permissions: Permissions): readonly Column<UserRecord>[] {
+  const vhostsOf = ({ name }: UserRecord): readonly string[] => permissions.get(name)?.map(({ vhost }) => vhost) ?? []
   return [
     {
       id: 'name',

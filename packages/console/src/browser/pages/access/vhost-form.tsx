@@ -30,7 +30,7 @@ export function VhostForm({ vhost }: { readonly vhost: Vhost | undefined }): JSX
         action={vhost === undefined ? 'Add virtual host' : 'Save virtual host'}
         request={{ method: 'PUT', path: apiPath('vhosts', name), body }}
         ctl={vhost === undefined ? ctlWords('add_vhost', [name], options) : undefined}
-        question={() => (vhost === undefined ? replaceWarning('vhost', name, 'api/vhosts') : undefined)}
+        confirmation={() => (vhost === undefined ? replaceWarning('vhost', name, 'api/vhosts') : undefined)}
         nextCtl={
           isTraced === (vhost?.tracing === true)
             ? []

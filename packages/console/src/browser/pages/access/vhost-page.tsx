@@ -5,9 +5,9 @@ import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { State } from '../../parts/name.tsx'
 import { LoadState } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
-import { askFirst } from '../../parts/confirmation.tsx'
+import { confirmAction } from '../../parts/confirmation.tsx'
 import { go } from '../../state/address-bar.ts'
-import { apiPath, ask, withQuery } from '../../state/api.ts'
+import { apiPath, callApi, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { type Page, type Permission, rateOrZero, UNKNOWN_RATES, type Vhost } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
@@ -33,7 +33,7 @@ export function VhostPage({ name }: { readonly name: string }): JSX.Element {
                 Queues
               </a>
               <FormLink form="change">Edit</FormLink>
-              <button type="button" class="danger" onClick={() => void askToDelete(name)}>
+              <button type="button" class="danger" onClick={() => void confirmDelete(name)}>
                 Delete
               </button>
             </>
@@ -93,12 +93,12 @@ function NodeStates({ vhost: { cluster_state: states = {} } }: { readonly vhost:
   )
 }
 
-async function askToDelete(name: string): Promise<void> {
-  const queues = await ask<Page<unknown>>(apiPath('queues', name), {
+async function confirmDelete(name: string): Promise<void> {
+  const queues = await callApi<Page<unknown>>(apiPath('queues', name), {
     query: { page: 1, page_size: 1, columns: 'name' },
   })
-  const vhost = await ask<Vhost>(apiPath('vhosts', name))
-  askFirst({
+  const vhost = await callApi<Vhost>(apiPath('vhosts', name))
+  confirmAction({
     title: `Delete vhost ${name}?`,
     lines: [
       `${counted(queues.total_count, 'queue')} with ${counted(vhost.messages ?? 0, 'message')} will be lost`,
@@ -107,7 +107,7 @@ async function askToDelete(name: string): Promise<void> {
     ],
     typed: name,
     button: 'Delete vhost',
-    steps: [{ name, run: () => ask(apiPath('vhosts', name), { method: 'DELETE' }) }],
+    steps: [{ name, run: () => callApi(apiPath('vhosts', name), { method: 'DELETE' }) }],
     onDone: (failed) => {
       if (failed.length === 0) go(hashOf(['vhosts']))
     },

@@ -7,12 +7,12 @@ import { countColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink, Tag } from '../../parts/name.tsx'
 import { address } from '../../state/address-bar.ts'
-import { apiPath, ask, withQuery } from '../../state/api.ts'
+import { apiPath, callApi, withQuery } from '../../state/api.ts'
 import type { Application, Connection, Page } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText, trafficText } from '../../text/amounts.ts'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
-import { askToClose, mayClose } from './close-connections.ts'
+import { confirmClose, mayClose } from './close-connections.ts'
 
 /** Stands for unnamed clients in the URL, which omits empty values. */
 const UNNAMED = '(none)'
@@ -112,8 +112,8 @@ const ALL: readonly Column<Application>[] = [
 
 async function closeAll({ name, user: of }: Named): Promise<void> {
   const query = { application: name, user: of, page: 1, page_size: CLOSED_MAX, columns: 'name,user_provided_name,user' }
-  const { items } = await ask<Page<Connection>>(withQuery(apiPath('connections'), query))
-  if (items.length > 0) askToClose(items, () => undefined)
+  const { items } = await callApi<Page<Connection>>(withQuery(apiPath('connections'), query))
+  if (items.length > 0) confirmClose(items, () => undefined)
 }
 
 export function ApplicationsPage(): JSX.Element {

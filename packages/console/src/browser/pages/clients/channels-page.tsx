@@ -16,7 +16,7 @@ import { countText, rateText } from '../../text/amounts.ts'
 import { RangeChoice, rangeOf } from '../../parts/chart/range.tsx'
 import { VhostChoice } from '../../parts/form/vhost-choice.tsx'
 import { CHANNEL_COLUMNS, channelKey } from './channel-columns.tsx'
-import { askToClose, mayClose } from './close-connections.ts'
+import { confirmClose, mayClose } from './close-connections.ts'
 import { clientsPath } from './connections-page.tsx'
 import { CONSUMER_COLUMNS, consumerKey } from './consumer-columns.tsx'
 
@@ -87,7 +87,7 @@ function CloseButton({ channel }: { readonly channel: Channel }): JSX.Element | 
   const name = channel.connection_details?.name
   if (name === undefined || !mayClose(channel)) return null
   return (
-    <button type="button" class="danger" onClick={() => askToClose([{ name }], () => go(hashOf(['channels'])))}>
+    <button type="button" class="danger" onClick={() => confirmClose([{ name }], () => go(hashOf(['channels'])))}>
       Close connection
     </button>
   )

@@ -1,5 +1,5 @@
-import { askFirst, reason } from '../../parts/confirmation.tsx'
-import { apiPath, ask } from '../../state/api.ts'
+import { confirmAction, reason } from '../../parts/confirmation.tsx'
+import { apiPath, callApi } from '../../state/api.ts'
 import { isAdministrator, user } from '../../state/session.ts'
 import type { Connection } from '../../state/api-types.ts'
 import { counted } from '../../text/amounts.ts'
@@ -8,7 +8,7 @@ type Asked = Pick<Connection, 'name' | 'user_provided_name' | 'user'>
 
 const closing = ({ name }: Asked): Promise<unknown> => {
   const why = reason.value.replace(/[^\x20-\x7e]/g, '?').trim() // HTTP headers only allow ASCII.
-  return ask(apiPath('connections', name), { method: 'DELETE', headers: why === '' ? {} : { 'x-reason': why } })
+  return callApi(apiPath('connections', name), { method: 'DELETE', headers: why === '' ? {} : { 'x-reason': why } })
 }
 
 /** Monitoring users see all connections but can only close their own. */
@@ -16,13 +16,13 @@ export function mayClose({ user: of }: Pick<Connection, 'user'>): boolean {
   return isAdministrator.value || of === user.value?.name
 }
 
-export function askToClose(connections: readonly Asked[], done: () => void): void {
+export function confirmClose(connections: readonly Asked[], done: () => void): void {
   const [first] = connections
   const isOne = connections.length === 1
   const what = isOne
     ? `connection ${first?.user_provided_name ?? first?.name}`
     : counted(connections.length, 'connection')
-  askFirst({
+  confirmAction({
     title: `Close ${what}?`,
     lines: [
       'Unacknowledged messages will be requeued. Most clients reconnect automatically',

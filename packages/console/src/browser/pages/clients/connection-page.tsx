@@ -17,7 +17,7 @@ import { hashOf } from '../../text/address.ts'
 import { bytesText, countText, trafficText } from '../../text/amounts.ts'
 import { RangeChoice, rangeOf } from '../../parts/chart/range.tsx'
 import { CHANNEL_COLUMNS, channelKey } from './channel-columns.tsx'
-import { askToClose, mayClose } from './close-connections.ts'
+import { confirmClose, mayClose } from './close-connections.ts'
 import { ConnectionState, libraryOf } from './connection-columns.tsx'
 
 export function ConnectionPage({ name }: { readonly name: string }): JSX.Element {
@@ -37,7 +37,7 @@ export function ConnectionPage({ name }: { readonly name: string }): JSX.Element
             <button
               type="button"
               class="danger"
-              onClick={() => askToClose([connection], () => go(hashOf(['connections'])))}
+              onClick={() => confirmClose([connection], () => go(hashOf(['connections'])))}
             >
               Close
             </button>

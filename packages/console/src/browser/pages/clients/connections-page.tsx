@@ -8,7 +8,7 @@ import type { Connection } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { VhostChoice } from '../../parts/form/vhost-choice.tsx'
 import { askedClients, askedText } from './applications-page.tsx'
-import { askToClose, mayClose } from './close-connections.ts'
+import { confirmClose, mayClose } from './close-connections.ts'
 import { CONNECTION_COLUMNS, connectionKey } from './connection-columns.tsx'
 
 /** The API path of the connections or channels in the selected vhost, or in all vhosts. */
@@ -50,7 +50,7 @@ export function ConnectionsPage(): JSX.Element {
       fields={['user']}
       bulk={(connections, clear) =>
         !connections.every(mayClose) ? null : (
-          <button type="button" class="danger" onClick={() => askToClose(connections, clear)}>
+          <button type="button" class="danger" onClick={() => confirmClose(connections, clear)}>
             Close
           </button>
         )

@@ -13,8 +13,8 @@ import { COLOURS, type Colour, clusterColour, clusterName, hasNodes } from '../.
 import { useLive } from '../../state/live.ts'
 import { isAdministrator } from '../../state/session.ts'
 import { ctlWords } from '../../text/shell.ts'
-import { type ClusterFacts, clusterWord, separations } from './cluster-text.ts'
-import { KeptAside } from './saved-messages.tsx'
+import { type ClusterFacts, clusterSummary, separations } from './cluster-text.ts'
+import { SavedMessages } from './saved-messages.tsx'
 import { memberColumns } from './member-columns.tsx'
 import { NodeTable } from './node-table.tsx'
 
@@ -125,7 +125,7 @@ export function ClusterPage(): JSX.Element {
 }
 
 function Members({ facts }: { readonly facts: ClusterFacts }): JSX.Element {
-  const { tone, text } = clusterWord(facts)
+  const { tone, text } = clusterSummary(facts)
   return (
     <>
       <Notice tone={tone} title={text} />
@@ -147,7 +147,7 @@ function Members({ facts }: { readonly facts: ClusterFacts }): JSX.Element {
       <Section title="Members">
         <Table label="Members" columns={memberColumns(facts)} rows={facts.members} keyOf={({ name }) => name} />
       </Section>
-      <KeptAside members={facts.members} />
+      <SavedMessages members={facts.members} />
     </>
   )
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type ClusterFacts, type ClusterMember, clusterWord, separations, stayReason } from './cluster-text.ts'
+import { type ClusterFacts, type ClusterMember, clusterSummary, separations, unsafeToStopReason } from './cluster-text.ts'
 
 const VIEW = { leader: null, reaches: ['a', 'b', 'c'], partition: null }
 const member = (name: string, changes: Partial<ClusterMember> = {}): ClusterMember => ({
@@ -25,26 +25,26 @@ const cluster = (running: number, members: readonly ClusterMember[]): ClusterFac
 
 test('it is said which node may be stopped', () => {
   const held = { may_be_stopped: false, queues_stopping: 4 }
-  expect(clusterWord(cluster(3, [member('a', held), member('b'), member('c', held)]))).toEqual({
+  expect(clusterSummary(cluster(3, [member('a', held), member('b'), member('c', held)]))).toEqual({
     tone: 'good',
     text: '3 of 3 disc nodes running, quorum available; b can be stopped safely.',
   })
-  expect(clusterWord(cluster(3, [member('a'), member('b'), member('c')])).text).toContain('one of a, b and c can')
-  expect(stayReason(member('a', held))).toBe('4 queues would be unavailable')
+  expect(clusterSummary(cluster(3, [member('a'), member('b'), member('c')])).text).toContain('one of a, b and c can')
+  expect(unsafeToStopReason(member('a', held))).toBe('4 queues would be unavailable')
 })
 
 test('a majority that is lost, or nearly, is said first', () => {
   const down = { running: false, may_be_stopped: false }
   const last = member('a', { may_be_stopped: false })
-  expect(clusterWord(cluster(1, [last, member('b', down), member('c', down)])).tone).toBe('bad')
-  expect(clusterWord(cluster(2, [last, last, member('c', down)])).text).toContain('quorum will be lost')
-  expect(stayReason(last)).toBe('required for quorum')
+  expect(clusterSummary(cluster(1, [last, member('b', down), member('c', down)])).tone).toBe('bad')
+  expect(clusterSummary(cluster(2, [last, last, member('c', down)])).text).toContain('quorum will be lost')
+  expect(unsafeToStopReason(last)).toBe('required for quorum')
 })
 
 test('a node that is cut off does not call the majority safe, and says since when it misses the others', () => {
   const view = { ...VIEW, reaches: ['a'], misses_since: { b: 7_000, c: 5_000 } }
   const facts = cluster(3, [member('a', { view }), member('b', { view: null }), member('c', { view: null })])
-  expect(clusterWord(facts)).toMatchObject({
+  expect(clusterSummary(facts)).toMatchObject({
     tone: 'bad',
     text: expect.stringContaining('1 of 3 disc nodes reachable'),
   })

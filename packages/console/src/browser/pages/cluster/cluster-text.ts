@@ -49,12 +49,12 @@ export interface ClusterFacts {
   readonly members: readonly ClusterMember[]
 }
 
-export interface ClusterWord {
+export interface ClusterSummary {
   readonly tone: 'good' | 'fair' | 'bad'
   readonly text: string
 }
 
-export function clusterWord({ disc_nodes: disc, members }: ClusterFacts): ClusterWord {
+export function clusterSummary({ disc_nodes: disc, members }: ClusterFacts): ClusterSummary {
   const begin = `${disc.running} of ${counted(disc.total, 'disc node')} running`
   if (disc.running < disc.majority)
     return { tone: 'bad', text: `${begin}: no quorum, so declarations and other changes will fail.` }
@@ -97,7 +97,7 @@ function oneOf(names: readonly string[]): string {
 }
 
 /** Why a node cannot be stopped safely. Empty if it can. */
-export function stayReason({ queues_stopping: queues, may_be_stopped: isFree, running }: ClusterMember): string {
+export function unsafeToStopReason({ queues_stopping: queues, may_be_stopped: isFree, running }: ClusterMember): string {
   if (!running || isFree) return ''
   return queues > 0 ? `${counted(queues, 'queue')} would be unavailable` : 'required for quorum'
 }

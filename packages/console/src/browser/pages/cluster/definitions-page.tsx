@@ -4,8 +4,8 @@ import { useState } from 'preact/hooks'
 import { save } from '../../parts/download.ts'
 import { Section } from '../../parts/facts.tsx'
 import { Notice } from '../../parts/notice.tsx'
-import { askFirst } from '../../parts/confirmation.tsx'
-import { apiPath, ask, reasonOf } from '../../state/api.ts'
+import { confirmAction } from '../../parts/confirmation.tsx'
+import { apiPath, callApi, reasonOf } from '../../state/api.ts'
 import { clusterName } from '../../state/cluster.ts'
 import { fileName } from '../../text/csv.ts'
 import { exactText, indentedJson } from '../../text/exact-json.ts'
@@ -42,7 +42,7 @@ function Export(): JSX.Element {
   const [error, setError] = useState('')
   const run = async (): Promise<void> => {
     try {
-      const all = await ask<Definitions>(pathOf(vhost), { isExact: true })
+      const all = await callApi<Definitions>(pathOf(vhost), { isExact: true })
       const text = exactText(hasPasswords ? all : withoutPasswords(all))
       save(fileName([clusterName.value, vhost, 'definitions'], 'json'), 'application/json', `${indentedJson(text)}\n`)
       setError('')
@@ -94,14 +94,14 @@ function Import(): JSX.Element {
   }
   const start = (): void => {
     if (chosen === undefined) return
-    askFirst({
+    confirmAction({
       title: `Import ${chosen.name}?`,
       lines: [
         ...chosen.summary,
         'Existing users, permissions, policies and parameters are replaced. Nothing is deleted',
       ],
       button: 'Import',
-      steps: [{ name: chosen.name, run: () => ask(pathOf(vhost), { method: 'POST', body: chosen.content }) }],
+      steps: [{ name: chosen.name, run: () => callApi(pathOf(vhost), { method: 'POST', body: chosen.content }) }],
       onDone: (failed) => setDone(failed.length === 0),
     })
   }

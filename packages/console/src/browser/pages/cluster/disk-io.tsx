@@ -16,7 +16,7 @@ const SORTS: readonly Sort[] = [
 ]
 
 /** Renders nothing for nodes without I/O counters: older versions and in-memory nodes. */
-export function DiskWork({ node }: { readonly node: Counted }): JSX.Element | null {
+export function DiskIo({ node }: { readonly node: Counted }): JSX.Element | null {
   if (node['io_sync_count'] === undefined) return null
   const number = (title: string, cell: Column<Sort>['cell'], isMain = false): Column<Sort> => ({
     id: title,

@@ -3,8 +3,8 @@ import type { Column } from '../../parts/list/column.ts'
 import { textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { State } from '../../parts/name.tsx'
-import { askFirst } from '../../parts/confirmation.tsx'
-import { apiPath, ask } from '../../state/api.ts'
+import { confirmAction } from '../../parts/confirmation.tsx'
+import { apiPath, callApi } from '../../state/api.ts'
 
 interface Flag {
   readonly name: string
@@ -12,15 +12,15 @@ interface Flag {
   readonly state: string
 }
 
-function askToEnable(name: string): void {
-  askFirst({
+function confirmEnable(name: string): void {
+  confirmAction({
     title: name === 'all' ? 'Enable all feature flags?' : `Enable ${name}?`,
     lines: [
       'A feature flag cannot be disabled again',
       'Nodes running versions without the flag will be unable to join the cluster',
     ],
     button: 'Enable',
-    steps: [{ name, run: () => ask(apiPath('feature-flags', name, 'enable'), { method: 'PUT', body: {} }) }],
+    steps: [{ name, run: () => callApi(apiPath('feature-flags', name, 'enable'), { method: 'PUT', body: {} }) }],
   })
 }
 
@@ -42,7 +42,7 @@ const COLUMNS: readonly Column<Flag>[] = [
     isMain: true,
     cell: ({ name, state }) =>
       state === 'disabled' ? (
-        <button type="button" class="small" onClick={() => askToEnable(name)}>
+        <button type="button" class="small" onClick={() => confirmEnable(name)}>
           Enable
         </button>
       ) : null,
@@ -61,7 +61,7 @@ export function FeatureFlagsPage(): JSX.Element {
       keyOf={({ name }) => name}
       nameOf={({ name }) => name}
       actions={
-        <button type="button" onClick={() => askToEnable('all')}>
+        <button type="button" onClick={() => confirmEnable('all')}>
           Enable all
         </button>
       }

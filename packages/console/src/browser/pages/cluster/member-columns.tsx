@@ -3,7 +3,7 @@ import type { Column } from '../../parts/list/column.ts'
 import { ObjectLink, State, Tag } from '../../parts/name.tsx'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
-import { type ClusterFacts, type ClusterMember, stayReason } from './cluster-text.ts'
+import { type ClusterFacts, type ClusterMember, unsafeToStopReason } from './cluster-text.ts'
 
 function stateWord({ running, maintenance, view }: ClusterMember): string {
   if (!running) return 'down'
@@ -59,7 +59,7 @@ export function memberColumns({ metadata_leader: leader }: ClusterFacts): readon
         !member.running ? null : member.may_be_stopped ? (
           <Tag text="yes" tone="good" />
         ) : (
-          <Tag text={`no: ${stayReason(member)}`} tone="fair" />
+          <Tag text={`no: ${unsafeToStopReason(member)}`} tone="fair" />
         ),
     },
   ]

@@ -13,7 +13,7 @@ import { bytesText, countText, isKnown } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { PortList } from './churn-and-listeners.tsx'
 import { RangeChoice, rangeOf } from '../../parts/chart/range.tsx'
-import { DiskWork } from './disk-io.tsx'
+import { DiskIo } from './disk-io.tsx'
 import { DiskMeter, stateOf } from './node-table.tsx'
 
 export function NodePage({ name }: { readonly name: string }): JSX.Element {
@@ -81,7 +81,7 @@ function Running({ node }: { readonly node: Node }): JSX.Element {
           text={countText}
         />
       </div>
-      <DiskWork node={node as unknown as Counted} />
+      <DiskIo node={node as unknown as Counted} />
       <div class="columns">
         <Section title="Memory breakdown">
           <MemoryParts memory={node.memory} />

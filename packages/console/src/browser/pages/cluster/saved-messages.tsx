@@ -29,11 +29,11 @@ const COLUMNS: readonly Column<Kept>[] = [
     isMain: true,
     cell: ({ messages }) => countText(messages),
   },
-  { id: 'way', title: 'Republishing', isMain: true, cell: (kept) => <WayBack kept={kept} /> },
+  { id: 'way', title: 'Republishing', isMain: true, cell: (kept) => <RepublishStatus kept={kept} /> },
   { id: 'file', title: 'File', cell: ({ file }) => <Name text={file} /> },
 ]
 
-function WayBack({ kept: { state, reason, vhost, queue } }: { readonly kept: Kept }): JSX.Element {
+function RepublishStatus({ kept: { state, reason, vhost, queue } }: { readonly kept: Kept }): JSX.Element {
   if (state === 'publishing') return <>In progress.</>
   if (state === 'kept') return <>Manual, because cluster_partition_handling.autoheal.salvage is set to keep.</>
   if (reason !== NO_QUEUE || queue === '')
@@ -49,7 +49,7 @@ function WayBack({ kept: { state, reason, vhost, queue } }: { readonly kept: Kep
   )
 }
 
-export function KeptAside({ members }: { readonly members: readonly ClusterMember[] }): JSX.Element | null {
+export function SavedMessages({ members }: { readonly members: readonly ClusterMember[] }): JSX.Element | null {
   const kept = members.flatMap(({ name: node, state }) => (state?.kept_aside ?? []).map((one) => ({ ...one, node })))
   if (kept.length === 0) return null
   return (

@@ -7,7 +7,7 @@ import { Failure, Loading } from '../../parts/notice.tsx'
 import type { Live } from '../../state/live.ts'
 import type { Binding } from '../../state/api-types.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
-import { askToUnbind } from './exchange-actions.tsx'
+import { confirmUnbind } from './exchange-actions.tsx'
 
 interface BindingTableProps {
   readonly live: Live<readonly Binding[]>
@@ -40,7 +40,7 @@ export function BindingTable({ live, end, mayUnbind }: BindingTableProps): JSX.E
       isMain: true,
       cell: (binding) =>
         binding.source === '' || !mayUnbind ? null : (
-          <button type="button" class="plain small" onClick={() => askToUnbind(binding)}>
+          <button type="button" class="plain small" onClick={() => confirmUnbind(binding)}>
             Unbind
           </button>
         ),

@@ -1,9 +1,9 @@
 import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
-import { askFirst } from '../../parts/confirmation.tsx'
+import { confirmAction } from '../../parts/confirmation.tsx'
 import { go } from '../../state/address-bar.ts'
-import { apiPath, ask, withQuery } from '../../state/api.ts'
-import type { Rights } from '../../state/permissions.ts'
+import { apiPath, callApi, withQuery } from '../../state/api.ts'
+import type { Permissions } from '../../state/permissions.ts'
 import type { Binding, Exchange } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
@@ -12,22 +12,22 @@ import { PublishForm } from './publish-form.tsx'
 
 interface ActionsProps {
   readonly exchange: Exchange
-  readonly rights: Rights
+  readonly permissions: Permissions
   /** The number of messages that the exchange stores. */
   readonly waiting: number
 }
 
-export function ExchangeActions({ exchange, rights, waiting }: ActionsProps): JSX.Element {
+export function ExchangeActions({ exchange, permissions, waiting }: ActionsProps): JSX.Element {
   const { vhost, name, internal } = exchange
   const isOwn = name !== '' && !name.startsWith('amq.')
-  const mayPublish = rights.publish && internal !== true
-  const mayBind = rights.read && name !== ''
+  const mayPublish = permissions.publish && internal !== true
+  const mayBind = permissions.read && name !== ''
   return (
     <>
       {mayPublish ? <FormLink form="publish">Publish</FormLink> : null}
       {mayBind ? <FormLink form="bind">Bind</FormLink> : null}
-      {isOwn && rights.configure ? (
-        <button type="button" class="danger" onClick={() => void askToDelete(exchange, waiting)}>
+      {isOwn && permissions.configure ? (
+        <button type="button" class="danger" onClick={() => void confirmDelete(exchange, waiting)}>
           Delete
         </button>
       ) : null}
@@ -40,15 +40,15 @@ export function ExchangeActions({ exchange, rights, waiting }: ActionsProps): JS
 }
 
 /** Fetches the bindings first, so that the confirmation shows current counts. */
-async function askToDelete(exchange: Exchange, waiting: number): Promise<void> {
+async function confirmDelete(exchange: Exchange, waiting: number): Promise<void> {
   const { vhost, name } = exchange
   const [outgoing, incoming] = await Promise.all(
     ['source', 'destination'].map((end) =>
-      ask<readonly unknown[]>(apiPath('exchanges', vhost, name, 'bindings', end), { query: { columns: 'source' } }),
+      callApi<readonly unknown[]>(apiPath('exchanges', vhost, name, 'bindings', end), { query: { columns: 'source' } }),
     ),
   )
   const count = (outgoing?.length ?? 0) + (incoming?.length ?? 0)
-  askFirst({
+  confirmAction({
     title: `Delete exchange ${name}?`,
     vhost,
     lines: [
@@ -62,7 +62,7 @@ async function askToDelete(exchange: Exchange, waiting: number): Promise<void> {
       {
         name,
         run: () =>
-          ask(withQuery(apiPath('exchanges', vhost, name), { 'if-unused': count === 0 ? true : undefined }), {
+          callApi(withQuery(apiPath('exchanges', vhost, name), { 'if-unused': count === 0 ? true : undefined }), {
             method: 'DELETE',
           }),
       },
@@ -70,12 +70,12 @@ async function askToDelete(exchange: Exchange, waiting: number): Promise<void> {
     onDone: (failed) => {
       if (failed.length === 0) go(hashOf(['exchanges']))
       // The exchange may have gained a binding. Ask again with new counts, or keep the dialog if that fails.
-      else askToDelete(exchange, waiting).catch(() => undefined)
+      else confirmDelete(exchange, waiting).catch(() => undefined)
     },
   })
 }
 
-export function askToUnbind({
+export function confirmUnbind({
   vhost,
   source,
   destination,
@@ -84,7 +84,7 @@ export function askToUnbind({
   properties_key,
 }: Binding): void {
   const kind = type === 'queue' ? 'q' : 'e'
-  askFirst({
+  confirmAction({
     title: `Unbind ${destination} from ${source}?`,
     vhost,
     lines: [`Messages with the routing key “${key}” will no longer be routed by this binding`],
@@ -93,7 +93,7 @@ export function askToUnbind({
       {
         name: destination,
         run: () =>
-          ask(apiPath('bindings', vhost, 'e', source, kind, destination, properties_key), { method: 'DELETE' }),
+          callApi(apiPath('bindings', vhost, 'e', source, kind, destination, properties_key), { method: 'DELETE' }),
       },
     ],
   })

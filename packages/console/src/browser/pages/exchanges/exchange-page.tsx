@@ -7,14 +7,14 @@ import { Loading, LoadState } from '../../parts/notice.tsx'
 import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import { type Rights, useRights } from '../../state/permissions.ts'
+import { type Permissions, usePermissions } from '../../state/permissions.ts'
 import type { Binding, Exchange } from '../../state/api-types.ts'
 import { DEFAULT_EXCHANGE, hashOf } from '../../text/address.ts'
 import { countText, rateText } from '../../text/amounts.ts'
 import { MessagesTab } from '../messages/messages-tab.tsx'
 import { RangeChoice, rangeOf } from '../../parts/chart/range.tsx'
-import { type Keeper, keeperName } from '../../text/storage-queue-name.ts'
-import { useKept } from '../../state/storage-queue.ts'
+import { type StorageQueue, storageQueueName } from '../../text/storage-queue-name.ts'
+import { useStorageQueue } from '../../state/storage-queue.ts'
 import { BindingTable } from './binding-table.tsx'
 import { ExchangeActions } from './exchange-actions.tsx'
 import { ExchangeFeatures } from './exchanges-page.tsx'
@@ -32,9 +32,9 @@ export function ExchangePage({ vhost, name }: { readonly vhost: string; readonly
     withQuery(apiPath('exchanges', vhost, name), historyQuery(['msg_rates'], rangeOf())),
   )
   const isDefault = name === DEFAULT_EXCHANGE
-  const rights = useRights('exchanges', vhost, exchange === undefined ? undefined : name)
-  const keeper = exchange === undefined ? undefined : keeperOfExchange(exchange)
-  const kept = useKept(vhost, keeper)
+  const permissions = usePermissions('exchanges', vhost, exchange === undefined ? undefined : name)
+  const storage = exchange === undefined ? undefined : storageOfExchange(exchange)
+  const kept = useStorageQueue(vhost, storage)
   const waiting = kept?.messages ?? 0
   return (
     <>
@@ -42,7 +42,7 @@ export function ExchangePage({ vhost, name }: { readonly vhost: string; readonly
         above={['Exchanges', hashOf(['exchanges'])]}
         name={isDefault ? '(default)' : name}
         actions={
-          exchange === undefined ? null : <ExchangeActions exchange={exchange} rights={rights} waiting={waiting} />
+          exchange === undefined ? null : <ExchangeActions exchange={exchange} permissions={permissions} waiting={waiting} />
         }
         tags={
           exchange === undefined ? null : (
@@ -55,11 +55,11 @@ export function ExchangePage({ vhost, name }: { readonly vhost: string; readonly
       <LoadState value={exchange} error={error} what={`exchange ${name}`} name={name} />
       {exchange === undefined ? null : (
         <>
-          {keeper?.kind !== 'delayed' ? null : (
+          {storage?.kind !== 'delayed' ? null : (
             <Tabs tabs={[STATE, { ...DELAYED, title: `${DELAYED.title} (${countText(waiting)})` }]} />
           )}
-          {keeper?.kind !== 'delayed' || openTab([STATE, DELAYED]) === STATE.id ? (
-            <ExchangeState exchange={exchange} rights={rights} />
+          {storage?.kind !== 'delayed' || openTab([STATE, DELAYED]) === STATE.id ? (
+            <ExchangeState exchange={exchange} permissions={permissions} />
           ) : kept === undefined ? (
             <Loading />
           ) : kept === null ? (
@@ -73,7 +73,7 @@ export function ExchangePage({ vhost, name }: { readonly vhost: string; readonly
   )
 }
 
-function ExchangeState({ exchange, rights }: { readonly exchange: Exchange; readonly rights: Rights }): JSX.Element {
+function ExchangeState({ exchange, permissions }: { readonly exchange: Exchange; readonly permissions: Permissions }): JSX.Element {
   const { vhost, name } = exchange
   return (
     <>
@@ -86,23 +86,23 @@ function ExchangeState({ exchange, rights }: { readonly exchange: Exchange; read
           The default exchange routes each message to the queue named by its routing key. You cannot add bindings to it.
         </p>
       ) : (
-        <Bindings vhost={vhost} name={name} rights={rights} />
+        <Bindings vhost={vhost} name={name} permissions={permissions} />
       )}
       <Section title="Settings">
-        <Rules exchange={exchange} />
+        <Settings exchange={exchange} />
       </Section>
     </>
   )
 }
 
-function keeperOfExchange({ name, type }: Exchange): Keeper | undefined {
+function storageOfExchange({ name, type }: Exchange): StorageQueue | undefined {
   if (type === 'x-delayed-message') return { kind: 'delayed', owner: name }
   return type === 'x-recent-history' ? { kind: 'history', owner: name } : undefined
 }
 
-function Rules({ exchange }: { readonly exchange: Exchange }): JSX.Element {
-  const keeper = keeperOfExchange(exchange)
-  const kept = keeper === undefined ? undefined : keeperName(keeper)
+function Settings({ exchange }: { readonly exchange: Exchange }): JSX.Element {
+  const storage = storageOfExchange(exchange)
+  const kept = storage === undefined ? undefined : storageQueueName(storage)
   return (
     <Facts
       facts={[
@@ -116,16 +116,16 @@ function Rules({ exchange }: { readonly exchange: Exchange }): JSX.Element {
   )
 }
 
-function Bindings({ vhost, name, rights }: { readonly vhost: string; readonly name: string; readonly rights: Rights }) {
+function Bindings({ vhost, name, permissions }: { readonly vhost: string; readonly name: string; readonly permissions: Permissions }) {
   const outgoing = useLive<readonly Binding[]>(apiPath('exchanges', vhost, name, 'bindings', 'source'))
   const incoming = useLive<readonly Binding[]>(apiPath('exchanges', vhost, name, 'bindings', 'destination'))
   return (
     <div class="columns">
       <Section title="Bindings from this exchange">
-        <BindingTable live={outgoing} end="destination" mayUnbind={rights.read} />
+        <BindingTable live={outgoing} end="destination" mayUnbind={permissions.read} />
       </Section>
       <Section title="Bindings to this exchange">
-        <BindingTable live={incoming} end="source" mayUnbind={rights.write} />
+        <BindingTable live={incoming} end="source" mayUnbind={permissions.write} />
       </Section>
     </div>
   )

@@ -6,9 +6,9 @@ import type { JSX } from 'preact'
 import { Section } from '../../parts/facts.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
-import { askFirst } from '../../parts/confirmation.tsx'
+import { confirmAction } from '../../parts/confirmation.tsx'
 import { At } from '../../parts/time.tsx'
-import { apiPath, ask } from '../../state/api.ts'
+import { apiPath, callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { counted, countText } from '../../text/amounts.ts'
 
@@ -53,11 +53,11 @@ export function DamagedMessages({
     'message',
   )
   const forget = (): void =>
-    askFirst({
+    confirmAction({
       title: `Clear the damage records of queue ${name}?`,
       lines: [`${count} could not be read from disk. Only the records of the loss will be deleted`],
       button: 'Clear records',
-      steps: [{ name, run: () => ask(path, { method: 'DELETE' }) }],
+      steps: [{ name, run: () => callApi(path, { method: 'DELETE' }) }],
     })
   return (
     <Section

@@ -7,8 +7,8 @@ import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
 import { Name } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
-import { askFirst } from '../../parts/confirmation.tsx'
-import { ask, reasonOf } from '../../state/api.ts'
+import { confirmAction } from '../../parts/confirmation.tsx'
+import { callApi, reasonOf } from '../../state/api.ts'
 import { counted, countText } from '../../text/amounts.ts'
 
 interface PlannedKind {
@@ -78,7 +78,7 @@ export function MigrationPlan(): JSX.Element {
       ...(exclude === '' ? {} : { exclude }),
     }
     try {
-      setPlanned({ of, plan: await ask<Plan>('api/migration/plan', { method: 'POST', body: of }) })
+      setPlanned({ of, plan: await callApi<Plan>('api/migration/plan', { method: 'POST', body: of }) })
     } catch (failure) {
       setPlanned(undefined)
       setError(reasonOf(failure))
@@ -120,7 +120,7 @@ function Planned({ plan, of }: { readonly plan: Plan; readonly of: Addresses }):
   const differences = [...plan.warnings, ...plan.differences]
   const messages = kinds.reduce((sum, kind) => sum + kind.messages, 0)
   const start = (): void =>
-    askFirst({
+    confirmAction({
       title: `Start the migration from ${from}?`,
       lines: [
         'RabbitMQ’s definitions will be imported, and a shovel will be created for each queue',
@@ -128,7 +128,7 @@ function Planned({ plan, of }: { readonly plan: Plan; readonly of: Addresses }):
         'You can roll back at any time',
       ],
       button: 'Start migration',
-      steps: [{ name: 'migration', run: () => ask('api/migration', { method: 'PUT', body: of }) }],
+      steps: [{ name: 'migration', run: () => callApi('api/migration', { method: 'PUT', body: of }) }],
     })
   return (
     <>

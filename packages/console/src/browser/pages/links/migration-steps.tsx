@@ -3,8 +3,8 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Name } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
-import { askFirst } from '../../parts/confirmation.tsx'
-import { ask, reasonOf } from '../../state/api.ts'
+import { confirmAction } from '../../parts/confirmation.tsx'
+import { callApi, reasonOf } from '../../state/api.ts'
 import { counted, countText } from '../../text/amounts.ts'
 
 interface Proof {
@@ -25,7 +25,7 @@ export function MigrationSteps({ from, goal, left }: StepsProps): JSX.Element {
   const [state, setState] = useState('')
   const verify = (): void => {
     setState('Comparing both brokers. This can take half a minute …')
-    ask<Proof>('api/migration/proof').then(
+    callApi<Proof>('api/migration/proof').then(
       (found) => {
         setProof(found)
         setState('')
@@ -39,10 +39,10 @@ export function MigrationSteps({ from, goal, left }: StepsProps): JSX.Element {
         <button type="button" onClick={verify}>
           Verify
         </button>
-        <button type="button" onClick={() => askToTurn({ from, goal })}>
+        <button type="button" onClick={() => confirmReverse({ from, goal })}>
           {goal === 'here' ? 'Roll back …' : 'Resume migration …'}
         </button>
-        <button type="button" onClick={() => askToFinish(left)}>
+        <button type="button" onClick={() => confirmFinish(left)}>
           Finish …
         </button>
         <span role="status">{state}</span>
@@ -75,9 +75,9 @@ function ProofNotice({ proof: { totals, not_moved, missing, unknown } }: { reado
   )
 }
 
-function askToTurn({ from, goal }: Pick<StepsProps, 'from' | 'goal'>): void {
+function confirmReverse({ from, goal }: Pick<StepsProps, 'from' | 'goal'>): void {
   const isBack = goal === 'here'
-  askFirst({
+  confirmAction({
     title: isBack ? `Roll the migration back to ${from}?` : `Resume the migration from ${from}?`,
     lines: [
       'Messages will move in the opposite direction; none will be lost',
@@ -87,16 +87,16 @@ function askToTurn({ from, goal }: Pick<StepsProps, 'from' | 'goal'>): void {
     steps: [
       {
         name: 'migration',
-        run: () => ask('api/migration', { method: 'PUT', body: { goal: isBack ? 'there' : 'here' } }),
+        run: () => callApi('api/migration', { method: 'PUT', body: { goal: isBack ? 'there' : 'here' } }),
       },
     ],
   })
 }
 
 /** Finishing with data left on the source broker requires a typed confirmation. */
-function askToFinish(left: readonly string[]): void {
+function confirmFinish(left: readonly string[]): void {
   const isForced = left.length > 0
-  askFirst({
+  confirmAction({
     title: 'Finish the migration?',
     lines: isForced
       ? ['The following will remain on the source broker:', ...left]
@@ -107,7 +107,7 @@ function askToFinish(left: readonly string[]): void {
     typed: isForced ? 'finish' : undefined,
     button: isForced ? 'Finish anyway' : 'Finish migration',
     steps: [
-      { name: 'migration', run: () => ask(`api/migration${isForced ? '?force=true' : ''}`, { method: 'DELETE' }) },
+      { name: 'migration', run: () => callApi(`api/migration${isForced ? '?force=true' : ''}`, { method: 'DELETE' }) },
     ],
   })
 }

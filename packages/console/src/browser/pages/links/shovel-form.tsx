@@ -84,7 +84,7 @@ export function ShovelForm({ shovel }: { readonly shovel: Parameter | undefined 
         action={shovel === undefined ? 'Add shovel' : 'Save shovel'}
         request={{ method: 'PUT', path: apiPath('parameters', 'shovel', where, name), body: { value } }}
         ctl={ctlWords('set_parameter', ['shovel', name, exactText(value)], { vhost: where })}
-        question={() =>
+        confirmation={() =>
           shovel === undefined ? replaceWarning('shovel', name, apiPath('parameters', 'shovel', where)) : undefined
         }
         problem={table.ok ? undefined : table.problem}

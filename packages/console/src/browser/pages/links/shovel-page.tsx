@@ -5,10 +5,10 @@ import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { Name } from '../../parts/name.tsx'
 import { LoadState, Notice } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
-import { askFirst } from '../../parts/confirmation.tsx'
+import { confirmAction } from '../../parts/confirmation.tsx'
 import { At } from '../../parts/time.tsx'
 import { go } from '../../state/address-bar.ts'
-import { apiPath, ask } from '../../state/api.ts'
+import { apiPath, callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
@@ -77,19 +77,19 @@ function Actions({ vhost, name }: ShovelPageProps): JSX.Element {
     <>
       <FormLink form="change">Edit</FormLink>
       <ActionButton label="Restart" method="DELETE" path={apiPath('shovels', 'vhost', vhost, name, 'restart')} />
-      <button type="button" class="danger" onClick={() => askToDelete({ vhost, name })}>
+      <button type="button" class="danger" onClick={() => confirmDelete({ vhost, name })}>
         Delete
       </button>
     </>
   )
 }
 
-function askToDelete({ vhost, name }: ShovelPageProps): void {
-  askFirst({
+function confirmDelete({ vhost, name }: ShovelPageProps): void {
+  confirmAction({
     title: `Delete shovel ${name}?`,
     lines: ['Messages that have not been moved will stay at the source'],
     button: 'Delete shovel',
-    steps: [{ name, run: () => ask(apiPath('shovels', 'vhost', vhost, name), { method: 'DELETE' }) }],
+    steps: [{ name, run: () => callApi(apiPath('shovels', 'vhost', vhost, name), { method: 'DELETE' }) }],
     onDone: (failed) => {
       if (failed.length === 0) go(hashOf(['shovels']))
     },

@@ -67,7 +67,7 @@ export function UpstreamForm({ upstream }: { readonly upstream: Parameter | unde
         action={upstream === undefined ? 'Add upstream' : 'Save upstream'}
         request={{ method: 'PUT', path: apiPath('parameters', COMPONENT, where, name), body: { value } }}
         ctl={ctlWords('set_parameter', [COMPONENT, name, exactText(value)], { vhost: where })}
-        question={() =>
+        confirmation={() =>
           upstream === undefined ? replaceWarning('upstream', name, apiPath('parameters', COMPONENT, where)) : undefined
         }
         problem={table.ok ? undefined : table.problem}

@@ -4,9 +4,9 @@ import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name } from '../../parts/name.tsx'
-import { askFirst } from '../../parts/confirmation.tsx'
+import { confirmAction } from '../../parts/confirmation.tsx'
 import { address } from '../../state/address-bar.ts'
-import { apiPath, ask } from '../../state/api.ts'
+import { apiPath, callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { shownJson } from '../../text/shell.ts'
@@ -48,7 +48,7 @@ const ALL: readonly Column<Parameter>[] = [
     title: '',
     isMain: true,
     cell: (upstream) => (
-      <button type="button" class="plain small" onClick={() => askToDelete(upstream)}>
+      <button type="button" class="plain small" onClick={() => confirmDelete(upstream)}>
         Delete
       </button>
     ),
@@ -87,11 +87,11 @@ export function UpstreamsPage(): JSX.Element {
   )
 }
 
-function askToDelete({ vhost, name }: Parameter): void {
-  askFirst({
+function confirmDelete({ vhost, name }: Parameter): void {
+  confirmAction({
     title: `Delete upstream ${name}?`,
     lines: [`The upstream’s links will stop; messages already in vhost ${vhost} will be kept`],
     button: 'Delete upstream',
-    steps: [{ name, run: () => ask(apiPath('parameters', UPSTREAM, vhost, name), { method: 'DELETE' }) }],
+    steps: [{ name, run: () => callApi(apiPath('parameters', UPSTREAM, vhost, name), { method: 'DELETE' }) }],
   })
 }

@@ -1,11 +1,11 @@
 /** Exports search results as JSON lines in the format of the publish API. */
 import { save } from '../../parts/download.ts'
-import { apiPath, ask } from '../../state/api.ts'
+import { apiPath, callApi } from '../../state/api.ts'
 import type { Queue } from '../../state/api-types.ts'
 import { fileName } from '../../text/csv.ts'
 import { exactText } from '../../text/exact-json.ts'
 import type { MessagePage } from './message-shape.ts'
-import { searchQuery, type Wanted } from '../../text/message-filter.ts'
+import { searchQuery, type MessageFilter } from '../../text/message-filter.ts'
 
 /** The file is built in the browser's memory. */
 const MESSAGES_MAX = 20_000
@@ -18,16 +18,16 @@ const BODY_BYTES = 1024 ** 2
  * Returns the number of exported messages and whether the export is complete. Larger bodies are truncated, which
  * `payload_bytes` reveals. Rejects with ApiError.
  */
-export async function saveFound(
+export async function exportMessages(
   { vhost, name }: Queue,
-  wanted: Wanted,
+  wanted: MessageFilter,
 ): Promise<{ readonly count: number; readonly isAll: boolean }> {
   const lines: string[] = []
   let characters = 0
   let from: string | undefined = wanted.from
   while (from !== undefined && lines.length < MESSAGES_MAX && characters < CHARACTERS_MAX) {
     const query = { from, order: wanted.order, count: COUNT, truncate: BODY_BYTES, ...searchQuery(wanted) }
-    const page: MessagePage = await ask(apiPath('queues', vhost, name, 'messages'), { query, isExact: true })
+    const page: MessagePage = await callApi(apiPath('queues', vhost, name, 'messages'), { query, isExact: true })
     for (const { index, exchange, routing_key, properties, payload, payload_encoding, payload_bytes } of page.items) {
       const line = `${exactText({ index, exchange, routing_key, properties, payload, payload_encoding, payload_bytes })}\n`
       lines.push(line)

@@ -3,11 +3,11 @@ import type { JSX } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { Notice } from '../../parts/notice.tsx'
 import { go } from '../../state/address-bar.ts'
-import { ApiError, askBytes, withQuery } from '../../state/api.ts'
+import { ApiError, fetchBytes, withQuery } from '../../state/api.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { bytesText } from '../../text/amounts.ts'
 import { exactText, indentedJson } from '../../text/exact-json.ts'
-import { bytesOf, hexDump, type Packing, packingOf, textOf } from '../../text/payload.ts'
+import { bytesOf, hexDump, type Compression, compressionOf, textOf } from '../../text/payload.ts'
 import { keepDraft } from './publish-draft.ts'
 import { headersOf, type MessageItem } from './message-shape.ts'
 
@@ -24,7 +24,7 @@ type Form = 'json' | 'text' | 'hex'
 export function Body({ vhost, message, rawPath, onWhole }: BodyProps): JSX.Element {
   const given = useMemo(() => bytesOf(message.payload), [message])
   const isWhole = given.length === message.payload_bytes
-  const packing = packingOf(message.properties['content_encoding'], given)
+  const compression = compressionOf(message.properties['content_encoding'], given)
   const [unpacked, setUnpacked] = useState<Uint8Array | undefined>(undefined)
   const [chosen, choose] = useState<Form | undefined>(undefined)
   const [word, setWord] = useState('')
@@ -58,17 +58,17 @@ export function Body({ vhost, message, rawPath, onWhole }: BodyProps): JSX.Eleme
           ))}
         </div>
       </header>
-      {packing === undefined || !isWhole ? null : (
+      {compression === undefined || !isWhole ? null : (
         <p>
           {unpacked === undefined
-            ? `Compressed with ${packing}.`
-            : `Decompressed from ${packing}: ${bytesText(unpacked.length)}.`}{' '}
+            ? `Compressed with ${compression}.`
+            : `Decompressed from ${compression}: ${bytesText(unpacked.length)}.`}{' '}
           {unpacked === undefined ? (
             <button
               type="button"
               class="small"
               onClick={() =>
-                void unpack(given, packing, rawPath).then(setUnpacked, (error: unknown) =>
+                void unpack(given, compression, rawPath).then(setUnpacked, (error: unknown) =>
                   setWord(`Decompression failed. ${error instanceof ApiError ? error.message : ''}`),
                 )
               }
@@ -141,9 +141,9 @@ function wholeText({ properties, routing_key, payload }: MessageItem, text: stri
 /** Decompression stops at this size, because a small body can expand to gigabytes. */
 const UNPACKED_BYTES_MAX = 5_000_000
 
-async function unpack(bytes: Uint8Array<ArrayBuffer>, packing: Packing, rawPath: string): Promise<Uint8Array> {
-  if (packing === 'br' || packing === 'zstd') return askBytes(withQuery(rawPath, { unpack: packing }))
-  const reader = new Blob([bytes]).stream().pipeThrough(new DecompressionStream(packing)).getReader()
+async function unpack(bytes: Uint8Array<ArrayBuffer>, compression: Compression, rawPath: string): Promise<Uint8Array> {
+  if (compression === 'br' || compression === 'zstd') return fetchBytes(withQuery(rawPath, { unpack: compression }))
+  const reader = new Blob([bytes]).stream().pipeThrough(new DecompressionStream(compression)).getReader()
   const parts: Uint8Array[] = []
   let length = 0
   while (length < UNPACKED_BYTES_MAX) {

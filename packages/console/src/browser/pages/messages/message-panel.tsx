@@ -7,11 +7,11 @@ import { Panel } from '../../parts/form/panel.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Failure, Loading } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
-import { ApiError, apiPath, ask, withQuery } from '../../state/api.ts'
+import { ApiError, apiPath, callApi, withQuery } from '../../state/api.ts'
 import type { Queue } from '../../state/api-types.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { bytesText, counted } from '../../text/amounts.ts'
-import { keeperOf } from '../../text/storage-queue-name.ts'
+import { parseStorageQueue } from '../../text/storage-queue-name.ts'
 import { deathsOf } from './death-path.ts'
 import { Body } from './message-body.tsx'
 import { headersOf, holderText, type MessageItem } from './message-shape.ts'
@@ -31,7 +31,7 @@ export function MessagePanel({ queue, index }: PanelProps): JSX.Element {
   const path = apiPath('queues', queue.vhost, queue.name, 'messages', index)
   useEffect(() => {
     const query = { encoding: 'base64', truncate: isWhole ? undefined : PART_BYTES }
-    ask<MessageItem>(path, { query, isExact: true }).then(setMessage, (failure: unknown) =>
+    callApi<MessageItem>(path, { query, isExact: true }).then(setMessage, (failure: unknown) =>
       setError(failure instanceof ApiError ? failure : new ApiError(0, String(failure))),
     )
   }, [path, isWhole])
@@ -69,7 +69,7 @@ export function MessagePanel({ queue, index }: PanelProps): JSX.Element {
 }
 
 function Origin({ queue: { vhost, name }, message }: Pick<PanelProps, 'queue'> & { readonly message: MessageItem }) {
-  const isDelayed = keeperOf(name)?.kind === 'delayed'
+  const isDelayed = parseStorageQueue(name)?.kind === 'delayed'
   const { exchange, routing_key: key, arrived, expires, state, held_by: holder, delivery_count: count } = message
   return (
     <Facts

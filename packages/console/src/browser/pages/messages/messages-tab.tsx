@@ -11,18 +11,18 @@ import { reasonOf } from '../../state/api.ts'
 import type { Queue } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted, countText } from '../../text/amounts.ts'
-import { keeperOf } from '../../text/storage-queue-name.ts'
+import { parseStorageQueue } from '../../text/storage-queue-name.ts'
 import { isDeadLetter, messageColumns } from './message-columns.tsx'
 import { MessagePanel } from './message-panel.tsx'
 import { MoveForm } from './moves/move-form.tsx'
 import { usePurposes } from './moves/use-purposes.ts'
-import { saveFound } from './export-messages.ts'
+import { exportMessages } from './export-messages.ts'
 import { type Found, useMessages } from './use-messages.ts'
-import { isSearch, type Wanted, wantedOf } from '../../text/message-filter.ts'
+import { isSearch, type MessageFilter, messageFilterOf } from '../../text/message-filter.ts'
 
 export function MessagesTab({ queue }: { readonly queue: Queue }): JSX.Element {
   const { query } = address.value
-  const wanted = wantedOf(query)
+  const wanted = messageFilterOf(query)
   const found = useMessages(queue, wanted)
   const [picked, select] = useState<ReadonlySet<string>>(new Set())
   // Only visible messages count as selected, so that hidden ones are never moved or deleted.
@@ -78,7 +78,7 @@ export function MessagesTab({ queue }: { readonly queue: Queue }): JSX.Element {
 interface ListProps {
   readonly queue: Queue
   readonly found: Found
-  readonly wanted: Wanted
+  readonly wanted: MessageFilter
   readonly picked: ReadonlySet<string>
   readonly select: (indexes: ReadonlySet<string>) => void
 }
@@ -95,7 +95,7 @@ function List({ queue, found, wanted, picked, select }: ListProps): JSX.Element 
         <div class="listed">
           <Table
             label="Messages"
-            columns={messageColumns({ items, hrefOf, areDelayed: keeperOf(queue.name)?.kind === 'delayed' })}
+            columns={messageColumns({ items, hrefOf, areDelayed: parseStorageQueue(queue.name)?.kind === 'delayed' })}
             rows={items}
             keyOf={({ index }) => String(index)}
             selected={picked}
@@ -116,17 +116,17 @@ function List({ queue, found, wanted, picked, select }: ListProps): JSX.Element 
   )
 }
 
-function summary({ items, count, scanned }: Found, wanted: Wanted, { messages = 0 }: Queue): string {
+function summary({ items, count, scanned }: Found, wanted: MessageFilter, { messages = 0 }: Queue): string {
   const part = count > items.length ? `; the last ${items.length} are shown` : ''
   if (!isSearch(wanted)) return `${countText(count)} of ${counted(Math.max(count, messages), 'message')}${part}, as of`
   return `${countText(scanned)} of ${countText(Math.max(scanned, messages))} searched, ${countText(count)} found${part}, as of`
 }
 
-function SaveButton({ queue, wanted }: { readonly queue: Queue; readonly wanted: Wanted }): JSX.Element {
+function SaveButton({ queue, wanted }: { readonly queue: Queue; readonly wanted: MessageFilter }): JSX.Element {
   const [word, setWord] = useState('')
   const run = (): void => {
     setWord('Exporting …')
-    saveFound(queue, wanted).then(
+    exportMessages(queue, wanted).then(
       ({ count, isAll }) => setWord(isAll ? '' : `Exported the first ${countText(count)}`),
       (error: unknown) => setWord(reasonOf(error)),
     )
@@ -138,7 +138,7 @@ function SaveButton({ queue, wanted }: { readonly queue: Queue; readonly wanted:
   )
 }
 
-function Search({ wanted, onAgain }: { readonly wanted: Wanted; readonly onAgain: () => void }): JSX.Element {
+function Search({ wanted, onAgain }: { readonly wanted: MessageFilter; readonly onAgain: () => void }): JSX.Element {
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     const form = new FormData(event.currentTarget as HTMLFormElement)

@@ -2,9 +2,9 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ROWS_MAX } from '../../parts/list/selection.ts'
-import { ApiError, apiPath, ask } from '../../state/api.ts'
+import { ApiError, apiPath, callApi } from '../../state/api.ts'
 import type { MessageItem, MessagePage } from './message-shape.ts'
-import { searchQuery, type Wanted } from '../../text/message-filter.ts'
+import { searchQuery, type MessageFilter } from '../../text/message-filter.ts'
 
 export interface Found {
   /** The most recent `ROWS_MAX` of the `count` results. */
@@ -34,7 +34,7 @@ const NOTHING = {
   seenAtMs: 0,
 } as const
 
-export function useMessages({ vhost, name }: { vhost: string; name: string }, wanted: Wanted): Found {
+export function useMessages({ vhost, name }: { vhost: string; name: string }, wanted: MessageFilter): Found {
   const [found, setFound] = useState<Omit<Found, 'more' | 'again'>>(NOTHING)
   const [turn, setTurn] = useState(0)
   // Numbers the searches, so that a late response to an earlier search is ignored.
@@ -50,7 +50,7 @@ export function useMessages({ vhost, name }: { vhost: string; name: string }, wa
       ...searchQuery(wanted),
     }
     try {
-      const page = await ask<MessagePage>(apiPath('queues', vhost, name, 'messages'), { query, isExact: true })
+      const page = await callApi<MessagePage>(apiPath('queues', vhost, name, 'messages'), { query, isExact: true })
       if (isGone()) return
       setFound({
         items: [...before.items, ...page.items].slice(-ROWS_MAX),

@@ -6,23 +6,23 @@ import { counted, UNKNOWN } from '../../text/amounts.ts'
 import { vhostPath } from '../../parts/form/vhost-choice.tsx'
 import type { PolicyKind } from './policy-form.tsx'
 
-type Follower = Pick<Queue, 'vhost' | 'policy' | 'operator_policy'>
+type PolicyTarget = Pick<Queue, 'vhost' | 'policy' | 'operator_policy'>
 
 /** The list is faster without statistics, but then omits operator policies. */
-export function followersQuery(kind: PolicyKind, column: string): Readonly<Record<string, string | boolean>> {
+export function policyUsageQuery(kind: PolicyKind, column: string): Readonly<Record<string, string | boolean>> {
   return kind === 'policies'
     ? { disable_stats: true, columns: `${column},policy` }
     : { columns: `${column},operator_policy` }
 }
 
 /** Returns a function that formats the counts, such as `2 queues, 1 exchange`. */
-export function useFollowers(kind: PolicyKind): (policy: Policy) => string {
+export function usePolicyUsage(kind: PolicyKind): (policy: Policy) => string {
   const field = kind === 'policies' ? 'policy' : 'operator_policy'
-  const query = followersQuery(kind, 'vhost')
-  const queues = useLive<readonly Follower[]>(withQuery(vhostPath('queues'), query), false).value
-  const exchanges = useLive<readonly Follower[]>(withQuery(vhostPath('exchanges'), query), false).value
+  const query = policyUsageQuery(kind, 'vhost')
+  const queues = useLive<readonly PolicyTarget[]>(withQuery(vhostPath('queues'), query), false).value
+  const exchanges = useLive<readonly PolicyTarget[]>(withQuery(vhostPath('exchanges'), query), false).value
   if (queues === undefined || exchanges === undefined) return () => UNKNOWN
-  const byPolicy = (all: readonly Follower[]) => Map.groupBy(all, (one) => JSON.stringify([one.vhost, one[field]]))
+  const byPolicy = (all: readonly PolicyTarget[]) => Map.groupBy(all, (one) => JSON.stringify([one.vhost, one[field]]))
   const sorts = [
     ['queue', byPolicy(queues)],
     ['exchange', byPolicy(exchanges)],

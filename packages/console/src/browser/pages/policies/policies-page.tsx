@@ -10,9 +10,9 @@ import { isAdministrator, isPolicymaker } from '../../state/session.ts'
 import type { Policy } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
-import { useFollowers } from './followers.ts'
+import { usePolicyUsage } from './followers.ts'
 import { PolicyForm, type PolicyKind } from './policy-form.tsx'
-import { askToDeletePolicy } from './policy-questions.ts'
+import { confirmDeletePolicy } from './policy-questions.ts'
 
 function columns(
   kind: PolicyKind,
@@ -71,7 +71,7 @@ function columns(
       id: 'delete',
       title: '',
       cell: (policy) => (
-        <button type="button" class="plain small" onClick={() => askToDeletePolicy(kind, policy)}>
+        <button type="button" class="plain small" onClick={() => confirmDeletePolicy(kind, policy)}>
           Delete
         </button>
       ),
@@ -84,7 +84,7 @@ export function PoliciesPage(): JSX.Element {
   const kind: PolicyKind = address.value.query['kind'] === 'operator' ? 'operator-policies' : 'policies'
   const isOperators = kind === 'operator-policies'
   const isChangeable = isOperators ? isAdministrator.value : isPolicymaker.value
-  const followers = useFollowers(kind)
+  const followers = usePolicyUsage(kind)
   return (
     <>
       <nav class="tabs" aria-label="Policy type">

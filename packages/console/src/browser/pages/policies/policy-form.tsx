@@ -52,7 +52,7 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
         ? undefined
         : 'The priority must be a whole number.'
   const previewed = { ...body, name, operator: isOperators }
-  const question = async (): Promise<Warning | undefined> => {
+  const confirmation = async (): Promise<Warning | undefined> => {
     const replaced = policy === undefined ? await replaceWarning('policy', name, apiPath(kind, where)) : undefined
     const losses = await policyLosses(where, previewed)
     if (losses.length === 0) return replaced
@@ -71,7 +71,7 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
           options,
         )}
         problem={problem}
-        question={question}
+        confirmation={confirmation}
         onDone={closeForm}
       >
         {policy === undefined ? (

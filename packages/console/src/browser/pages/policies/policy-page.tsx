@@ -11,9 +11,9 @@ import { isAdministrator, isPolicymaker } from '../../state/session.ts'
 import type { Policy, Queue } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
-import { followersQuery } from './followers.ts'
+import { policyUsageQuery } from './followers.ts'
 import { PolicyForm, type PolicyKind } from './policy-form.tsx'
-import { askToDeletePolicy } from './policy-questions.ts'
+import { confirmDeletePolicy } from './policy-questions.ts'
 
 const LISTED_MAX = 100
 
@@ -31,7 +31,7 @@ export function PolicyPage({ vhost, name }: { readonly vhost: string; readonly n
           policy === undefined || !isChangeable ? null : (
             <>
               <FormLink form="change">Edit</FormLink>
-              <button type="button" class="danger" onClick={() => askToDeletePolicy(kind, policy, () => go(list))}>
+              <button type="button" class="danger" onClick={() => confirmDeletePolicy(kind, policy, () => go(list))}>
                 Delete
               </button>
             </>
@@ -57,7 +57,7 @@ export function PolicyPage({ vhost, name }: { readonly vhost: string; readonly n
             />
           </Section>
           <Section title="Queues using this policy">
-            <Followers kind={kind} policy={policy} />
+            <PolicyQueues kind={kind} policy={policy} />
           </Section>
         </div>
       )}
@@ -68,14 +68,14 @@ export function PolicyPage({ vhost, name }: { readonly vhost: string; readonly n
   )
 }
 
-function Followers({
+function PolicyQueues({
   kind,
   policy: { vhost, name },
 }: {
   readonly kind: PolicyKind
   readonly policy: Policy
 }): JSX.Element {
-  const path = withQuery(apiPath('queues', vhost), followersQuery(kind, 'name'))
+  const path = withQuery(apiPath('queues', vhost), policyUsageQuery(kind, 'name'))
   const queues = useLive<readonly Queue[]>(path, false).value
   if (queues === undefined) return <Loading />
   const field = kind === 'policies' ? 'policy' : 'operator_policy'

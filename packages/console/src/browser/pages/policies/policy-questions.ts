@@ -1,10 +1,10 @@
-import { askFirst } from '../../parts/confirmation.tsx'
-import { apiPath, ask } from '../../state/api.ts'
+import { confirmAction } from '../../parts/confirmation.tsx'
+import { apiPath, callApi } from '../../state/api.ts'
 import type { Policy } from '../../state/api-types.ts'
 import type { PolicyKind } from './policy-form.tsx'
 
-export function askToDeletePolicy(kind: PolicyKind, { vhost, name, pattern }: Policy, onDone?: () => void): void {
-  askFirst({
+export function confirmDeletePolicy(kind: PolicyKind, { vhost, name, pattern }: Policy, onDone?: () => void): void {
+  confirmAction({
     title: `Delete policy ${name}?`,
     vhost,
     lines: [
@@ -12,7 +12,7 @@ export function askToDeletePolicy(kind: PolicyKind, { vhost, name, pattern }: Po
       'Queues mirrored only by this policy will lose their mirrors',
     ],
     button: 'Delete policy',
-    steps: [{ name, run: () => ask(apiPath(kind, vhost, name), { method: 'DELETE' }) }],
+    steps: [{ name, run: () => callApi(apiPath(kind, vhost, name), { method: 'DELETE' }) }],
     onDone: (failed) => {
       if (failed.length === 0) onDone?.()
     },

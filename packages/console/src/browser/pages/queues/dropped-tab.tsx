@@ -5,16 +5,16 @@ import type { Queue } from '../../state/api-types.ts'
 import { bytesText } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { MessagesTab } from '../messages/messages-tab.tsx'
-import { numberRule, textRule } from '../../state/queue-settings.ts'
+import { numberSetting, textSetting } from '../../state/queue-settings.ts'
 
 /** Messages retained earlier may still exist when this is false. */
 export function keepsDropped(queue: Queue): boolean {
-  return (numberRule(queue, 'retain-dropped') ?? numberRule(queue, 'retain-dropped-bytes')) !== undefined
+  return (numberSetting(queue, 'retain-dropped') ?? numberSetting(queue, 'retain-dropped-bytes')) !== undefined
 }
 
 interface DroppedProps {
   readonly queue: Queue
-  /** The storage queue; see `useKept`. */
+  /** The storage queue; see `useStorageQueue`. */
   readonly kept: Queue | null | undefined
 }
 
@@ -30,10 +30,10 @@ export function DroppedTab({ queue, kept }: DroppedProps): JSX.Element {
 
 function ruleText(queue: Queue): string {
   if (!keepsDropped(queue)) return 'Newly dropped messages are not retained. Set retain-dropped to retain them.'
-  if (textRule(queue, 'dead-letter-exchange') !== undefined)
+  if (textSetting(queue, 'dead-letter-exchange') !== undefined)
     return 'Newly dropped messages are not retained, because they go to the dead letter exchange.'
   if (queue.durable === false) return 'A transient queue does not retain dropped messages.'
-  const [ms, bytes] = [numberRule(queue, 'retain-dropped'), numberRule(queue, 'retain-dropped-bytes')]
+  const [ms, bytes] = [numberSetting(queue, 'retain-dropped'), numberSetting(queue, 'retain-dropped-bytes')]
   const bounds = [
     ...(ms === undefined ? [] : [`for ${durationText(ms)}`]),
     ...(bytes === undefined ? [] : [`up to ${bytesText(bytes)}`]),

@@ -1,18 +1,18 @@
 /** Confirmations for purging and deleting queues. */
-import { askFirst } from '../../parts/confirmation.tsx'
+import { confirmAction } from '../../parts/confirmation.tsx'
 import { go } from '../../state/address-bar.ts'
-import { apiPath, ask, withQuery } from '../../state/api.ts'
+import { apiPath, callApi, withQuery } from '../../state/api.ts'
 import type { Queue } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
-import { countKept } from '../../state/storage-queue.ts'
+import { countStored } from '../../state/storage-queue.ts'
 
 type Asked = Pick<Queue, 'name' | 'vhost' | 'messages' | 'messages_unacknowledged' | 'consumers'>
 
 /** A queue shown as empty or unused is only deleted if that is still true. */
 function deletion({ vhost, name, messages, consumers }: Asked): () => Promise<unknown> {
   const query = { 'if-empty': messages === 0 ? true : undefined, 'if-unused': consumers === 0 ? true : undefined }
-  return () => ask(withQuery(apiPath('queues', vhost, name), query), { method: 'DELETE' })
+  return () => callApi(withQuery(apiPath('queues', vhost, name), query), { method: 'DELETE' })
 }
 
 /** A purge includes delayed messages but not unacknowledged ones. */
@@ -21,18 +21,18 @@ function purgedOf({ messages = 0, messages_unacknowledged: held = 0 }: Asked): n
 }
 
 function purging({ vhost, name }: Asked): () => Promise<unknown> {
-  return () => ask(apiPath('queues', vhost, name, 'contents'), { method: 'DELETE' })
+  return () => callApi(apiPath('queues', vhost, name, 'contents'), { method: 'DELETE' })
 }
 
 /** Fetches the bindings first, so that the confirmation shows current counts. */
-export async function askToDelete({ vhost, name }: Asked): Promise<void> {
+export async function confirmDelete({ vhost, name }: Asked): Promise<void> {
   const [queue, bindings, kept] = await Promise.all([
-    ask<Queue>(apiPath('queues', vhost, name)),
-    ask<readonly unknown[]>(apiPath('queues', vhost, name, 'bindings'), { query: { columns: 'source' } }),
-    countKept(vhost, { kind: 'dropped', owner: name }),
+    callApi<Queue>(apiPath('queues', vhost, name)),
+    callApi<readonly unknown[]>(apiPath('queues', vhost, name, 'bindings'), { query: { columns: 'source' } }),
+    countStored(vhost, { kind: 'dropped', owner: name }),
   ])
   const { messages = 0, consumers = 0 } = queue
-  askFirst({
+  confirmAction({
     title: `Delete queue ${name}?`,
     vhost,
     lines: [
@@ -47,15 +47,15 @@ export async function askToDelete({ vhost, name }: Asked): Promise<void> {
     onDone: (failed) => {
       if (failed.length === 0) go(hashOf(['queues']))
       // The queue may have gained messages or consumers. Ask again with new counts, or keep the dialog if that fails.
-      else askToDelete(queue).catch(() => undefined)
+      else confirmDelete(queue).catch(() => undefined)
     },
   })
 }
 
-export function askToPurge(queue: Asked): void {
+export function confirmPurge(queue: Asked): void {
   const { vhost, name } = queue
   const ready = purgedOf(queue)
-  askFirst({
+  confirmAction({
     title: `Purge queue ${name}?`,
     vhost,
     lines: [`${counted(ready, 'message')} will be lost`, 'Unacknowledged messages are not purged'],
@@ -68,7 +68,7 @@ export function askToPurge(queue: Asked): void {
 const LISTED_MAX = 500
 
 /** `keep` receives the queues for which the action failed. */
-export function askForSeveral<One extends Asked>(
+export function confirmBulkAction<One extends Asked>(
   action: 'Delete' | 'Purge',
   queues: readonly One[],
   keep: (failed: readonly One[]) => void,
@@ -79,7 +79,7 @@ export function askForSeveral<One extends Asked>(
   const messages = queues.reduce((sum, queue) => sum + lostOf(queue), 0)
   const consumers = action === 'Delete' ? queues.reduce((sum, queue) => sum + (queue.consumers ?? 0), 0) : 0
   const count = counted(queues.length, 'queue')
-  askFirst({
+  confirmAction({
     title: `${action} ${count}?`,
     lines: [
       `${counted(messages, 'message')} will be lost`,

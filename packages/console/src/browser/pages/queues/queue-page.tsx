@@ -5,7 +5,7 @@ import { LoadState } from '../../parts/notice.tsx'
 import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import { type Rights, useRights } from '../../state/permissions.ts'
+import { type Permissions, usePermissions } from '../../state/permissions.ts'
 import { type Queue, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
@@ -15,9 +15,9 @@ import { rangeOf } from '../../parts/chart/range.tsx'
 import { HttpClients } from './clients/http-clients.tsx'
 import { QueueClients } from './clients/queue-clients.tsx'
 import { DroppedTab, keepsDropped } from './dropped-tab.tsx'
-import { keeperOf } from '../../text/storage-queue-name.ts'
-import { KeeperNote } from './storage-queue-note.tsx'
-import { useKept } from '../../state/storage-queue.ts'
+import { parseStorageQueue } from '../../text/storage-queue-name.ts'
+import { StorageQueueNote } from './storage-queue-note.tsx'
+import { useStorageQueue } from '../../state/storage-queue.ts'
 import { QueueActions } from './queue-actions.tsx'
 import { Features } from './queue-features.tsx'
 import { QueueRoutes } from './queue-routes.tsx'
@@ -42,13 +42,13 @@ export function QueuePage({ vhost, name }: QueueName): JSX.Element {
     withQuery(apiPath('queues', vhost, name), { ...history, ...UNKNOWN_RATES }),
   )
   // The URL may contain a former name, so the lookup uses the current one.
-  const rights = useRights('queues', vhost, queue?.name)
+  const permissions = usePermissions('queues', vhost, queue?.name)
   return (
     <>
       <PageHead
         above={['Queues', hashOf(['queues'])]}
         name={queue?.name ?? name}
-        actions={queue === undefined ? null : <QueueActions queue={queue} rights={rights} />}
+        actions={queue === undefined ? null : <QueueActions queue={queue} permissions={permissions} />}
         tags={
           queue === undefined ? null : (
             <>
@@ -58,28 +58,28 @@ export function QueuePage({ vhost, name }: QueueName): JSX.Element {
         }
       />
       <LoadState value={queue} error={error} what={`queue ${name}`} name={name} />
-      {queue === undefined ? null : <Parts queue={queue} rights={rights} />}
+      {queue === undefined ? null : <Parts queue={queue} permissions={permissions} />}
     </>
   )
 }
 
-function Parts({ queue, rights }: { readonly queue: Queue; readonly rights: Rights }): JSX.Element {
+function Parts({ queue, permissions }: { readonly queue: Queue; readonly permissions: Permissions }): JSX.Element {
   const { vhost, name } = queue
-  const keeper = keeperOf(name)
-  const kept = useKept(vhost, keeper === undefined ? { kind: 'dropped', owner: name } : undefined)
-  const tab = openTab([...TABS, ...(keeper === undefined ? [DROPPED] : [])])
-  const hasDropped = tab === 'dropped' || (keeper === undefined && (keepsDropped(queue) || (kept?.messages ?? 0) > 0))
+  const storage = parseStorageQueue(name)
+  const kept = useStorageQueue(vhost, storage === undefined ? { kind: 'dropped', owner: name } : undefined)
+  const tab = openTab([...TABS, ...(storage === undefined ? [DROPPED] : [])])
+  const hasDropped = tab === 'dropped' || (storage === undefined && (keepsDropped(queue) || (kept?.messages ?? 0) > 0))
   const count = kept?.messages ? ` (${countText(kept.messages)})` : ''
   return (
     <>
-      {keeper === undefined ? null : <KeeperNote vhost={vhost} keeper={keeper} />}
+      {storage === undefined ? null : <StorageQueueNote vhost={vhost} storage={storage} />}
       <Tabs tabs={hasDropped ? [...TABS, { ...DROPPED, title: DROPPED.title + count }] : TABS} />
       {tab === 'state' ? <QueueDiagnosis vhost={vhost} name={name} /> : null}
       {tab === 'state' ? <QueueState queue={queue} /> : null}
       {tab === 'messages' ? <MessagesTab queue={queue} /> : null}
       {tab === 'clients' ? <QueueClients queue={queue} /> : null}
-      {tab === 'clients' && keeper === undefined ? <HttpClients queue={queue} rights={rights} /> : null}
-      {tab === 'routes' ? <QueueRoutes queue={queue} mayUnbind={rights.write} /> : null}
+      {tab === 'clients' && storage === undefined ? <HttpClients queue={queue} permissions={permissions} /> : null}
+      {tab === 'routes' ? <QueueRoutes queue={queue} mayUnbind={permissions.write} /> : null}
       {tab === 'dropped' ? <DroppedTab queue={queue} kept={kept} /> : null}
     </>
   )

@@ -9,7 +9,7 @@ import type { Binding, Queue } from '../../state/api-types.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { BindingTable } from '../exchanges/binding-table.tsx'
 import { keepsDropped } from './dropped-tab.tsx'
-import { textRule } from '../../state/queue-settings.ts'
+import { textSetting } from '../../state/queue-settings.ts'
 
 export function QueueRoutes({ queue, mayUnbind }: { readonly queue: Queue; readonly mayUnbind: boolean }): JSX.Element {
   const { vhost, name } = queue
@@ -33,8 +33,8 @@ export function QueueRoutes({ queue, mayUnbind }: { readonly queue: Queue; reado
 
 function DeadLetters({ queue }: { readonly queue: Queue }): JSX.Element {
   const { vhost } = queue
-  const exchange = textRule(queue, 'dead-letter-exchange')
-  const key = textRule(queue, 'dead-letter-routing-key')
+  const exchange = textSetting(queue, 'dead-letter-exchange')
+  const key = textSetting(queue, 'dead-letter-routing-key')
   if (exchange === undefined)
     return (
       <p class="quiet">

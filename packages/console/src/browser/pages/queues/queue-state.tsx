@@ -14,7 +14,7 @@ import { bytesText, counted, countText, isKnown, rateText } from '../../text/amo
 import { durationText } from '../../text/times.ts'
 import { RangeChoice } from '../../parts/chart/range.tsx'
 import { QueueRate } from './queue-rate.tsx'
-import { numberRule } from '../../state/queue-settings.ts'
+import { numberSetting } from '../../state/queue-settings.ts'
 
 const RATES: readonly RateLine[] = [
   ['publish', 'published', 1],
@@ -66,7 +66,7 @@ export function QueueState({ queue }: { readonly queue: Queue }): JSX.Element {
       </div>
       <div class="columns">
         <Section title="Settings">
-          <Rules queue={queue} />
+          <Settings queue={queue} />
         </Section>
         <Section title="Replicas" actions={<Synchronise queue={queue} />}>
           <Places queue={queue} />
@@ -80,7 +80,7 @@ function isIdle({ consumers, messages_ready: ready }: Queue): boolean {
   return consumers === 0 && (ready ?? 0) > 0
 }
 
-function Rules({ queue }: { readonly queue: Queue }): JSX.Element {
+function Settings({ queue }: { readonly queue: Queue }): JSX.Element {
   const { vhost, policy, operator_policy: operators, former_names: former = [] } = queue
   const link = (name: string, kind?: 'operator'): JSX.Element => (
     <ObjectLink to={hashOf(['policies', vhost, name], { kind })} name={name} />
@@ -93,8 +93,8 @@ function Rules({ queue }: { readonly queue: Queue }): JSX.Element {
         ['Policy', policy ? link(policy) : <span class="quiet">none</span>],
         operators ? ['Operator policy', link(operators, 'operator')] : undefined,
         ['Effective policy', <Arguments key="e" table={queue.effective_policy_definition} />],
-        limitFact('Max length', queue.messages_ready, numberRule(queue, 'max-length'), countText),
-        limitFact('Max length bytes', queue.message_bytes_ready, numberRule(queue, 'max-length-bytes'), bytesText),
+        limitFact('Max length', queue.messages_ready, numberSetting(queue, 'max-length'), countText),
+        limitFact('Max length bytes', queue.message_bytes_ready, numberSetting(queue, 'max-length-bytes'), bytesText),
       ]}
     />
   )

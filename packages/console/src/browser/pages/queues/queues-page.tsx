@@ -7,7 +7,7 @@ import type { Queue } from '../../state/api-types.ts'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { QUEUE_COLUMNS, queueKey } from './queue-columns.tsx'
 import { QueueForm } from './queue-form.tsx'
-import { askForSeveral } from './queue-confirmations.ts'
+import { confirmBulkAction } from './queue-confirmations.ts'
 
 export function QueuesPage(): JSX.Element {
   return (
@@ -27,12 +27,12 @@ export function QueuesPage(): JSX.Element {
         bulk={(queues, keep) => (
           <>
             {queues.some(({ vhost }) => mayAccess('read', vhost)) ? (
-              <button type="button" onClick={() => askForSeveral('Purge', queues, keep)}>
+              <button type="button" onClick={() => confirmBulkAction('Purge', queues, keep)}>
                 Purge
               </button>
             ) : null}
             {queues.some(({ vhost }) => mayAccess('configure', vhost)) ? (
-              <button type="button" class="danger" onClick={() => askForSeveral('Delete', queues, keep)}>
+              <button type="button" class="danger" onClick={() => confirmBulkAction('Delete', queues, keep)}>
                 Delete
               </button>
             ) : null}

@@ -10,8 +10,8 @@ import type { Queue } from '../../state/api-types.ts'
 import { counted } from '../../text/amounts.ts'
 import { ctlWords } from '../../text/shell.ts'
 
-export function PausesForm({ queue }: { readonly queue: Queue }): JSX.Element {
-  const { vhost, name, messages_delayed: resting = 0 } = queue
+export function RetryForm({ queue }: { readonly queue: Queue }): JSX.Element {
+  const { vhost, name, messages_delayed: delayed = 0 } = queue
   const [ended, setEnded] = useState<number | undefined>(undefined)
   return (
     <Panel title={`Retry delayed messages in ${name}`}>
@@ -22,7 +22,7 @@ export function PausesForm({ queue }: { readonly queue: Queue }): JSX.Element {
         onDone={(answer) => setEnded((answer as { readonly messages: number }).messages)}
       >
         <p class="quiet">
-          Delayed: {counted(resting, 'message')}. All delayed messages become ready immediately. A message that fails
+          Delayed: {counted(delayed, 'message')}. All delayed messages become ready immediately. A message that fails
           again continues with its normal backoff.
         </p>
         <div aria-live="polite">

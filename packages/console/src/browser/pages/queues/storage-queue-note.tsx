@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { ObjectLink } from '../../parts/name.tsx'
 import { hashOf } from '../../text/address.ts'
-import type { Keeper } from '../../text/storage-queue-name.ts'
+import type { StorageQueue } from '../../text/storage-queue-name.ts'
 
 const WORDS = {
   dropped: ['queue', 'dropped messages'],
@@ -10,12 +10,12 @@ const WORDS = {
   history: ['exchange', 'recent history'],
 } as const
 
-export function KeeperNote({ vhost, keeper }: { readonly vhost: string; readonly keeper: Keeper }): JSX.Element {
-  const [noun, contents] = WORDS[keeper.kind]
+export function StorageQueueNote({ vhost, storage }: { readonly vhost: string; readonly storage: StorageQueue }): JSX.Element {
+  const [noun, contents] = WORDS[storage.kind]
   return (
     <p class="lead quiet">
       This queue stores the {contents} of {noun}{' '}
-      <ObjectLink to={hashOf([`${noun}s`, vhost, keeper.owner])} name={keeper.owner} />.
+      <ObjectLink to={hashOf([`${noun}s`, vhost, storage.owner])} name={storage.owner} />.
     </p>
   )
 }

@@ -1,14 +1,14 @@
 /** A form that sends API requests, shows errors, and lists the equivalent commands. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { ask, reasonOf } from '../../state/api.ts'
-import { lookAgain } from '../../state/live.ts'
+import { callApi, reasonOf } from '../../state/api.ts'
+import { refreshAll } from '../../state/live.ts'
 import { type ApiRequest, hasCredentials, shellLine } from '../../text/shell.ts'
 import { CommandLines, ownCurlLine } from '../command-lines.tsx'
 import { Notice } from '../notice.tsx'
-import { askFirst, type Question } from '../confirmation.tsx'
+import { confirmAction, type Confirmation } from '../confirmation.tsx'
 
-export type Warning = Omit<Question, 'steps' | 'onDone'>
+export type Warning = Omit<Confirmation, 'steps' | 'onDone'>
 
 interface FormProps {
   /** The label of the submit button. */
@@ -23,7 +23,7 @@ interface FormProps {
   /** Further `ctl` commands. */
   readonly nextCtl?: readonly (readonly string[])[]
   /** Called on submit. Returns the confirmation to show if the change is destructive. */
-  readonly question?: (() => Warning | undefined | Promise<Warning | undefined>) | undefined
+  readonly confirmation?: (() => Warning | undefined | Promise<Warning | undefined>) | undefined
   readonly onDone: (answer: unknown) => void
   readonly children: ComponentChildren
 }
@@ -35,7 +35,7 @@ export function Form({
   problem,
   ctl,
   nextCtl = [],
-  question,
+  confirmation,
   onDone,
   children,
 }: FormProps): JSX.Element {
@@ -56,11 +56,11 @@ export function Form({
     setError('')
     setBusy(true)
     try {
-      const warning = await question?.()
+      const warning = await confirmation?.()
       if (warning === undefined) {
         await run()
-        lookAgain()
-      } else askFirst({ ...warning, steps: [{ name: action, run }] })
+        refreshAll()
+      } else confirmAction({ ...warning, steps: [{ name: action, run }] })
     } catch (failure) {
       setError(reasonOf(failure))
     }
@@ -86,7 +86,7 @@ export function Form({
 
 /** The API's PUT also overwrites, so a form that adds an object checks the list at `path` for the name first. */
 export async function replaceWarning(noun: string, name: string, path: string): Promise<Warning | undefined> {
-  const existing = await ask<readonly { readonly name: string }[]>(path, { query: { columns: 'name' } })
+  const existing = await callApi<readonly { readonly name: string }[]>(path, { query: { columns: 'name' } })
   if (!existing.some((one) => one.name === name)) return undefined
   const lost = noun === 'user' ? 'password and tags' : 'settings'
   const lines = [`The ${noun} ${name} already exists. Its ${lost} will be replaced`]
@@ -94,7 +94,7 @@ export async function replaceWarning(noun: string, name: string, path: string): 
 }
 
 function send({ path, method, body = {} }: ApiRequest): Promise<unknown> {
-  return ask(path, { method, body })
+  return callApi(path, { method, body })
 }
 
 interface CommandsProps {

@@ -16,7 +16,7 @@ import { relevantColumns } from './common-columns.tsx'
 import { useHeldRows } from './held-rows.ts'
 import { ListTools } from './list-tools.tsx'
 import { Pages } from './pages.tsx'
-import { foundHere, type Selection, selectHere, selectionOf, selectionQuery } from './selection.ts'
+import { filterLocally, type Selection, pageLocally, selectionOf, selectionQuery } from './selection.ts'
 import { Table } from './table.tsx'
 
 export interface ListPageProps<Row> {
@@ -70,7 +70,7 @@ export function ListPage<Row>(props: ListPageProps<Row>): JSX.Element {
         path={pathOf(props, columns, wanted)}
         isPaged={props.isPaged}
         plural={props.plural ?? `${noun}s`}
-        rows={Array.isArray(live.value) && error === undefined ? foundHere<Row>(live.value, wanted, props.nameOf) : []}
+        rows={Array.isArray(live.value) && error === undefined ? filterLocally<Row>(live.value, wanted, props.nameOf) : []}
         isWrong={error !== undefined && wanted.name !== ''}
         onChoose={(next) => {
           chooseColumns(noun, next)
@@ -146,9 +146,9 @@ function usePage<Row>(props: ListPageProps<Row>, shown: readonly Column<Row>[], 
   if (value === undefined) return { live, page: undefined, error: live.error }
   if (!Array.isArray(value)) return { live, page: value as Page<Row>, error: live.error }
   try {
-    return { live, page: selectHere(value as readonly Row[], wanted, nameOf), error: undefined }
+    return { live, page: pageLocally(value as readonly Row[], wanted, nameOf), error: undefined }
   } catch (error) {
-    return { live, page: selectHere(value as readonly Row[], { ...wanted, name: '' }, nameOf), error }
+    return { live, page: pageLocally(value as readonly Row[], { ...wanted, name: '' }, nameOf), error }
   }
 }
 

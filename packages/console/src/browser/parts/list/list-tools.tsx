@@ -3,7 +3,7 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { changeQuery } from '../../state/address-bar.ts'
-import { ask, reasonOf } from '../../state/api.ts'
+import { callApi, reasonOf } from '../../state/api.ts'
 import type { Page } from '../../state/api-types.ts'
 import { csvOf, fileName } from '../../text/csv.ts'
 import { visibleText } from '../../text/visible-text.ts'
@@ -121,7 +121,7 @@ async function allPages<Row>(path: string): Promise<readonly Row[]> {
     const asked = path
       .replace(/([?&])page=\d+/, `$1page=${page}`)
       .replace(/page_size=\d+/, `page_size=${FILE_PAGE_SIZE}`)
-    const { items, page_count: count } = await ask<Page<Row>>(asked)
+    const { items, page_count: count } = await callApi<Page<Row>>(asked)
     rows.push(...items)
     if (page >= count) break
   }

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { selectHere, selectionOf, selectionQuery } from './selection.ts'
+import { pageLocally, selectionOf, selectionQuery } from './selection.ts'
 
 const rows = [{ name: 'Orders.paid', ready: 5 }, { name: 'emails', ready: 40 }, { name: 'orders.dead' }]
 const found = (query: Readonly<Record<string, string>>) =>
-  selectHere(rows, selectionOf(query), ({ name }) => name).items.map(({ name }) => name)
+  pageLocally(rows, selectionOf(query), ({ name }) => name).items.map(({ name }) => name)
 
 test('text finds parts of names whatever the case, and a pattern what it matches', () => {
   expect(found({ name: 'ORDERS' })).toEqual(['Orders.paid', 'orders.dead'])

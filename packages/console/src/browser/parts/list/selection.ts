@@ -39,7 +39,7 @@ export function selectionQuery({ name, sort, page }: Selection): Readonly<Record
 }
 
 /** Throws SyntaxError for an invalid pattern. */
-export function foundHere<Row>(
+export function filterLocally<Row>(
   rows: readonly Row[],
   { name, sort }: Selection,
   nameOf: (row: Row) => string,
@@ -51,9 +51,9 @@ export function foundHere<Row>(
 }
 
 /** Returns one page. Throws SyntaxError for an invalid pattern. */
-export function selectHere<Row>(rows: readonly Row[], wanted: Selection, nameOf: (row: Row) => string): Page<Row> {
+export function pageLocally<Row>(rows: readonly Row[], wanted: Selection, nameOf: (row: Row) => string): Page<Row> {
   const { page } = wanted
-  const found = foundHere(rows, wanted, nameOf)
+  const found = filterLocally(rows, wanted, nameOf)
   const pages = Math.max(1, Math.ceil(found.length / PAGE_SIZE))
   const shown = Math.min(page, pages)
   return {

@@ -2,8 +2,8 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Loading, Notice } from '../../../parts/notice.tsx'
-import { apiPath, ask, reasonOf } from '../../../state/api.ts'
-import { lookAgain, useLive } from '../../../state/live.ts'
+import { apiPath, callApi, reasonOf } from '../../../state/api.ts'
+import { refreshAll, useLive } from '../../../state/live.ts'
 import { isAdministrator } from '../../../state/session.ts'
 import { type KnownLimit, LIMITS, type LimitUsage, limitIn, type OwnerKind, parseLimit } from './known-limits.ts'
 import { LimitMeter } from './limit-meter.tsx'
@@ -41,15 +41,15 @@ function Limit({ known, usage, path, limit }: LimitProps): JSX.Element {
   const save = async (): Promise<void> => {
     const value = parseLimit(known, text ?? '')
     try {
-      if (text?.trim() === '') await ask(path, { method: 'DELETE' })
+      if (text?.trim() === '') await callApi(path, { method: 'DELETE' })
       else if (value === undefined)
         throw new Error(
           known.isBytes === true ? 'Enter a size such as “64 MiB”, or a number of bytes.' : 'Enter a whole number.',
         )
-      else await ask(path, { method: 'PUT', body: { value } })
+      else await callApi(path, { method: 'PUT', body: { value } })
       setText(undefined)
       setError('')
-      lookAgain()
+      refreshAll()
     } catch (failure) {
       setError(reasonOf(failure))
     }

@@ -26,18 +26,18 @@ export function PermissionForm({
   const asked = address.value.query['of']
   const free = vhosts.value.find((name) => !permissions.some((one) => one.vhost === name))
   const [vhost, setVhost] = useState(asked ?? free ?? vhosts.value[0] ?? '/')
-  const [rights, setRights] = useState<Omit<Permission, 'user' | 'vhost'>>(
+  const [patterns, setPatterns] = useState<Omit<Permission, 'user' | 'vhost'>>(
     () => permissions.find((one) => one.vhost === asked) ?? PRESETS.all,
   )
-  const { configure, write, read } = rights
-  const preset: Preset = presetOf(rights) ?? 'own'
+  const { configure, write, read } = patterns
+  const preset: Preset = presetOf(patterns) ?? 'own'
   const field = (id: 'configure' | 'write' | 'read', label: string, help: string): JSX.Element => (
     <TextField
       label={label}
       help={help}
       isCode
-      value={rights[id]}
-      onChange={(text) => setRights({ configure, write, read, [id]: text })}
+      value={patterns[id]}
+      onChange={(text) => setPatterns({ configure, write, read, [id]: text })}
     />
   )
   return (
@@ -54,7 +54,7 @@ export function PermissionForm({
           value={preset}
           values={[...PRESET_CHOICES, ['own', 'custom patterns']]}
           onChange={(name) => {
-            if (name !== 'own') setRights(PRESETS[name])
+            if (name !== 'own') setPatterns(PRESETS[name])
           }}
         />
         {field(

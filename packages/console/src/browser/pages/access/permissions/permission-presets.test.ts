@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { rightsWord } from './permission-presets.ts'
+import { presetLabel } from './permission-presets.ts'
 
 test.each([
   ['.*', '.*', '.*', 'full access'],
@@ -7,5 +7,5 @@ test.each([
   ['', '', '', 'view only'],
   ['^a', '.*', '.*', 'custom'],
 ])('%s %s %s: %s', (configure, write, read, word) => {
-  expect(rightsWord({ user: 'anna', vhost: '/', configure, write, read })).toBe(word)
+  expect(presetLabel({ user: 'anna', vhost: '/', configure, write, read })).toBe(word)
 })

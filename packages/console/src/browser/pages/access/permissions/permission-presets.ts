@@ -25,7 +25,7 @@ export function presetOf({
 }
 
 /** The label of the matching preset, or `custom`. */
-export function rightsWord(permission: Permission): string {
+export function presetLabel(permission: Permission): string {
   const preset = presetOf(permission)
   return preset === undefined ? 'custom' : WORDS[preset]
 }

@@ -4,8 +4,8 @@ import { formHref } from '../../../parts/form/panel.tsx'
 import type { Column } from '../../../parts/list/column.ts'
 import { Table } from '../../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../../parts/name.tsx'
-import { askFirst } from '../../../parts/confirmation.tsx'
-import { apiPath, ask } from '../../../state/api.ts'
+import { confirmAction } from '../../../parts/confirmation.tsx'
+import { apiPath, callApi } from '../../../state/api.ts'
 import type { Permission, TopicPermission } from '../../../state/api-types.ts'
 import { hashOf } from '../../../text/address.ts'
 
@@ -53,7 +53,7 @@ export function PermissionTable({ permissions, end }: { permissions: readonly Pe
               Edit
             </a>
           ) : null}
-          <button type="button" class="plain small" onClick={() => askToClear(permission)}>
+          <button type="button" class="plain small" onClick={() => confirmClear(permission)}>
             Clear
           </button>
         </>
@@ -65,12 +65,12 @@ export function PermissionTable({ permissions, end }: { permissions: readonly Pe
   )
 }
 
-function askToClear({ user, vhost }: Permission): void {
-  askFirst({
+function confirmClear({ user, vhost }: Permission): void {
+  confirmAction({
     title: `Clear the permissions of ${user} in vhost ${vhost}?`,
     lines: [`${user} will lose access to this vhost`],
     button: 'Clear',
-    steps: [{ name: user, run: () => ask(apiPath('permissions', vhost, user), { method: 'DELETE' }) }],
+    steps: [{ name: user, run: () => callApi(apiPath('permissions', vhost, user), { method: 'DELETE' }) }],
   })
 }
 
@@ -95,14 +95,14 @@ export function TopicTable({ permissions, end }: { permissions: readonly TopicPe
           type="button"
           class="plain small"
           onClick={() =>
-            askFirst({
+            confirmAction({
               title: `Clear the topic permissions of ${user} on ${exchange}?`,
               lines: ['The user will be able to use any routing key on this exchange'],
               button: 'Clear topic permissions',
               steps: [
                 {
                   name: exchange,
-                  run: () => ask(apiPath('topic-permissions', vhost, user, exchange), { method: 'DELETE' }),
+                  run: () => callApi(apiPath('topic-permissions', vhost, user, exchange), { method: 'DELETE' }),
                 },
               ],
             })

@@ -7,24 +7,24 @@ import { vhosts } from '../../../state/cluster.ts'
 import { useLive } from '../../../state/live.ts'
 import type { Permission, UserRecord } from '../../../state/api-types.ts'
 import { hashOf } from '../../../text/address.ts'
-import { rightsWord } from './permission-presets.ts'
+import { presetLabel } from './permission-presets.ts'
 
 /** The number of vhost columns shown by default. Users can add more, up to `VHOSTS_MAX`. */
 const SHOWN_MAX = 8
 const VHOSTS_MAX = 200
 
-type Rights = ReadonlyMap<string, Permission>
+type Permissions = ReadonlyMap<string, Permission>
 const keyOf = (user: string, vhost: string): string => JSON.stringify([user, vhost])
 
-function columns(rights: Rights): readonly Column<UserRecord>[] {
+function columns(permissions: Permissions): readonly Column<UserRecord>[] {
   const ofVhost = (vhost: string, index: number): Column<UserRecord> => ({
     id: `vhost ${vhost}`,
     title: vhost,
     isExtra: index >= SHOWN_MAX,
     isMain: index < 2,
-    cell: ({ name }) => <Cell user={name} vhost={vhost} permission={rights.get(keyOf(name, vhost))} />,
+    cell: ({ name }) => <Cell user={name} vhost={vhost} permission={permissions.get(keyOf(name, vhost))} />,
     text: ({ name }) => {
-      const found = rights.get(keyOf(name, vhost))
+      const found = permissions.get(keyOf(name, vhost))
       return found === undefined ? undefined : [found.configure, found.write, found.read].join(' | ')
     },
   })
@@ -56,7 +56,7 @@ function Cell({
   readonly vhost: string
   readonly permission: Permission | undefined
 }): JSX.Element {
-  const word = permission === undefined ? undefined : rightsWord(permission)
+  const word = permission === undefined ? undefined : presetLabel(permission)
   const patterns = [permission?.configure, permission?.write, permission?.read]
   return (
     <a
@@ -83,7 +83,7 @@ function Cell({
   )
 }
 
-export function RightsPage(): JSX.Element {
+export function PermissionsPage(): JSX.Element {
   const permissions = useLive<readonly Permission[]>('api/permissions').value ?? []
   return (
     <ListPage<UserRecord>

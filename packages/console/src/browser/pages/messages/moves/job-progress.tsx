@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks'
 import { ActionButton } from '../../../parts/action-button.tsx'
 import { Name, State } from '../../../parts/name.tsx'
 import { apiPath } from '../../../state/api.ts'
-import { lookAgain, useLive } from '../../../state/live.ts'
+import { refreshAll, useLive } from '../../../state/live.ts'
 import { hashOf } from '../../../text/address.ts'
 import { rateText } from '../../../text/amounts.ts'
 import { type Job, placeOf, progressText } from './move-text.ts'
@@ -17,7 +17,7 @@ export function JobProgress({ first, onEnded }: { readonly first: Job; readonly 
   useEffect(() => {
     if (!isOver) return
     onEnded()
-    lookAgain()
+    refreshAll()
   }, [isOver])
   return (
     <div class="form">

@@ -12,7 +12,7 @@ import { usePreview } from '../../../state/preview.ts'
 import type { Queue } from '../../../state/api-types.ts'
 import { hashOf } from '../../../text/address.ts'
 import { counted, countText } from '../../../text/amounts.ts'
-import { keeperOf } from '../../../text/storage-queue-name.ts'
+import { parseStorageQueue } from '../../../text/storage-queue-name.ts'
 import { isSearch } from '../../../text/message-filter.ts'
 import { JobProgress } from './job-progress.tsx'
 import { type MoveDraft, type MoveSource, moveOrder } from './move-order.ts'
@@ -62,7 +62,7 @@ export function MoveForm(props: MoveProps): JSX.Element {
   })
   const action = `${draft.isCopy ? 'Copy' : purpose.verb} messages${purpose.kind === 'send' ? ' now' : ''}`
   // The title distinguishes dropped and delayed messages from the queue's own messages.
-  const kept = keeperOf(queue.name)?.kind
+  const kept = parseStorageQueue(queue.name)?.kind
   const title = `${purpose.verb} ${kept === 'dropped' || kept === 'delayed' ? `${kept} ` : ''}messages of ${purpose.owner}`
   if (job !== undefined)
     return (
@@ -75,7 +75,7 @@ export function MoveForm(props: MoveProps): JSX.Element {
   const counting =
     isLoss && !forecast.isFresh ? 'The messages are still being counted. Try again in a moment.' : undefined
   const lines = forecast.value === undefined ? [] : [lossText(forecast.value)]
-  const question = { title: `${title}?`, vhost: queue.vhost, lines, typed: purpose.owner, button: action }
+  const confirmation = { title: `${title}?`, vhost: queue.vhost, lines, typed: purpose.owner, button: action }
   return (
     <Panel title={title}>
       <Form
@@ -83,7 +83,7 @@ export function MoveForm(props: MoveProps): JSX.Element {
         ctl={ctl}
         request={{ method: 'POST', path, body }}
         problem={problem ?? counting}
-        question={() => (isLoss ? question : undefined)}
+        confirmation={() => (isLoss ? confirmation : undefined)}
         onDone={(answer) => setJob(answer as Job)}
       >
         <p class="quiet">{LEADS[draft.isCopy ? 'copy' : purpose.kind]}</p>
@@ -104,7 +104,7 @@ export function MoveForm(props: MoveProps): JSX.Element {
           onChange={(rate) => set({ rate })}
           placeholder="messages per second"
         />
-        <Outlook vhost={queue.vhost} forecast={forecast.value} problem={forecast.error?.message} />
+        <MovePreview vhost={queue.vhost} forecast={forecast.value} problem={forecast.error?.message} />
       </Form>
     </Panel>
   )
@@ -172,7 +172,7 @@ type OutlookProps = {
   readonly problem: string | undefined
 }
 
-function Outlook({ vhost, forecast, problem }: OutlookProps): JSX.Element | null {
+function MovePreview({ vhost, forecast, problem }: OutlookProps): JSX.Element | null {
   if (problem !== undefined) return <Notice tone="fair" title={problem} />
   if (forecast === undefined) return null
   if (forecast.deleted !== undefined) return <Notice tone="fair" title={`${lossText(forecast)}.`} />

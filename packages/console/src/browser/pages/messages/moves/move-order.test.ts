@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { wantedOf } from '../../../text/message-filter.ts'
+import { messageFilterOf } from '../../../text/message-filter.ts'
 import { type MoveDraft, type MoveSource, moveOrder } from './move-order.ts'
 
 const draft: MoveDraft = {
@@ -14,7 +14,7 @@ const draft: MoveDraft = {
 const source: MoveSource = {
   queue: { vhost: '/', name: 'q' },
   selected: [],
-  wanted: wantedOf({ header: 'a=b=c' }),
+  wanted: messageFilterOf({ header: 'a=b=c' }),
   purpose: { kind: 'move', verb: 'Move', owner: 'q' },
 }
 
@@ -27,6 +27,6 @@ test('a move is the same for the API and for ctl', () => {
 })
 
 test('a search or a selection that has become empty does not stand for all', () => {
-  expect(moveOrder({ ...source, wanted: wantedOf({}) }, draft).problem).toBe('Enter a search first.')
+  expect(moveOrder({ ...source, wanted: messageFilterOf({}) }, draft).problem).toBe('Enter a search first.')
   expect(moveOrder(source, { ...draft, which: 'selected' }).problem).toBe('Select at least one message.')
 })

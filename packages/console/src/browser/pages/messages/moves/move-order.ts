@@ -1,6 +1,6 @@
 /** Converts the move form into an API request and a `ctl` command. */
 import { type CtlOptions, ctlWords } from '../../../text/shell.ts'
-import { foundBy, isSearch, searchFlags, type Wanted } from '../../../text/message-filter.ts'
+import { foundBy, isSearch, searchFlags, type MessageFilter } from '../../../text/message-filter.ts'
 
 export interface Purpose {
   /** `restore` requeues dropped messages and `send` routes delayed ones now. Also the form's name in the URL. */
@@ -27,7 +27,7 @@ export interface MoveSource {
   readonly purpose: Purpose
   /** The indexes of the selected messages. */
   readonly selected: readonly string[]
-  readonly wanted: Wanted
+  readonly wanted: MessageFilter
 }
 
 export interface MoveOrder {

@@ -3,20 +3,20 @@ import type { JSX } from 'preact'
 import { CommandLines, ownCurlLine } from '../../../parts/command-lines.tsx'
 import { Section } from '../../../parts/facts.tsx'
 import { apiPath } from '../../../state/api.ts'
-import type { Rights } from '../../../state/permissions.ts'
+import type { Permissions } from '../../../state/permissions.ts'
 import type { Queue } from '../../../state/api-types.ts'
 import { DEFAULT_EXCHANGE } from '../../../text/address.ts'
 
-export function HttpClients({ queue, rights }: { readonly queue: Queue; readonly rights: Rights }): JSX.Element | null {
+export function HttpClients({ queue, permissions }: { readonly queue: Queue; readonly permissions: Permissions }): JSX.Element | null {
   const { vhost, name } = queue
-  if (queue.exclusive === true || !(rights.publish || rights.read)) return null
+  if (queue.exclusive === true || !(permissions.publish || permissions.read)) return null
   const post = (parts: readonly string[], body?: unknown): JSX.Element => (
     <CommandLines lines={[ownCurlLine({ method: 'POST', path: apiPath(...parts), body })]} />
   )
   return (
     <Section title="Publish and consume over HTTP">
       <div class="form">
-        {rights.publish ? (
+        {permissions.publish ? (
           <div>
             Publish up to 10,000 messages per request. The response is sent once all are confirmed.
             {post(['exchanges', vhost, DEFAULT_EXCHANGE, 'messages'], {
@@ -24,7 +24,7 @@ export function HttpClients({ queue, rights }: { readonly queue: Queue; readonly
             })}
           </div>
         ) : null}
-        {rights.read ? (
+        {permissions.read ? (
           <>
             <div>
               Fetch messages, waiting for the first one if the queue is empty.

@@ -26,7 +26,7 @@ export function ChangeForm({ queue, mayRename }: { readonly queue: Queue; readon
     ...(useLive<readonly Policy[]>(apiPath('operator-policies', vhost), false).value ?? []),
   ]
   const { body, ctl, problem, losses } = queueChange(queue, { before, draft, policies })
-  const question = { title: `Change queue ${name}?`, vhost, lines: losses, typed: name, button: 'Save queue' }
+  const confirmation = { title: `Change queue ${name}?`, vhost, lines: losses, typed: name, button: 'Save queue' }
   return (
     <Panel title={`Edit ${name}`}>
       <Form
@@ -34,7 +34,7 @@ export function ChangeForm({ queue, mayRename }: { readonly queue: Queue; readon
         request={{ method: 'POST', path: apiPath('queues', vhost, name, 'change'), body }}
         ctl={ctl}
         problem={problem}
-        question={() => (losses.length === 0 ? undefined : question)}
+        confirmation={() => (losses.length === 0 ? undefined : confirmation)}
         onDone={() => go(hashOf(['queues', vhost, draft.name]))}
       >
         <p class="quiet">The queue keeps its messages, bindings and consumers. Clients do not need to reconnect.</p>
