@@ -1,6 +1,7 @@
 // Forms that could lose data, commands that users copy, and names that are hard to address.
-import { describe, expect, test } from 'vitest'
+
 import { chromiumPath } from '@warren/testkit/browser'
+import { describe, expect, test } from 'vitest'
 import { ConsoleTour } from './support/console-tour.ts'
 
 describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
@@ -60,7 +61,11 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await console.api('POST', 'definitions', { queues: [{ vhost: '/', name, durable: true, arguments: {} }] })
     await tour.publish(name, [`in [${name}]`])
     await tour.open(['queues', '/', name], 'tab=messages')
-    await page.getByRole('row').filter({ hasText: `in [${name}]` }).getByRole('link').click()
+    await page
+      .getByRole('row')
+      .filter({ hasText: `in [${name}]` })
+      .getByRole('link')
+      .click()
     await form.locator('pre', { hasText: `in [${name}]` }).waitFor()
   })
 

@@ -2,13 +2,14 @@
 import { computed, signal } from '@preact/signals'
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import { ConfirmationDialog } from '../parts/confirmation.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Name } from '../parts/name.tsx'
 import { Notice } from '../parts/notice.tsx'
-import { ConfirmationDialog } from '../parts/confirmation.tsx'
 import { At } from '../parts/time.tsx'
 import { address } from '../state/address-bar.ts'
 import { ApiError, apiPath, callApi, withQuery } from '../state/api.ts'
+import type { Finding, Node } from '../state/api-types.ts'
 import {
   type Alarm,
   alarms,
@@ -22,13 +23,12 @@ import {
 import { lastResponse, useLive } from '../state/live.ts'
 import { useVhostPermissions } from '../state/permissions.ts'
 import { isMonitor } from '../state/session.ts'
-import type { Finding, Node } from '../state/api-types.ts'
 import { hashOf } from '../text/address.ts'
 import { counted } from '../text/amounts.ts'
-import { SearchDialog, isSearchOpen } from './search-dialog.tsx'
 import { Keys } from './keys.tsx'
 import { menu } from './menu.ts'
 import { Preferences } from './preferences.tsx'
+import { isSearchOpen, SearchDialog } from './search-dialog.tsx'
 
 /** A separate signal, so that the frame does not re-render on every response. */
 const isLost = computed(() => lastResponse.value.isLost)

@@ -18,7 +18,10 @@ const ALL: Permissions = { configure: true, write: true, read: true, publish: tr
 
 /** Grants nothing while loading. Grants everything if an older node lacks the route, leaving the check to the node. */
 export function usePermissions(what: 'queues' | 'exchanges', vhost: string, name: string | undefined): Permissions {
-  const { value, error } = useLive<Permissions>(name === undefined ? undefined : apiPath(what, vhost, name, 'rights'), false)
+  const { value, error } = useLive<Permissions>(
+    name === undefined ? undefined : apiPath(what, vhost, name, 'rights'),
+    false,
+  )
   return value ?? (error?.status === 404 ? ALL : NONE)
 }
 
@@ -46,5 +49,8 @@ export function usableVhosts(access?: Access): readonly string[] {
 /** Whether the user has `access` to some names in `vhost`, or in any vhost if it is omitted. */
 export function mayAccess(access: Access, vhost?: string): boolean {
   const { value: known } = vhostPermissions
-  return known === undefined || known.some((permissions) => permissions[access] && (vhost ?? permissions.vhost) === permissions.vhost)
+  return (
+    known === undefined ||
+    known.some((permissions) => permissions[access] && (vhost ?? permissions.vhost) === permissions.vhost)
+  )
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { bytesOf, hexDump, compressionOf, textOf } from './payload.ts'
+import { bytesOf, compressionOf, hexDump, textOf } from './payload.ts'
 
 test('octets are text only if they are', () => {
   const bytes = bytesOf(Buffer.from('Grüße 🐇').toString('base64'))

@@ -2,6 +2,7 @@
 
 import type { JSX } from 'preact'
 import { PerSecond } from '../../parts/amount.tsx'
+import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { countColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
@@ -11,7 +12,6 @@ import { apiPath, callApi, withQuery } from '../../state/api.ts'
 import type { Application, Connection, Page } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText, trafficText } from '../../text/amounts.ts'
-import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { confirmClose, mayClose } from './close-connections.ts'
 
 /** Stands for unnamed clients in the URL, which omits empty values. */

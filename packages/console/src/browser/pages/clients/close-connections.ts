@@ -1,7 +1,7 @@
 import { confirmAction, reason } from '../../parts/confirmation.tsx'
 import { apiPath, callApi } from '../../state/api.ts'
-import { isAdministrator, user } from '../../state/session.ts'
 import type { Connection } from '../../state/api-types.ts'
+import { isAdministrator, user } from '../../state/session.ts'
 import { counted } from '../../text/amounts.ts'
 
 type Asked = Pick<Connection, 'name' | 'user_provided_name' | 'user'>

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
+import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import type { Consumer } from '../../state/api-types.ts'
-import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { CONSUMER_COLUMNS, consumerKey } from './consumer-columns.tsx'
 
 export function ConsumersPage(): JSX.Element {

@@ -14,9 +14,9 @@ import { useLive } from '../../state/live.ts'
 import { isAdministrator } from '../../state/session.ts'
 import { ctlWords } from '../../text/shell.ts'
 import { type ClusterFacts, clusterSummary, separations } from './cluster-text.ts'
-import { SavedMessages } from './saved-messages.tsx'
 import { memberColumns } from './member-columns.tsx'
 import { NodeTable } from './node-table.tsx'
+import { SavedMessages } from './saved-messages.tsx'
 
 function NameForm(): JSX.Element {
   const [name, setName] = useState(clusterName.value)

@@ -1,5 +1,11 @@
 import { expect, test } from 'vitest'
-import { type ClusterFacts, type ClusterMember, clusterSummary, separations, unsafeToStopReason } from './cluster-text.ts'
+import {
+  type ClusterFacts,
+  type ClusterMember,
+  clusterSummary,
+  separations,
+  unsafeToStopReason,
+} from './cluster-text.ts'
 
 const VIEW = { leader: null, reaches: ['a', 'b', 'c'], partition: null }
 const member = (name: string, changes: Partial<ClusterMember> = {}): ClusterMember => ({

@@ -97,7 +97,11 @@ function oneOf(names: readonly string[]): string {
 }
 
 /** Why a node cannot be stopped safely. Empty if it can. */
-export function unsafeToStopReason({ queues_stopping: queues, may_be_stopped: isFree, running }: ClusterMember): string {
+export function unsafeToStopReason({
+  queues_stopping: queues,
+  may_be_stopped: isFree,
+  running,
+}: ClusterMember): string {
   if (!running || isFree) return ''
   return queues > 0 ? `${counted(queues, 'queue')} would be unavailable` : 'required for quorum'
 }

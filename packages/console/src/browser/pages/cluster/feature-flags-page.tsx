@@ -1,9 +1,9 @@
 import type { JSX } from 'preact'
+import { confirmAction } from '../../parts/confirmation.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { State } from '../../parts/name.tsx'
-import { confirmAction } from '../../parts/confirmation.tsx'
 import { apiPath, callApi } from '../../state/api.ts'
 
 interface Flag {

@@ -5,9 +5,9 @@ import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { type ArgumentRow, argumentTable } from '../../parts/form/argument-values.ts'
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form } from '../../parts/form/form.tsx'
+import { useKnownNames } from '../../parts/form/known-names.ts'
 import { closeForm, Panel } from '../../parts/form/panel.tsx'
 import { apiPath } from '../../state/api.ts'
-import { useKnownNames } from '../../state/known-names.ts'
 
 interface BindProps {
   readonly vhost: string

@@ -5,11 +5,11 @@ import { type ArgumentRow, argumentTable } from '../../parts/form/argument-value
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form } from '../../parts/form/form.tsx'
 import { Panel } from '../../parts/form/panel.tsx'
+import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath } from '../../state/api.ts'
 import { hashOf } from '../../text/address.ts'
 import { EXCHANGE_ARGUMENTS } from '../policies/known-arguments.ts'
-import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 
 const TYPES = [
   ['topic', 'topic: routes by routing key pattern'],

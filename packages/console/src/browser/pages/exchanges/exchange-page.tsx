@@ -1,20 +1,20 @@
 import type { JSX } from 'preact'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, rateSeries } from '../../parts/chart/history.ts'
+import { RangeChoice, rangeOf } from '../../parts/chart/range.tsx'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
 import { ObjectLink, Tag } from '../../parts/name.tsx'
 import { Loading, LoadState } from '../../parts/notice.tsx'
 import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
+import type { Binding, Exchange } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { type Permissions, usePermissions } from '../../state/permissions.ts'
-import type { Binding, Exchange } from '../../state/api-types.ts'
+import { useStorageQueue } from '../../state/storage-queue.ts'
 import { DEFAULT_EXCHANGE, hashOf } from '../../text/address.ts'
 import { countText, rateText } from '../../text/amounts.ts'
-import { MessagesTab } from '../messages/messages-tab.tsx'
-import { RangeChoice, rangeOf } from '../../parts/chart/range.tsx'
 import { type StorageQueue, storageQueueName } from '../../text/storage-queue-name.ts'
-import { useStorageQueue } from '../../state/storage-queue.ts'
+import { MessagesTab } from '../messages/messages-tab.tsx'
 import { BindingTable } from './binding-table.tsx'
 import { ExchangeActions } from './exchange-actions.tsx'
 import { ExchangeFeatures } from './exchanges-page.tsx'
@@ -42,7 +42,9 @@ export function ExchangePage({ vhost, name }: { readonly vhost: string; readonly
         above={['Exchanges', hashOf(['exchanges'])]}
         name={isDefault ? '(default)' : name}
         actions={
-          exchange === undefined ? null : <ExchangeActions exchange={exchange} permissions={permissions} waiting={waiting} />
+          exchange === undefined ? null : (
+            <ExchangeActions exchange={exchange} permissions={permissions} waiting={waiting} />
+          )
         }
         tags={
           exchange === undefined ? null : (
@@ -73,7 +75,13 @@ export function ExchangePage({ vhost, name }: { readonly vhost: string; readonly
   )
 }
 
-function ExchangeState({ exchange, permissions }: { readonly exchange: Exchange; readonly permissions: Permissions }): JSX.Element {
+function ExchangeState({
+  exchange,
+  permissions,
+}: {
+  readonly exchange: Exchange
+  readonly permissions: Permissions
+}): JSX.Element {
   const { vhost, name } = exchange
   return (
     <>
@@ -116,7 +124,15 @@ function Settings({ exchange }: { readonly exchange: Exchange }): JSX.Element {
   )
 }
 
-function Bindings({ vhost, name, permissions }: { readonly vhost: string; readonly name: string; readonly permissions: Permissions }) {
+function Bindings({
+  vhost,
+  name,
+  permissions,
+}: {
+  readonly vhost: string
+  readonly name: string
+  readonly permissions: Permissions
+}) {
   const outgoing = useLive<readonly Binding[]>(apiPath('exchanges', vhost, name, 'bindings', 'source'))
   const incoming = useLive<readonly Binding[]>(apiPath('exchanges', vhost, name, 'bindings', 'destination'))
   return (

@@ -1,14 +1,14 @@
 import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
+import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { rateColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { InVhost, ObjectLink, Tag } from '../../parts/name.tsx'
 import { address } from '../../state/address-bar.ts'
-import { mayAccess } from '../../state/permissions.ts'
 import type { Exchange } from '../../state/api-types.ts'
+import { mayAccess } from '../../state/permissions.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
-import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { ExchangeForm } from './exchange-form.tsx'
 
 export function exchangeKey({ vhost, name }: { readonly vhost: string; readonly name: string }): string {

@@ -3,10 +3,10 @@
  * request makes every node scan all of its queues.
  */
 import type { JSX } from 'preact'
+import { confirmAction } from '../../parts/confirmation.tsx'
 import { Section } from '../../parts/facts.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
-import { confirmAction } from '../../parts/confirmation.tsx'
 import { At } from '../../parts/time.tsx'
 import { apiPath, callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'

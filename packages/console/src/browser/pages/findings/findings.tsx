@@ -1,14 +1,14 @@
 /** Shows findings on the overview and on a queue's page. */
 import type { JSX } from 'preact'
+import { vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
 import { apiPath } from '../../state/api.ts'
-import { useLive } from '../../state/live.ts'
 import type { Finding } from '../../state/api-types.ts'
+import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
-import { vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { DamagedMessages } from './damaged-messages.tsx'
 import { findingText } from './finding-text.ts'
 

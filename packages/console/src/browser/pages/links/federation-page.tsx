@@ -1,12 +1,12 @@
 import type { JSX } from 'preact'
 import { ActionButton } from '../../parts/action-button.tsx'
+import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
 import { apiPath } from '../../state/api.ts'
 import { isPolicymaker } from '../../state/session.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
-import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { LinkTabs } from './link-tabs.tsx'
 
 interface FederationLink {

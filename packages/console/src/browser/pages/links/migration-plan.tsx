@@ -1,13 +1,13 @@
 /** Plans a migration and lists differences and blockers. A migration can only be started from a plan. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { confirmAction } from '../../parts/confirmation.tsx'
 import { Section } from '../../parts/facts.tsx'
 import { TextField } from '../../parts/form/fields.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
 import { Name } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
-import { confirmAction } from '../../parts/confirmation.tsx'
 import { callApi, reasonOf } from '../../state/api.ts'
 import { counted, countText } from '../../text/amounts.ts'
 

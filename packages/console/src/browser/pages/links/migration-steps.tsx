@@ -1,9 +1,9 @@
 /** Actions on a running migration: verify, roll back and finish. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { confirmAction } from '../../parts/confirmation.tsx'
 import { Name } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
-import { confirmAction } from '../../parts/confirmation.tsx'
 import { callApi, reasonOf } from '../../state/api.ts'
 import { counted, countText } from '../../text/amounts.ts'
 

@@ -5,11 +5,11 @@ import { type ArgumentRow, argumentTable, type KnownArgument, rowOf } from '../.
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form, replaceWarning } from '../../parts/form/form.tsx'
 import { closeForm, Panel } from '../../parts/form/panel.tsx'
+import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import { apiPath } from '../../state/api.ts'
 import type { Table } from '../../state/api-types.ts'
 import { exactText } from '../../text/exact-json.ts'
 import { ctlWords } from '../../text/shell.ts'
-import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import type { Parameter } from './shovel.ts'
 
 type End = 'src' | 'dest'

@@ -5,12 +5,12 @@ import { type ArgumentRow, argumentTable, type KnownArgument, rowOf } from '../.
 import { TextField } from '../../parts/form/fields.tsx'
 import { Form, replaceWarning } from '../../parts/form/form.tsx'
 import { Panel } from '../../parts/form/panel.tsx'
+import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath } from '../../state/api.ts'
 import { hashOf } from '../../text/address.ts'
 import { exactText } from '../../text/exact-json.ts'
 import { ctlWords } from '../../text/shell.ts'
-import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import type { Parameter } from './shovel.ts'
 
 const COMPONENT = 'federation-upstream'

@@ -4,8 +4,8 @@ import { apiPath, callApi } from '../../state/api.ts'
 import type { Queue } from '../../state/api-types.ts'
 import { fileName } from '../../text/csv.ts'
 import { exactText } from '../../text/exact-json.ts'
+import { type MessageFilter, searchQuery } from '../../text/message-filter.ts'
 import type { MessagePage } from './message-shape.ts'
-import { searchQuery, type MessageFilter } from '../../text/message-filter.ts'
 
 /** The file is built in the browser's memory. */
 const MESSAGES_MAX = 20_000

@@ -7,9 +7,9 @@ import { ApiError, fetchBytes, withQuery } from '../../state/api.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { bytesText } from '../../text/amounts.ts'
 import { exactText, indentedJson } from '../../text/exact-json.ts'
-import { bytesOf, hexDump, type Compression, compressionOf, textOf } from '../../text/payload.ts'
-import { keepDraft } from './publish-draft.ts'
+import { bytesOf, type Compression, compressionOf, hexDump, textOf } from '../../text/payload.ts'
 import { headersOf, type MessageItem } from './message-shape.ts'
+import { keepDraft } from './publish-draft.ts'
 
 interface BodyProps {
   readonly vhost: string

@@ -11,14 +11,14 @@ import { reasonOf } from '../../state/api.ts'
 import type { Queue } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted, countText } from '../../text/amounts.ts'
+import { isSearch, type MessageFilter, messageFilterOf } from '../../text/message-filter.ts'
 import { parseStorageQueue } from '../../text/storage-queue-name.ts'
+import { exportMessages } from './export-messages.ts'
 import { isDeadLetter, messageColumns } from './message-columns.tsx'
 import { MessagePanel } from './message-panel.tsx'
 import { MoveForm } from './moves/move-form.tsx'
 import { usePurposes } from './moves/use-purposes.ts'
-import { exportMessages } from './export-messages.ts'
 import { type Found, useMessages } from './use-messages.ts'
-import { isSearch, type MessageFilter, messageFilterOf } from '../../text/message-filter.ts'
 
 export function MessagesTab({ queue }: { readonly queue: Queue }): JSX.Element {
   const { query } = address.value

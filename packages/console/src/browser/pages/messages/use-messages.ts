@@ -3,8 +3,8 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ROWS_MAX } from '../../parts/list/selection.ts'
 import { ApiError, apiPath, callApi } from '../../state/api.ts'
+import { type MessageFilter, searchQuery } from '../../text/message-filter.ts'
 import type { MessageItem, MessagePage } from './message-shape.ts'
-import { searchQuery, type MessageFilter } from '../../text/message-filter.ts'
 
 export interface Found {
   /** The most recent `ROWS_MAX` of the `count` results. */

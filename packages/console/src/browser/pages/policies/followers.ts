@@ -1,9 +1,10 @@
 /** Counts the queues and exchanges that use each policy. The request lists them all, so it is not polled. */
-import { withQuery } from '../../state/api.ts'
-import { useLive } from '../../state/live.ts'
-import type { Policy, Queue } from '../../state/api-types.ts'
-import { counted, UNKNOWN } from '../../text/amounts.ts'
+
 import { vhostPath } from '../../parts/form/vhost-choice.tsx'
+import { withQuery } from '../../state/api.ts'
+import type { Policy, Queue } from '../../state/api-types.ts'
+import { useLive } from '../../state/live.ts'
+import { counted, UNKNOWN } from '../../text/amounts.ts'
 import type { PolicyKind } from './policy-form.tsx'
 
 type PolicyTarget = Pick<Queue, 'vhost' | 'policy' | 'operator_policy'>

@@ -5,11 +5,11 @@ import { type ArgumentRow, argumentTable, rowOf } from '../../parts/form/argumen
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form, replaceWarning, type Warning } from '../../parts/form/form.tsx'
 import { closeForm, Panel } from '../../parts/form/panel.tsx'
+import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import { apiPath } from '../../state/api.ts'
 import type { Policy } from '../../state/api-types.ts'
 import { exactText } from '../../text/exact-json.ts'
 import { ctlWords } from '../../text/shell.ts'
-import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import { POLICY_KEYS } from './known-arguments.ts'
 import { PolicyPreview, policyLosses } from './policy-preview.tsx'
 

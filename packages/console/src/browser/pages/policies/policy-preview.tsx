@@ -76,7 +76,10 @@ export function PolicyPreview({
 
 /** Asks again instead of using the displayed preview, which may be out of date or still loading. */
 export async function policyLosses(vhost: string, policy: { readonly definition: object }): Promise<readonly string[]> {
-  const { items, changed = 0 } = await callApi<Effects>(apiPath('policy-preview', vhost), { method: 'POST', body: policy })
+  const { items, changed = 0 } = await callApi<Effects>(apiPath('policy-preview', vhost), {
+    method: 'POST',
+    body: policy,
+  })
   // An older node does not single out the losses, so all of its effects are confirmed.
   const lines = items.flatMap(({ object, effects, losses = effects }) =>
     losses.map((loss) => `${object.name}: ${loss}`),

@@ -5,7 +5,7 @@ import type { Queue } from '../../state/api-types.ts'
 import { bytesText } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { MessagesTab } from '../messages/messages-tab.tsx'
-import { numberSetting, textSetting } from '../../state/queue-settings.ts'
+import { numberSetting, textSetting } from './in-place/queue-settings.ts'
 
 /** Messages retained earlier may still exist when this is false. */
 export function keepsDropped(queue: Queue): boolean {

@@ -1,17 +1,23 @@
 /** The actions that a queue's state and the user's permissions allow. */
 import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
-import type { Permissions } from '../../state/permissions.ts'
 import type { Queue } from '../../state/api-types.ts'
+import type { Permissions } from '../../state/permissions.ts'
+import { parseStorageQueue } from '../../text/storage-queue-name.ts'
 import { BindForm } from '../exchanges/bind-form.tsx'
 import { PublishForm } from '../exchanges/publish-form.tsx'
 import { ChangeForm } from './in-place/change-form.tsx'
+import { RetryForm } from './in-place/retry-form.tsx'
 import { Spreading } from './in-place/spread-form.tsx'
-import { parseStorageQueue } from '../../text/storage-queue-name.ts'
-import { RetryForm } from './retry-form.tsx'
 import { confirmDelete, confirmPurge } from './queue-confirmations.ts'
 
-export function QueueActions({ queue, permissions }: { readonly queue: Queue; readonly permissions: Permissions }): JSX.Element {
+export function QueueActions({
+  queue,
+  permissions,
+}: {
+  readonly queue: Queue
+  readonly permissions: Permissions
+}): JSX.Element {
   const { vhost, name, messages_delayed: delayed = 0 } = queue
   const storage = parseStorageQueue(name)
   const form = openForm()

@@ -3,9 +3,9 @@ import { confirmAction } from '../../parts/confirmation.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath, callApi, withQuery } from '../../state/api.ts'
 import type { Queue } from '../../state/api-types.ts'
+import { countStored } from '../../state/storage-queue.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
-import { countStored } from '../../state/storage-queue.ts'
 
 type Asked = Pick<Queue, 'name' | 'vhost' | 'messages' | 'messages_unacknowledged' | 'consumers'>
 

@@ -5,12 +5,12 @@ import { type ArgumentRow, argumentTable } from '../../parts/form/argument-value
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form } from '../../parts/form/form.tsx'
 import { Panel } from '../../parts/form/panel.tsx'
+import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import { address, go } from '../../state/address-bar.ts'
 import { apiPath } from '../../state/api.ts'
 import { nodes } from '../../state/cluster.ts'
 import { hashOf } from '../../text/address.ts'
 import { QUEUE_ARGUMENTS, QUEUE_TYPES } from '../policies/known-arguments.ts'
-import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import { conflictOf } from './in-place/queue-change.ts'
 
 type QueueType = 'classic' | 'quorum'

@@ -4,12 +4,12 @@ import type { JSX } from 'preact'
 import { Facts, Section } from '../../parts/facts.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { apiPath } from '../../state/api.ts'
-import { useLive } from '../../state/live.ts'
 import type { Binding, Queue } from '../../state/api-types.ts'
+import { useLive } from '../../state/live.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { BindingTable } from '../exchanges/binding-table.tsx'
 import { keepsDropped } from './dropped-tab.tsx'
-import { textSetting } from '../../state/queue-settings.ts'
+import { textSetting } from './in-place/queue-settings.ts'
 
 export function QueueRoutes({ queue, mayUnbind }: { readonly queue: Queue; readonly mayUnbind: boolean }): JSX.Element {
   const { vhost, name } = queue

@@ -1,13 +1,13 @@
 import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
+import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { address } from '../../state/address-bar.ts'
-import { mayAccess } from '../../state/permissions.ts'
 import type { Queue } from '../../state/api-types.ts'
-import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
+import { mayAccess } from '../../state/permissions.ts'
 import { QUEUE_COLUMNS, queueKey } from './queue-columns.tsx'
-import { QueueForm } from './queue-form.tsx'
 import { confirmBulkAction } from './queue-confirmations.ts'
+import { QueueForm } from './queue-form.tsx'
 
 export function QueuesPage(): JSX.Element {
   return (

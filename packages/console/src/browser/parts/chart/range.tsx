@@ -1,8 +1,8 @@
 /** The time range of the charts, stored in the URL. */
 import type { JSX } from 'preact'
-import { RANGES, type RangeName } from './history.ts'
-import { AddressChoice } from '../page-head.tsx'
 import { address } from '../../state/address-bar.ts'
+import { AddressChoice } from '../page-head.tsx'
+import { RANGES, type RangeName } from './history.ts'
 
 const PRESET = 'ten minutes'
 

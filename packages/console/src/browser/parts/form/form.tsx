@@ -5,8 +5,8 @@ import { callApi, reasonOf } from '../../state/api.ts'
 import { refreshAll } from '../../state/live.ts'
 import { type ApiRequest, hasCredentials, shellLine } from '../../text/shell.ts'
 import { CommandLines, ownCurlLine } from '../command-lines.tsx'
+import { type Confirmation, confirmAction } from '../confirmation.tsx'
 import { Notice } from '../notice.tsx'
-import { confirmAction, type Confirmation } from '../confirmation.tsx'
 
 export type Warning = Omit<Confirmation, 'steps' | 'onDone'>
 

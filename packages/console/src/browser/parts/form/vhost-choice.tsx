@@ -1,13 +1,13 @@
 /** Vhost selectors for lists and forms. They are hidden if there is only one vhost. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { ChoiceField } from './fields.tsx'
-import { AddressChoice } from '../page-head.tsx'
 import { address } from '../../state/address-bar.ts'
 import { apiPath } from '../../state/api.ts'
 import { hasVhosts } from '../../state/cluster.ts'
 import { type Access, usableVhosts } from '../../state/permissions.ts'
 import { visibleText } from '../../text/visible-text.ts'
+import { AddressChoice } from '../page-head.tsx'
+import { ChoiceField } from './fields.tsx'
 
 export function VhostChoice(): JSX.Element | null {
   if (!hasVhosts.value) return null

@@ -1,6 +1,7 @@
 /** Sortable, exportable columns that show one field of a row. `more` overrides the defaults. */
-import { hasNodes, hasVhosts } from '../../state/cluster.ts'
+
 import { type Counted, rateOrZero } from '../../state/api-types.ts'
+import { hasNodes, hasVhosts } from '../../state/cluster.ts'
 import { isKnown } from '../../text/amounts.ts'
 import { Count, PerSecond } from '../amount.tsx'
 import { Name } from '../name.tsx'

@@ -6,9 +6,9 @@ import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { address, changeQuery } from '../../state/address-bar.ts'
 import { withQuery } from '../../state/api.ts'
+import type { Page } from '../../state/api-types.ts'
 import { type Live, useLive } from '../../state/live.ts'
 import { chooseColumns, chosenColumns } from '../../state/settings.ts'
-import type { Page } from '../../state/api-types.ts'
 import { counted } from '../../text/amounts.ts'
 import { Failure, Loading, Notice } from '../notice.tsx'
 import { type Column, columnsQuery, shownColumns } from './column.ts'
@@ -16,7 +16,7 @@ import { relevantColumns } from './common-columns.tsx'
 import { useHeldRows } from './held-rows.ts'
 import { ListTools } from './list-tools.tsx'
 import { Pages } from './pages.tsx'
-import { filterLocally, type Selection, pageLocally, selectionOf, selectionQuery } from './selection.ts'
+import { filterLocally, pageLocally, type Selection, selectionOf, selectionQuery } from './selection.ts'
 import { Table } from './table.tsx'
 
 export interface ListPageProps<Row> {
@@ -70,7 +70,9 @@ export function ListPage<Row>(props: ListPageProps<Row>): JSX.Element {
         path={pathOf(props, columns, wanted)}
         isPaged={props.isPaged}
         plural={props.plural ?? `${noun}s`}
-        rows={Array.isArray(live.value) && error === undefined ? filterLocally<Row>(live.value, wanted, props.nameOf) : []}
+        rows={
+          Array.isArray(live.value) && error === undefined ? filterLocally<Row>(live.value, wanted, props.nameOf) : []
+        }
         isWrong={error !== undefined && wanted.name !== ''}
         onChoose={(next) => {
           chooseColumns(noun, next)

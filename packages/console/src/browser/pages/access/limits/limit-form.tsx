@@ -4,9 +4,9 @@ import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
 import { Form } from '../../../parts/form/form.tsx'
 import { closeForm, Panel } from '../../../parts/form/panel.tsx'
 import { apiPath } from '../../../state/api.ts'
+import type { UserRecord } from '../../../state/api-types.ts'
 import { vhosts } from '../../../state/cluster.ts'
 import { useLive } from '../../../state/live.ts'
-import type { UserRecord } from '../../../state/api-types.ts'
 import { LIMITS, type OwnerKind, parseLimit } from './known-limits.ts'
 
 const KINDS = [

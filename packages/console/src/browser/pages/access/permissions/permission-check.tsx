@@ -2,9 +2,9 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
+import { VhostField } from '../../../parts/form/vhost-choice.tsx'
 import { Notice } from '../../../parts/notice.tsx'
 import { usePreview } from '../../../state/preview.ts'
-import { VhostField } from '../../../parts/form/vhost-choice.tsx'
 import { type Answered, answerText } from './permission-answer.ts'
 
 const ACTIONS = [

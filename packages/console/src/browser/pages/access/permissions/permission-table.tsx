@@ -1,10 +1,10 @@
 /** Tables of permissions and topic permissions. */
 import type { JSX } from 'preact'
+import { confirmAction } from '../../../parts/confirmation.tsx'
 import { formHref } from '../../../parts/form/panel.tsx'
 import type { Column } from '../../../parts/list/column.ts'
 import { Table } from '../../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../../parts/name.tsx'
-import { confirmAction } from '../../../parts/confirmation.tsx'
 import { apiPath, callApi } from '../../../state/api.ts'
 import type { Permission, TopicPermission } from '../../../state/api-types.ts'
 import { hashOf } from '../../../text/address.ts'

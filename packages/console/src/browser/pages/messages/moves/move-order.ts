@@ -1,6 +1,7 @@
 /** Converts the move form into an API request and a `ctl` command. */
+
+import { foundBy, isSearch, type MessageFilter, searchFlags } from '../../../text/message-filter.ts'
 import { type CtlOptions, ctlWords } from '../../../text/shell.ts'
-import { foundBy, isSearch, searchFlags, type MessageFilter } from '../../../text/message-filter.ts'
 
 export interface Purpose {
   /** `restore` requeues dropped messages and `send` routes delayed ones now. Also the form's name in the URL. */

@@ -1,6 +1,7 @@
 /** The message operations that the queue's kind and the user's permissions allow. */
-import { usePermissions } from '../../../state/permissions.ts'
+
 import type { Queue } from '../../../state/api-types.ts'
+import { usePermissions } from '../../../state/permissions.ts'
 import { parseStorageQueue } from '../../../text/storage-queue-name.ts'
 import type { Purpose } from './move-order.ts'
 

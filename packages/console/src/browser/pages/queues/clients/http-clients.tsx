@@ -3,11 +3,17 @@ import type { JSX } from 'preact'
 import { CommandLines, ownCurlLine } from '../../../parts/command-lines.tsx'
 import { Section } from '../../../parts/facts.tsx'
 import { apiPath } from '../../../state/api.ts'
-import type { Permissions } from '../../../state/permissions.ts'
 import type { Queue } from '../../../state/api-types.ts'
+import type { Permissions } from '../../../state/permissions.ts'
 import { DEFAULT_EXCHANGE } from '../../../text/address.ts'
 
-export function HttpClients({ queue, permissions }: { readonly queue: Queue; readonly permissions: Permissions }): JSX.Element | null {
+export function HttpClients({
+  queue,
+  permissions,
+}: {
+  readonly queue: Queue
+  readonly permissions: Permissions
+}): JSX.Element | null {
   const { vhost, name } = queue
   if (queue.exclusive === true || !(permissions.publish || permissions.read)) return null
   const post = (parts: readonly string[], body?: unknown): JSX.Element => (

@@ -6,7 +6,6 @@ import { type Column, columnsQuery } from '../../../parts/list/column.ts'
 import { Table } from '../../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../../parts/name.tsx'
 import { apiPath, withQuery } from '../../../state/api.ts'
-import { useLive } from '../../../state/live.ts'
 import {
   type Connection,
   type Consumer,
@@ -15,6 +14,7 @@ import {
   type Rate,
   UNKNOWN_RATES,
 } from '../../../state/api-types.ts'
+import { useLive } from '../../../state/live.ts'
 import { hashOf } from '../../../text/address.ts'
 import { durationText } from '../../../text/times.ts'
 import { libraryOf } from '../../clients/connection-columns.tsx'

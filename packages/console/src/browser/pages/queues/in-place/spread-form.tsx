@@ -6,8 +6,8 @@ import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
 import { Form } from '../../../parts/form/form.tsx'
 import { closeForm, FormLink, openForm, Panel } from '../../../parts/form/panel.tsx'
 import { apiPath } from '../../../state/api.ts'
-import { useLive } from '../../../state/live.ts'
 import type { Queue } from '../../../state/api-types.ts'
+import { useLive } from '../../../state/live.ts'
 import { ctlWords } from '../../../text/shell.ts'
 
 const KEYS = [

@@ -2,13 +2,13 @@
 
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { Form } from '../../parts/form/form.tsx'
-import { Panel } from '../../parts/form/panel.tsx'
-import { Notice } from '../../parts/notice.tsx'
-import { apiPath } from '../../state/api.ts'
-import type { Queue } from '../../state/api-types.ts'
-import { counted } from '../../text/amounts.ts'
-import { ctlWords } from '../../text/shell.ts'
+import { Form } from '../../../parts/form/form.tsx'
+import { Panel } from '../../../parts/form/panel.tsx'
+import { Notice } from '../../../parts/notice.tsx'
+import { apiPath } from '../../../state/api.ts'
+import type { Queue } from '../../../state/api-types.ts'
+import { counted } from '../../../text/amounts.ts'
+import { ctlWords } from '../../../text/shell.ts'
 
 export function RetryForm({ queue }: { readonly queue: Queue }): JSX.Element {
   const { vhost, name, messages_delayed: delayed = 0 } = queue

@@ -1,6 +1,6 @@
 /** Suggests existing queue or exchange names for a form field. */
-import { apiPath, withQuery } from './api.ts'
-import { useLive } from './live.ts'
+import { apiPath, withQuery } from '../../state/api.ts'
+import { useLive } from '../../state/live.ts'
 
 const OFFERED_MAX = 100
 

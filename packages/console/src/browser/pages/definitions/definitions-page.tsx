@@ -1,10 +1,10 @@
 /** Exports definitions to a file, and imports them from one. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { confirmAction } from '../../parts/confirmation.tsx'
 import { save } from '../../parts/download.ts'
 import { Section } from '../../parts/facts.tsx'
 import { Notice } from '../../parts/notice.tsx'
-import { confirmAction } from '../../parts/confirmation.tsx'
 import { apiPath, callApi, reasonOf } from '../../state/api.ts'
 import { clusterName } from '../../state/cluster.ts'
 import { fileName } from '../../text/csv.ts'

@@ -10,7 +10,13 @@ const WORDS = {
   history: ['exchange', 'recent history'],
 } as const
 
-export function StorageQueueNote({ vhost, storage }: { readonly vhost: string; readonly storage: StorageQueue }): JSX.Element {
+export function StorageQueueNote({
+  vhost,
+  storage,
+}: {
+  readonly vhost: string
+  readonly storage: StorageQueue
+}): JSX.Element {
   const [noun, contents] = WORDS[storage.kind]
   return (
     <p class="lead quiet">
