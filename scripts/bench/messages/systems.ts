@@ -1,5 +1,5 @@
-// The two that are compared, each started from nothing on this machine.
-import { freePort, type ProcessCluster, processorMs, startCluster } from '@warren/testkit/nodes'
+// The brokers that are compared. Each starts empty on this machine.
+import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { startRabbitmqCluster } from '@warren/testkit/rabbitmq'
 import type { Replicas } from './scenarios.ts'
 
@@ -9,18 +9,21 @@ const SCRAPE_MS = 5_000
 export interface System {
   readonly name: string
   readonly uris: readonly string[]
-  /** Where its queues are declared, and whom the load tool trusts, when those are `amqps`. */
+  /** If `uris` are `amqps`: the address for declaring queues, and the CA file for the load tool. */
   readonly plainUri?: string
   readonly authority?: string
-  /** Of the queue that is measured. */
+  readonly hasMirroredQueues: boolean
+  /** Additional arguments of the measured queue. */
   readonly queueArguments?: Readonly<Record<string, number>>
   processIds(): readonly (number | undefined)[]
-  /** Where its first node answers Prometheus and HTTP, if it is to be watched. */
+  /** URLs to poll during each sample, as a monitoring system does. */
   readonly watchedUrls?: readonly string[]
+  /** Kills node A with SIGKILL. The returned function starts it again. */
+  killFirst?(): Promise<() => Promise<void>>
   stop(): Promise<void>
 }
 
-/** A policy says where the queue of this name is. */
+/** The queue's name selects its mirroring policy. */
 export function queueOf(replicas: Replicas): string {
   return replicas === 1 ? 'bench' : `bench-on-${replicas}`
 }
@@ -37,18 +40,26 @@ export async function startWarren(nodes: 1 | 3): Promise<System> {
   return warrenOf('Warren', await startCluster(nodes, { joined: true }), nodes)
 }
 
-/** A cluster that runs, with the policies that the scenarios of three nodes need. */
+/** Adds the mirroring policies to a running cluster. */
 export async function warrenOf(name: string, cluster: ProcessCluster, nodes: 1 | 3): Promise<System> {
   if (nodes === 3) for (const policy of policies()) await cluster.node(1).mustCtl('set_policy', ...policy)
   return {
     name,
     uris: [0, 1, 2].map((i) => (cluster.nodes[i] ?? cluster.node(1)).uri),
+    hasMirroredQueues: true,
     processIds: () => cluster.nodes.map((node) => node.processId),
+    async killFirst() {
+      await cluster.node(1).kill()
+      return async () => {
+        cluster.node(1).start()
+        await cluster.node(1).ready()
+      }
+    },
     stop: () => cluster.close(),
   }
 }
 
-/** One node, for `watch`. */
+/** One node with its HTTP and metrics ports open. */
 export async function startWatchedWarren(): Promise<System> {
   const [http, metrics] = [await freePort(), await freePort()]
   const api = ['--http-host', '127.0.0.1', '--http-port', String(http)]
@@ -58,13 +69,14 @@ export async function startWatchedWarren(): Promise<System> {
   return {
     name: 'Warren, watched',
     uris: [uri, uri, uri],
+    hasMirroredQueues: true,
     watchedUrls: [`http://127.0.0.1:${metrics}/metrics`, `http://127.0.0.1:${http}/api/overview`],
     processIds: () => [cluster.node(1).processId],
     stop: () => cluster.close(),
   }
 }
 
-/** Asks every five seconds, as Prometheus and a console do, from now until the function that is returned is called. */
+/** Polls the system's URLs, as Prometheus and a console do, until the returned function is called. */
 export function watch({ watchedUrls = [] }: System): () => void {
   const headers = { authorization: `Basic ${Buffer.from('guest:guest').toString('base64')}` }
   const ask = async (url: string): Promise<void> => {
@@ -80,16 +92,20 @@ export function watch({ watchedUrls = [] }: System): () => void {
 
 export async function startRabbitmq(nodes: 1 | 3): Promise<System> {
   const members = await startRabbitmqCluster('bench', nodes)
-  if (nodes === 3) for (const policy of policies()) members.first.ctl('set_policy', ...policy)
+  const { first } = members
+  if (nodes === 3 && first.hasMirroredQueues) for (const policy of policies()) first.ctl('set_policy', ...policy)
   return {
-    name: 'RabbitMQ 3.10',
+    name: `RabbitMQ ${first.release}`,
+    hasMirroredQueues: first.hasMirroredQueues,
+    async killFirst() {
+      await first.kill()
+      return () => {
+        first.launch()
+        return first.ready()
+      }
+    },
     uris: [0, 1, 2].map((i) => (members.nodes[i] ?? members.first).uri),
     processIds: () => members.nodes.map((node) => node.processId),
     stop: () => members.stop(),
   }
-}
-
-/** Of all nodes together, since they began. */
-export function processorSeconds(system: System): number {
-  return processorMs(system.processIds()) / 1000
 }

@@ -1,4 +1,4 @@
-// One node of each, with a port with TLS beside the plain one: what does it cost?
+// One node of each broker, with a TLS listener beside the plain one.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Authority } from '@warren/testkit/certificates'
@@ -6,7 +6,7 @@ import { freePort, startCluster } from '@warren/testkit/nodes'
 import { startRabbitmqCluster } from '@warren/testkit/rabbitmq'
 import type { System } from './systems.ts'
 
-/** Both with TLS, then both without: the same processes. */
+/** Returns both brokers with TLS, then the same processes without. */
 export async function startTlsSystems(isAgainstRabbitmq: boolean): Promise<System[]> {
   const authority = new Authority()
   authority.issue('server')
@@ -53,9 +53,15 @@ interface Node extends Pick<System, 'processIds'> {
 
 function secured(name: string, { plainUri, port, authority, processIds }: Node, stop: () => Promise<void>): System {
   const uri = `amqps://guest:guest@localhost:${port}`
-  return { name, uris: [uri, uri, uri], plainUri, authority, processIds, stop }
+  return { name, uris: [uri, uri, uri], plainUri, authority, processIds, hasMirroredQueues: false, stop }
 }
 
 function plain(name: string, { plainUri, processIds }: Node): System {
-  return { name, uris: [plainUri, plainUri, plainUri], processIds, stop: async () => undefined }
+  return {
+    name,
+    uris: [plainUri, plainUri, plainUri],
+    processIds,
+    hasMirroredQueues: false,
+    stop: async () => undefined,
+  }
 }

@@ -1,0 +1,106 @@
+// The `messages` benchmark: two brokers take turns under the same load on the same machine, and each pair of samples
+// gives one ratio. CPU time per message is reported too, because it varies less than the rate on a shared machine.
+
+import { residentMib } from '@warren/testkit/nodes'
+import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
+import { readFlags, stop, wholeNumber } from '../../command-line.ts'
+import { ARGUMENTS, startOther, startWithArguments } from './own-systems.ts'
+import { report, type Series } from './report.ts'
+import { takeSample } from './sample.ts'
+import { isMirrored, SCENARIOS, type Scenario } from './scenarios.ts'
+import { type System, startRabbitmq, startWarren, startWatchedWarren } from './systems.ts'
+import { startTlsSystems } from './tls-systems.ts'
+
+/** V8 optimises a function after thousands of calls, which takes longer at a low message rate. */
+const WARM_UP_SECONDS = { rate: 2, confirmP50Ms: 10, confirmP99Ms: 10, longestGapMs: 0 } as const
+
+const NAMES = SCENARIOS.map(({ name }) => name)
+const USAGE = `Usage: npm run bench -- [OPTIONS]. npm run bench -- list shows the other benchmarks.
+  --pairs N         pairs of samples per start (default 5)
+  --starts N        starts of both brokers (default 1); the speed of a process varies by a few percent between starts
+  --seconds N       length of a sample (default 6)
+  --only NAME,...   some of ${NAMES.join(', ')}
+  --together        loads both brokers at the same time, so that other work on the machine affects both alike
+  --json            prints one JSON object per row
+The peer is RabbitMQ 4.2, or the release whose sbin folder COMPARED_RABBITMQ names, or one of these:
+  --against FOLDER  another checkout of Warren
+  --tls             both brokers with and without TLS (one node)
+  --watched         a node that is monitored every 5 s, and one that is not (one node)
+  --arguments KIND  a queue with and without ${Object.keys(ARGUMENTS).join(', ')} (one node)`
+
+const values = readFlags(USAGE, {
+  pairs: { type: 'string', default: '5' },
+  starts: { type: 'string', default: '1' },
+  seconds: { type: 'string', default: '6' },
+  only: { type: 'string', default: NAMES.join(',') },
+  together: { type: 'boolean', default: false },
+  json: { type: 'boolean', default: false },
+  watched: { type: 'boolean', default: false },
+  tls: { type: 'boolean', default: false },
+  against: { type: 'string' },
+  arguments: { type: 'string' },
+})
+const count = (text: string): number => wholeNumber(text, { min: 1, max: 1000, usage: USAGE })
+const [pairs, starts, seconds] = [count(values.pairs), count(values.starts), count(values.seconds)]
+const only = values.only.split(',')
+if (!only.every((name) => NAMES.includes(name))) stop(USAGE)
+const queueArguments = Object.keys(ARGUMENTS).find((name): name is keyof typeof ARGUMENTS => name === values.arguments)
+if (values.arguments !== undefined && queueArguments === undefined) stop(USAGE)
+const sharesNodes = values.tls || queueArguments !== undefined
+if (values.together && sharesNodes) stop('--together needs two separate brokers: omit --tls and --arguments.')
+const isAgainstItself = values.watched || values.against !== undefined || queueArguments !== undefined
+if (!isAgainstItself && !rabbitmqInstalled()) console.error('RabbitMQ is not installed: measuring Warren alone')
+
+for (const nodes of values.watched || sharesNodes ? ([1] as const) : ([1, 3] as const)) {
+  const rows = SCENARIOS.filter(
+    // The connections row has its client in this process, which does not trust the CA of --tls.
+    (each) => each.nodes === nodes && only.includes(each.name) && !(values.tls && each.load === 'connections'),
+  ).map((scenario) => ({ scenario, series: [] as Series[] }))
+  for (let start = 1; start <= starts && rows.length > 0; start += 1) {
+    const systems = await startSystems(nodes)
+    try {
+      for (const { scenario, series } of rows) {
+        await runScenario(scenario, systems, series)
+        if (start === starts) report(scenario, series, { seconds, json: values.json })
+      }
+    } finally {
+      for (const system of systems) await system.stop()
+    }
+  }
+}
+
+/** The first system is compared with the second. */
+async function startSystems(nodes: 1 | 3): Promise<System[]> {
+  if (queueArguments !== undefined) return startWithArguments(queueArguments)
+  if (values.tls) return startTlsSystems(rabbitmqInstalled())
+  const ours = await startWarren(nodes)
+  if (values.watched) return [await startWatchedWarren(), ours]
+  if (values.against !== undefined) return [ours, await startOther(values.against, nodes)]
+  return rabbitmqInstalled() ? [ours, await startRabbitmq(nodes)] : [ours]
+}
+
+/** Adds the samples of one start to `allSeries`. */
+async function runScenario(scenario: Scenario, systems: readonly System[], allSeries: Series[]): Promise<void> {
+  const runs = systems
+    .filter((system) => system.hasMirroredQueues || !isMirrored(scenario))
+    .map((system, i) => {
+      const series = allSeries[i] ?? { system: system.name, samples: [], residentMib: '' }
+      allSeries[i] = series
+      return { system, series }
+    })
+  const forEachRun = async (work: (run: (typeof runs)[number]) => Promise<unknown>): Promise<void> => {
+    if (values.together) await Promise.all(runs.map(work))
+    else for (const run of runs) await work(run)
+  }
+  const warmUp = WARM_UP_SECONDS[scenario.figure]
+  if (warmUp > 0) await forEachRun(({ system }) => takeSample(scenario, system, warmUp))
+  for (let pair = 0; pair < pairs; pair += 1) {
+    await forEachRun(async ({ system, series }) => series.samples.push(await takeSample(scenario, system, seconds)))
+    // A sample leaves work behind, such as dirty pages, so the systems take turns at going first.
+    runs.reverse()
+  }
+  for (const { system, series } of runs) {
+    const sizes = system.processIds().map((id) => (id === undefined ? '-' : residentMib(id).toFixed(0)))
+    series.residentMib = sizes.join('+')
+  }
+}

@@ -1,0 +1,75 @@
+// Prints the samples of one scenario: each system's median and range, and the ratio of the first system to the second.
+import { median } from '@warren/testkit/operator'
+import type { Sample } from './sample.ts'
+import type { Scenario } from './scenarios.ts'
+
+/** The samples of one system. Samples at the same index of two series form a pair. */
+export interface Series {
+  readonly system: string
+  readonly samples: Sample[]
+  /** Of each node, after the last sample. */
+  residentMib: string
+}
+
+export function report(
+  scenario: Scenario,
+  series: readonly Series[],
+  options: { seconds: number; json: boolean },
+): void {
+  const { name, text, figure } = scenario
+  const [ours = [], theirs = []] = series.map(({ samples }) => samples)
+  const pairs = theirs.flatMap((other, i) => (ours[i] === undefined ? [] : [[ours[i], other] as const]))
+  // Above 1, the first system is better.
+  const ratios = pairs.map(([own, other]) => (figure === 'rate' ? own.rate / other.rate : other[figure] / own[figure]))
+  const cpuRatios = pairs.map(([own, other]) => other.processorMicros / own.processorMicros).filter(Number.isFinite)
+  if (options.json) {
+    const ratio = ratios.length === 0 ? undefined : median(ratios)
+    const processorRatio = cpuRatios.length === 0 ? undefined : median(cpuRatios)
+    const totals = { scenario: name, pairs: ours.length, seconds: options.seconds, ratio, processorRatio }
+    console.log(JSON.stringify({ ...totals, ratios, systems: series.map(summary) }))
+    return
+  }
+  console.log(`\n${name}: ${text}; ${ours.length} pairs of ${options.seconds} s`)
+  for (const each of series) {
+    const values = each.samples.map((sample) => sample[figure])
+    const { processorMicros, confirmP50Ms, confirmP99Ms } = summary(each)
+    const parts = [
+      each.system.padEnd(15),
+      figure === 'rate' ? `${withRange(values, 0)} /s` : `${withRange(values, 2)} ms`,
+      processorMicros > 0 ? `CPU ${processorMicros.toFixed(1)} us each` : '',
+      confirmP50Ms > 0 ? `confirm p50 ${confirmP50Ms.toFixed(2)} ms, p99 ${confirmP99Ms.toFixed(2)} ms` : '',
+      `RSS ${each.residentMib} MiB`,
+    ]
+    console.log(`  ${parts.filter((part) => part !== '').join('  ')}`)
+  }
+  const cpu = cpuRatios.length === 0 ? '' : `; by CPU time ${withRange(cpuRatios, 2)}`
+  if (ratios.length > 0) console.log(`  ratio ${withRange(ratios, 2)}${cpu}`)
+}
+
+interface Summary extends Omit<Sample, 'rate'> {
+  readonly system: string
+  readonly deliverRateMedian: number
+  readonly deliverRateRange: readonly number[]
+  readonly residentMib: string
+}
+
+function summary({ system, samples, residentMib }: Series): Summary {
+  const medianOf = (figure: keyof Sample): number => median(samples.map((sample) => sample[figure]))
+  const rates = samples.map(({ rate }) => rate)
+  return {
+    system,
+    deliverRateMedian: Math.round(median(rates)),
+    deliverRateRange: [Math.min(...rates), Math.max(...rates)],
+    processorMicros: medianOf('processorMicros'),
+    confirmP50Ms: medianOf('confirmP50Ms'),
+    confirmP99Ms: medianOf('confirmP99Ms'),
+    longestGapMs: medianOf('longestGapMs'),
+    toolCoreShare: medianOf('toolCoreShare'),
+    residentMib,
+  }
+}
+
+function withRange(values: readonly number[], digits: number): string {
+  const [middle, low, high] = [median(values), Math.min(...values), Math.max(...values)].map((n) => n.toFixed(digits))
+  return `${middle} (${low} to ${high})`
+}

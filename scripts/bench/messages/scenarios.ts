@@ -1,0 +1,212 @@
+// The rows of the `messages` benchmark.
+
+/** The queue's replicas: one, `ha-mode: exactly` 2, `ha-mode: all`, or a quorum queue on all nodes. */
+export type Replicas = 1 | 2 | 'all' | 'quorum'
+
+export interface Scenario {
+  readonly name: string
+  readonly text: string
+  readonly nodes: 1 | 3
+  readonly durable: boolean
+  readonly replicas: Replicas
+  /** Options of warren-perf, or a workload that it does not offer. */
+  readonly load: readonly string[] | 'failover' | 'connections'
+  /** Publishes on the node of the queue's leader instead of on another node. */
+  readonly isPublishedToLeader?: true
+  /** warren-perf declares this many quorum queues, and its clients use all nodes. */
+  readonly queueCount?: number
+  /** The figure that is compared. A higher rate or a shorter time is better. */
+  readonly figure: 'rate' | 'confirmP50Ms' | 'confirmP99Ms' | 'longestGapMs'
+}
+
+/** RabbitMQ 4 has no mirrored queues. */
+export function isMirrored({ replicas }: Scenario): boolean {
+  return replicas === 2 || replicas === 'all'
+}
+
+const CONFIRMED = ['--persistent', '--confirm', '1000', '--prefetch', '1000']
+
+export const SCENARIOS: readonly Scenario[] = [
+  {
+    name: 'transient',
+    text: 'one node, transient, auto-ack, 1 KiB',
+    nodes: 1,
+    durable: false,
+    replicas: 1,
+    figure: 'rate',
+    load: ['--auto-ack'],
+  },
+  {
+    name: 'persistent',
+    text: 'one node, persistent, confirms (window 1000), manual acks, 1 KiB',
+    nodes: 1,
+    durable: true,
+    replicas: 1,
+    figure: 'rate',
+    load: CONFIRMED,
+  },
+  {
+    name: 'latency',
+    text: 'one node, persistent, one unconfirmed message at a time: confirm latency',
+    nodes: 1,
+    durable: true,
+    replicas: 1,
+    figure: 'confirmP50Ms',
+    load: ['--persistent', '--confirm', '1'],
+  },
+  {
+    name: '64k',
+    text: 'one node, transient, confirms (window 200), 64 KiB',
+    nodes: 1,
+    durable: false,
+    replicas: 1,
+    figure: 'rate',
+    load: ['--size', '65536', '--confirm', '200', '--prefetch', '200'],
+  },
+  {
+    name: '1m',
+    text: 'one node, transient, confirms (window 20), 1 MiB',
+    nodes: 1,
+    durable: false,
+    replicas: 1,
+    figure: 'rate',
+    load: ['--size', '1048576', '--confirm', '20', '--prefetch', '20'],
+  },
+  {
+    name: 'quorum-1m',
+    text: 'one node, quorum queue, confirms (window 20), 1 MiB',
+    nodes: 1,
+    durable: true,
+    replicas: 'quorum',
+    figure: 'rate',
+    load: ['--persistent', '--size', '1048576', '--confirm', '20', '--prefetch', '20'],
+  },
+  {
+    name: 'connections',
+    text: 'one node: connections opened and closed by 20 clients',
+    nodes: 1,
+    durable: false,
+    replicas: 1,
+    figure: 'rate',
+    load: 'connections',
+  },
+  {
+    name: 'forwarded',
+    text: 'three nodes: publish on B, queue on A, consume on C; transient, auto-ack, 1 KiB',
+    nodes: 3,
+    durable: false,
+    replicas: 1,
+    figure: 'rate',
+    load: ['--auto-ack'],
+  },
+  {
+    name: 'quorum',
+    text: 'three nodes, quorum queue, confirms (window 1000), manual acks, 1 KiB',
+    nodes: 3,
+    durable: true,
+    replicas: 'quorum',
+    figure: 'rate',
+    load: CONFIRMED,
+  },
+  {
+    name: 'quorum-64k',
+    text: 'three nodes, quorum queue, confirms (window 200), 64 KiB',
+    nodes: 3,
+    durable: true,
+    replicas: 'quorum',
+    figure: 'rate',
+    load: ['--persistent', '--size', '65536', '--confirm', '200', '--prefetch', '200'],
+  },
+  {
+    name: 'quorum-latency',
+    text: 'three nodes, quorum queue, one unconfirmed message at a time: confirm latency',
+    nodes: 3,
+    durable: true,
+    replicas: 'quorum',
+    figure: 'confirmP50Ms',
+    load: ['--persistent', '--confirm', '1'],
+  },
+  {
+    name: 'small-clients',
+    text: 'three nodes, 200 quorum queues, each with a publisher that awaits every confirm and a consumer with prefetch 1',
+    nodes: 3,
+    durable: true,
+    replicas: 'quorum',
+    figure: 'rate',
+    load: ['--persistent', '--confirm', '1', '--prefetch', '1', '--publishers', '200', '--consumers', '200'],
+    queueCount: 200,
+  },
+  {
+    name: 'mirrored',
+    text: 'three nodes, ha-mode all: persistent, confirms (window 1000), manual acks, 1 KiB',
+    nodes: 3,
+    durable: true,
+    replicas: 'all',
+    figure: 'rate',
+    load: CONFIRMED,
+  },
+  {
+    name: 'mirrored-on-two',
+    text: 'as mirrored, but on two of the three nodes',
+    nodes: 3,
+    durable: true,
+    replicas: 2,
+    figure: 'rate',
+    load: CONFIRMED,
+  },
+  {
+    name: 'mirrored-on-one',
+    text: 'as mirrored, but without a mirror',
+    nodes: 3,
+    durable: true,
+    replicas: 1,
+    figure: 'rate',
+    load: CONFIRMED,
+  },
+  {
+    name: 'mirrored-transient',
+    text: 'three nodes, ha-mode all: transient, auto-ack, 1 KiB',
+    nodes: 3,
+    durable: false,
+    replicas: 'all',
+    figure: 'rate',
+    load: ['--auto-ack'],
+  },
+  {
+    name: 'mirrored-latency',
+    text: 'three nodes, ha-mode all: persistent, one unconfirmed message at a time: confirm latency',
+    nodes: 3,
+    durable: true,
+    replicas: 'all',
+    figure: 'confirmP50Ms',
+    load: ['--persistent', '--confirm', '1'],
+  },
+  {
+    name: 'mirrored-latency-at-leader',
+    text: 'as mirrored-latency, but published on the node that leads the queue',
+    nodes: 3,
+    durable: true,
+    replicas: 'all',
+    figure: 'confirmP50Ms',
+    load: ['--persistent', '--confirm', '1'],
+    isPublishedToLeader: true,
+  },
+  {
+    name: 'mirrored-steady',
+    text: 'three nodes, ha-mode all: persistent, 2,000 messages a second: confirm latency',
+    nodes: 3,
+    durable: true,
+    replicas: 'all',
+    figure: 'confirmP99Ms',
+    load: [...CONFIRMED, '--rate', '2000'],
+  },
+  {
+    name: 'failover',
+    text: 'three nodes, quorum queue, kill -9 of its leader: longest gap between confirms on another node',
+    nodes: 3,
+    durable: true,
+    replicas: 'quorum',
+    figure: 'longestGapMs',
+    load: 'failover',
+  },
+]
