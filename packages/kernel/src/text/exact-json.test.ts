@@ -78,3 +78,23 @@ test('without the JSON support of Node.js 22, a large integer is refused instead
   expect(parseJson('[9007199254740993]')).toMatchObject({ error: { kind: 'badNumber', column: 2 } })
   expect(stringifyJson([9007199254740993n])).toBe('["9007199254740993"]')
 })
+
+test('a document with a large integer otherwise has the value that JSON.parse gives', () => {
+  const long = JSON.stringify(Array.from({ length: 40 }, (_, at) => at / 2))
+  const document = `{"a": [1, -0, 5e+3, true, false, null, {}, []], "b\\"\\\\": {"1": ",:]", "d": 1, "d": ${long}}}`
+  for (let at = 0; at <= document.length; at += 1) {
+    for (const inserted of ['', ...'{}[]",:\\0-.e \n']) {
+      const text = document.slice(0, at) + inserted + document.slice(at + 1)
+      if (!parseJson(text).ok) continue
+      expect(parseJson(`[-9007199254740993,${text}]`), text).toEqual({
+        ok: true,
+        value: [-9007199254740993n, JSON.parse(text)],
+      })
+    }
+  }
+})
+
+test('the 64-bit range ends exactly at its limits', () => {
+  for (const text of ['9223372036854775808', '-9223372036854775809'])
+    expect(parseJson(text)).toMatchObject({ error: { kind: 'badNumber' } })
+})

@@ -1,9 +1,10 @@
 /**
  * JSON that keeps 64-bit integers exact. Text from outside is first checked by a scan that builds no value, so the
- * limits apply before memory is spent; the engine's own parser then builds the value. Both steps take linear time.
+ * limits apply before memory is spent. A second pass then builds the value. Both take linear time.
  */
 import { fail, ok, type Result } from '../result.ts'
-import { type JsonLimits, type JsonProblem, scanJson } from './json-scan.ts'
+import { buildJson } from './json-build.ts'
+import { isLongInteger, type JsonLimits, type JsonProblem, scanJson } from './json-scan.ts'
 
 /** An integer is a `bigint` only if a `number` cannot hold it and it fits in 64 signed bits. */
 export type ExactJson =
@@ -23,10 +24,6 @@ export const JSON_LIMITS: JsonLimits = { depthMax: 128, valuesMax: 5_000_000, co
 
 /** 2^53 has 16 digits. Text without such a run of digits needs no reviver, which is several times slower. */
 const LONG_DIGIT_RUN = /\d{16}/
-/** A low surrogate, with which no valid string starts. Escaped, it leaves ASCII text at one byte per character. */
-const INTEGER_MARK = '\udc00'
-const ESCAPED_INTEGER_MARK = '\\udc00'
-const INTEGER = /^-?\d{16,19}$/
 
 /**
  * Parses text from outside. Refuses what could only be kept by changing it: unpaired surrogates, numbers that overflow
@@ -35,25 +32,7 @@ const INTEGER = /^-?\d{16,19}$/
 export function parseJson(text: string, limits: Partial<JsonLimits> = {}): Result<ExactJson, JsonProblem> {
   const scan = scanJson(text, { ...JSON_LIMITS, ...limits }, rawJson() !== undefined)
   if (!scan.ok) return fail(scan.error)
-  return ok(scan.value.length === 0 ? JSON.parse(text) : restoreIntegers(JSON.parse(quoteIntegers(text, scan.value))))
-}
-
-/**
- * A reviver would take four times the memory of the value. Instead, each large integer is parsed as a string that starts
- * with an unpaired surrogate, which the scan has refused in every other string.
- */
-function quoteIntegers(text: string, bounds: readonly number[]): string {
-  const parts = [0, ...bounds].map((start, at) => text.slice(start, bounds[at]))
-  return parts.map((part, at) => (at % 2 === 0 ? part : `"${ESCAPED_INTEGER_MARK}${part}"`)).join('')
-}
-
-function restoreIntegers(value: unknown): unknown {
-  if (typeof value === 'string') return value.startsWith(INTEGER_MARK) ? BigInt(value.slice(1)) : value
-  if (typeof value !== 'object' || value === null) return value
-  const members = value as Record<string | number, unknown>
-  for (const key of Array.isArray(value) ? value.keys() : Object.keys(value))
-    members[key] = restoreIntegers(members[key])
-  return value
+  return ok(scan.value.hasLargeIntegers ? buildJson(text, scan.value.longArrays) as ExactJson : JSON.parse(text))
 }
 
 /** Parses text that Warren wrote itself, without limits. Throws SyntaxError. */
@@ -75,9 +54,7 @@ export function stringifyJson(value: unknown, indent?: number): string {
 function reviveInteger(_name: string, value: unknown, context?: { readonly source?: string }): unknown {
   if (typeof value !== 'number' || Number.isSafeInteger(value)) return value
   const source = context?.source ?? ''
-  if (!INTEGER.test(source)) return value
-  const exact = BigInt(source)
-  return BigInt.asIntN(64, exact) === exact ? exact : value
+  return isLongInteger(source) ? BigInt(source) : value
 }
 
 function replaceInteger(_name: string, value: unknown): unknown {

@@ -19,12 +19,19 @@ export interface JsonProblem {
   readonly message: string
 }
 
-/** Returns where each integer beyond 2^53 starts and ends. `isExact`: such integers are allowed. */
-export function scanJson(text: string, limits: JsonLimits, isExact: boolean): Result<readonly number[], JsonProblem> {
+interface JsonScan {
+  /** Whether an integer needs a `bigint`. */
+  readonly hasLargeIntegers: boolean
+  /** The length of each long array, by the position of its opening bracket. */
+  readonly longArrays: ReadonlyMap<number, number>
+}
+
+/** `isExact`: integers beyond 2^53 are allowed. */
+export function scanJson(text: string, limits: JsonLimits, isExact: boolean): Result<JsonScan, JsonProblem> {
   const scanner = new Scanner(text, limits, isExact)
   try {
     scanner.document()
-    return ok(scanner.largeIntegerBounds)
+    return ok(scanner)
   } catch (error) {
     if (!(error instanceof ScanError)) throw error
     const { line, column } = positionOf(text, scanner.at)
@@ -49,12 +56,20 @@ const PLAIN_CHARACTERS = /[ !#-[\]-\ud7ff\ue000-\uffff]*/y
 const ESCAPE = /\\(?:["\\/bfnrt]|u(?![dD][89a-fA-F])[\da-fA-F]{4})/y
 const SURROGATE_PAIR = /[\ud800-\udbff][\udc00-\udfff]|\\u[dD][89abAB][\da-fA-F]{2}\\u[dD][c-fC-F][\da-fA-F]{2}/y
 const SURROGATE = /[\ud800-\udfff]|\\u[\da-fA-F]{4}/y
-/** A sign and the 19 digits of 2^63. */
-const LONG_LENGTH_MAX = 20
+const INTEGER = /^-?\d{16,19}$/
+/** Recording the length of a shorter array would take more memory than it saves. */
+const LONG_ARRAY_LENGTH = 32
+
+/** Whether a JSON number beyond 2^53 is written as an integer that fits in 64 signed bits. */
+export function isLongInteger(source: string): boolean {
+  const limit = source.startsWith('-') ? '-9223372036854775808' : '9223372036854775807'
+  return INTEGER.test(source) && (source.length < limit.length || (source.length === limit.length && source <= limit))
+}
 
 class Scanner {
   at = 0
-  readonly largeIntegerBounds: number[] = []
+  hasLargeIntegers = false
+  readonly longArrays = new Map<number, number>()
   readonly #text: string
   readonly #limits: JsonLimits
   readonly #isExact: boolean
@@ -87,9 +102,12 @@ class Scanner {
   }
 
   #members(close: '}' | ']', depth: number): void {
+    const start = this.at
     this.at += 1
     if (this.#take(close)) return
+    let length = 0
     do {
+      length += 1
       if (close === '}') {
         if (this.#peek() !== '"') throw this.#expected('a key in double quotes')
         this.#key()
@@ -98,6 +116,7 @@ class Scanner {
       this.#value(depth)
     } while (this.#take(','))
     if (!this.#take(close)) throw this.#expected(`',' or '${close}'`)
+    if (close === ']' && length >= LONG_ARRAY_LENGTH) this.longArrays.set(start, length)
   }
 
   #key(): void {
@@ -135,16 +154,15 @@ class Scanner {
     const source = this.#text.slice(start, this.at)
     const value = Number(source)
     if (Math.abs(value) <= Number.MAX_SAFE_INTEGER) return
-    const isInteger = !/[.eE]/.test(source)
-    if (isInteger && source.length <= LONG_LENGTH_MAX && BigInt.asIntN(64, BigInt(source)) === BigInt(source)) {
+    if (isLongInteger(source)) {
       this.#countCostly()
-      this.largeIntegerBounds.push(start, this.at)
+      this.hasLargeIntegers = true
       if (this.#isExact) return
       this.at = start
       throw new ScanError('badNumber', 'JSON integer beyond 2^53 requires Node.js 22 or later')
     }
     // A double below 1e21 is written without an exponent. It is accepted when it is written back with the same digits.
-    if (isInteger ? String(value) === source : Number.isFinite(value)) return
+    if (/[.eE]/.test(source) ? Number.isFinite(value) : String(value) === source) return
     this.at = start
     throw new ScanError('badNumber', 'JSON number does not fit in 64 bits')
   }

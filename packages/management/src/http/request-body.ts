@@ -10,7 +10,7 @@ export type JsonObject = { readonly [name: string]: Json }
 export const LOGIN_BODY_BYTES_MAX = 64 * 1024
 
 /**
- * A parsed value takes memory however short its text is (`{},`). At these limits, parsing peaks at 10 to 17 times the
+ * A parsed value takes memory however short its text is (`{},`). At these limits, parsing peaks at 6 to 14 times the
  * body. They cannot be much lower: minified definitions have up to one value per 13 bytes and one object per 40 bytes.
  */
 const BYTES_PER_VALUE = 10
