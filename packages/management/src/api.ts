@@ -9,51 +9,26 @@ import { INVITATION_PATH, type Invitation } from './access/invitation.ts'
 import { loggedTarget } from './access/logged-target.ts'
 import { demandPasswordsEnabled, demandRouteEnabled } from './access/restrictions.ts'
 import { Seals } from './access/seals.ts'
-import { CONSOLE_HEADER, demandConsole, type SessionOptions, Sessions } from './access/sessions.ts'
-import { goTo, SIGNED_IN_PATH, SIGNED_OUT_PATH, SingleSignOn } from './access/single-sign-on.ts'
-import { demand, demandVhost, has, splitCredentials, type Visitor, visitorOf } from './access/visitor.ts'
+import { CONSOLE_HEADER, type SessionOptions, Sessions } from './access/sessions.ts'
+import { SIGN_IN_ROUTES, SignIn } from './access/sign-in.ts'
+import { demand, demandVhost, splitCredentials, visitorOf } from './access/visitor.ts'
 import { type Counters, Rates } from './answers/rates.ts'
 import { withColumns } from './answers/selection.ts'
 import { SharedAnswers } from './answers/shared-answers.ts'
 import { type Answer, send, withSecurityHeaders } from './http/answer.ts'
 import type { Call } from './http/call.ts'
 import { type CorsOptions, corsHeaders } from './http/cors.ts'
-import { type Endpoint, endpoint, type HttpMethod, type Resource, type Resources } from './http/endpoint.ts'
+import type { Endpoint, HttpMethod, Resource } from './http/endpoint.ts'
 import { badRequest, HttpRefusal, missing, notFound, unavailable } from './http/refusal.ts'
-import { isObject, jsonObject, LOGIN_BODY_BYTES_MAX, readBody, textOf } from './http/request-body.ts'
+import { isObject, readBody } from './http/request-body.ts'
 import { type RequestFact, requestFact } from './http/request-fact.ts'
+import { openApiDocument } from './openapi/document.ts'
+import { apiReferencePage } from './pages/api-reference.ts'
 import { consoleFile } from './pages/console-file.ts'
 import { firstAdministrator } from './pages/first-administrator.ts'
-import { API_REFERENCE, movedTo, pageAt } from './pages/pages.ts'
-import { CLIENT_ROUTES } from './routes/client-routes.ts'
-import { DEFINITION_ROUTES } from './routes/definition-routes.ts'
-import { EXCHANGE_ROUTES } from './routes/exchange-routes.ts'
-import { HEALTH_ROUTES } from './routes/health-routes.ts'
-import { APPLICATION_ROUTES } from './routes/insight/application-routes.ts'
-import { CLUSTER_ROUTES } from './routes/insight/cluster-routes.ts'
-import { FINDING_ROUTES } from './routes/insight/finding-routes.ts'
-import { LIMIT_ROUTES } from './routes/insight/limit-routes.ts'
-import { PREVIEW_ROUTES } from './routes/insight/preview-routes.ts'
-import { PROBE_ROUTES } from './routes/insight/probe-routes.ts'
-import { RIGHTS_ROUTES } from './routes/insight/rights-routes.ts'
-import { SEARCH_ROUTES } from './routes/insight/search-routes.ts'
-import { FEDERATION_ROUTES } from './routes/links/federation-routes.ts'
-import { MIGRATION_ROUTES } from './routes/links/migration-routes.ts'
-import { SHOVEL_ROUTES } from './routes/links/shovel-routes.ts'
-import { CLIENT_MESSAGE_ROUTES } from './routes/messages/client-routes.ts'
-import { DAMAGE_ROUTES } from './routes/messages/damage-routes.ts'
-import { LOOK_ROUTES } from './routes/messages/look-routes.ts'
-import { MESSAGE_ROUTES } from './routes/messages/message-routes.ts'
-import { MOVE_ROUTES } from './routes/messages/move-routes.ts'
-import { WAITING_ROUTES } from './routes/messages/waiting-routes.ts'
-import { NODE_ROUTES, sampleOverview } from './routes/node-routes.ts'
-import { QUEUE_ROUTES } from './routes/queue-routes.ts'
-import { REPLICA_ROUTES } from './routes/replica-routes.ts'
-import { CHANGE_ROUTES } from './routes/rules/change-routes.ts'
-import { PARAMETER_ROUTES } from './routes/rules/parameter-routes.ts'
-import { POLICY_ROUTES } from './routes/rules/policy-routes.ts'
-import { USER_ROUTES } from './routes/user-routes.ts'
-import { VHOST_ROUTES } from './routes/vhost-routes.ts'
+import { movedTo, pageAt } from './pages/pages.ts'
+import { RESOURCES, ROUTES_BY_TAG } from './route-table.ts'
+import { sampleOverview } from './routes/node-routes.ts'
 
 export interface ApiOptions extends SessionOptions {
   readonly node: NodeControl
@@ -70,59 +45,29 @@ export interface ApiOptions extends SessionOptions {
   readonly presets: Readonly<Record<string, string>>
 }
 
-export const RESOURCES: Resources = {
-  ...NODE_ROUTES,
-  ...QUEUE_ROUTES,
-  ...REPLICA_ROUTES,
-  ...EXCHANGE_ROUTES,
-  ...MESSAGE_ROUTES,
-  ...CLIENT_MESSAGE_ROUTES,
-  ...LOOK_ROUTES,
-  ...DAMAGE_ROUTES,
-  ...MOVE_ROUTES,
-  ...WAITING_ROUTES,
-  ...CHANGE_ROUTES,
-  ...SHOVEL_ROUTES,
-  ...FEDERATION_ROUTES,
-  ...MIGRATION_ROUTES,
-  ...CLUSTER_ROUTES,
-  ...FINDING_ROUTES,
-  ...PREVIEW_ROUTES,
-  ...RIGHTS_ROUTES,
-  ...SEARCH_ROUTES,
-  ...CLIENT_ROUTES,
-  ...APPLICATION_ROUTES,
-  ...LIMIT_ROUTES,
-  ...VHOST_ROUTES,
-  ...USER_ROUTES,
-  ...POLICY_ROUTES,
-  ...PARAMETER_ROUTES,
-  ...DEFINITION_ROUTES,
-  ...HEALTH_ROUTES,
-  ...PROBE_ROUTES,
-}
 const PREFIX = '/api'
+const REFERENCE_PATH = '/api/index.html'
+const DOCUMENT_PATH = '/api/openapi.json'
 /** RabbitMQ's interval. */
 const SAMPLE_MS = 5_000
 const ATTENTION_MS = 600_000
 /** A name of 255 octets, each percent-encoded twice. */
 const PARAMETER_LENGTH_MAX = 255 * 5
-/** What the browser is told before anybody logs in. */
-const LOGIN_FACTS = { oauth_enabled: false, enable_uaa: false, uaa_client_id: '', uaa_location: '' }
 
 export class Api {
   readonly #node: NodeControl
   readonly #log: Log
   readonly #options: ApiOptions
   readonly #sessions: Sessions
-  /** Undefined: people sign in with a name and a password alone. */
-  readonly #singleSignOn: SingleSignOn | undefined
+  readonly #signIn: SignIn
   readonly #rates = new Rates(() => Date.now())
   readonly #shared = new SharedAnswers()
   readonly #router = findMyWay({ ignoreTrailingSlash: true, maxParamLength: PARAMETER_LENGTH_MAX })
 
   /** Who has logged in for a request. */
   readonly #users = new WeakMap<IncomingMessage, string>()
+  /** The reference page and the OpenAPI document by path, generated on the first request. */
+  readonly #references = new Map<string, Answer>()
   #askedAtMs = 0
   #sampling: NodeJS.Timeout | undefined
 
@@ -130,11 +75,9 @@ export class Api {
     this.#node = options.node
     this.#log = options.log
     this.#options = options
-    const { secret, provider, pathPrefix, log } = options
-    const seals = new Seals(secret)
-    const sessions = new Sessions(options, seals)
-    this.#sessions = sessions
-    this.#singleSignOn = provider && new SingleSignOn({ provider, sessions, seals, pathPrefix, log })
+    const seals = new Seals(options.secret)
+    this.#sessions = new Sessions(options, seals)
+    this.#signIn = new SignIn(options, this.#sessions, seals)
     for (const [route, resource] of Object.entries(RESOURCES)) {
       this.#router.on('GET', route, () => undefined, { route, resource })
     }
@@ -203,34 +146,23 @@ export class Api {
     if (pathPrefix !== '' && url.pathname === '/') return movedTo(`${pathPrefix}/`)
     if (!`${url.pathname}/`.startsWith(`${pathPrefix}/`)) throw notFound()
     const whole = url.pathname.slice(pathPrefix.length) || '/'
-    if (whole === SIGNED_IN_PATH && this.#singleSignOn !== undefined)
-      return this.#singleSignOn.finish(this.#app(), request, url.searchParams)
-    if (whole === SIGNED_OUT_PATH) return goTo('../../')
+    const signIn = await this.#signIn.handle(whole, request, url.searchParams, () => this.#app())
+    if (signIn !== undefined) return signIn
     if (whole === INVITATION_PATH) {
       const invited = { node: this.#node, app: this.#app(), invitation: this.#options.invitation?.() }
       return firstAdministrator({ ...invited, sessions: this.#sessions }, request, url.searchParams)
     }
-    const page = (await consoleFile(whole)) ?? (await pageAt(whole, pathPrefix, RESOURCES))
-    if (page !== undefined) {
-      const needsLogin = whole === API_REFERENCE && this.#options.restrictions.apiReferenceRequiresLogin
-      return needsLogin
-        ? this.#run(
-            endpoint('management', 'Get the API reference', () => page),
-            request,
-            url,
-            {},
-          )
-        : page
+    if (whole === REFERENCE_PATH || whole === DOCUMENT_PATH) {
+      const run = () => this.#reference(whole)
+      if (!this.#options.restrictions.apiReferenceRequiresLogin) return run()
+      return this.#run({ needs: 'management', run }, request, url, {})
     }
+    const page = (await consoleFile(whole)) ?? (await pageAt(whole, pathPrefix))
+    if (page !== undefined) return page
     if (!whole.startsWith(`${PREFIX}/`)) throw notFound()
     const path = whole.slice(PREFIX.length)
     for (const [name, value] of Object.entries(request.method === 'GET' ? presets : {}))
       if (!url.searchParams.has(name)) url.searchParams.set(name, value)
-    if (/^\/auth\/?$/.test(path)) return { kind: 'json', value: { ...LOGIN_FACTS, ...this.#options.provider?.facts } }
-    if (/^\/login\/?$/.test(path)) return this.#login(request)
-    if (path === '/session') return this.#session(request)
-    if (path === '/session/provider' && this.#singleSignOn !== undefined)
-      return this.#singleSignOn.begin(this.#app(), request, await this.#page(request))
     const found = this.#router.find('GET', path)
     if (found === null) throw notFound()
     const { route, resource } = found.store as { route: string; resource: Resource } // As given to `on`.
@@ -250,7 +182,7 @@ export class Api {
   }
 
   async #run(
-    endpoint: Endpoint,
+    endpoint: Pick<Endpoint, 'needs' | 'run'>,
     request: IncomingMessage,
     url: URL,
     parameters: Readonly<Record<string, string>>,
@@ -300,67 +232,25 @@ export class Api {
     return this.#shared.get(`${app.metadata.generation} ${visitor.user.name} ${request.url}`, ageMs, run)
   }
 
+  #reference(path: string): Answer {
+    let reference = this.#references.get(path)
+    if (reference === undefined) {
+      const routes = { ...ROUTES_BY_TAG, Authentication: SIGN_IN_ROUTES }
+      const document = openApiDocument(routes, `${this.#options.pathPrefix}${PREFIX}`, this.#node.snapshot().version)
+      reference =
+        path === REFERENCE_PATH
+          ? apiReferencePage(document)
+          : { kind: 'text', type: 'application/json', parts: [JSON.stringify(document)] }
+      this.#references.set(path, reference)
+    }
+    return reference
+  }
+
   /** Throws HttpRefusal while it is stopped. */
   #app(): AppControl {
     const app = this.#node.app()
     if (app === undefined) throw unavailable('the application does not run on this node')
     return app
-  }
-
-  /** Where the console is, as it says itself: a proxy may have made other addresses of it. */
-  async #page(request: IncomingMessage): Promise<string> {
-    if (request.method !== 'POST' && request.method !== 'DELETE')
-      throw new HttpRefusal(405, undefined, { allow: 'POST, OPTIONS' })
-    demandConsole(request)
-    return textOf(jsonObject(await readBody(request, LOGIN_BODY_BYTES_MAX))['page'], 'page')
-  }
-
-  /** Whom the provider had signed in is sent there once more: the next at this machine is somebody else. */
-  async #signOut(app: AppControl, request: IncomingMessage): Promise<Answer> {
-    const headers = { 'set-cookie': this.#sessions.end(app, request) }
-    const isGranted = this.#singleSignOn !== undefined && (await this.#sessions.isGranted(app, request))
-    const address = isGranted ? await this.#singleSignOn?.goodbye(await this.#page(request)) : undefined
-    return address === undefined
-      ? { kind: 'empty', status: 204, headers }
-      : { kind: 'json', value: { address }, headers }
-  }
-
-  /** Who is signed in to the console, if anybody; signs in, or out. */
-  async #session(request: IncomingMessage): Promise<Answer> {
-    const app = this.#app()
-    if (request.method === 'DELETE') return this.#signOut(app, request)
-    if (request.method === 'GET') {
-      const user = (await this.#sessions.visitorOf(app, request))?.user
-      return { kind: 'json', value: user === undefined ? null : { name: user.name, tags: user.tags } }
-    }
-    if (request.method !== 'POST') throw new HttpRefusal(405, undefined, { allow: 'GET, POST, DELETE, OPTIONS' })
-    demandPasswordsEnabled(this.#options.restrictions)
-    const { username, password } = jsonObject(await readBody(request, LOGIN_BODY_BYTES_MAX))
-    const credentials = { user: textOf(username, 'username'), password: textOf(password, 'password') }
-    const visitor = await visitorOf(app, request, credentials)
-    demand(visitor, 'management')
-    const { name, tags } = visitor.user
-    const record = visitor.user.rights === undefined ? app.metadata.user(name) : undefined
-    const cookie =
-      record === undefined
-        ? this.#sessions.beginOutside(app, request, credentials)
-        : this.#sessions.begin(app, request, record)
-    const headers = { 'set-cookie': await cookie }
-    return { kind: 'json', value: { name, tags }, headers }
-  }
-
-  /** RabbitMQ's. */
-  async #login(request: IncomingMessage): Promise<Answer> {
-    if (request.method !== 'POST') throw new HttpRefusal(405, undefined, { allow: 'POST, OPTIONS' })
-    const app = this.#app()
-    demandPasswordsEnabled(this.#options.restrictions)
-    const form = new URLSearchParams((await readBody(request, LOGIN_BODY_BYTES_MAX)).toString())
-    const credentials = { user: form.get('username') ?? '', password: form.get('password') ?? '' }
-    const visitor: Visitor = await visitorOf(app, request, credentials)
-    if (!has(visitor, 'management'))
-      throw new HttpRefusal(401, { error: 'not_authorised', reason: 'Not management user' })
-    const cookie = Buffer.from(`${credentials.user}:${credentials.password}`).toString('base64')
-    return { kind: 'json', value: 'ok', headers: { 'set-cookie': `auth=${cookie}; Version=1` } }
   }
 }
 

@@ -64,6 +64,7 @@ test('every path has the prefix in front', async () => {
   const page = await ask('/rabbit/api/index.html')
   expect(page.headers.get('content-type')).toContain('text/html')
   expect(await page.text()).toContain('/api/queues/:vhost/:name')
+  expect(await (await ask('/rabbit/api/openapi.json')).json()).toMatchObject({ servers: [{ url: '/rabbit/api' }] })
   expect((await (await ask('/rabbit/cli/rabbitmqadmin')).text()).startsWith('#!/usr/bin/env python3')).toBe(true)
 })
 

@@ -2,7 +2,7 @@
 
 import { type ApiClient, type ApiResponse, apiClient, ROWS, type Row, type Tag } from '@warren/testkit/http'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { RESOURCES } from '../../../packages/management/src/api.ts'
+import { RESOURCES } from '../../../packages/management/src/route-table.ts'
 import type { Broker } from '../../../packages/server/src/embedded/api.ts'
 import { startBroker } from '../../../packages/server/src/embedded/start-broker.ts'
 

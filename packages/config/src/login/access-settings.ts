@@ -19,7 +19,7 @@ export function accessSettings() {
     ),
     apiReferenceRequiresLogin: flag(
       'management.require_auth_for_api_reference',
-      'Whether the list of routes at `/api/index.html` requires a user who may use the HTTP API.',
+      'Whether `/api/index.html` and `/api/openapi.json` require a user who may use the HTTP API.',
     ),
     metricsRequireLogin: flag(
       'prometheus.authentication.enabled',

@@ -32,7 +32,7 @@ const LONG_DIGIT_RUN = /\d{16}/
 export function parseJson(text: string, limits: Partial<JsonLimits> = {}): Result<ExactJson, JsonProblem> {
   const scan = scanJson(text, { ...JSON_LIMITS, ...limits }, rawJson() !== undefined)
   if (!scan.ok) return fail(scan.error)
-  return ok(scan.value.hasLargeIntegers ? buildJson(text, scan.value.longArrays) as ExactJson : JSON.parse(text))
+  return ok(scan.value.hasLargeIntegers ? (buildJson(text, scan.value.longArrays) as ExactJson) : JSON.parse(text))
 }
 
 /** Parses text that Warren wrote itself, without limits. Throws SyntaxError. */

@@ -26,20 +26,28 @@ export interface EndpointSpec<Schema = z.ZodType> {
   readonly status?: readonly (200 | 201 | 204)[]
   /** The schema of a JSON response, or the media type of another. It is documented, not enforced. */
   readonly response?: z.ZodType | 'text/plain'
+  /** Documents the permissions that `run` checks, to complete "permission to": `read the queue`. */
+  readonly permissions?: string
 }
 
-export interface Endpoint extends EndpointSpec {
-  readonly needs: Need
+/** The part of a declaration that the OpenAPI document shows. */
+export interface EndpointInfo extends EndpointSpec {
+  readonly needs: Need | 'nobody'
   readonly summary: string
   /** Whether unknown fields and query parameters are refused. */
-  readonly isStrict: boolean
+  readonly isStrict?: boolean
+  /** The media type of the body, unless it is JSON. */
+  readonly bodyType?: string
+}
+
+export interface Endpoint extends EndpointInfo {
+  readonly needs: Need
   readonly run: (call: Call) => Answer | Promise<Answer>
 }
 
 /** Needs no authentication, and also responds while the application is stopped. */
-export interface PublicEndpoint extends EndpointSpec {
+export interface PublicEndpoint extends EndpointInfo {
   readonly needs: 'nobody'
-  readonly summary: string
   readonly run: (call: Pick<Call, 'node'>) => Answer
 }
 
@@ -99,7 +107,6 @@ export function endpoint(needs: Need, summary: string, run: Run, spec: EndpointS
     ...spec,
     needs,
     summary,
-    isStrict: false,
     run: (call) => run(call, typeof body === 'object' ? withRequiredKeys(jsonObject(call.raw), body) : {}),
   }
 }

@@ -6,9 +6,6 @@ import { badRequest, HttpRefusal } from './refusal.ts'
 
 export type JsonObject = { readonly [name: string]: Json }
 
-/** For requests that are read before authentication. It leaves room for a large access token as the password. */
-export const LOGIN_BODY_BYTES_MAX = 64 * 1024
-
 /**
  * A parsed value takes memory however short its text is (`{},`). At these limits, parsing peaks at 6 to 14 times the
  * body. They cannot be much lower: minified definitions have up to one value per 13 bytes and one object per 40 bytes.

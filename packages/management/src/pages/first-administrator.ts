@@ -1,5 +1,5 @@
 /** The page behind the link of an invitation: a name and a password, and its user is in the console. */
-import { createHash } from 'node:crypto'
+
 import type { IncomingMessage } from 'node:http'
 import type { UserName } from '@warren/kernel'
 import type { AppControl, NodeControl } from '@warren/operations'
@@ -9,15 +9,9 @@ import type { Answer } from '../http/answer.ts'
 import { HttpRefusal } from '../http/refusal.ts'
 import { readBody } from '../http/request-body.ts'
 import { change } from '../routes/action-endpoint.ts'
+import { escapeHtml, htmlPage } from './html.ts'
 
 const FORM_BYTES_MAX = 10_000
-const STYLE = `:root{color-scheme:light dark;font:16px/1.5 system-ui,sans-serif}body{display:grid;place-items:center;min-height:90vh;margin:0}
-main{width:min(360px,90%)}form,label{display:grid;gap:6px}form{gap:16px}input,button{font:inherit;padding:8px 10px}`
-const HEADERS = {
-  'cache-control': 'no-store',
-  'content-security-policy': `default-src 'none'; style-src 'sha256-${createHash('sha256').update(STYLE).digest('base64')}'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'`,
-  'referrer-policy': 'no-referrer',
-}
 
 export interface Invited {
   readonly node: NodeControl
@@ -62,7 +56,7 @@ export async function firstAdministrator(
 }
 
 function formText(key: string, problem: string): string {
-  const told = problem === '' ? '' : `<p role="alert">${problem}</p>\n`
+  const told = problem === '' ? '' : `<p role="alert">${escapeHtml(problem)}</p>\n`
   return `<p>It may do everything, on every node. This form can be used once.</p>
 ${told}<form method="post" action="first-administrator">
 <input type="hidden" name="key" value="${key}">
@@ -73,8 +67,5 @@ ${told}<form method="post" action="first-administrator">
 }
 
 function page(text: string): Answer {
-  const head = `<!doctype html>\n<html lang="en">\n<head><meta charset="utf-8"><title>The first administrator</title>
-<meta name="viewport" content="width=device-width"><style>${STYLE}</style></head>\n`
-  const parts = [`${head}<body><main>\n<h1>The first administrator</h1>\n${text}\n</main></body>\n</html>\n`]
-  return { kind: 'text', type: 'text/html; charset=utf-8', parts, headers: HEADERS }
+  return htmlPage('The first administrator', text, '.')
 }

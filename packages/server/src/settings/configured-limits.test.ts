@@ -157,6 +157,7 @@ test('require_auth_for_api_reference shows the list of routes only after a login
   expect((await fetch(url)).status).toBe(401)
   const response = await fetch(url, { headers: { authorization: `Basic ${btoa('guest:guest')}` } })
   expect(await response.text()).toContain('/api/queues')
+  expect((await fetch(new URL('openapi.json', url))).status).toBe(401)
 })
 
 test('consumer_max_per_channel closes the connection at one consumer more', async () => {

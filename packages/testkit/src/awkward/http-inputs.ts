@@ -1,6 +1,6 @@
 // Requests for every route and method of the HTTP API, each with an awkward path part, query value or body member.
 import type { Random } from '@warren/kernel'
-import { RESOURCES } from '../../../management/src/api.ts'
+import { RESOURCES } from '../../../management/src/route-table.ts'
 import { awkwardText, mutated, pick, toJson } from './awkward-values.ts'
 import { definitions, EXCHANGES, PROPERTIES, QUEUES, sections, USER, VHOST } from './valid-documents.ts'
 

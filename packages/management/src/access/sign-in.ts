@@ -1,0 +1,116 @@
+/** The routes for signing in and out. They run before authentication, so they read only small bodies. */
+import type { IncomingMessage } from 'node:http'
+import type { Log } from '@warren/kernel'
+import type { AppControl } from '@warren/operations'
+import { z } from 'zod'
+import { type Answer, json } from '../http/answer.ts'
+import { HttpRefusal } from '../http/refusal.ts'
+import { jsonObject, readBody, textOf } from '../http/request-body.ts'
+import { demandPasswordsEnabled } from './restrictions.ts'
+import type { Seals } from './seals.ts'
+import { demandConsole, type SessionOptions, type Sessions } from './sessions.ts'
+import { goTo, SIGNED_IN_PATH, SIGNED_OUT_PATH, SingleSignOn } from './single-sign-on.ts'
+import { demand, visitorOf } from './visitor.ts'
+
+/** Large enough for an access token as the password. */
+const BODY_BYTES_MAX = 64 * 1024
+const WITHOUT_OAUTH = { oauth_enabled: false, enable_uaa: false, uaa_client_id: '', uaa_location: '' }
+
+const CREDENTIALS = z.object({ username: z.string(), password: z.string() })
+const PAGE = z.object({ page: z.string().describe('The URL of the console, as the browser sees it') })
+const FORM = 'application/x-www-form-urlencoded'
+
+/** Describes the routes of `SignIn.handle` for the OpenAPI document. */
+export const SIGN_IN_ROUTES = {
+  '/auth': { GET: { needs: 'nobody', summary: 'Get the OAuth 2 settings for browsers' } },
+  '/login': { POST: { needs: 'nobody', summary: 'Check a username and password', body: CREDENTIALS, bodyType: FORM } },
+  '/session': {
+    GET: { needs: 'nobody', summary: 'Get the user of the console session, or null' },
+    POST: { needs: 'nobody', summary: 'Start a console session', body: CREDENTIALS },
+    DELETE: { needs: 'nobody', summary: 'End the console session', body: PAGE.partial(), status: [200, 204] },
+  },
+  '/session/provider': { POST: { needs: 'nobody', summary: 'Start single sign-on, if it is configured', body: PAGE } },
+} as const
+
+export class SignIn {
+  readonly #options: SessionOptions
+  readonly #sessions: Sessions
+  /** Undefined without an identity provider. */
+  readonly #singleSignOn: SingleSignOn | undefined
+
+  constructor(options: SessionOptions & { readonly log: Log }, sessions: Sessions, seals: Seals) {
+    const { provider, pathPrefix, log } = options
+    this.#options = options
+    this.#sessions = sessions
+    this.#singleSignOn = provider && new SingleSignOn({ provider, sessions, seals, pathPrefix, log })
+  }
+
+  /** Returns undefined for any other path. `app` throws while the application is stopped. */
+  async handle(
+    path: string,
+    request: IncomingMessage,
+    query: URLSearchParams,
+    app: () => AppControl,
+  ): Promise<Answer | undefined> {
+    if (/^\/api\/auth\/?$/.test(path)) return json({ ...WITHOUT_OAUTH, ...this.#options.provider?.facts })
+    if (/^\/api\/login\/?$/.test(path)) {
+      if (request.method !== 'POST') throw new HttpRefusal(405, undefined, { allow: 'POST, OPTIONS' })
+      return this.#login(app(), request)
+    }
+    if (path === '/api/session') return this.#session(app(), request)
+    if (path === '/api/session/provider') return this.#singleSignOn?.begin(app(), request, await consoleUrl(request))
+    if (path === SIGNED_IN_PATH) return this.#singleSignOn?.finish(app(), request, query)
+    return path === SIGNED_OUT_PATH ? goTo('../../') : undefined
+  }
+
+  /** RabbitMQ's form login. */
+  async #login(app: AppControl, request: IncomingMessage): Promise<Answer> {
+    demandPasswordsEnabled(this.#options.restrictions)
+    const form = new URLSearchParams((await readBody(request, BODY_BYTES_MAX)).toString())
+    const credentials = { user: form.get('username') ?? '', password: form.get('password') ?? '' }
+    demand(await visitorOf(app, request, credentials), 'management')
+    const cookie = Buffer.from(`${credentials.user}:${credentials.password}`).toString('base64')
+    return { kind: 'json', value: 'ok', headers: { 'set-cookie': `auth=${cookie}; Version=1` } }
+  }
+
+  async #session(app: AppControl, request: IncomingMessage): Promise<Answer> {
+    if (request.method === 'POST') return this.#signIn(app, request)
+    if (request.method === 'DELETE') return this.#signOut(app, request)
+    if (request.method !== 'GET') throw new HttpRefusal(405, undefined, { allow: 'GET, POST, DELETE, OPTIONS' })
+    const user = (await this.#sessions.visitorOf(app, request))?.user
+    return json(user === undefined ? null : { name: user.name, tags: user.tags })
+  }
+
+  async #signIn(app: AppControl, request: IncomingMessage): Promise<Answer> {
+    demandPasswordsEnabled(this.#options.restrictions)
+    const { username, password } = jsonObject(await readBody(request, BODY_BYTES_MAX))
+    const credentials = { user: textOf(username, 'username'), password: textOf(password, 'password') }
+    const visitor = await visitorOf(app, request, credentials)
+    demand(visitor, 'management')
+    const { name, tags } = visitor.user
+    const record = visitor.user.rights === undefined ? app.metadata.user(name) : undefined
+    const cookie =
+      record === undefined
+        ? await this.#sessions.beginOutside(app, request, credentials)
+        : await this.#sessions.begin(app, request, record)
+    return { kind: 'json', value: { name, tags }, headers: { 'set-cookie': cookie } }
+  }
+
+  /** A user of single sign-on is also signed out at the provider, so that the browser's next user has to sign in. */
+  async #signOut(app: AppControl, request: IncomingMessage): Promise<Answer> {
+    const headers = { 'set-cookie': this.#sessions.end(app, request) }
+    const isGranted = this.#singleSignOn !== undefined && (await this.#sessions.isGranted(app, request))
+    const address = isGranted ? await this.#singleSignOn?.goodbye(await consoleUrl(request)) : undefined
+    return address === undefined
+      ? { kind: 'empty', status: 204, headers }
+      : { kind: 'json', value: { address }, headers }
+  }
+}
+
+/** The console sends its own URL, because a proxy may have changed the one that the node sees. */
+async function consoleUrl(request: IncomingMessage): Promise<string> {
+  if (request.method !== 'POST' && request.method !== 'DELETE')
+    throw new HttpRefusal(405, undefined, { allow: 'POST, OPTIONS' })
+  demandConsole(request)
+  return textOf(jsonObject(await readBody(request, BODY_BYTES_MAX))['page'], 'page')
+}
