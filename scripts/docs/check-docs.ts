@@ -98,7 +98,9 @@ function problemOfName(name: string): string | undefined {
 }
 
 function apiProblem(path: string): string | undefined {
-  return ['/index.html', '/openapi.json'].includes(path) || isApiPath(path) ? undefined : `the HTTP API has no path ${path}`
+  return ['/index.html', '/openapi.json'].includes(path) || isApiPath(path)
+    ? undefined
+    : `the HTTP API has no path ${path}`
 }
 
 function checkBlock(file: string, block: CodeBlock): void {

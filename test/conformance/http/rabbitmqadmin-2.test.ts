@@ -25,7 +25,10 @@ function some(item: z.ZodType): z.ZodType {
 }
 
 function page(item: z.ZodType): z.ZodType {
-  return z.object({ ...each(COUNT, 'filtered_count item_count page page_count page_size total_count'), items: some(item) })
+  return z.object({
+    ...each(COUNT, 'filtered_count item_count page page_count page_size total_count'),
+    items: some(item),
+  })
 }
 
 // `optional` is a field with a default, which must not be null; `nullish` is one that may be.
@@ -34,7 +37,10 @@ const OVERVIEW = z
     ...each(TEXT, 'cluster_name node erlang_full_version erlang_version rabbitmq_version product_name product_version'),
     statistics_db_event_queue: COUNT,
     churn_rates: z.object(each(U32, 'connection_created connection_closed queue_declared queue_created queue_deleted')),
-    queue_totals: z.object({ ...each(COUNT, 'messages messages_ready messages_unacknowledged'), messages_details: RATE }),
+    queue_totals: z.object({
+      ...each(COUNT, 'messages messages_ready messages_unacknowledged'),
+      messages_details: RATE,
+    }),
     object_totals: z.object(each(COUNT, 'connections channels queues exchanges consumers')),
     message_stats: z.object(each(RATE.nullish(), 'deliver_get_details publish_details confirm_details ack_details')),
     listeners: some(z.object({ ...each(TEXT, 'node protocol ip_address'), port: U32 })),
@@ -229,7 +235,11 @@ test.each(Object.entries(RESPONSES))('%s has the fields that rabbitmqadmin 2 req
 test('the responses to publish and get have the fields that rabbitmqadmin 2 requires', async () => {
   const message = { routing_key: 'key', properties: {}, payload: 'x', payload_encoding: 'string' }
   expect((await api('POST', '/exchanges/%2F/amq.direct/publish', message)).json).toEqual({ routed: true })
-  const { json } = await api('POST', '/queues/%2F/classic/get', { ackmode: 'ack_requeue_true', count: 1, encoding: 'auto' })
+  const { json } = await api('POST', '/queues/%2F/classic/get', {
+    ackmode: 'ack_requeue_true',
+    count: 1,
+    encoding: 'auto',
+  })
   const schema = z.object({
     ...each(TEXT, 'exchange routing_key payload payload_encoding'),
     ...each(U32, 'payload_bytes message_count'),

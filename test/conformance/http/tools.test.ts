@@ -161,6 +161,11 @@ test('exchanges, the first message of a queue and unreachable peers have metrics
   }
   expect(await scrape()).toMatch(/^rabbitmq_exchange_messages_published_total [1-9]/m)
   expect(await scrape()).toMatch(/^rabbitmq_unreachable_cluster_peers_count 0$/m)
+  // RabbitMQ 4.2.5 has the family without a sample in its aggregated metrics.
+  expect((await scrape()).match(/^.*head_message_timestamp \w+/gm)).toEqual([
+    '# TYPE rabbitmq_queue_head_message_timestamp gauge',
+    '# HELP rabbitmq_queue_head_message_timestamp Timestamp',
+  ])
   const leaders = [perObject, await scrape('/metrics/detailed?family=queue_metrics')].join('')
   expect(leaders).toContain('rabbitmq_queue_head_message_timestamp{vhost="/",queue="stamped"} 1700000000')
   expect(leaders).toContain('rabbitmq_detailed_queue_head_message_timestamp{vhost="/",queue="stamped"} 1700000000')

@@ -41,6 +41,7 @@ import {
   CONNECTION_FAMILIES,
   EXCHANGE_FAMILIES,
   type ExchangeCounters,
+  HEAD_TIMESTAMP,
   QUEUE_FAMILIES,
 } from './object-metrics.ts'
 import { deliveriesByType, QUEUE_TYPES } from './queue-types.ts'
@@ -136,6 +137,8 @@ async function aggregated(node: NodeControl, app: AppControl): Promise<Iterable<
     yield* tableLines(PREFIX, ALL_OF_CHANNELS, [{ labels: '', subject: channelSum(subject) }])
     yield* tableLines(PREFIX, ALL_OF_CONNECTIONS, [{ labels: '', subject: connectionSum(subject) }])
     yield* tableLines(PREFIX, ALL_OF_EXCHANGES, [{ labels: '', subject: subject.totals }])
+    // Timestamps cannot be summed. RabbitMQ also declares this family here without a sample.
+    yield* familyLines(PREFIX, HEAD_TIMESTAMP, [])
     yield* histogramLines(PREFIX, WAITS, subject.scraped.waitsMs)
   })()
 }

@@ -33,6 +33,12 @@ function delivery(name: string, help: string, field: string): Metric<StatisticsJ
   return counter(`queue_${name}_total`, help, (one) => queueCounters(one)[field] ?? 0)
 }
 
+export const HEAD_TIMESTAMP = gauge<StatisticsJson>(
+  'queue_head_message_timestamp',
+  'Timestamp of the first message in the queue; 0 if it has none',
+  (one) => one.headTimestamp ?? 0,
+)
+
 export const QUEUE_FAMILIES: Readonly<Record<string, readonly Metric<StatisticsJson>[]>> = {
   queue_coarse_metrics: [
     gauge('queue_messages_ready', 'Messages ready to be delivered to consumers', (one) => one.messagesReady),
@@ -56,11 +62,7 @@ export const QUEUE_FAMILIES: Readonly<Record<string, readonly Metric<StatisticsJ
       (one) => one.messageBytesUnacknowledged,
     ),
     counter('queue_messages_published_total', 'Total number of messages published to queues', (one) => one.published),
-    gauge(
-      'queue_head_message_timestamp',
-      'Timestamp of the first message in the queue; 0 if it has none',
-      (one) => one.headTimestamp ?? 0,
-    ),
+    HEAD_TIMESTAMP,
     gauge('queue_messages_persistent', 'Persistent messages', (one) => one.messagesPersistent ?? 0),
     gauge(
       'queue_messages_persistent_bytes',

@@ -33,7 +33,12 @@ const MESSAGE = z.strictObject({
   properties: PROPERTIES.optional(),
 })
 // The messages are validated one by one, so that the first invalid one ends the work.
-const PUBLISH_BODY = z.strictObject({ messages: z.array(z.unknown().meta({ documentedAs: MESSAGE })).min(1).max(PUBLISHED_MAX) })
+const PUBLISH_BODY = z.strictObject({
+  messages: z
+    .array(z.unknown().meta({ documentedAs: MESSAGE }))
+    .min(1)
+    .max(PUBLISHED_MAX),
+})
 const TAKE_BODY = z.strictObject({
   count: z.int().min(1).max(TAKEN_MAX).default(1),
   wait_ms: z.int().min(0).max(WAIT_MS_MAX).default(0),
