@@ -53,7 +53,7 @@ export class HttpBackend implements AuthBackend {
     const form = new URLSearchParams(parameters.map(([name, value]): [string, string] => [name, value]))
     try {
       const { status, text } = await (this.#config.method === 'POST'
-        ? this.#client.request(address, form)
+        ? this.#client.request(address, { body: form })
         : this.#client.request(`${address}${address.includes('?') ? '&' : '?'}${form}`))
       if (status !== 200 && status !== 201) throw new Error(`status ${status}`)
       return text.trim().toLowerCase()

@@ -38,7 +38,7 @@ export class Oauth2Provider implements IdentityProvider {
       additionalParameters: [...config.tokenParameters],
       [oauth.allowInsecureRequests]: true, // The operator chooses the scheme of the provider's URL.
       async [oauth.customFetch](address, { body }) {
-        const { status, text } = await client.request(address, body)
+        const { status, text } = await client.request(address, { body })
         return new Response(text, { status, headers: { 'content-type': 'application/json' } })
       },
     }

@@ -1,11 +1,12 @@
 /** The RabbitMQ at the other end of a migration, 3.x or 4.x, as its HTTP API tells and takes it. Errors are sentences for operators. */
 
-import { fail, ok, parseTrustedJson, type Result, stringifyJson } from '@warren/kernel'
+import { fail, ok, parseTrustedJson, type Result, stringifyJson, errorMessage } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { isJsonObject, type JsonObject } from '@warren/operations'
 import { keyOf } from '../state/name-key.ts'
 import type { NamedQueue } from '../state/way-exchanges.ts'
 import { type ApiAddress, parseApiAddress } from './api-address.ts'
+import { HttpClient, HttpError } from '@warren/platform'
 
 export interface OldQueue {
   readonly vhost: string
@@ -71,7 +72,7 @@ const NO_STATISTICS =
 const REASONS: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connection refused',
   ECONNRESET: 'connection reset',
-  UND_ERR_SOCKET: 'connection reset',
+  EPIPE: 'connection reset',
   ENOTFOUND: 'unknown host',
   EAI_AGAIN: 'DNS lookup failed',
   ETIMEDOUT: 'connection timed out',
@@ -80,6 +81,7 @@ const REASONS: Readonly<Record<string, string>> = {
 
 export class OldBroker {
   readonly address: ApiAddress
+  readonly #client = new HttpClient(undefined, { timeoutMs: ANSWER_MS, bodyBytesMax: ANSWER_BYTES_MAX, keepAlive: false })
 
   constructor(address: ApiAddress) {
     this.address = address
@@ -240,12 +242,10 @@ export class OldBroker {
       authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`,
       'content-type': 'application/json',
     }
-    const signal = AbortSignal.timeout(ANSWER_MS)
     try {
-      const response = await fetch(`${shown}/api${path}`, { ...request, headers, signal })
-      const text = await limitedText(response)
-      if (response.ok) return ok(text === '' ? null : (parseTrustedJson(text) as Json))
-      return fail(`${shown}: ${this.#refusal(response.status, text)}`)
+      const { status, text } = await this.#client.request(`${shown}/api${path}`, { ...request, headers })
+      if (status >= 200 && status < 300) return ok(text === '' ? null : (parseTrustedJson(text) as Json))
+      return fail(`${shown}: ${this.#refusal(status, text)}`)
     } catch (error) {
       return fail(`${shown}: ${reasonOf(error)}`)
     }
@@ -263,23 +263,10 @@ export class OldBroker {
   }
 }
 
-async function limitedText(response: Response): Promise<string> {
-  const parts: Uint8Array[] = []
-  let bytes = 0
-  for await (const part of response.body ?? []) {
-    bytes += part.length
-    if (bytes > ANSWER_BYTES_MAX) throw new Error(`the response is larger than ${ANSWER_BYTES_MAX} bytes`)
-    parts.push(part)
-  }
-  return Buffer.concat(parts).toString()
-}
-
 function reasonOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error)
-  if (error.name === 'TimeoutError') return `no response within ${ANSWER_MS / 1000} seconds`
-  if (error instanceof SyntaxError) return NOT_RABBITMQ
-  const cause = error.cause instanceof Error ? error.cause : error
-  return REASONS[String(Reflect.get(cause, 'code'))] ?? cause.message
+  if (!(error instanceof HttpError)) return error instanceof SyntaxError ? NOT_RABBITMQ : errorMessage(error)
+  if (error.isTimeout) return `no response within ${ANSWER_MS / 1000} seconds`
+  return REASONS[(error.cause as NodeJS.ErrnoException).code ?? ''] ?? error.message
 }
 
 function objects(value: Json | undefined): readonly JsonObject[] {

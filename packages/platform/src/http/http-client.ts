@@ -1,97 +1,136 @@
-/** The HTTP client of the authentication backends: configurable TLS, keep-alive, redirects, a deadline and a size limit. */
-import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http'
+/** The client for all outgoing HTTP requests: configurable TLS, keep-alive, redirects, a deadline and a size limit. */
+import { Agent as HttpAgent, request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
 import type { OutgoingTls } from '@warren/config'
-import { outgoingContext } from '../tls/outgoing-context.ts'
+import { errorMessage } from '@warren/kernel'
+import { clientContext, outgoingContext } from '../tls/outgoing-context.ts'
 
 const SOCKETS_MAX = 64
 const REDIRECTS_MAX = 5
 /** These redirects turn a POST into a GET, as in Erlang's HTTP client and in browsers. */
 const REDIRECTS_TO_GET = [301, 302, 303]
 const REDIRECTS = [...REDIRECTS_TO_GET, 307, 308]
+const SYSTEM_TRUST = { caCertFile: undefined, certFile: undefined, keyFile: undefined, password: undefined, verifies: true }
 
-export interface HttpLimits {
+interface HttpOptions {
   /** For the whole request, including redirects and the response body. */
   readonly timeoutMs: number
   readonly bodyBytesMax: number
+  /** Default: true. Otherwise a redirect is returned like any other response. */
+  readonly followsRedirects?: boolean
+  /** Default: true. Otherwise the client holds no connection between requests and need not be closed. */
+  readonly keepAlive?: boolean
 }
 
-export interface HttpResponse {
+interface HttpRequest {
+  /** Default: POST if there is a body, otherwise GET. */
+  readonly method?: string
+  /** With names in lower case. */
+  readonly headers?: Readonly<Record<string, string>>
+  readonly body?: string | Uint8Array | URLSearchParams | undefined
+}
+
+export class HttpResponse {
   readonly status: number
-  readonly text: string
+  readonly headers: IncomingHttpHeaders
+  readonly body: Buffer
+
+  constructor({ statusCode = 0, headers }: IncomingMessage, body: Buffer) {
+    this.status = statusCode
+    this.headers = headers
+    this.body = body
+  }
+
+  /** The body as UTF-8, without a byte order mark. */
+  get text(): string {
+    return new TextDecoder().decode(this.body)
+  }
+}
+
+export class HttpError extends Error {
+  readonly isTimeout: boolean
+  /** Set if the status and the headers arrived, but the body was too large, too slow or cut off. Its body is empty. */
+  readonly response: HttpResponse | undefined
+
+  constructor(cause: unknown, timeoutMs: number | undefined, head: IncomingMessage | undefined) {
+    super(timeoutMs === undefined ? errorMessage(cause) : `no response within ${timeoutMs} ms`, { cause })
+    this.isTimeout = timeoutMs !== undefined
+    this.response = head && new HttpResponse(head, Buffer.alloc(0))
+  }
 }
 
 export class HttpClient {
-  readonly #limits: HttpLimits
-  readonly #plain = new HttpAgent({ keepAlive: true, maxSockets: SOCKETS_MAX })
-  readonly #secure: HttpsAgent
+  readonly #options: HttpOptions
+  readonly #plain: HttpAgent
+  #secure: HttpsAgent | undefined
 
-  /** Throws an error for the operator when a TLS file cannot be used. */
-  constructor(tls: OutgoingTls, limits: HttpLimits) {
-    this.#limits = limits
-    this.#secure = new HttpsAgent({ keepAlive: true, maxSockets: SOCKETS_MAX, ...outgoingContext(tls) })
+  /**
+   * Without `tls`, servers are verified against the system's CAs, which are loaded at the first HTTPS request. Throws an
+   * error for the operator when a TLS file cannot be used.
+   */
+  constructor(tls: OutgoingTls | undefined, options: HttpOptions) {
+    this.#options = options
+    this.#plain = new HttpAgent(this.#agentOptions)
+    this.#secure = tls && new HttpsAgent({ ...this.#agentOptions, ...outgoingContext(tls) })
   }
 
-  /** Sends a GET, or a POST if `form` is given. Errors never contain the URL, which may hold credentials. */
-  async request(address: string, form?: URLSearchParams): Promise<HttpResponse> {
-    const signal = AbortSignal.timeout(this.#limits.timeoutMs)
+  /** Rejects with an HttpError. Its message never contains the URL, which may hold credentials. */
+  async request(address: string, first: HttpRequest = {}): Promise<HttpResponse> {
+    const { timeoutMs, followsRedirects = true } = this.#options
+    const signal = AbortSignal.timeout(timeoutMs)
+    let unread: IncomingMessage | undefined
     try {
-      return await this.#follow(new URL(address), form?.toString(), signal)
+      let url = new URL(address)
+      let request = first
+      for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects += 1) {
+        unread = await this.#send(url, request, signal)
+        const response = await this.#read(unread)
+        unread = undefined
+        const { status, headers } = response
+        if (!followsRedirects || !REDIRECTS.includes(status) || headers.location === undefined) return response
+        const next = redirectTarget(url, headers.location)
+        request = redirectedRequest(request, status, url, next)
+        url = next
+      }
+      throw new Error(`more than ${REDIRECTS_MAX} redirects`)
     } catch (error) {
-      throw signal.aborted ? new Error(`no response within ${this.#limits.timeoutMs} ms`, { cause: error }) : error
+      throw new HttpError(error, signal.aborted ? timeoutMs : undefined, unread)
     }
   }
 
   close(): void {
     this.#plain.destroy()
-    this.#secure.destroy()
+    this.#secure?.destroy()
   }
 
-  async #follow(first: URL, form: string | undefined, signal: AbortSignal): Promise<HttpResponse> {
-    let url = first
-    let body = form
-    for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects += 1) {
-      const response = await this.#send(url, body, signal)
-      const text = await this.#read(response)
-      const { statusCode: status = 0, headers } = response
-      if (!REDIRECTS.includes(status) || headers.location === undefined) return { status, text }
-      const next = URL.parse(headers.location, url.href)
-      if (next === null || ![url.protocol, 'https:'].includes(next.protocol)) {
-        throw new Error('refused a redirect to an invalid URL, or from HTTPS to HTTP')
-      }
-      if (REDIRECTS_TO_GET.includes(status)) body = undefined
-      // A form holds a password, a client secret or a refresh token.
-      if (body !== undefined && next.hostname !== url.hostname) {
-        throw new Error('refused a redirect that would send credentials to another host')
-      }
-      url = next
-    }
-    throw new Error(`more than ${REDIRECTS_MAX} redirects`)
+  get #agentOptions(): { readonly keepAlive: boolean; readonly maxSockets: number } {
+    return { keepAlive: this.#options.keepAlive ?? true, maxSockets: SOCKETS_MAX }
   }
 
-  async #send(url: URL, body: string | undefined, signal: AbortSignal, isRetry = false): Promise<IncomingMessage> {
+  async #send(url: URL, request: HttpRequest, signal: AbortSignal, isRetry = false): Promise<IncomingMessage> {
+    const { body, method = body === undefined ? 'GET' : 'POST' } = request
+    const isForm = body instanceof URLSearchParams
+    const headers = isForm ? { ...request.headers, 'content-type': 'application/x-www-form-urlencoded' } : request.headers
     const isSecure = url.protocol === 'https:'
-    const request = (isSecure ? httpsRequest : httpRequest)(url, {
-      method: body === undefined ? 'GET' : 'POST',
-      agent: isSecure ? this.#secure : this.#plain,
-      headers: body === undefined ? {} : formHeaders(body),
-      signal,
-    })
+    if (isSecure) this.#secure ??= new HttpsAgent({ ...this.#agentOptions, secureContext: clientContext(SYSTEM_TRUST) })
+    const agent = isSecure ? this.#secure : this.#plain
+    const sent = (isSecure ? httpsRequest : httpRequest)(url, { method, agent, headers, signal })
     try {
       return await new Promise<IncomingMessage>((resolve, reject) => {
-        request.on('response', resolve).on('error', reject).end(body)
+        // Node sets content-length, because the whole body is passed to `end`.
+        sent.on('response', resolve).on('error', reject).end(isForm ? body.toString() : body)
         // After a 101 response Node emits neither of the events above.
-        request.on('close', () => reject(new Error('the connection was closed without a response')))
+        sent.on('close', () => reject(new Error('the connection was closed without a response')))
       })
     } catch (error) {
       // The server may have closed the kept-alive connection just before it was reused.
-      if (request.reusedSocket && !isRetry && !signal.aborted) return this.#send(url, body, signal, true)
+      if (sent.reusedSocket && !isRetry && !signal.aborted) return this.#send(url, request, signal, true)
       throw error
     }
   }
 
-  async #read(response: IncomingMessage): Promise<string> {
-    const { bodyBytesMax } = this.#limits
+  async #read(response: IncomingMessage): Promise<HttpResponse> {
+    const { bodyBytesMax } = this.#options
     const chunks: Buffer[] = []
     let bytes = 0
     for await (const chunk of response as AsyncIterable<Buffer>) {
@@ -99,12 +138,23 @@ export class HttpClient {
       if (bytes > bodyBytesMax) throw new Error(`the response is larger than ${bodyBytesMax} bytes`)
       chunks.push(chunk)
     }
-    return new TextDecoder().decode(Buffer.concat(chunks))
+    return new HttpResponse(response, Buffer.concat(chunks))
   }
 }
 
-function formHeaders(body: string): Record<string, string | number> {
-  return { 'content-type': 'application/x-www-form-urlencoded', 'content-length': Buffer.byteLength(body) }
+function redirectTarget(url: URL, location: string): URL {
+  const next = URL.parse(location, url.href)
+  if (next !== null && [url.protocol, 'https:'].includes(next.protocol)) return next
+  throw new Error('refused a redirect to an invalid URL, or from HTTPS to HTTP')
+}
+
+/** Headers and bodies hold passwords, client secrets and tokens, so neither reaches another host. */
+function redirectedRequest(request: HttpRequest, status: number, from: URL, to: URL): HttpRequest {
+  const headers = to.origin === from.origin ? (request.headers ?? {}) : {}
+  if (request.body === undefined) return { ...request, headers }
+  if (REDIRECTS_TO_GET.includes(status)) return { headers }
+  if (to.hostname !== from.hostname) throw new Error('refused a redirect that would send credentials to another host')
+  return { ...request, headers }
 }
 
 /** A URL for logs and errors: without the user information and the query, where credentials may be. */
