@@ -1,8 +1,9 @@
 /** Authenticates and authorizes users with an HTTP service, like RabbitMQ's rabbitmq_auth_backend_http. */
 import { AskedRights, type Attempt, type AuthBackend, type BackendAnswer, type Question } from '@warren/broker'
 import type { HttpBackendConfig } from '@warren/config'
+import { errorMessage } from '@warren/kernel'
 import { HttpClient, loggableUrl } from '@warren/platform'
-import { type BackendDependencies, reasonOf } from './contract/backend-dependencies.ts'
+import type { BackendDependencies } from './contract/backend-dependencies.ts'
 
 const RESPONSE_BYTES_MAX = 65_536
 type Parameters = readonly (readonly [string, string])[]
@@ -58,7 +59,7 @@ export class HttpBackend implements AuthBackend {
       if (status !== 200 && status !== 201) throw new Error(`status ${status}`)
       return text.trim().toLowerCase()
     } catch (error) {
-      const fields = { url: loggableUrl(address), reason: reasonOf(error) }
+      const fields = { url: loggableUrl(address), reason: errorMessage(error) }
       this.#dependencies.log.error('request to the HTTP authentication service failed', fields)
       return undefined
     }

@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto'
 import { closeSync, fstatSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { fail, ok, type Result } from '@warren/kernel'
+import { errorMessage, fail, ok, type Result } from '@warren/kernel'
 
 const COOKIE_BYTES_MAX = 255
 const NEW_COOKIE_LETTERS = 20
@@ -45,7 +45,7 @@ function writeCookie(file: string, cookie: string): Result<undefined, string> {
     writeFileSync(file, cookie, { mode: 0o400, flag: 'wx', flush: true })
   } catch (error) {
     // Another node of this machine may have been faster; then its cookie counts.
-    if (errorCode(error) !== 'EEXIST') return fail(`Cookie file ${file} cannot be written: ${reason(error)}`)
+    if (errorCode(error) !== 'EEXIST') return fail(`Cookie file ${file} cannot be written: ${errorMessage(error)}`)
   }
   return ok(undefined)
 }
@@ -56,14 +56,16 @@ function readCookie(file: string): Result<Buffer, string> | undefined {
   try {
     descriptor = openSync(file, 'r')
   } catch (error) {
-    return errorCode(error) === 'ENOENT' ? undefined : fail(`Cookie file ${file} cannot be read: ${reason(error)}`)
+    return errorCode(error) === 'ENOENT'
+      ? undefined
+      : fail(`Cookie file ${file} cannot be read: ${errorMessage(error)}`)
   }
   try {
     // Mode and content of the same open file, so that nobody can swap it in between.
     if ((fstatSync(descriptor).mode & OTHERS) !== 0) return fail(`Cookie file ${file} must be accessible by owner only`)
     return checkCookie(`Cookie file ${file}`, readFileSync(descriptor, 'utf8').trim())
   } catch (error) {
-    return fail(`Cookie file ${file} cannot be read: ${reason(error)}`)
+    return fail(`Cookie file ${file} cannot be read: ${errorMessage(error)}`)
   } finally {
     closeSync(descriptor)
   }
@@ -84,8 +86,4 @@ export function newCookie(): string {
 
 function errorCode(error: unknown): string | undefined {
   return error instanceof Error && 'code' in error ? String(error.code) : undefined
-}
-
-function reason(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

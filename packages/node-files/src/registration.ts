@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto'
 import { readFile, stat, utimes } from 'node:fs/promises'
 import { connect } from 'node:net'
-import { fail, ok, type Result } from '@warren/kernel'
+import { errorMessage, fail, ok, type Result } from '@warren/kernel'
 import { claimFile } from './file-claim.ts'
 import {
   entryFile,
@@ -69,7 +69,7 @@ class Entry {
       if (other === undefined) this.#told = ''
       return other
     } catch (error) {
-      this.#miss(error instanceof Error ? error.message : String(error))
+      this.#miss(errorMessage(error))
       return undefined
     }
   }

@@ -1,7 +1,7 @@
 /** What ctl can tell of a node whose process is down, from its data directory: who it is, and whether it really is down. */
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { fail, ok, type Result } from '@warren/kernel'
+import { errorMessage, fail, ok, type Result } from '@warren/kernel'
 import { textOf } from './file-claim.ts'
 import { LOCK_FILE, lifeOf, parseHolder } from './lock-holder.ts'
 
@@ -36,7 +36,7 @@ export async function readStoppedNode(directory: string): Promise<Result<Stopped
     const others = contacts.map((contact: Record<string, unknown>) => `${contact['name']}:${contact['clusterPort']}`)
     return ok({ name, role, others, lacksMetadata: lacksMetadata === true })
   } catch (error) {
-    return fail({ kind: 'unreadable', text: error instanceof Error ? error.message : String(error) })
+    return fail({ kind: 'unreadable', text: errorMessage(error) })
   }
 }
 

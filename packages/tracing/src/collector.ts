@@ -1,8 +1,8 @@
 /** Sends spans to the collector and interprets its responses (OTLP/HTTP). */
 import type { TracingConfig } from '@warren/config'
+import { errorMessage } from '@warren/kernel'
 import { HttpClient, HttpError, type HttpResponse } from '@warren/platform'
 import { type PartialSuccess, readPartialSuccess } from './partial-success.ts'
-import { errorMessage } from '@warren/kernel'
 
 /** `again`: the same spans may be sent again later. */
 export type CollectorAnswer =

@@ -4,7 +4,7 @@
  */
 import type { Span, SpanSink } from '@warren/broker'
 import type { TracingConfig } from '@warren/config'
-import type { Log } from '@warren/kernel'
+import { errorMessage, type Log } from '@warren/kernel'
 import { Collector, type CollectorAnswer } from './collector.ts'
 import { encodeJson } from './otlp-json.ts'
 import { encodeProtobuf } from './otlp-protobuf.ts'
@@ -89,7 +89,7 @@ export class SpanExporter implements SpanSink {
       this.#waiting = this.#waiting.slice(BATCH_MAX)
       await this.#sendBatch(batch).catch((error: unknown) => {
         // Spans contain text from clients, and a failure to encode them must not stop the node.
-        this.#trouble(error instanceof Error ? error.message : String(error))
+        this.#trouble(errorMessage(error))
         this.#lose(batch.length)
       })
       if (this.#waiting.length < BATCH_MAX) await this.#pause(Math.min(GATHERING_MS, this.#pauseMs))
@@ -132,7 +132,7 @@ export class SpanExporter implements SpanSink {
     try {
       this.#collector ??= new Collector(this.#options.config)
     } catch (error) {
-      return { kind: 'refused', reason: error instanceof Error ? error.message : String(error) }
+      return { kind: 'refused', reason: errorMessage(error) }
     }
     return this.#collector.send(body)
   }

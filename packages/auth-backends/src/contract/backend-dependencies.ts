@@ -9,9 +9,3 @@ export interface BackendDependencies {
   /** Invalidates cached routes, which include the permission to publish. Call it when a permission ends. */
   readonly changed: () => void
 }
-
-export function reasonOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error)
-  // When every address of a host refuses the connection, Node's error has a code but no message.
-  return error.message || (error as NodeJS.ErrnoException).code || error.name
-}

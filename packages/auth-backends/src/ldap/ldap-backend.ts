@@ -1,9 +1,10 @@
 /** Authenticates and authorizes users against an LDAP server, like RabbitMQ's rabbitmq_auth_backend_ldap. */
 import { AskedRights, type Attempt, type AuthBackend, type BackendAnswer, type Question } from '@warren/broker'
 import type { ErlangTerm, LdapBind, LdapConfig } from '@warren/config'
+import { errorMessage } from '@warren/kernel'
 import { InvalidCredentialsError, InvalidDNSyntaxError } from 'ldapts'
 import { LRUCache } from 'lru-cache'
-import { type BackendDependencies, reasonOf } from '../contract/backend-dependencies.ts'
+import type { BackendDependencies } from '../contract/backend-dependencies.ts'
 import { LdapAccount } from './ldap-account.ts'
 import type { LdapConnection, Login } from './ldap-connection.ts'
 import { LdapPool } from './ldap-pool.ts'
@@ -144,7 +145,7 @@ export class LdapBackend implements AuthBackend {
   #logFailure(error: unknown): void {
     this.#dependencies.log.error('LDAP request failed', {
       servers: this.#config.urls.join(', '),
-      reason: reasonOf(error),
+      reason: errorMessage(error),
     })
   }
 }

@@ -2,6 +2,7 @@
 import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import type { LdapConfig } from '@warren/config'
+import { errorMessage } from '@warren/kernel'
 import type { OutgoingContext } from '@warren/platform'
 import {
   Client,
@@ -14,7 +15,6 @@ import {
   PresenceFilter,
   type SearchOptions,
 } from 'ldapts'
-import { reasonOf } from '../contract/backend-dependencies.ts'
 import type { Directory, SearchScope } from './query.ts'
 import { responseFilter } from './response-filter.ts'
 
@@ -65,7 +65,7 @@ export class LdapConnection implements Directory {
       try {
         receive(chunk)
       } catch (error) {
-        this.#socket?.destroy(new Error(`malformed response: ${reasonOf(error)}`))
+        this.#socket?.destroy(new Error(`malformed response: ${errorMessage(error)}`))
       }
     })
   }

@@ -1,8 +1,9 @@
 /** Authenticates clients that send a JWT as their password, like RabbitMQ's rabbitmq_auth_backend_oauth2. */
 import type { Attempt, AuthBackend, BackendAnswer } from '@warren/broker'
 import type { Oauth2Config, ResourceServer, TokenProvider } from '@warren/config'
+import { errorMessage } from '@warren/kernel'
 import { decodeJwt } from 'jose'
-import { type BackendDependencies, reasonOf } from '../contract/backend-dependencies.ts'
+import type { BackendDependencies } from '../contract/backend-dependencies.ts'
 import { grantedBy, SCOPES_MAX } from './scopes.ts'
 import { TokenIssuer } from './token-issuer.ts'
 import { type TokenFacts, TokenRights, type TokenSource } from './token-rights.ts'
@@ -35,7 +36,7 @@ export class Oauth2Backend implements AuthBackend, TokenSource {
     }
     this.read(password).then(
       (facts) => done({ kind: 'accepted', name: facts.name, tags: facts.tags, rights: new TokenRights(facts, this) }),
-      (error: unknown) => done({ kind: 'refused', reason: `the token was refused: ${reasonOf(error)}` }),
+      (error: unknown) => done({ kind: 'refused', reason: `the token was refused: ${errorMessage(error)}` }),
     )
   }
 

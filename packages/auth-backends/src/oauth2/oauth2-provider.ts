@@ -1,11 +1,10 @@
 /** The console's OpenID Connect client: the authorization code flow with PKCE (RFC 6749, 7636), and refresh tokens. */
 
 import type { SingleSignOnConfig } from '@warren/config'
-import type { Clock, Log } from '@warren/kernel'
+import { type Clock, errorMessage, type Log } from '@warren/kernel'
 import type { Grant, IdentityProvider } from '@warren/management'
 import { LRUCache } from 'lru-cache'
 import * as oauth from 'oauth4webapi'
-import { reasonOf } from '../contract/backend-dependencies.ts'
 import { endpointOf, providerClient, RemoteDocument } from './remote-document.ts'
 
 /** A browser sends several requests at once, and a provider may accept each refresh token only once. */
@@ -110,7 +109,7 @@ export class Oauth2Provider implements IdentityProvider {
     })
     this.#renewals.set(renewal, renewed)
     renewed.catch((error: unknown) => {
-      this.#log.warn('could not refresh the token of a console session', { reason: reasonOf(error) })
+      this.#log.warn('could not refresh the token of a console session', { reason: errorMessage(error) })
     })
     return renewed
   }
@@ -130,7 +129,7 @@ export class Oauth2Provider implements IdentityProvider {
     const response = await request(await this.#server.get()).catch((error: unknown) => {
       // The library's error is not passed on as the cause, because it holds the response and so perhaps a token.
       const isRefusal = error instanceof oauth.ResponseBodyError
-      const reason = isRefusal ? `${error.error} ${error.error_description ?? ''}`.trim() : reasonOf(error)
+      const reason = isRefusal ? `${error.error} ${error.error_description ?? ''}`.trim() : errorMessage(error)
       throw new Error(`the token request failed: ${reason.slice(0, REASON_LENGTH_MAX)}`)
     })
     const { access_token: token, expires_in: seconds = 0, refresh_token: renewal } = response

@@ -4,8 +4,9 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { OutgoingTls } from '@warren/config'
+import { errorMessage } from '@warren/kernel'
 import { HttpClient, loggableUrl } from '@warren/platform'
-import { type BackendDependencies, reasonOf } from '../contract/backend-dependencies.ts'
+import type { BackendDependencies } from '../contract/backend-dependencies.ts'
 
 export type Document = Readonly<Record<string, unknown>>
 
@@ -68,7 +69,7 @@ export class RemoteDocument<Value> {
       this.#staleAtMs = clock.nowMs() + FRESH_MS
       return this.#value
     } catch (error) {
-      const fields = { url: loggableUrl(address), reason: reasonOf(error) }
+      const fields = { url: loggableUrl(address), reason: errorMessage(error) }
       if (this.#value === undefined) log.error('request to the OAuth 2 provider failed', fields)
       else log.warn('request to the OAuth 2 provider failed: keeping its previous response', fields)
       throw new Error(`${fields.url}: ${fields.reason}`, { cause: error })

@@ -2,9 +2,10 @@
 import { createPublicKey, createSecretKey, type JsonWebKey, type KeyObject } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { INLINE_KEY, type TokenProvider } from '@warren/config'
+import { errorMessage } from '@warren/kernel'
 import type { HttpClient } from '@warren/platform'
 import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTPayload, type JWTVerifyGetKey, jwtVerify } from 'jose'
-import { type BackendDependencies, reasonOf } from '../contract/backend-dependencies.ts'
+import type { BackendDependencies } from '../contract/backend-dependencies.ts'
 import { type Document, endpointOf, providerClient, RemoteDocument } from './remote-document.ts'
 
 /** The provider's clock may be ahead of the node's, which puts `nbf` of a new token in the future. */
@@ -102,7 +103,7 @@ function readKey(id: string, source: string): KeyObject {
     if (key.kty === 'MAC') return secretKey(Buffer.from(key.value ?? ''))
     return key.value === undefined ? createPublicKey({ key, format: 'jwk' }) : createPublicKey(key.value)
   } catch (error) {
-    const reason = error instanceof SyntaxError ? 'invalid JSON' : reasonOf(error)
+    const reason = error instanceof SyntaxError ? 'invalid JSON' : errorMessage(error)
     const expected = 'Expected a public key or certificate in PEM format, or a JSON Web Key'
     throw new Error(`auth_oauth2.signing_keys.${id}: ${isInline ? '' : `${source}: `}${reason}. ${expected}`)
   }

@@ -1,7 +1,7 @@
 /** The permissions of one connection's token. They end when it expires, unless the client renews it. */
 import type { OutsideRights, ResourceKind } from '@warren/broker'
+import { errorMessage } from '@warren/kernel'
 import type { Access } from '@warren/model'
-import { reasonOf } from '../contract/backend-dependencies.ts'
 import type { Grant, Granted } from './scopes.ts'
 
 export interface TokenFacts extends Granted {
@@ -67,7 +67,7 @@ export class TokenRights implements OutsideRights {
         this.#source.changed()
         done(undefined)
       },
-      (error: unknown) => done(reasonOf(error)),
+      (error: unknown) => done(errorMessage(error)),
     )
   }
 

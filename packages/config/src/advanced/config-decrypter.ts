@@ -4,7 +4,7 @@
  */
 import { createDecipheriv, getCipherInfo, pbkdf2Sync } from 'node:crypto'
 import { resolve } from 'node:path'
-import { fail, ok, type Result } from '@warren/kernel'
+import { errorMessage, fail, ok, type Result } from '@warren/kernel'
 import { type ErlangTerm, isList, parseErlangTerm, propertiesOf, textOf, tupleOf } from '../erlang/erlang-terms.ts'
 import { decodeExternalTerm } from '../erlang/external-term.ts'
 import type { FileSources } from '../file/config-files.ts'
@@ -112,6 +112,6 @@ function decryptBytes(bytes: Buffer, { passphrase, cipher, hash, iterations }: P
     // Stream ciphers are padded too, with one byte.
     return ok(padded.subarray(0, -(padded.at(-1) ?? 0)))
   } catch (error) {
-    return fail(error instanceof Error ? error.message : String(error))
+    return fail(errorMessage(error))
   }
 }

@@ -1,6 +1,6 @@
 /** Reads the machine's configuration files as text. */
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
-import { decodeText, fail, ok, type Result } from '@warren/kernel'
+import { decodeText, errorMessage, fail, ok, type Result } from '@warren/kernel'
 
 /** A failure is the system's message, which starts with the error code: `ENOENT: no such file or directory`. */
 export interface FileSystem {
@@ -63,6 +63,6 @@ function attempt<T>(action: () => T): Result<T, string> {
   try {
     return ok(action())
   } catch (error) {
-    return fail(error instanceof Error ? error.message : String(error))
+    return fail(errorMessage(error))
   }
 }

@@ -6,7 +6,7 @@
  * meanwhile: often while clients are on the move, and else now and then.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { Log } from '@warren/kernel'
+import { errorMessage, type Log } from '@warren/kernel'
 import type { NodeControl, Place } from '@warren/operations'
 import { OldBroker } from '../rabbitmq/old-broker.ts'
 import { type MigrationRecord, migrationOf } from '../state/migration-record.ts'
@@ -65,7 +65,7 @@ export class MigrationSupervisor {
       this.#attend().then(
         (restMs) => this.#rest(restMs),
         (error: unknown) => {
-          this.#tell(error instanceof Error ? error.message : String(error))
+          this.#tell(errorMessage(error))
           this.#rest(LOOK_MS)
         },
       )
@@ -143,5 +143,5 @@ export class MigrationSupervisor {
 }
 
 function unexpectedResponse(error: unknown): { readonly ok: false; readonly error: string } {
-  return { ok: false, error: `unexpected response: ${error instanceof Error ? error.message : String(error)}` }
+  return { ok: false, error: `unexpected response: ${errorMessage(error)}` }
 }

@@ -1,12 +1,12 @@
 /** The RabbitMQ at the other end of a migration, 3.x or 4.x, as its HTTP API tells and takes it. Errors are sentences for operators. */
 
-import { fail, ok, parseTrustedJson, type Result, stringifyJson, errorMessage } from '@warren/kernel'
+import { errorMessage, fail, ok, parseTrustedJson, type Result, stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { isJsonObject, type JsonObject } from '@warren/operations'
+import { HttpClient, HttpError } from '@warren/platform'
 import { keyOf } from '../state/name-key.ts'
 import type { NamedQueue } from '../state/way-exchanges.ts'
 import { type ApiAddress, parseApiAddress } from './api-address.ts'
-import { HttpClient, HttpError } from '@warren/platform'
 
 export interface OldQueue {
   readonly vhost: string
@@ -81,7 +81,11 @@ const REASONS: Readonly<Record<string, string>> = {
 
 export class OldBroker {
   readonly address: ApiAddress
-  readonly #client = new HttpClient(undefined, { timeoutMs: ANSWER_MS, bodyBytesMax: ANSWER_BYTES_MAX, keepAlive: false })
+  readonly #client = new HttpClient(undefined, {
+    timeoutMs: ANSWER_MS,
+    bodyBytesMax: ANSWER_BYTES_MAX,
+    keepAlive: false,
+  })
 
   constructor(address: ApiAddress) {
     this.address = address

@@ -1,7 +1,7 @@
 /** What a file system refuses, and what whoever reads the node's log can do about it. */
 import { constants } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Disk, DiskFullError, type Log, UnreadableError } from '@warren/kernel'
+import { type Disk, DiskFullError, errorMessage, type Log, UnreadableError } from '@warren/kernel'
 
 const ROOM_AGAIN_MS = 1000
 /** A disk may stay full for days. */
@@ -34,7 +34,7 @@ export function diskAdvice(error: unknown): string | undefined {
 export function troubleText(error: unknown): string {
   const texts: string[] = []
   for (let at = error; at !== undefined; at = at instanceof Error ? at.cause : undefined) {
-    const text = at instanceof Error ? at.message : String(at)
+    const text = errorMessage(at)
     if (!texts.some((before) => before.includes(text))) texts.push(text)
   }
   const advice = diskAdvice(error)
@@ -43,7 +43,7 @@ export function troubleText(error: unknown): string {
 
 /** Says which file it was; descriptors do not. */
 export function withPath(path: string, error: unknown): Error {
-  const reason = error instanceof Error ? error.message : String(error)
+  const reason = errorMessage(error)
   return new Error(reason.includes(path) ? reason : `${path}: ${reason}`, { cause: error })
 }
 

@@ -10,7 +10,13 @@ const REDIRECTS_MAX = 5
 /** These redirects turn a POST into a GET, as in Erlang's HTTP client and in browsers. */
 const REDIRECTS_TO_GET = [301, 302, 303]
 const REDIRECTS = [...REDIRECTS_TO_GET, 307, 308]
-const SYSTEM_TRUST = { caCertFile: undefined, certFile: undefined, keyFile: undefined, password: undefined, verifies: true }
+const SYSTEM_TRUST = {
+  caCertFile: undefined,
+  certFile: undefined,
+  keyFile: undefined,
+  password: undefined,
+  verifies: true,
+}
 
 interface HttpOptions {
   /** For the whole request, including redirects and the response body. */
@@ -110,7 +116,9 @@ export class HttpClient {
   async #send(url: URL, request: HttpRequest, signal: AbortSignal, isRetry = false): Promise<IncomingMessage> {
     const { body, method = body === undefined ? 'GET' : 'POST' } = request
     const isForm = body instanceof URLSearchParams
-    const headers = isForm ? { ...request.headers, 'content-type': 'application/x-www-form-urlencoded' } : request.headers
+    const headers = isForm
+      ? { ...request.headers, 'content-type': 'application/x-www-form-urlencoded' }
+      : request.headers
     const isSecure = url.protocol === 'https:'
     if (isSecure) this.#secure ??= new HttpsAgent({ ...this.#agentOptions, secureContext: clientContext(SYSTEM_TRUST) })
     const agent = isSecure ? this.#secure : this.#plain
@@ -118,7 +126,10 @@ export class HttpClient {
     try {
       return await new Promise<IncomingMessage>((resolve, reject) => {
         // Node sets content-length, because the whole body is passed to `end`.
-        sent.on('response', resolve).on('error', reject).end(isForm ? body.toString() : body)
+        sent
+          .on('response', resolve)
+          .on('error', reject)
+          .end(isForm ? body.toString() : body)
         // After a 101 response Node emits neither of the events above.
         sent.on('close', () => reject(new Error('the connection was closed without a response')))
       })

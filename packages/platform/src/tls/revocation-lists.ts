@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { createSecureContext } from 'node:tls'
-import { fail, ok, type Result } from '@warren/kernel'
+import { errorMessage, fail, ok, type Result } from '@warren/kernel'
 
 const LIST = /-----BEGIN X509 CRL-----[\s\S]+?-----END X509 CRL-----/g
 
@@ -15,7 +15,7 @@ export function readRevocationLists(paths: readonly string[]): Result<readonly s
       found = filesOf(path).flatMap((file) => readFileSync(file, 'utf8').match(LIST) ?? [])
       createSecureContext({ crl: [...found] }) // Node has no other way to parse a list.
     } catch (error) {
-      return fail(`${path}: ${error instanceof Error ? error.message : String(error)}`)
+      return fail(`${path}: ${errorMessage(error)}`)
     }
     if (found.length === 0) return fail(`${path}: no revocation list in PEM format (-----BEGIN X509 CRL-----)`)
     // A directory holds both a file and links to it.

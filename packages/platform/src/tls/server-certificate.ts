@@ -2,7 +2,7 @@
 import type { KeyObject, X509Certificate } from 'node:crypto'
 import { createSecureContext, type TlsOptions } from 'node:tls'
 import type { TlsConfig } from '@warren/config'
-import { fail, ok, type Result } from '@warren/kernel'
+import { errorMessage, fail, ok, type Result } from '@warren/kernel'
 import { readCertificates, readPrivateKey } from '@warren/rpc'
 import { readRevocationLists } from './revocation-lists.ts'
 import { systemAuthorities } from './trust.ts'
@@ -23,7 +23,7 @@ export function readServerCertificate(config: TlsConfig): Result<ServerCertifica
     if (certificate.ok) createSecureContext(certificate.value.options)
     return certificate
   } catch (error) {
-    return fail([`${config.certFile}: rejected by OpenSSL: ${error instanceof Error ? error.message : String(error)}`])
+    return fail([`${config.certFile}: rejected by OpenSSL: ${errorMessage(error)}`])
   }
 }
 

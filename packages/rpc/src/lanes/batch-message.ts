@@ -3,7 +3,7 @@
  * room in front of the records (lane.ts) takes the tag and the length, so neither end copies the records for protobuf's sake.
  */
 import { LANE_BATCH_BYTES_MAX, LANE_ROOM_BYTES } from '@warren/cluster'
-import { assert, fail, ok, type Result } from '@warren/kernel'
+import { assert, errorMessage, fail, ok, type Result } from '@warren/kernel'
 import { warren } from '../generated/peer.js'
 
 const RECORDS_TAG = 0x0a // Field 1, length-delimited.
@@ -31,7 +31,7 @@ export function decodeBatch(message: Buffer): Result<Buffer, string> {
   try {
     records = warren.peer.Batch.decode(message).records
   } catch (error) {
-    return fail(`a malformed batch: ${error instanceof Error ? error.message : String(error)}`)
+    return fail(`a malformed batch: ${errorMessage(error)}`)
   }
   if (!records || records.length === 0) return fail('a batch without records')
   if (records.length > LANE_BATCH_BYTES_MAX) return fail(`a batch of ${records.length} bytes`)

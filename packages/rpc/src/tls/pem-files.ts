@@ -1,7 +1,7 @@
 /** Reads certificates and keys from PEM files, which may have CRLF line endings, a byte order mark, or several blocks. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { fail, ok, type Result } from '@warren/kernel'
+import { errorMessage, fail, ok, type Result } from '@warren/kernel'
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g
 const KEY = /-----BEGIN ((?:[A-Z]+ )?PRIVATE KEY)-----[\s\S]*?-----END \1-----/
@@ -25,7 +25,7 @@ export function readCertificates(file: string, what: string): Result<readonly X5
     return ok(blocks.map((block) => new X509Certificate(block)))
   } catch (error) {
     if (INDENTED.test(content.value)) return fail(`${file}: ${INDENTED_TEXT}`)
-    return fail(`${file}: a certificate is damaged: ${reasonOf(error)}. Expected ${what} in PEM format`)
+    return fail(`${file}: a certificate is damaged: ${errorMessage(error)}. Expected ${what} in PEM format`)
   }
 }
 
@@ -56,7 +56,7 @@ function read(file: string, what: string): Result<string, string> {
   try {
     bytes = readFileSync(file)
   } catch (error) {
-    return fail(`${file}: cannot be read: ${reasonOf(error)}. Expected a file with ${what} in PEM format`)
+    return fail(`${file}: cannot be read: ${errorMessage(error)}. Expected a file with ${what} in PEM format`)
   }
   // PowerShell writes UTF-16 when output is redirected to a file.
   const text = bytes[0] === 0xff && bytes[1] === 0xfe ? bytes.toString('utf16le') : bytes.toString('utf8')
@@ -72,8 +72,4 @@ function binaryFormat(bytes: Buffer): string | undefined {
   return content.subarray(0, PKCS12_VERSION.length).equals(PKCS12_VERSION)
     ? 'the file is in PKCS#12 format (.p12, .pfx), not PEM. Convert it with: openssl pkcs12 -in FILE -noenc -out FILE.pem'
     : 'the file is in DER format, not PEM. Convert it with: openssl x509 -inform DER -in FILE (for a key: openssl pkey)'
-}
-
-function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

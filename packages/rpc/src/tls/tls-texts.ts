@@ -1,6 +1,7 @@
 /** What went wrong between two sides of which at least one uses TLS, from the words of OpenSSL and gRPC. */
 import type { TLSSocket } from 'node:tls'
 import { status } from '@grpc/grpc-js'
+import { errorMessage } from '@warren/kernel'
 
 export const ENDED_HANDSHAKE_TEXT =
   "the other side ended the TLS handshake; it may not accept this node's certificate, which its log would say"
@@ -20,7 +21,7 @@ export function refusedDialerText(socket: TLSSocket): string {
   const certificate = socket.getPeerX509Certificate()
   if (certificate === undefined) return 'the other side shows no certificate'
   const error: unknown = socket.authorizationError // A code, whatever the type says.
-  const code = error instanceof Error ? error.message : String(error)
+  const code = errorMessage(error)
   const subject = oneLine(certificate.subject)
   return `${CERTIFICATE_ERRORS[code] ?? 'its certificate is not from an authority trusted here'} (${subject}; ${code})`
 }

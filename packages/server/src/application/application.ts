@@ -19,11 +19,11 @@ import {
   type Superseded,
 } from '@warren/cluster'
 import type { Config } from '@warren/config'
-import { type Disk, fail, type Lineage, type Log, type NodeId, ok, type Result } from '@warren/kernel'
+import { type Disk, errorMessage, fail, type Lineage, type Log, type NodeId, ok, type Result } from '@warren/kernel'
 import type { MemberRecord, Metadata } from '@warren/model'
 import type { StartRefusal } from '@warren/operations'
-import type { CertificateKeeper } from '@warren/platform'
 import {
+  type CertificateKeeper,
   hashPassword,
   NODE_CLOCK,
   NODE_PASSWORD_HASH,
@@ -434,10 +434,7 @@ async function unwind(undo: Undo[], log: Log): Promise<void> {
       await step.run()
     } catch (error) {
       // The other steps must run all the same: they release the port, the files, the peers.
-      log.error('a step of the stop failed', {
-        step: step.name,
-        reason: error instanceof Error ? error.message : String(error),
-      })
+      log.error('a step of the stop failed', { step: step.name, reason: errorMessage(error) })
     }
   }
 }

@@ -1,7 +1,7 @@
 /** Which nodes belong to the cluster, by the configuration: the list itself, or what DNS says of a host name. */
 import { promises as dns, type LookupAddress } from 'node:dns'
 import type { FormationConfig } from '@warren/config'
-import { fail, type NodeName, ok, parseNodeName, type Result } from '@warren/kernel'
+import { errorMessage, fail, type NodeName, ok, parseNodeName, type Result } from '@warren/kernel'
 
 export interface NameService {
   /** A and AAAA records. */
@@ -34,7 +34,7 @@ export async function discoverPeers(
       found.add(name.value)
     }
   } catch (error) {
-    return fail(`${config.hostname} cannot be looked up: ${error instanceof Error ? error.message : String(error)}`)
+    return fail(`${config.hostname} cannot be looked up: ${errorMessage(error)}`)
   }
   return ok([...found])
 }

@@ -2,7 +2,7 @@
 import type { Broker } from '@warren/amqp'
 import type { QueueConsumerFacts, QueueError, QueueStatistics } from '@warren/broker'
 import type { MetadataService } from '@warren/cluster'
-import type { Log, NodeId, QueueName, Result, VhostName } from '@warren/kernel'
+import { errorMessage, type Log, type NodeId, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import type { Metadata, MetadataEvent } from '@warren/model'
 import { COMPONENTS } from '@warren/operations'
 import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '@warren/platform'
@@ -138,7 +138,7 @@ function dialed(owner: StreamOwner, dial: () => ByteStream): ByteStream {
   } catch (error) {
     let isOver = false
     setImmediate(() => {
-      if (!isOver) owner.closed(error instanceof Error ? error.message : String(error))
+      if (!isOver) owner.closed(errorMessage(error))
     })
     const nothing = (): void => undefined
     const destroy = (): void => {

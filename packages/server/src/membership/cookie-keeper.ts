@@ -2,6 +2,7 @@
 import { accessSync, constants, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { newCookie } from '@warren/config'
+import { errorMessage } from '@warren/kernel'
 import type { CookieControl, CookieStep } from '@warren/operations'
 import type { Cookie } from '@warren/rpc'
 
@@ -44,7 +45,7 @@ export class CookieKeeper implements CookieControl {
         try {
           this.#write(next)
         } catch (error) {
-          return error instanceof Error ? error.message : String(error)
+          return errorMessage(error)
         }
         this.#cookie.turnTo(next)
         return undefined

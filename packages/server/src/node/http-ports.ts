@@ -2,7 +2,7 @@
 
 import { Oauth2Provider } from '@warren/auth-backends'
 import type { Config, TlsPort } from '@warren/config'
-import type { Log } from '@warren/kernel'
+import { errorMessage, type Log } from '@warren/kernel'
 import { HttpServer, type Invitation, type RequestFact, type TlsSide } from '@warren/management'
 import type { ListenerSnapshot, NodeControl } from '@warren/operations'
 import { CertificateKeeper, guardedOptions, guardTls, httpSocketsMax, NODE_CLOCK, openWhenFree } from '@warren/platform'
@@ -170,7 +170,7 @@ async function open(
     const shown = { interface: host ?? '[::]', port: server.port, protocol, purpose }
     return { listener: certificates === undefined ? shown : withExpiry(shown, certificates), close }
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = errorMessage(error)
     if (asked === undefined) {
       log.warn(`there is no ${purpose}: its port is in use, and ${flag} names another`, { port, reason })
       return undefined

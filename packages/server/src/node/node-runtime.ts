@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { MetadataService, PartitionEvent, Peer } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { CommandRefusal, wrongState } from '@warren/control'
-import { fail, type Log, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
+import { errorMessage, fail, type Log, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import type { MemberRole } from '@warren/model'
 import type {
   AppControl,
@@ -25,8 +25,15 @@ import type {
   StartRefusal,
   UpdateContactsRefusal,
 } from '@warren/operations'
-import type { LoopMonitor } from '@warren/platform'
-import { accepts, hashPassword, NODE_PASSWORD_HASH, noRoomToStart, troubleText, whenRoom } from '@warren/platform'
+import {
+  accepts,
+  hashPassword,
+  type LoopMonitor,
+  NODE_PASSWORD_HASH,
+  noRoomToStart,
+  troubleText,
+  whenRoom,
+} from '@warren/platform'
 import type { Json } from '@warren/rpc/client'
 import { Application, type ApplicationOptions } from '../application/application.ts'
 import type { PeerState } from '../formation/formation-rules.ts'
@@ -127,7 +134,7 @@ export class NodeRuntime implements NodeControl {
       return started
     } catch (error) {
       await this.stopApp()
-      return fail({ kind: 'bootFailed', text: error instanceof Error ? error.message : String(error) })
+      return fail({ kind: 'bootFailed', text: errorMessage(error) })
     }
   }
 

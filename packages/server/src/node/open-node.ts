@@ -3,15 +3,13 @@
  * that a process has once are the caller's: a program has one node, a test may have three.
  */
 
-import type { Config } from '@warren/config'
-import { describeConfig, PATTERN_LIBRARY } from '@warren/config'
+import { type Config, describeConfig, PATTERN_LIBRARY } from '@warren/config'
 import { ControlCommands } from '@warren/control'
-import { type Disk, type Log, type NodeName, nodeHost, type Result } from '@warren/kernel'
+import { type Disk, errorMessage, type Log, type NodeName, nodeHost, type Result } from '@warren/kernel'
 import type { Invitation } from '@warren/management'
 import { MigrationSupervisor } from '@warren/migration'
 import type { ListenerSnapshot, StartRefusal } from '@warren/operations'
-import type { LogControl, LoopMonitor, NodeNames } from '@warren/platform'
-import { CertificateKeeper, openWhenFree } from '@warren/platform'
+import { CertificateKeeper, type LogControl, type LoopMonitor, type NodeNames, openWhenFree } from '@warren/platform'
 import { type ControlHandler, Cookie, type Json, PeerEndpoint, type TlsIdentity } from '@warren/rpc'
 import { AuditLog } from '../auditing/audit-log.ts'
 import { probePeer } from '../formation/peer-probe.ts'
@@ -154,7 +152,7 @@ async function openEndpoint(
       PeerEndpoint.open({ ...place, patterns: PATTERN_LIBRARY, cookie, tls, controlHandler, identity, keepaliveMs }),
     )
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = errorMessage(error)
     const text = `the inter-node port ${config.clusterPort} cannot be opened: ${reason}; stop what listens there or choose another with --cluster-port`
     throw new StartError(text, EXIT_UNAVAILABLE)
   }

@@ -1,7 +1,7 @@
 /** Does for the clients what a partition asks: turns them away, lets them in again, confirms nothing that may be forgotten. */
 import type { Broker } from '@warren/amqp'
 import type { MetadataService, PartitionEvent } from '@warren/cluster'
-import type { Log } from '@warren/kernel'
+import { errorMessage, type Log } from '@warren/kernel'
 import type { Fence } from '@warren/platform'
 import type { ClientListeners } from '../listeners/client-listeners.ts'
 
@@ -57,9 +57,7 @@ export class PartitionHandler {
       await clientListeners.open('paused')
       if (!clientListeners.isClosed) log.info('clients are let in again')
     } catch (error) {
-      log.error('clients cannot be let in again yet', {
-        reason: error instanceof Error ? error.message : String(error),
-      })
+      log.error('clients cannot be let in again yet', { reason: errorMessage(error) })
       if (this.#isOver || metadata.status().isPaused) return
       this.#retry = setTimeout(() => void this.#resume(), OPEN_AGAIN_MS)
     }

@@ -19,7 +19,3 @@ export class Refused extends Error {
 export class ConnectionLost extends Error {
   override readonly name = 'ConnectionLost'
 }
-
-export function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
-}

@@ -1,11 +1,10 @@
 /** What a run of a federation link is, of an exchange or of a queue: its connections, what carries between them, and its end. */
 import type { BasicProperties } from '@warren/codec'
-import type { Timer } from '@warren/kernel'
+import { errorMessage, type Timer } from '@warren/kernel'
 import { Carrier } from '../carrying/carrier.ts'
 import { Publisher, type PublishRules } from '../carrying/publisher.ts'
 import { askForConfirms } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
-import { textOf } from '../client/refused.ts'
 import { RunConnections } from '../client/run-connections.ts'
 import type { RunNews } from '../shovels/recurring-run.ts'
 import type { FederationParts, LinkSubject } from './link-subject.ts'
@@ -78,7 +77,7 @@ export class LinkRun {
 
   /** The run ends if `work` fails. */
   watch(work: Promise<void>): void {
-    work.catch((error: unknown) => this.#end(textOf(error)))
+    work.catch((error: unknown) => this.#end(errorMessage(error)))
   }
 
   /** One at a time. Never resolves once the run is over, and leaves no timer that would keep the process. */

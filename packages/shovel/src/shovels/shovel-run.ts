@@ -1,6 +1,6 @@
 /** One time that a shovel works: from the first connection to the first thing that goes wrong, or until it has done what it was to do. */
 import { plainToTable } from '@warren/codec'
-import type { Timer } from '@warren/kernel'
+import { errorMessage, type Timer } from '@warren/kernel'
 import { Carrier, type CarrierOptions, type WaryOwner } from '../carrying/carrier.ts'
 import { Publisher } from '../carrying/publisher.ts'
 import type { Tally } from '../carrying/tally.ts'
@@ -15,7 +15,7 @@ import {
   isExchange,
 } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
-import { Refused, textOf } from '../client/refused.ts'
+import { Refused } from '../client/refused.ts'
 import { RunConnections } from '../client/run-connections.ts'
 import type { JsonObject } from '../parameters/field-rules.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
@@ -159,7 +159,7 @@ export class ShovelRun {
 
   /** The run ends if `work` fails. */
   #watch(work: Promise<void>): void {
-    work.catch((error: unknown) => this.#end(textOf(error)))
+    work.catch((error: unknown) => this.#end(errorMessage(error)))
   }
 
   /** C4: each attempt to publish to an exchange that is not there would give back all that is under way. */
@@ -258,6 +258,6 @@ async function named<Value>(side: 'source' | 'destination', step: Promise<Value>
   try {
     return await step
   } catch (error) {
-    throw new Error(`${side}: ${textOf(error)}`, { cause: error })
+    throw new Error(`${side}: ${errorMessage(error)}`, { cause: error })
   }
 }
