@@ -1,8 +1,10 @@
 /** Opens the authentication backends that the configuration names, in their order. */
-import type { AuthBackend, BackendStep } from '@warren/broker'
+
+import { createHmac, randomBytes } from 'node:crypto'
+import type { Attempt, AuthBackend, BackendAnswer, BackendStep } from '@warren/broker'
 import type { BackendKind, Config, NamedBackend } from '@warren/config'
 import { assertNever } from '@warren/kernel'
-import { CachedBackend } from './cached-backend.ts'
+import { LRUCache } from 'lru-cache'
 import type { BackendDependencies } from './contract/backend-dependencies.ts'
 import { HttpBackend } from './http-backend.ts'
 import { LdapBackend } from './ldap/ldap-backend.ts'
@@ -54,5 +56,38 @@ function open(kind: Exclude<BackendKind, 'internal'>, config: Config, dependenci
       return new LdapBackend(config.ldap, dependencies)
     default:
       return assertNever(kind)
+  }
+}
+
+const LOGINS_MAX = 10_000
+const SECRET_BYTES = 32
+
+/** Caches a backend's login results, and with them the permissions checked so far. Passwords are stored only as hashes. */
+export class CachedBackend implements AuthBackend {
+  readonly #backend: AuthBackend
+  readonly #cachesRefusals: boolean
+  readonly #secret = randomBytes(SECRET_BYTES)
+  readonly #answers: LRUCache<string, BackendAnswer>
+
+  constructor(backend: AuthBackend, { ttlMs, cachesRefusals }: { ttlMs: number; cachesRefusals: boolean }) {
+    this.#backend = backend
+    this.#cachesRefusals = cachesRefusals
+    this.#answers = new LRUCache({ max: LOGINS_MAX, ttl: ttlMs })
+  }
+
+  logIn(attempt: Attempt, done: (answer: BackendAnswer) => void): void {
+    const { user, password, peerHost } = attempt
+    const key = createHmac('sha256', this.#secret)
+      .update(JSON.stringify([user, password ?? null, peerHost]))
+      .digest('base64')
+    const known = this.#answers.get(key)
+    if (known !== undefined) {
+      done(known)
+      return
+    }
+    this.#backend.logIn(attempt, (answer) => {
+      if (answer.kind === 'accepted' || this.#cachesRefusals) this.#answers.set(key, answer)
+      done(answer)
+    })
   }
 }

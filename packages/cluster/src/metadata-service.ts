@@ -20,8 +20,8 @@
 import { fail, type Lineage, type NodeId, type Result } from '@warren/kernel'
 import { type Command, drawLineage, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
 import { type ClusterHost, clusterStatus, makeClusterHost } from './cluster-host.ts'
-import { whyNotForced } from './consensus/forced-start.ts'
 import { type LoneStart, MetadataReplica } from './consensus/metadata-replica.ts'
+import { whyNotForced } from './consensus/recovered-node.ts'
 import type { Alarm, OwnVitals, Peer, PeerVitals } from './interfaces/control.ts'
 import type { BarrierDone, ProposeDone, RequestDone, RequestHandler } from './interfaces/metadata-access.ts'
 import {
@@ -32,9 +32,9 @@ import {
   type MetadataAccess,
 } from './interfaces/metadata-access.ts'
 import { subscribe, type Unsubscribe } from './interfaces/subscription.ts'
-import { type ForgetError, forgetMember } from './membership/forget-member.ts'
 import { stopGracefully } from './membership/graceful-stop.ts'
 import { LeaderDuties } from './membership/leader-duties.ts'
+import { type ForgetError, forgetMember } from './membership/membership-client.ts'
 import { MembershipCoordinator } from './membership/membership-coordinator.ts'
 import { MembershipDoubt } from './membership/membership-doubt.ts'
 import type { DeclaredDown } from './membership/own-standing.ts'
@@ -335,7 +335,7 @@ export class MetadataService implements MetadataAccess {
 
   #force(lineage: Lineage, forgotten: readonly NodeId[]): void {
     const log = this.#options.log.scope('cluster')
-    const obstacle = whyNotForced(this.#replica, this.#options.recovery)
+    const obstacle = whyNotForced(this.#replica.node.lastIndex > 0 && this.#replica.isWhole, this.#options.recovery)
     if (obstacle === undefined) {
       log.warn('this node goes on alone, as it was told', { from: this.#replica.lineage, to: lineage, forgotten })
       this.#goAlone(lineage, { forgotten, takesOver: true })

@@ -2,7 +2,7 @@
 import type { Result } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { decodeBatch, decodeBatchAnswer, encodeBatch } from './consensus/proposals/proposal-batch.ts'
+import { decodeBatch, decodeBatchAnswer, encodeBatch } from './consensus/proposals/proposal-forwarder.ts'
 import * as membership from './protocol/membership-messages.ts'
 import * as partition from './protocol/partition-messages.ts'
 

@@ -1,6 +1,5 @@
 export * from './bytes/byte-reader.ts'
 export * from './bytes/byte-writer.ts'
-export * from './bytes/bytes-equal.ts'
 export * from './bytes/decode-error.ts'
 export * from './bytes/integers.ts'
 export * from './content/basic-properties.ts'

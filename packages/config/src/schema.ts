@@ -25,10 +25,9 @@ import { vhostDefaultSettings } from './settings/vhost-default-settings.ts'
 import { tlsPortSettings } from './tls/tls-ports.ts'
 import { HOST, LISTENER } from './values/address.ts'
 import { binaryByteCount, byteCount, duration } from './values/amount.ts'
-import { RELEASE } from './values/release.ts'
 import { family, optional, single } from './values/setting.ts'
 import { BOOLEAN, nodeName, oneOf, PORT, strict, text, wholeNumber, withWords } from './values/setting-type.ts'
-import { RABBITMQ_VERSION } from './values/version.ts'
+import { RABBITMQ_VERSION, RELEASE } from './values/version.ts'
 
 const LOCATORS = {
   'client-local': 'client-local',

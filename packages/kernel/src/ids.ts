@@ -1,5 +1,4 @@
 /** Names and identities. A name is what an operator or a client chose; an identity is generated and never reused. */
-import type { Brand } from './brand.ts'
 import { fail, ok, type Result } from './result.ts'
 
 /** `rabbit@host`: the operator's name for a node. */
@@ -57,3 +56,7 @@ export function withoutPort<Name extends string>(name: Name): Name {
 export function nodeHost(name: NodeName): string {
   return name.slice(name.indexOf('@') + 1)
 }
+
+/** A value whose name is part of its type: a `QueueName` does not fit where a `RoutingKey` goes. */
+declare const brand: unique symbol
+export type Brand<Value, Name extends string> = Value & { readonly [brand]: Name }

@@ -1,5 +1,4 @@
 export * from './assert.ts'
-export * from './brand.ts'
 export * from './clock.ts'
 export * from './collections/grouped.ts'
 export * from './collections/min-heap.ts'

@@ -1,6 +1,6 @@
 export type { TlsWishes } from './addresses/address-options.ts'
 export { type BrokerAddress, parseBrokerAddress, shownAddress } from './addresses/broker-address.ts'
-export { type BodySample, fingerprint } from './carrying/body-samples.ts'
+export { type BodySample, fingerprint } from './carrying/tally.ts'
 export type * from './client/byte-stream.ts'
 export { FederationLinks } from './federation/federation-links.ts'
 export type { FederationLinkStatus } from './federation/link-subject.ts'
@@ -14,6 +14,6 @@ export {
   type StaticShovel,
   shovelFaults,
 } from './parameters/shovel-parameter.ts'
-export type { ShovelStatus } from './shovels/shovel-status.ts'
+export type { ShovelStatus } from './shovels/shovel.ts'
 export { Shovels } from './shovels/shovels.ts'
 export type { CarriedCounts, CarriedReport } from './shovels/tallies.ts'

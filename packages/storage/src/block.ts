@@ -13,7 +13,6 @@
  * not valid.
  * Numbers are big-endian, as in AMQP.
  */
-import type { Crc32 } from './crc32.ts'
 import { type Pause, STEP_BYTES } from './pause.ts'
 
 export const BLOCK_HEADER_BYTES = 24
@@ -139,3 +138,6 @@ export async function findLaterBlock(file: BlockFile, from: number, pause: Pause
   }
   return -1
 }
+
+/** zlib's CRC-32 as a port: `seed` continues an earlier sum. The server passes node:zlib's, tests may as well. */
+export type Crc32 = (bytes: Uint8Array, seed?: number) => number

@@ -13,8 +13,7 @@
  * Blocks begin at byte 512, so that writing them never rewrites the header's sector. A sector is written whole or not
  * at all; hence a header is valid, or all zero (the file is unused), or corrupt.
  */
-import type { BlockOwner } from './block.ts'
-import type { Crc32 } from './crc32.ts'
+import type { BlockOwner, Crc32 } from './block.ts'
 
 export const FILE_HEADER_BYTES = 512
 const ENCODED_BYTES = 256

@@ -1,5 +1,5 @@
 import type { Disk, Log, MessageRef } from '@warren/kernel'
-import type { Crc32 } from './crc32.ts'
+import type { Crc32 } from './block.ts'
 import type { Pause } from './pause.ts'
 
 export type TakeContent = (message: MessageRef, source: Buffer, start: number, end: number) => void

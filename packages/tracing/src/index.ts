@@ -1,2 +1,2 @@
 /** Exports spans to an OpenTelemetry collector. */
-export { openExporter, type SpanOutlet } from './open-exporter.ts'
+export { openExporter, type SpanOutlet } from './span-exporter.ts'

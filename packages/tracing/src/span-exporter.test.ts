@@ -4,8 +4,7 @@ import { until } from '@warren/testkit/nodes'
 import { SpanReceiver } from '@warren/testkit/services'
 import { expect, onTestFinished, test } from 'vitest'
 import type { TracingConfig } from '../../config/src/settings/tracing-settings.ts'
-import { openExporter } from './open-exporter.ts'
-import { SpanExporter } from './span-exporter.ts'
+import { openExporter, SpanExporter } from './span-exporter.ts'
 
 const TLS = {
   caCertFile: undefined,

@@ -3,8 +3,8 @@
  * as there is room for, the others are lost and counted, and the log says so once until it is over. Nothing here ever holds up a message.
  */
 import type { Span, SpanSink } from '@warren/broker'
-import type { TracingConfig } from '@warren/config'
-import { errorMessage, type Log } from '@warren/kernel'
+import { type TracingConfig, VERSION } from '@warren/config'
+import { errorMessage, type Log, type NodeName } from '@warren/kernel'
 import { Collector, type CollectorAnswer } from './collector.ts'
 import { encodeJson } from './otlp-json.ts'
 import { encodeProtobuf } from './otlp-protobuf.ts'
@@ -167,4 +167,40 @@ export class SpanExporter implements SpanSink {
     this.#options.log.info('the collector takes spans again', { lost: this.#lostInTrouble })
     this.#lostInTrouble = undefined
   }
+}
+
+export interface SpanOutlet extends SpanSink {
+  readonly counts: SpanCounts
+  stop(): Promise<void>
+}
+
+/** Who takes the spans of a node: its exporter, or nobody, who says so. */
+export function openExporter(
+  config: TracingConfig | undefined,
+  { name, log }: { readonly name: NodeName; readonly log: Log },
+): SpanOutlet {
+  if (config === undefined) return new NoCollector(log)
+  const attributes = { 'service.version': VERSION, 'service.instance.id': name, ...config.attributes }
+  return new SpanExporter({ config, log, sender: { name: 'warren', version: VERSION, attributes } })
+}
+
+/** A policy wants traces, and the configuration names no collector: whoever looks for them finds out why there are none. */
+class NoCollector implements SpanOutlet {
+  readonly counts = { sent: 0, lost: 0 }
+  readonly #log: Log
+
+  constructor(log: Log) {
+    this.#log = log
+  }
+
+  take(): void {
+    this.lost()
+  }
+
+  lost(): void {
+    if (this.counts.lost === 0) this.#log.warn('a queue is traced, but otlp.endpoint names no collector for its spans')
+    this.counts.lost += 1
+  }
+
+  async stop(): Promise<void> {}
 }

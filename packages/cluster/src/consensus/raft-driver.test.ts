@@ -2,7 +2,7 @@ import { type Message, RaftNode } from '@warren/raft'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import type { RaftStore } from '../interfaces/raft-store.ts'
-import { MemoryRaftStore } from './memory-raft-store.ts'
+import { MemoryRaftStore } from '../interfaces/raft-store.ts'
 import { RaftDriver, type RaftDriverHost } from './raft-driver.ts'
 
 const COMMANDS = 10

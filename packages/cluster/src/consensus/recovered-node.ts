@@ -1,6 +1,6 @@
-/** What a node begins with from what its store has: its Raft server, and the histories that its log goes through. */
+/** Derives a node's initial state from the contents of its Raft store. */
 import type { Lineage, NodeId, Random } from '@warren/kernel'
-import { decodeProposal, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
+import { decodeProposal, FORCED_LINEAGE_FLAG, FOUNDING_LINEAGE, Metadata } from '@warren/model'
 import { RaftNode } from '@warren/raft'
 import type { RaftRecovery } from '../interfaces/raft-store.ts'
 
@@ -34,4 +34,28 @@ export function lineagesOf({ entries }: RaftRecovery, metadata: Metadata): reado
     if (proposal.ok && proposal.value.command.kind === 'startLineage') lineages.push(proposal.value.command.lineage)
   }
   return lineages
+}
+
+/** Why a start cannot be forced (force_boot, forget_cluster_node --offline), or undefined if it can. */
+export function whyNotForced(hasMetadata: boolean, recovery: RaftRecovery): string | undefined {
+  if (!hasMetadata) return 'this node holds no metadata to go on from'
+  const { snapshot } = recovery
+  // A forced start commits the whole log.
+  const restored = snapshot === undefined ? new Metadata() : Metadata.restore(snapshot.state)
+  const isKnown = endOfHistory(restored, snapshot?.index ?? 0, recovery).featureFlags.has(FORCED_LINEAGE_FLAG)
+  return isKnown ? undefined : `the feature flag ${FORCED_LINEAGE_FLAG} is not enabled`
+}
+
+/**
+ * Applies the log after `appliedIndex` to `metadata`, committed or not; the caller must own `metadata`. A node confirms
+ * a message only after its log holds the entry that allowed it, so the result covers everything the node confirmed.
+ */
+export function endOfHistory(metadata: Metadata, appliedIndex: number, recovery: RaftRecovery): Metadata {
+  for (const { index, data } of recovery.entries) {
+    if (index <= appliedIndex || data.length === 0) continue
+    const proposal = decodeProposal(data)
+    if (!proposal.ok) break // Written by a newer version, so the later entries cannot be applied either.
+    metadata.apply(index, proposal.value)
+  }
+  return metadata
 }

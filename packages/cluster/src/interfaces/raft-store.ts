@@ -1,5 +1,5 @@
 /** Where Raft's state is kept: `storage`'s RaftLog on disc nodes, MemoryRaftStore on ram nodes. */
-import type { DiskDone } from '@warren/kernel'
+import type { DiskDone, Timers } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import type { Entry, HardState, Snapshot } from '@warren/raft'
 
@@ -31,4 +31,23 @@ export const BLANK_RECOVERY: RaftRecovery = {
   hardState: { term: 0, votedFor: undefined, commitIndex: 0 },
   entries: [],
   snapshot: undefined,
+}
+
+/**
+ * A ram node keeps its Raft log in memory only: it is a learner, so nobody counts on what it acknowledged, and after a
+ * restart the leader begins anew with it. The entries themselves are in the RaftNode; nothing needs to be kept here.
+ */
+export class MemoryRaftStore implements RaftStore {
+  readonly #timers: Timers
+  constructor(timers: Timers) {
+    this.#timers = timers
+  }
+
+  persist(_parts: Parameters<RaftStore['persist']>[0], done: DiskDone): void {
+    this.#timers.soon(() => done(undefined))
+  }
+
+  compact(_snapshot: Parameters<RaftStore['compact']>[0], done: DiskDone): void {
+    this.#timers.soon(() => done(undefined))
+  }
 }

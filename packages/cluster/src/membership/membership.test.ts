@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
 import { encodeJson } from '../protocol/membership-messages.ts'
 import { decodeRejoinAnswer, REJOIN } from '../protocol/partition-messages.ts'
-import { askMembers } from './ask-members.ts'
+import { askMembers } from './membership-client.ts'
 
 type Pair = readonly [TestNode, TestNode]
 type Three = readonly [TestNode, TestNode, TestNode]

@@ -1,6 +1,5 @@
 /** Writes AMQP primitives into one growing buffer that is reused: `reset`, write, then `view` or `toBuffer`. */
 import { assert } from '@warren/kernel'
-import { cutText } from './cut-text.ts'
 import { writeU16, writeU32, writeU64 } from './integers.ts'
 
 const SHORTSTR_BYTES_MAX = 255 // The length is one octet (AMQP 0-9-1 §4.2.5.3).
@@ -131,4 +130,13 @@ export class ByteWriter {
   toBuffer(): Buffer {
     return Buffer.from(this.view())
   }
+}
+
+/** The longest beginning of `text` that takes at most `bytesMax` bytes of UTF-8 and ends at a whole character. */
+export function cutText(text: string, bytesMax: number): string {
+  if (Buffer.byteLength(text) <= bytesMax) return text
+  const bytes = Buffer.from(text)
+  let end = bytesMax
+  while (((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1 // A continuation octet: its character would be torn.
+  return bytes.toString('utf8', 0, end)
 }

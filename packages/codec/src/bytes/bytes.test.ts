@@ -1,8 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { ByteReader } from './byte-reader.ts'
+import { ByteReader, bytesEqual } from './byte-reader.ts'
 import { ByteWriter } from './byte-writer.ts'
-import { bytesEqual } from './bytes-equal.ts'
 
 test('numbers come back as they were written, while the buffer grows', () => {
   fc.assert(

@@ -69,11 +69,6 @@ export function contentBodyBytes(buffer: Buffer, start: number): number {
   return readU64(buffer, contentHeaderOffset(buffer, start) + FRAME_HEAD_BYTES + 4)
 }
 
-/** The property flags; see property-flags.ts. */
-export function contentFlags(buffer: Buffer, start: number): number {
-  return readU16(buffer, flagsOffset(buffer, start))
-}
-
 /** Whether the delivery mode is 2. */
 export function contentIsPersistent(buffer: Buffer, start: number): boolean {
   const flags = flagsOffset(buffer, start)

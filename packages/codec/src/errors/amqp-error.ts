@@ -1,5 +1,5 @@
 /** A protocol error: ends a channel or a connection with a reply code and a text that follows RabbitMQ's. */
-import { cutText } from '../bytes/cut-text.ts'
+import { cutText } from '../bytes/byte-writer.ts'
 import { type ErrorScope, type ReplyCode, replyName, replyScope } from './reply-code.ts'
 
 const REPLY_TEXT_BYTES_MAX = 255 // A short string.

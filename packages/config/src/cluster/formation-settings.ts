@@ -3,7 +3,6 @@ import { fail, type NodeName, ok, parseNodeName } from '@warren/kernel'
 import { HOST } from '../values/address.ts'
 import { type Findings, family, optional, single, type ValuesOf } from '../values/setting.ts'
 import { oneOf, type SettingType, wholeNumber } from '../values/setting-type.ts'
-import { statefulSetPeers } from './stateful-set.ts'
 
 const BACKENDS = {
   classic_config: 'classic_config',
@@ -20,7 +19,7 @@ const BACKENDS = {
 const OTHER_BACKENDS = /^(?:rabbit_peer_discovery_)?(?:aws|consul|etcd)$/
 const NODE_TYPES = { disc: 'disc', disk: 'disc', ram: 'ram' } as const
 
-const PEER: SettingType<NodeName> = {
+export const PEER: SettingType<NodeName> = {
   right: 'name@host, or name@host:port with its inter-node port',
   example: 'rabbit@node-1',
   parse(text) {
@@ -143,4 +142,21 @@ export function formationOf(
     retryIntervalMs: discoveryRetryIntervalMs,
     nodes: Object.freeze(nodes),
   })
+}
+
+const NUMBERED = /^([^@]+@[^.]*-)(\d+)(.*)$/
+
+/**
+ * Peer discovery in a Kubernetes StatefulSet without the Kubernetes API, as in RabbitMQ 4.1: the pod with the first
+ * ordinal forms the cluster.
+ * The peers that a new pod contacts. The first pod contacts the second, so that it rejoins the cluster after losing its
+ * disk. Returns undefined if the node name has no ordinal.
+ */
+export function statefulSetPeers(self: NodeName, first: number): readonly NodeName[] | undefined {
+  const [, head = '', number, tail = ''] = NUMBERED.exec(self) ?? []
+  if (number === undefined) return undefined
+  const [founder, second] = [first, first + 1].map((ordinal) => `${head}${ordinal}${tail}` as NodeName) // As valid as `self`.
+  // The name that sorts first forms the cluster, and `mq-10` sorts before `mq-9`.
+  const asksSecond = founder === self && second !== undefined && founder < second
+  return [...(founder === undefined ? [] : [founder]), ...(asksSecond ? [second] : [])]
 }

@@ -1,9 +1,10 @@
 /** Partition handling: RabbitMQ's keys and strategies, plus `auto`. */
 import type { PartitionHandling } from '@warren/cluster'
-import { fail, type NodeName, ok, parseNodeName } from '@warren/kernel'
+import type { NodeName } from '@warren/kernel'
 import type { Json } from '@warren/rpc'
 import { family, optional, single, type ValuesOf } from '../values/setting.ts'
 import { oneOf, type SettingType } from '../values/setting-type.ts'
+import { PEER } from './formation-settings.ts'
 
 const HANDLING = {
   auto: 'auto',
@@ -16,16 +17,7 @@ const RECOVER = { ignore: 'ignore', autoheal: 'autoheal' } as const
 
 const SALVAGE = { republish: 'republish', keep: 'keep' } as const
 
-const NODE: SettingType<NodeName> = {
-  right: 'name@host',
-  example: 'rabbit@node-1',
-  parse(text) {
-    const name = parseNodeName(text)
-    if (!name.ok)
-      return fail(name.error.kind === 'invalidHead' ? 'invalid name before the @' : 'invalid host after the @')
-    return ok(name.value)
-  },
-}
+const NODE: SettingType<NodeName> = { ...PEER, right: 'name@host' }
 
 export function partitionSettings() {
   return {

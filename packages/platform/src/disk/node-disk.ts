@@ -9,7 +9,6 @@ import { basename, join } from 'node:path'
 import { assert, type Disk, type DiskDone, type DiskFile, DiskFullError, type Log } from '@warren/kernel'
 import { whenDescriptorFree } from '../resources/file-descriptors.ts'
 import { freeDiskSpace } from '../resources/free-disk-space.ts'
-import { DiskCounts } from './disk-counts.ts'
 import { fileError, RoomWaiter, readError } from './disk-trouble.ts'
 
 /** Zeroes go to the disk in pieces of this size, each synced: a sync of messages waits behind one of them, not behind a segment. */
@@ -308,4 +307,34 @@ async function syncDirectoryAt(path: string, counts: DiskCounts): Promise<void> 
 
 function hasCode(error: unknown, code: string): boolean {
   return error instanceof Error && 'code' in error && error.code === code
+}
+
+type DiskWork = { readonly count: number; readonly bytes: number; readonly tookMs: number }
+
+/** Counts disk operations since the process started. Durations include the wait for a thread. */
+export class DiskCounts {
+  readonly reads = new WorkCount()
+  readonly writes = new WorkCount()
+  readonly syncs = new WorkCount()
+
+  snapshot(): Record<'reads' | 'writes' | 'syncs', DiskWork> {
+    return { reads: this.reads.snapshot(), writes: this.writes.snapshot(), syncs: this.syncs.snapshot() }
+  }
+}
+
+class WorkCount {
+  #count = 0
+  #bytes = 0
+  #tookMs = 0
+
+  /** Records a successful operation. `startedMs` is from `performance.now()`. */
+  add(startedMs: number, bytes = 0): void {
+    this.#count += 1
+    this.#bytes += bytes
+    this.#tookMs += performance.now() - startedMs
+  }
+
+  snapshot(): DiskWork {
+    return { count: this.#count, bytes: this.#bytes, tookMs: this.#tookMs }
+  }
 }

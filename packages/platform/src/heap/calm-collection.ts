@@ -4,8 +4,9 @@
  */
 
 import { performance } from 'node:perf_hooks'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { memoryUsage } from '../resources/process-memory.ts'
-import { collectGarbage } from './collect-garbage.ts'
 
 const SAMPLE_MS = 5_000
 const GROWN_BYTES = 32 * 1024 * 1024
@@ -54,4 +55,10 @@ export class CalmCollection {
 function usedBytes(): number {
   const { heapUsed, external } = memoryUsage()
   return heapUsed + external
+}
+
+/** Has V8 collect its whole heap, at once: some 50 ms for 100 MiB. That of Node 24 gives the pages back 8 s later. */
+export function collectGarbage(): void {
+  setFlagsFromString('--expose-gc') // For contexts made from now on.
+  runInNewContext('gc')()
 }

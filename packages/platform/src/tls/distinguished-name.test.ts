@@ -5,8 +5,8 @@ import { Authority, type Wanted } from '@warren/testkit/certificates'
 import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import type { CertificateName } from '../../../config/src/login/login-settings.ts'
-import { certificateUser } from './certificate-user.ts'
 import { certificateNames, commonName, distinguishedName } from './distinguished-name.ts'
+import { certificateUser } from './tls-facts.ts'
 
 const authority = new Authority()
 afterAll(() => authority.remove())

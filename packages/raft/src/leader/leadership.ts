@@ -44,10 +44,6 @@ export class Leadership {
     this.replication.broadcast()
   }
 
-  get transferTarget(): PeerId | undefined {
-    return this.#transfer?.to
-  }
-
   propose(command: Uint8Array): Result<Proposed, ProposeError> {
     const refusal = this.#refusal()
     if (refusal !== undefined) return fail(refusal)

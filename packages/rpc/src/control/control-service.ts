@@ -1,6 +1,6 @@
 /** ctl's commands on this node: one stream a command; request, rows, reply. */
 import { status } from '@grpc/grpc-js'
-import type { Log } from '@warren/kernel'
+import { errorMessage, type Log } from '@warren/kernel'
 import type { ByteStream } from '../streams/byte-stream.ts'
 import type { ControlHandler, ControlReply, ControlRequest, Json } from './control-handler.ts'
 import { decodeFrame, type ExecuteFrame, encodeFrame } from './execute-wire.ts'
@@ -56,7 +56,6 @@ export class ControlService {
     }
   }
 
-  /** Never rejects. */
   /** Encoding fails for a result that is too large or too deeply nested for JSON. That ends the command, not the node. */
   #send(stream: ByteStream, frame: ExecuteFrame): void {
     try {
@@ -67,6 +66,7 @@ export class ControlService {
     }
   }
 
+  /** Never rejects. */
   async #execute(request: ControlRequest, emitRow: (row: Json) => void, clientName: string): Promise<ControlReply> {
     try {
       return await this.#handler.execute(request, emitRow, clientName)
@@ -76,7 +76,7 @@ export class ControlService {
       return {
         kind: 'error',
         exitCode: EXIT_SOFTWARE,
-        text: `Error: ${error instanceof Error ? error.message : reason}`,
+        text: `Error: ${errorMessage(error)}`,
       }
     }
   }

@@ -1,9 +1,8 @@
 import { LANE_BATCH_BYTES_MAX } from '@warren/cluster'
 import { expect, test } from 'vitest'
 import { batchOf } from '../../test-support/endpoints.ts'
+import { BatchReceiver, BatchSender } from './batch-flow.ts'
 import { encodeBatch } from './batch-message.ts'
-import { BatchReceiver } from './batch-receiver.ts'
-import { BatchSender } from './batch-sender.ts'
 
 /** A batch whose message is 100 bytes: tag and length, then records. */
 const hundred = () => batchOf(Buffer.alloc(98))

@@ -17,8 +17,7 @@ import type { Log, NodeId } from '@warren/kernel'
 import { STREAM_ID_BYTES } from '../auth/handshake.ts'
 import { warren } from '../generated/peer.js'
 import type { ByteStream } from '../streams/byte-stream.ts'
-import { BatchReceiver } from './batch-receiver.ts'
-import { BatchSender, UNSENT_BYTES_MAX } from './batch-sender.ts'
+import { BatchReceiver, BatchSender, UNSENT_BYTES_MAX } from './batch-flow.ts'
 
 type Stream = { readonly stream: ByteStream; readonly id: string }
 type Session = { readonly sender: BatchSender; readonly receiver: BatchReceiver }

@@ -4,7 +4,7 @@ import type { Log, NodeId } from '@warren/kernel'
 import type { DialOptions } from '../connect/dial.ts'
 import { Redial } from '../connect/redial.ts'
 import { type ByteStream, DATA_PATH } from '../streams/byte-stream.ts'
-import { WINDOW_BYTES } from './batch-sender.ts'
+import { WINDOW_BYTES } from './batch-flow.ts'
 import { DataLink } from './data-link.ts'
 
 export interface GrpcDataLanesOptions {

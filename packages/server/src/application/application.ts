@@ -38,16 +38,14 @@ import { type NodeShovels, startShovels } from '../links/node-shovels.ts'
 import type { ClientListeners } from '../listeners/client-listeners.ts'
 import type { TcpListener } from '../listeners/tcp-listener.ts'
 import { makeDefinitionsAgain } from '../partitions/lost-definitions.ts'
-import { openFence } from '../partitions/open-fence.ts'
-import { PartitionHandler } from '../partitions/partition-handler.ts'
+import { openFence, PartitionHandler } from '../partitions/partition-handler.ts'
 import { brokerConfig } from '../settings/broker-settings.ts'
 import { declarationLimitsFilter } from '../settings/declaration-limits.ts'
 import { vhostDefaultsFilter } from '../settings/vhost-defaults.ts'
 import { firstBootCommands } from './first-boot.ts'
 import { makeListeners } from './open-listeners.ts'
 import { openRaftSource, type RaftSource } from './raft-source.ts'
-import { type ResourceLimits, ResourceMonitor, type Stores } from './resource-monitor.ts'
-import { otherNodes, Vitals } from './vitals.ts'
+import { otherNodes, type ResourceLimits, ResourceMonitor, type Stores, Vitals } from './resource-monitor.ts'
 
 /** A start waits for a majority of the disc nodes for as long as it takes; this is how often the log says what for. */
 const WAITING_LOG_MS = 15_000

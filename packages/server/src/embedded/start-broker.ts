@@ -4,16 +4,16 @@
  */
 import { randomBytes } from 'node:crypto'
 import { join, resolve } from 'node:path'
-import type { Config } from '@warren/config'
-import type { Disk, Log } from '@warren/kernel'
+import { type Config, loadConfig } from '@warren/config'
+import { type Disk, fail, type Log, ok } from '@warren/kernel'
 import { LogControl, type LogSink, LoopMonitor, MemoryDisk, NodeDisk, NodeNames, openLog } from '@warren/platform'
+import { memoryBytes } from '../application/resource-monitor.ts'
 import { IDENTITY_FILE, readAnyIdentity } from '../membership/identity.ts'
 import type { IdentityFiles } from '../membership/identity-keeper.ts'
 import { removals } from '../node/data-removal.ts'
 import { type OpenNode, openNode } from '../node/open-node.ts'
 import { startRefusalText } from '../node/start-error.ts'
 import type { Broker, BrokerNode, BrokerOptions } from './api.ts'
-import { embeddedConfig } from './embedded-config.ts'
 
 const HOST = '127.0.0.1'
 const NODES_MAX = 16
@@ -169,4 +169,41 @@ function inMemory(): NodeFiles {
 async function onDisk(directory: string, log: Log): Promise<NodeFiles> {
   const disk = await NodeDisk.open(directory, log)
   return { disk, ...removals(directory, disk) }
+}
+
+/** What `settings` would be written in. */
+const FILE = 'settings'
+
+/** Throws with a sentence for each thing that is wrong. */
+export function embeddedConfig(
+  { host = HOST, settings = {}, log = 'silent' }: BrokerOptions,
+  { name, port, httpPort, directory, clusterPort }: Place,
+): Config {
+  const flags = {
+    name,
+    config: FILE,
+    'data-dir': directory,
+    'cookie-file': `${directory}/cookie`,
+    'log-level': log === 'silent' ? 'none' : log,
+    'amqp-port': port,
+    'amqp-host': host,
+    'cluster-port': clusterPort,
+    'cluster-host': host,
+    'http-port': httpPort,
+    'http-host': host,
+    'metrics-port': 'none',
+  }
+  const lines = Object.entries(settings).map(([key, value]) => `${key} = ${value}\n`)
+  const loaded = loadConfig({
+    argv: Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, String(value)]),
+    environment: {},
+    hostName: 'localhost',
+    homeDirectory: undefined,
+    workingDirectory: '/',
+    memoryBytes: memoryBytes(),
+    readFile: (file) => (file.endsWith(FILE) ? ok(lines.join('')) : fail('there is no such file')),
+  })
+  if (!loaded.ok) throw new Error(loaded.error.problems.join('\n'))
+  if (loaded.value.kind !== 'config') throw new Error('settings ask for no help')
+  return loaded.value.config
 }

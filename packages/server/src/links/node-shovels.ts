@@ -15,7 +15,6 @@ import {
   type StreamOwner,
 } from '@warren/shovel'
 import { connectInside } from '../listeners/inner-transport.ts'
-import { DueTurn } from './due-turn.ts'
 import { InnerStream } from './inner-stream.ts'
 import { SocketStream } from './socket-stream.ts'
 
@@ -145,5 +144,28 @@ function dialed(owner: StreamOwner, dial: () => ByteStream): ByteStream {
       isOver = true
     }
     return { unsentBytes: 0, write: nothing, pause: nothing, resume: nothing, destroy }
+  }
+}
+
+/** Work that many events ask for, and that is done once for all of them. */
+export class DueTurn {
+  readonly #work: () => void
+  #timer: NodeJS.Timeout | undefined
+  #dueMs = Number.POSITIVE_INFINITY
+
+  constructor(work: () => void) {
+    this.#work = work
+  }
+
+  /** In a later turn; sooner, if somebody has asked for that. */
+  within(delayMs: number): void {
+    const dueMs = performance.now() + delayMs
+    if (dueMs >= this.#dueMs) return
+    clearTimeout(this.#timer)
+    this.#dueMs = dueMs
+    this.#timer = setTimeout(() => {
+      this.#dueMs = Number.POSITIVE_INFINITY
+      this.#work()
+    }, delayMs).unref()
   }
 }

@@ -1,11 +1,10 @@
 /** Holds who this node is, in memory and in its file, and changes it: the file first where something else relies on it. */
 import { type PartedMirror, rememberHistory } from '@warren/broker'
-import type { MetadataService, Superseded } from '@warren/cluster'
-import { type Disk, DiskFullError, type Incarnation, type QueueUid } from '@warren/kernel'
+import type { MetadataService, Peer, Superseded } from '@warren/cluster'
+import { type Disk, DiskFullError, type Incarnation, type NodeId, type QueueUid } from '@warren/kernel'
 import { FOUNDING_LINEAGE, type Metadata } from '@warren/model'
 import { whenRoom } from '@warren/platform'
 import { rememberDefinitions } from '../partitions/lost-definitions.ts'
-import { isOnlyDiscNode, sameContacts } from './contacts.ts'
 import { type Identity, writeIdentity } from './identity.ts'
 
 export interface IdentityFiles {
@@ -101,4 +100,19 @@ export class IdentityKeeper {
     await this.#files.forgetRaft()
     await this.keep({ ...this.#now, mustForgetRaft: false })
   }
+}
+
+export function sameContacts(a: readonly Peer[], b: readonly Peer[]): boolean {
+  return JSON.stringify(a) === JSON.stringify(b)
+}
+
+/** The last disc node of a cluster may not leave it. */
+export function isOnlyDiscNode(metadata: Metadata, self: NodeId): boolean {
+  let isDisc = false
+  for (const { id, role } of metadata.members()) {
+    if (role !== 'disc') continue
+    if (id !== self) return false
+    isDisc = true
+  }
+  return isDisc
 }

@@ -6,9 +6,9 @@
 import { type Config, describeConfig, PATTERN_LIBRARY } from '@warren/config'
 import { ControlCommands } from '@warren/control'
 import { type Disk, errorMessage, type Log, type NodeName, nodeHost, type Result } from '@warren/kernel'
-import type { Invitation } from '@warren/management'
+import { INVITATION_PATH, Invitation, isFresh } from '@warren/management'
 import { MigrationSupervisor } from '@warren/migration'
-import type { ListenerSnapshot, StartRefusal } from '@warren/operations'
+import type { ListenerSnapshot, NodeControl, StartRefusal } from '@warren/operations'
 import { CertificateKeeper, type LogControl, type LoopMonitor, type NodeNames, openWhenFree } from '@warren/platform'
 import { type ControlHandler, Cookie, type Json, PeerEndpoint, type TlsIdentity } from '@warren/rpc'
 import { AuditLog } from '../auditing/audit-log.ts'
@@ -19,7 +19,6 @@ import type { IdentityFiles } from '../membership/identity-keeper.ts'
 import type { InterNode } from '../membership/inter-node.ts'
 import { RunningSettings } from '../operator/running-settings.ts'
 import { openHttpPorts } from './http-ports.ts'
-import { invite } from './invite.ts'
 import { applyConfiguredTopology } from './load-definitions.ts'
 import { NodeRuntime } from './node-runtime.ts'
 import { EXIT_UNAVAILABLE, StartError } from './start-error.ts'
@@ -156,4 +155,34 @@ async function openEndpoint(
     const text = `the inter-node port ${config.clusterPort} cannot be opened: ${reason}; stop what listens there or choose another with --cluster-port`
     throw new StartError(text, EXIT_UNAVAILABLE)
   }
+}
+
+type Wishes = Pick<Config, 'nodeName' | 'backends' | 'defaultPassword' | 'definitionsFile' | 'httpAnswers'>
+
+const GUEST_PASSWORD = 'guest'
+
+/**
+ * Tells whoever reads the log of a cluster's first start how an administrator is made from elsewhere.
+ * Undefined where the configuration has said who is administrator, or nobody could follow the link.
+ */
+export function invite(
+  node: NodeControl,
+  config: Wishes,
+  { listeners, log }: { readonly listeners: readonly ListenerSnapshot[]; readonly log: Log },
+): Invitation | undefined {
+  const app = node.app()
+  const port =
+    listeners.find(({ protocol }) => protocol === 'https') ?? listeners.find(({ protocol }) => protocol === 'http')
+  if (app === undefined || port === undefined || !isFresh(app, node.id)) return undefined
+  if (config.backends !== undefined || config.defaultPassword !== GUEST_PASSWORD) return undefined
+  if (config.definitionsFile !== undefined) return undefined
+  const invitation = new Invitation(node.id)
+  const everywhere = ['[::]', '::', '0.0.0.0']
+  const host = everywhere.includes(port.interface) ? nodeHost(config.nodeName) : port.interface
+  const shownHost = host.includes(':') ? `[${host}]` : host
+  const path = `${config.httpAnswers.pathPrefix}${INVITATION_PATH}?key=${invitation.key}`
+  log.info('guest may log in from this machine only; this link makes an administrator, once, within half an hour', {
+    link: `${port.protocol}://${shownHost}:${port.port}${path}`,
+  })
+  return invitation
 }

@@ -1,8 +1,9 @@
 /** Does for the clients what a partition asks: turns them away, lets them in again, confirms nothing that may be forgotten. */
 import type { Broker } from '@warren/amqp'
-import type { MetadataService, PartitionEvent } from '@warren/cluster'
+import type { LocalMember, MetadataService, PartitionEvent } from '@warren/cluster'
+import type { Config } from '@warren/config'
 import { errorMessage, type Log } from '@warren/kernel'
-import type { Fence } from '@warren/platform'
+import { Fence, NODE_CLOCK } from '@warren/platform'
 import type { ClientListeners } from '../listeners/client-listeners.ts'
 
 export interface PartitionHandlerOptions {
@@ -62,4 +63,35 @@ export class PartitionHandler {
       this.#retry = setTimeout(() => void this.#resume(), OPEN_AGAIN_MS)
     }
   }
+}
+
+/** After a freeze the others are dialled again, and heard, within this time. */
+const HEARD_MS = 3_000
+
+export interface FenceOptions {
+  readonly self: LocalMember
+  readonly config: Config
+  readonly log: Log
+}
+
+/**
+ * The fence of an application: what it asks the cluster when the process did not run for a while.
+ * Half of the time after which the others declare a silent node down.
+ */
+export function openFence(metadata: MetadataService, { self, config, log }: FenceOptions): Fence {
+  return new Fence({
+    clocks: [() => performance.now(), () => Date.now()],
+    staleMs: (config.netTicktimeSeconds * 1000) / 2,
+    mayServe: () => metadata.mayServe(NODE_CLOCK.nowMs()),
+    verify: () =>
+      new Promise((resolve) => {
+        metadata.barrier((error) => {
+          const record = metadata.metadata.member(self.id)
+          const isWhoItWas = record?.running === true && record.incarnation === self.incarnation
+          if (error === undefined) resolve(isWhoItWas)
+          else setTimeout(() => resolve(isWhoItWas && metadata.status().servesAlone), HEARD_MS) // Where nobody can be asked.
+        })
+      }),
+    log: log.scope('cluster'),
+  })
 }

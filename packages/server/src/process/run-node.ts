@@ -1,8 +1,9 @@
 /** From a configuration to a running node, and from a signal to exit 0. */
+
+import { execFile } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { isIP } from 'node:net'
-import type { Config } from '@warren/config'
-import { readOrCreateCookie, useCookie, VERSION } from '@warren/config'
+import { type Config, readOrCreateCookie, useCookie, VERSION } from '@warren/config'
 import { type Log, nodeHost, type Result } from '@warren/kernel'
 import {
   type DirectoryLock,
@@ -35,7 +36,6 @@ import { openNode } from '../node/open-node.ts'
 import { EXIT_CONFIG, EXIT_UNAVAILABLE, StartError, startRefusalText } from '../node/start-error.ts'
 import { reportReachable } from './detach.ts'
 import { writePidFile } from './pid-file.ts'
-import { notifySystemdReady } from './systemd.ts'
 
 /** A stop that takes longer is broken off: everything confirmed is on disk already. */
 const STOP_MS = 60_000
@@ -213,4 +213,17 @@ function loopbackHost(config: Config): string {
 function crash(log: Log, reason: unknown): void {
   log.error('the node crashed', { reason: reason instanceof Error ? (reason.stack ?? reason.message) : String(reason) })
   process.exit(70)
+}
+
+const NOTIFY_TIMEOUT_MS = 30_000
+
+/**
+ * Readiness notification for a systemd unit with `Type=notify`.
+ * Node.js has no Unix datagram sockets, so systemd's own tool sends the message. The unit needs `NotifyAccess=all`.
+ */
+export function notifySystemdReady(log: Log): void {
+  if (!process.env['NOTIFY_SOCKET']) return
+  execFile('systemd-notify', ['--ready'], { timeout: NOTIFY_TIMEOUT_MS }, (error) => {
+    if (error !== null) log.error('systemd was not notified that the node is ready', { reason: error.message })
+  })
 }

@@ -15,10 +15,10 @@ import { NACK_REQUEUE, SETTLEMENT_FRAME_BYTES, SETTLEMENT_MULTIPLE, writeAck, wr
 import type { Clock, Timer, Timers } from '@warren/kernel'
 import { CARRYING, type ClientConnection, type ConnectionOwner } from '../client/client-connection.ts'
 import type { AckMode } from '../parameters/shovel-parameter.ts'
-import type { BodySample } from './body-samples.ts'
 import { OpenTags } from './open-tags.ts'
 import type { Publisher } from './publisher.ts'
 import { Repeats } from './repeats.ts'
+import type { BodySample } from './tally.ts'
 import { Tally } from './tally.ts'
 
 /** Whoever has a wary carrier (C5); its source has a prefetch count of 1, and confirms are waited for. */

@@ -4,7 +4,6 @@ import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 import type { LinkParts } from './link-parts.ts'
 import { RecurringRun } from './recurring-run.ts'
 import { type Past, type ShovelIdentity, ShovelRun } from './shovel-run.ts'
-import type { ShovelStatus } from './shovel-status.ts'
 
 /** Addresses of those that it runs between. */
 interface Ends {
@@ -91,4 +90,26 @@ export class Shovel {
   stop(): void {
     this.#life.stop()
   }
+}
+
+/** What a node tells of a shovel that it runs; JSON, for other nodes ask for it. */
+export type ShovelStatus = {
+  readonly vhost: string
+  readonly name: string
+  readonly state: 'starting' | 'running' | 'terminated'
+  /** Since when, in milliseconds since 1970. */
+  readonly sinceMs: number
+  /** Why it does not run. */
+  readonly reason: string | null
+  /** The destination takes no messages for now. */
+  readonly isBlocked: boolean
+  /** Addresses without credentials, of one that runs. */
+  readonly source: string | null
+  readonly destination: string | null
+  readonly sourceQueue: string | null
+  readonly sourceExchange: string | null
+  readonly sourceExchangeKey: string | null
+  readonly destinationQueue: string | null
+  readonly destinationExchange: string | null
+  readonly destinationExchangeKey: string | null
 }

@@ -9,8 +9,8 @@ import { isObject } from '../parameters/field-rules.ts'
 import { NO_VHOST, readShovel, SHOVEL, type StaticShovel } from '../parameters/shovel-parameter.ts'
 import type { LinkParts } from './link-parts.ts'
 import { ownerOf } from './owner-of.ts'
+import type { ShovelStatus } from './shovel.ts'
 import { Shovel } from './shovel.ts'
-import type { ShovelStatus } from './shovel-status.ts'
 import { type CarriedReport, Tallies } from './tallies.ts'
 
 export interface ShovelsOptions extends LinkParts {

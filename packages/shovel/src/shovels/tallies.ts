@@ -1,6 +1,6 @@
 /** What the shovels of this node have carried, into this cluster and out of it, as long as they are defined: also while they pause or run elsewhere. */
 import { isInnerAddress } from '../addresses/broker-address.ts'
-import type { BodySample } from '../carrying/body-samples.ts'
+import type { BodySample } from '../carrying/tally.ts'
 import { Tally } from '../carrying/tally.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 import type { ShovelIdentity } from './shovel-run.ts'

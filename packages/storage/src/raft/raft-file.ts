@@ -1,7 +1,8 @@
 /** `raft.log` as a whole: made in one piece, and read back. raft-log.ts has what its blocks hold. */
+
+import type { Crc32 } from '../block.ts'
 import { BLOCK_HEADER_BYTES, blockSequenceAt, findLaterBlock, sealBlock, validLargeBlockBytes } from '../block.ts'
 import { CorruptLogError } from '../corrupt-log-error.ts'
-import type { Crc32 } from '../crc32.ts'
 import { encodeFileHeader, FILE_HEADER_BYTES, type FileHeader, ownerOf, parseFileHeader } from '../file-header.ts'
 import type { Pause } from '../pause.ts'
 import { decodeRecords, encodeEntry, encodeHardState, encodeSnapshot } from './raft-record.ts'

@@ -11,8 +11,8 @@
  *     finds none beside the old file, which then stays: it says the same in more words. What has to have room waits for it.
  */
 import { type Disk, type DiskDone, type DiskFile, DiskFullError } from '@warren/kernel'
+import type { Crc32 } from '../block.ts'
 import { BLOCK_HEADER_BYTES, type BlockOwner, sealBlock } from '../block.ts'
-import type { Crc32 } from '../crc32.ts'
 import { type FileHeader, ownerOf } from '../file-header.ts'
 import { NO_PAUSE, type Pause } from '../pause.ts'
 import { encodeFile, FILE_NAME, lengthOf, type Recovered, recover } from './raft-file.ts'

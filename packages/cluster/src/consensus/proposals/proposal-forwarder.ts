@@ -6,11 +6,10 @@
  * A leader that took all of a batch says so only when they are not committed soon: else the sender hears of it as it applies
  * them, and forgets the request.
  */
-import { assert, type Clock, type NodeId } from '@warren/kernel'
+import { assert, type Clock, fail, type NodeId, ok, type Result } from '@warren/kernel'
 import { decodeProposal, encodeProposal } from '@warren/model'
 import type { RaftNode } from '@warren/raft'
 import type { PeerRequests } from '../../peers/peer-requests.ts'
-import { decodeBatch, decodeBatchAnswer, encodeBatch, encodeBatchAnswer } from './proposal-batch.ts'
 import type { PendingProposal, ProposalBook } from './proposal-book.ts'
 
 export interface ProposalForwarderOptions {
@@ -155,3 +154,43 @@ type Appended = { readonly appended: number; readonly isAll: boolean }
 type Unanswered = { readonly lastIndex: number; readonly takenAtMs: number; readonly tell: () => void }
 
 const NOTHING_APPENDED: Appended = { appended: 0, isAll: false }
+
+/** Proposals on their way to the leader: u32 length and bytes each. The answer: u32, how many of them were appended. */
+export function encodeBatch(proposals: readonly Uint8Array[]): Uint8Array {
+  let bytes = 0
+  for (const proposal of proposals) bytes += 4 + proposal.length
+  const batch = Buffer.allocUnsafe(bytes)
+  let offset = 0
+  for (const proposal of proposals) {
+    offset = batch.writeUInt32BE(proposal.length, offset)
+    batch.set(proposal, offset)
+    offset += proposal.length
+  }
+  return batch
+}
+
+export function decodeBatch(payload: Uint8Array): Result<readonly Uint8Array[], 'malformed'> {
+  const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength)
+  const proposals: Uint8Array[] = []
+  let offset = 0
+  while (offset < payload.length) {
+    if (offset + 4 > payload.length) return fail('malformed')
+    const length = view.getUint32(offset)
+    offset += 4
+    if (offset + length > payload.length) return fail('malformed')
+    proposals.push(payload.slice(offset, offset + length)) // A copy: it goes into the Raft log and outlives the message.
+    offset += length
+  }
+  return ok(proposals)
+}
+
+export function encodeBatchAnswer(appended: number): Uint8Array {
+  const answer = Buffer.allocUnsafe(4)
+  answer.writeUInt32BE(appended, 0)
+  return answer
+}
+
+export function decodeBatchAnswer(payload: Uint8Array): number {
+  if (payload.length < 4) return 0
+  return new DataView(payload.buffer, payload.byteOffset, payload.byteLength).getUint32(0)
+}

@@ -54,10 +54,6 @@ export class LeaseBook {
     return nowMs < this.#untilMs(node)
   }
 
-  get hasStamps(): boolean {
-    return this.#stamps.size > 0
-  }
-
   /** Reports that have come by now: for `renew`, if this node turns out to have led since. */
   takeStamps(): readonly Stamp[] {
     const stamps = Array.from(this.#stamps, ([node, stampMs]) => ({ node, stampMs }))

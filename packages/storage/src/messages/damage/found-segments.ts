@@ -1,7 +1,7 @@
 /** Which files of a message log hold which segments. Their ids have no gap: they are retired from the oldest on. */
 import type { Log } from '@warren/kernel'
+import type { Crc32 } from '../../block.ts'
 import { CorruptLogError } from '../../corrupt-log-error.ts'
-import type { Crc32 } from '../../crc32.ts'
 import { encodeFileHeader, FILE_HEADER_BYTES, type FileHeader, parseFileHeader } from '../../file-header.ts'
 import { type Segment, segmentOf } from '../segments/segment.ts'
 import { type SegmentFile, type SegmentFiles, sync, write } from '../segments/segment-files.ts'

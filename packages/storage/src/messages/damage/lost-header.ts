@@ -5,8 +5,9 @@
  * A header of zeroes is also that of a file that was given back, whose old blocks are as valid as ever. Those are older than all segments in use,
  * and lost their summary first.
  */
+
+import type { Crc32 } from '../../block.ts'
 import { findLaterBlock, ownersNamedIn } from '../../block.ts'
-import type { Crc32 } from '../../crc32.ts'
 import { claimedSalt, FILE_HEADER_BYTES, type FileHeader } from '../../file-header.ts'
 import { NO_PAUSE } from '../../pause.ts'
 import { segmentOf } from '../segments/segment.ts'

@@ -8,7 +8,7 @@ import { MESSAGE_BYTES_MIN } from '../segments/page.ts'
 import { PageLocation } from '../segments/page-location.ts'
 import type { PageStore } from '../segments/page-store.ts'
 import type { Segment } from '../segments/segment.ts'
-import type { LoadedPart } from './loaded-part.ts'
+import type { LoadedPart } from './live-runs.ts'
 import { locationOffset } from './recovery-scan.ts'
 
 /** By their location, those that are damaged. */

@@ -4,8 +4,7 @@
  */
 import { assert, MessageRef } from '@warren/kernel'
 import type { TakeContent } from '../../message-log-options.ts'
-import { KIND_MESSAGE, MESSAGE_TARGETS, TARGET_BYTES, writePrefix } from '../entries/entry.ts'
-import { LAYOUT_1 } from '../entries/entry-format-1.ts'
+import { KIND_MESSAGE, LAYOUT_1, MESSAGE_TARGETS, TARGET_BYTES, writePrefix } from '../entries/entry.ts'
 import type { Page } from '../segments/page.ts'
 
 export class Format1Messages {

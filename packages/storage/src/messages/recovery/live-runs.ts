@@ -2,9 +2,8 @@
  * The live messages of all queues, and in which segments they lie: as runs of neighbours in a queue that lie in one segment. So the second pass
  * of recovery takes a segment at a time, and needs no list of all messages beside those of the queues.
  */
-import type { NumberMap, QueueUid } from '@warren/kernel'
+import { headBodyBytes, headTtlMs, NO_TTL, type NumberMap, type QueueUid } from '@warren/kernel'
 import type { Pause } from '../../pause.ts'
-import type { LoadedPart } from './loaded-part.ts'
 import type { RecoveredQueue, RecoveredQueues } from './recovered-queues.ts'
 import { locationSegment, type RecoveryScan } from './recovery-scan.ts'
 
@@ -169,4 +168,17 @@ function indexOf(sorted: Float64Array, value: number): number {
     else high = middle
   }
   return low
+}
+
+/** Of one segment: where its live messages lie, ascending, and what becomes known of each. */
+export interface LoadedPart {
+  readonly locations: Float64Array
+  readonly positions: Float64Array
+  readonly bodies: Int32Array
+}
+
+/** As `RecoveredQueue.bodies` has it; `head`: where it lies in `buffer`. */
+export function bodyOf(buffer: Buffer, head: number): number {
+  const bodyBytes = headBodyBytes(buffer, head)
+  return headTtlMs(buffer, head) === NO_TTL ? bodyBytes : -1 - bodyBytes
 }

@@ -19,8 +19,7 @@ import { Format1Messages } from './format-1-messages.ts'
 import type { RecoveredQueues } from './recovered-queues.ts'
 import { loadMessages } from './recovery-load.ts'
 import { assertNothingBehind, RecoveryScan, type ScannedSegment, type SegmentBytes } from './recovery-scan.ts'
-import { SegmentReader } from './segment-reader.ts'
-import { SummaryReader } from './summary-reader.ts'
+import { SegmentReader, SummaryReader } from './segment-reader.ts'
 
 /** What the log takes of the disk at a time. */
 export const SEGMENT_BYTES = 64 * 1024 * 1024

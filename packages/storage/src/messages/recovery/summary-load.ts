@@ -8,7 +8,7 @@ import { PageLocation } from '../segments/page-location.ts'
 import type { PageStore } from '../segments/page-store.ts'
 import type { Segment } from '../segments/segment.ts'
 import { forEachRecord, headAt } from '../segments/segment-summary.ts'
-import { bodyOf, type LoadedPart } from './loaded-part.ts'
+import { bodyOf, type LoadedPart } from './live-runs.ts'
 import { locationOffset } from './recovery-scan.ts'
 
 /** Messages that one chunk has room for: from one place in the part up to another. */

@@ -7,8 +7,7 @@
  * from the oldest on, one after the other, the ids in use have no gap.
  */
 import { type Disk, type DiskFile, DiskFullError, type Log, UnreadableError } from '@warren/kernel'
-import type { BlockOwner } from '../../block.ts'
-import type { Crc32 } from '../../crc32.ts'
+import type { BlockOwner, Crc32 } from '../../block.ts'
 import { encodeFileHeader, FILE_HEADER_BYTES, ownerOf } from '../../file-header.ts'
 import { type Segment, segmentOf } from './segment.ts'
 import { type ReadSummary, readSummary, SegmentSummary } from './segment-summary.ts'

@@ -1,10 +1,8 @@
 /** One stretch of the log on disk. Its file comes into being when the first block is due, or a little earlier. */
-import type { BlockOwner } from '../../block.ts'
-import type { Crc32 } from '../../crc32.ts'
+import type { BlockOwner, Crc32 } from '../../block.ts'
 import { FILE_HEADER_BYTES, type FileHeader, ownerOf } from '../../file-header.ts'
-import { ENTRY_LAYOUT, type EntryLayout } from '../entries/entry.ts'
+import { ENTRY_LAYOUT, type EntryLayout, LAYOUT_1 } from '../entries/entry.ts'
 import { isEntryBlockIntact } from '../entries/entry-block.ts'
-import { LAYOUT_1 } from '../entries/entry-format-1.ts'
 import type { EvictedPage } from './evicted-page.ts'
 import type { Page } from './page.ts'
 import type { SegmentFile } from './segment-files.ts'

@@ -3,6 +3,7 @@
  * back what nobody needs. All of it in small steps, some after each block and some each second.
  */
 
+import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
 import type { MessageLogOptions } from '../../message-log-options.ts'
 import type { DamagedMessages } from '../damage/damaged-messages.ts'
 import type { Paging } from '../paging/paging.ts'
@@ -10,7 +11,6 @@ import type { OpenedLog } from '../recovery/log-recovery.ts'
 import type { MessageMemory } from '../segments/message-memory.ts'
 import type { BlockQueue } from '../writing/block-queue.ts'
 import type { GroupCommit } from '../writing/group-commit.ts'
-import { LastBlock } from '../writing/last-block.ts'
 import type { QueueEntries } from '../writing/queue-entries.ts'
 import { Compaction, type IsSettled } from './compaction.ts'
 import type { SegmentRetirement } from './segment-retirement.ts'
@@ -89,5 +89,35 @@ export class Upkeep {
     opened.pages.letGo()
     this.#lastBlock.maintain()
     opened.files.maintain((error) => commit.fail(error))
+  }
+}
+
+const NOTHING = new Float64Array(0)
+
+/**
+ * The last block of a log may be torn, and is cut then. So something goes behind it once nothing has been appended for a while: who finds
+ * it damaged later knows that it was whole, and what was confirmed is not taken for what never was.
+ */
+export class LastBlock {
+  readonly #blocks: BlockQueue
+  readonly #entries: QueueEntries
+  /** What had been appended at the last call. */
+  #appended = 0
+  /** Of the last entry that says nothing. */
+  #ended: number
+
+  /** `isEmpty`: the log has no block yet. */
+  constructor(blocks: BlockQueue, entries: QueueEntries, isEmpty: boolean) {
+    this.#blocks = blocks
+    this.#entries = entries
+    this.#ended = isEmpty ? 0 : -1
+  }
+
+  /** To be called each second or so. */
+  maintain(): void {
+    const { appendedSequence } = this.#blocks
+    const isCalm = appendedSequence === this.#appended && appendedSequence !== this.#ended
+    if (isCalm) this.#ended = this.#entries.settle(0 as QueueUid, 0 as Epoch, 0 as LogIndex, NOTHING, NOTHING, 0)
+    this.#appended = isCalm ? this.#ended : appendedSequence
   }
 }

@@ -2,8 +2,8 @@
  * Our half of one data session: batches out, within a window of bytes that the receiver has not acknowledged. What does not
  * fit waits here as it is, uncopied, and is not copied when it is written either. Bytes are those of whole messages, at both ends.
  */
-import { assert } from '@warren/kernel'
-import { encodeBatch } from './batch-message.ts'
+import { assert, ok, type Result } from '@warren/kernel'
+import { decodeBatch, encodeBatch } from './batch-message.ts'
 
 export const WINDOW_BYTES = 8 * 1024 * 1024
 /** What one peer may leave unread before the session is given up: several of the largest messages. */
@@ -73,5 +73,43 @@ export class BatchSender {
       this.#queue = []
       this.#queueHead = 0
     }
+  }
+}
+
+// An eighth of the window: the sender never stalls for want of acknowledgements, and they stay rare.
+export const ACKNOWLEDGE_BYTES = 1024 * 1024
+
+/** The other half: takes batches out of their messages and says how many bytes were taken. */
+export class BatchReceiver {
+  readonly #onBatch: (batch: Buffer) => void
+  readonly #acknowledge: (bytes: number) => void
+  readonly #acknowledgeBytes: number
+  #takenBytes = 0
+  #acknowledgedBytes = 0
+
+  constructor(options: {
+    readonly onBatch: (batch: Buffer) => void
+    readonly acknowledge: (bytes: number) => void
+    readonly acknowledgeBytes?: number
+  }) {
+    this.#onBatch = options.onBatch
+    this.#acknowledge = options.acknowledge
+    this.#acknowledgeBytes = options.acknowledgeBytes ?? ACKNOWLEDGE_BYTES
+  }
+
+  /** Fails when the sender broke the protocol: the session must end. */
+  receive(message: Buffer): Result<undefined, string> {
+    const batch = decodeBatch(message)
+    if (!batch.ok) return batch
+    this.#onBatch(batch.value)
+    this.#took(message.length)
+    return ok(undefined)
+  }
+
+  #took(bytes: number): void {
+    this.#takenBytes += bytes
+    if (this.#takenBytes - this.#acknowledgedBytes < this.#acknowledgeBytes) return
+    this.#acknowledgedBytes = this.#takenBytes
+    this.#acknowledge(this.#takenBytes)
   }
 }

@@ -3,9 +3,11 @@
  * (Linux: net.ipv4.ip_local_port_range), any connection of the machine can get it, and the system keeps it back for a minute after the
  * connection's end.
  */
+
+import { lookup } from 'node:dns/promises'
+import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Log } from '@warren/kernel'
-import { accepts } from './port-probe.ts'
 
 const PATIENCE_MS = 70_000
 const TRY_AGAIN_MS = 500
@@ -38,5 +40,36 @@ export async function openWhenFree<T>(wait: PortWait, open: () => Promise<T>): P
       }
       await sleep(TRY_AGAIN_MS)
     }
+  }
+}
+
+const PROBE_MS = 5000
+const EVERY_INTERFACE: ReadonlySet<string> = new Set(['[::]', '::', '0.0.0.0'])
+
+/**
+ * Whether a TCP port of this machine accepts connections.
+ * `address` is what a listener is bound to.
+ */
+export function accepts(port: number, address: string): Promise<boolean> {
+  const host = EVERY_INTERFACE.has(address) ? 'localhost' : address.replace(/^\[|\]$/g, '')
+  return new Promise((answer) => {
+    const socket = connect({ port, host })
+    const finish = (isAccepted: boolean): void => {
+      socket.destroy()
+      answer(isAccepted)
+    }
+    socket.setTimeout(PROBE_MS, () => finish(false))
+    socket.once('connect', () => finish(true))
+    socket.once('error', () => finish(false))
+  })
+}
+
+/** Whether a host name means anything here. */
+export async function resolves(host: string): Promise<boolean> {
+  try {
+    await lookup(host)
+    return true
+  } catch {
+    return false // Unknown, or no name server answers: either way nothing can be dialled.
   }
 }

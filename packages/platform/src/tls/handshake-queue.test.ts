@@ -2,8 +2,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { HandshakeQueue } from './handshake-queue.ts'
-import { awaitHello } from './hello-wait.ts'
+import { awaitHello, HandshakeQueue } from './handshake-queue.ts'
 
 let server: Server
 beforeEach(async () => {

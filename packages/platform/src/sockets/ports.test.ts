@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server } from 'node:net'
 import { SILENT_LOG } from '@warren/kernel'
 import { afterEach, expect, test } from 'vitest'
-import { openWhenFree } from './free-port.ts'
+import { openWhenFree } from './ports.ts'
 
 const HOST = '127.0.0.1'
 const opened: Server[] = []

@@ -1,0 +1,173 @@
+/** The joining side: one question to the seed. The node's application is stopped meanwhile; it starts as a member. */
+import { fail, type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
+import { FEATURE_FLAG_NAMES } from '@warren/model'
+import type { RaftNode } from '@warren/raft'
+import type { AskError, ControlLanes, Peer, PeerAddress } from '../interfaces/control.ts'
+import type { LocalMember } from '../interfaces/metadata-access.ts'
+import type { PeerRequests } from '../peers/peer-requests.ts'
+import {
+  decodeJoinAnswer,
+  decodeLeaveAnswer,
+  decodeMembershipAnswer,
+  encodeJson,
+  JOIN,
+  type JoinQuestion,
+  type JoinRefusal,
+  LEAVE,
+  type LeaveQuestion,
+  type LeaveRefusal,
+  MEMBERSHIP,
+} from '../protocol/membership-messages.ts'
+
+export type JoinError =
+  | AskError
+  | { readonly kind: 'joinRefused'; readonly refusal: JoinRefusal }
+  | { readonly kind: 'unavailable'; readonly text: string }
+
+export interface Joined {
+  readonly kind: 'joined' | 'alreadyMember'
+  /** All members, the joiner too: keep them as the contacts to start with. */
+  readonly members: readonly Peer[]
+  /** The history to follow: `MetadataServiceOptions.lineage` of the starts to come. */
+  readonly lineage: Lineage
+}
+
+const JOIN_TIMEOUT_MS = 10_000
+
+/**
+ * `self.id` is the new identity, made for this cluster; `formerId` the one before. On success the caller wipes the node,
+ * keeps `self.id` and the members, and starts the application. A join that failed may be tried again with the same id.
+ */
+export function joinCluster(
+  options: {
+    readonly lanes: Pick<ControlLanes, 'ask'>
+    readonly self: LocalMember
+    readonly formerId: NodeId
+    /** With its `id`, only that very node is asked: another one may have its address by now. */
+    readonly seed: PeerAddress & { readonly id?: NodeId }
+  },
+  done: (joined: Result<Joined, JoinError>) => void,
+): void {
+  const { id, name, role, host, clusterPort, featureFlags = FEATURE_FLAG_NAMES } = options.self
+  const where = { host, clusterPort, featureFlags }
+  const question: JoinQuestion = { id, formerId: options.formerId, name, role, ...where }
+  options.lanes.ask(
+    options.seed,
+    { name: JOIN, payload: encodeJson(question), timeoutMs: JOIN_TIMEOUT_MS, expectedId: options.seed.id },
+    (response) => {
+      if (!response.ok) return done(response)
+      const answer = decodeJoinAnswer(response.value.payload)
+      if (!answer.ok) return done(fail({ kind: 'unavailable', text: answer.error }))
+      switch (answer.value.kind) {
+        case 'joined':
+        case 'alreadyMember':
+          return done(ok({ kind: answer.value.kind, members: answer.value.members, lineage: answer.value.lineage }))
+        case 'refused':
+          return done(fail({ kind: 'joinRefused', refusal: answer.value.refusal }))
+        case 'unavailable':
+          return done(fail({ kind: 'unavailable', text: answer.value.text }))
+      }
+    },
+  )
+}
+
+export type LeaveError =
+  | { readonly kind: 'leaveRefused'; readonly refusal: LeaveRefusal }
+  /** No other member answered, or none could commit it. */
+  | { readonly kind: 'noRunningClusterNodes'; readonly text: string }
+
+const LEAVE_TIMEOUT_MS = 10_000
+
+/**
+ * The leaving side of `reset`: the application is stopped, so another member is asked to take this node out.
+ * Asks one contact after another. A node that is no member any more has left; a former member that was reset, and answers at its old
+ * address, cannot say so.
+ */
+export function leaveCluster(
+  options: { readonly lanes: Pick<ControlLanes, 'ask'>; readonly id: NodeId; readonly contacts: readonly Peer[] },
+  done: (left: Result<undefined, LeaveError>) => void,
+): void {
+  const question: LeaveQuestion = { id: options.id, isForget: false }
+  const payload = encodeJson(question)
+  const contacts = options.contacts.filter((contact) => contact.id !== options.id)
+  const askFrom = (i: number, text: string): void => {
+    const contact = contacts[i]
+    if (contact === undefined) {
+      done(fail({ kind: 'noRunningClusterNodes', text }))
+      return
+    }
+    options.lanes.ask(contact, { name: LEAVE, payload, timeoutMs: LEAVE_TIMEOUT_MS }, (response) => {
+      if (!response.ok) return askFrom(i + 1, response.error.kind)
+      const answer = decodeLeaveAnswer(response.value.payload)
+      if (!answer.ok) return askFrom(i + 1, answer.error)
+      if (answer.value.kind === 'left') return done(ok(undefined))
+      if (answer.value.kind === 'unavailable') return askFrom(i + 1, answer.value.text)
+      if (answer.value.refusal.kind === 'notMember') {
+        if (response.value.from.id === contact.id) return done(ok(undefined))
+        return askFrom(i + 1, 'no other member of this cluster answers')
+      }
+      done(fail({ kind: 'leaveRefused', refusal: answer.value.refusal }))
+    })
+  }
+  askFrom(0, 'no other member is known')
+}
+
+export type AskMembersError =
+  /** The one that was asked runs, and its cluster does not have this node. */
+  | { readonly kind: 'notMember' }
+  /** It runs, and has no majority to ask, or hears another side of a partition. */
+  | { readonly kind: 'unavailable'; readonly text: string }
+  | AskError
+
+const ASK_MS = 10_000 // It waits for its leader before it answers.
+
+/**
+ * Who the members are, as a member says: asked by a node whose application is stopped, and whose own list may be old.
+ * All members, the asking node too.
+ */
+export function askMembers(
+  options: { readonly lanes: Pick<ControlLanes, 'ask'>; readonly id: NodeId; readonly seed: PeerAddress },
+  done: (members: Result<readonly Peer[], AskMembersError>) => void,
+): void {
+  const question = { name: MEMBERSHIP, payload: encodeJson({ id: options.id }), timeoutMs: ASK_MS }
+  options.lanes.ask(options.seed, question, (response) => {
+    if (!response.ok) return done(response)
+    const answer = decodeMembershipAnswer(response.value.payload)
+    if (!answer.ok) return done(fail({ kind: 'unavailable', text: answer.error }))
+    switch (answer.value.kind) {
+      case 'member':
+        return done(ok(answer.value.members))
+      case 'stranger':
+        return done(fail({ kind: 'notMember' }))
+      case 'unknown':
+        return done(fail({ kind: 'unavailable', text: 'no majority answers there, or a partition has not healed' }))
+    }
+  })
+}
+
+export type ForgetError = LeaveRefusal | { readonly kind: 'unavailable'; readonly text: string }
+
+const FORGET_TIMEOUT_MS = 10_000
+
+/** The operator's way to take out a member that will not come back (forget_cluster_node). */
+export function forgetMember(
+  host: { readonly self: { readonly id: NodeId }; readonly node: RaftNode; readonly requests: PeerRequests },
+  id: NodeId,
+  done: (forgotten: Result<undefined, ForgetError>) => void,
+): void {
+  const question: LeaveQuestion = { id, isForget: true }
+  // Asked of ourselves: our own desk knows the way to the leader.
+  host.requests.request(
+    host.self.id,
+    LEAVE,
+    encodeJson(question),
+    (response) => {
+      if (!response.ok) return done(fail({ kind: 'unavailable', text: response.error.text }))
+      const answer = decodeLeaveAnswer(response.value)
+      if (!answer.ok) return done(fail({ kind: 'unavailable', text: answer.error }))
+      if (answer.value.kind === 'left') return done(ok(undefined))
+      done(fail(answer.value.kind === 'refused' ? answer.value.refusal : answer.value))
+    },
+    FORGET_TIMEOUT_MS,
+  )
+}
