@@ -1,4 +1,4 @@
-/** Finds the endpoint of a request, lets in who may use it, and answers. Loaded with the first request. */
+/** Routes a request, authenticates and authorises the caller, and sends the response. Loaded on the first request. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { siteVersion } from '@warren/console'
@@ -34,14 +34,14 @@ export interface ApiOptions extends SessionOptions {
   readonly node: NodeControl
   readonly log: Log
   readonly bodyBytesMax: number
-  /** Told of each change that somebody asked for. */
+  /** Called after each request other than a read. */
   readonly audited?: ((fact: RequestFact) => void) | undefined
-  /** For who has started the first node, if anybody may still use it. */
+  /** The link that creates the first administrator, if this node has issued one. */
   readonly invitation?: () => Invitation | undefined
   readonly cors: CorsOptions
   /** For every response, by lower-case name: `management.csp`, `management.hsts` and `management.headers`. */
   readonly securityHeaders: Readonly<Record<string, string>>
-  /** What requests that say nothing of their own mean: `disable_stats`, `enable_queue_totals`. */
+  /** Default query parameters: `disable_stats` and `enable_queue_totals`. */
   readonly presets: Readonly<Record<string, string>>
 }
 
@@ -51,7 +51,7 @@ const DOCUMENT_PATH = '/api/openapi.json'
 /** RabbitMQ's interval. */
 const SAMPLE_MS = 5_000
 const ATTENTION_MS = 600_000
-/** A name of 255 octets, each percent-encoded twice. */
+/** A name of 255 bytes, each percent-encoded twice. */
 const PARAMETER_LENGTH_MAX = 255 * 5
 
 export class Api {
@@ -64,7 +64,7 @@ export class Api {
   readonly #shared = new SharedAnswers()
   readonly #router = findMyWay({ ignoreTrailingSlash: true, maxParamLength: PARAMETER_LENGTH_MAX })
 
-  /** Who has logged in for a request. */
+  /** The authenticated user of each request, for the audit log. */
   readonly #users = new WeakMap<IncomingMessage, string>()
   /** The reference page and the OpenAPI document by path, generated on the first request. */
   readonly #references = new Map<string, Answer>()
@@ -112,7 +112,7 @@ export class Api {
     return send(withSecurityHeaders(answer, this.#options.securityHeaders), request, response)
   }
 
-  /** As long as somebody asks now and then. */
+  /** Samples the overview's counters until no request has arrived for `SAMPLING_IDLE_MS`. */
   #sample(): void {
     const app = this.#node.app()
     if (Date.now() - this.#askedAtMs > ATTENTION_MS) {
@@ -133,7 +133,7 @@ export class Api {
       return { kind: 'json', status: 500, value: { error: 'internal_error', reason: 'see the log of the node' } }
     }
     const { status, body: value } = error
-    // With a challenge the browser would ask for a password in a window of its own, before the console hears of it.
+    // A challenge would make the browser show its own password dialog instead of the console's.
     const { 'www-authenticate': challenge, ...others } = error.headers
     const headers = asked[CONSOLE_HEADER] === undefined ? error.headers : others
     return value === undefined ? { kind: 'empty', status, headers } : { kind: 'json', status, value, headers }
@@ -189,7 +189,7 @@ export class Api {
   ): Promise<Answer> {
     const { searchParams: query } = url
     const app = this.#app()
-    // A browser that saves definitions as a file sends no header (RabbitMQ).
+    // A browser that downloads definitions cannot send a header (RabbitMQ).
     const auth = url.pathname.includes(`${PREFIX}/definitions`) ? query.get('auth') : null
     const isBasic = auth !== null || request.headers.authorization !== undefined
     const signedIn = isBasic ? undefined : await this.#sessions.visitorOf(app, request)
@@ -198,7 +198,7 @@ export class Api {
     const visitor = signedIn ?? (await visitorOf(app, request, auth === null ? undefined : splitCredentials(auth)))
     this.#users.set(request, visitor.user.name)
     demand(visitor, 'management')
-    // Any node answers the same: first catch up with what was committed before the question.
+    // The read barrier makes every node reflect all changes that were committed before the request.
     await app.barrier()
     const vhost = (parameters['vhost'] ?? '') as VhostName // Looked up.
     if (parameters['vhost'] !== undefined) {
@@ -228,7 +228,7 @@ export class Api {
     }
     const ageMs = ageMsOf(request)
     if (ageMs === 0 || visitor.user.rights !== undefined) return run()
-    // With any change of the metadata, rights among them, it is another question.
+    // The key includes the metadata generation, so that a change of permissions invalidates the cached response.
     return this.#shared.get(`${app.metadata.generation} ${visitor.user.name} ${request.url}`, ageMs, run)
   }
 
@@ -246,21 +246,21 @@ export class Api {
     return reference
   }
 
-  /** Throws HttpRefusal while it is stopped. */
+  /** Throws HttpRefusal while the application is stopped. */
   #app(): AppControl {
     const app = this.#node.app()
-    if (app === undefined) throw unavailable('the application does not run on this node')
+    if (app === undefined) throw unavailable('the application is not running on this node')
     return app
   }
 }
 
-/** How old an answer the console takes, of numbers that it asks for again and again; 0 for all others. */
+/** The maximum age of a cached response that the console accepts when it polls; 0 for other clients. */
 function ageMsOf({ method, headers }: IncomingMessage): number {
   const seconds = /^max-age=(\d{1,2})$/.exec(headers['cache-control'] ?? '')?.[1]
   return method === 'GET' && headers[CONSOLE_HEADER] !== undefined ? Number(seconds ?? 0) * 1000 : 0
 }
 
-/** In RabbitMQ's words, which differ by what is to be done there. */
+/** RabbitMQ's error for a missing vhost depends on the method and the route. */
 function vhostMissing(method: string | undefined, path: string): HttpRefusal {
   if (method !== 'PUT') return notFound()
   return path.includes('permissions/') ? badRequest('vhost_or_user_not_found') : missing('vhost_not_found')

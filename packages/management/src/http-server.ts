@@ -1,6 +1,6 @@
 /**
- * A port for HTTP. What answers is loaded with the first request: a node whose API nobody calls has a port, and no more. A client that asks for
- * too much, or too slowly, is let go.
+ * An HTTP listener. The request handler is loaded on the first request, so an unused API costs no memory. Slow and idle
+ * clients are disconnected.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { createServer as createTlsServer, type ServerOptions } from 'node:https'
@@ -13,7 +13,6 @@ import { accessLine } from './http/access-line.ts'
 import { ConnectionCap } from './http/connection-cap.ts'
 import type { MetricsOptions } from './metrics/metrics.ts'
 
-/** Neither may reject. */
 interface RequestHandler {
   handle(request: IncomingMessage, response: ServerResponse): Promise<void>
 }
@@ -24,21 +23,20 @@ interface PortOptions {
   readonly host: string | undefined
   readonly port: number
   readonly connectionsMax: number
-  /** A client that takes nothing of its answer, or says nothing on an open connection, for this long is let go. */
+  /** A connection is closed when its client neither sends nor reads for this long. */
   readonly idleMs: number
-  /** Told of each answer that has been sent, in a line. */
+  /** Receives a line for the access log after each response. */
   readonly noted?: (line: string) => void
-  /** Undefined: without TLS. */
   readonly tls?: TlsSide
 }
 
 export interface TlsSide {
   readonly options: ServerOptions
-  /** Told of the server before it listens: clients' certificates are judged there. */
+  /** Called before the server listens, to install the check of client certificates. */
   guard(server: TlsServer): void
 }
 
-/** For the headers of a request, and for all of it. */
+/** The time limits for a request's headers and for the whole request. */
 const HEADERS_MS = 10_000
 const REQUEST_MS = 300_000
 
@@ -49,9 +47,9 @@ export class HttpServer {
     const { log, idleMs, tls, noted } = options
     const cap = new ConnectionCap(options.connectionsMax)
     let handler: Promise<RequestHandler> | undefined
-    // Node would close what is quiet for five seconds, just when a monitor asks again on the same connection.
+    // Node's default keep-alive of five seconds would close a connection just when a monitor polls again.
     const limits = { headersTimeout: HEADERS_MS, requestTimeout: REQUEST_MS, keepAliveTimeout: idleMs }
-    /** Answers that a socket is yet to get, in order: a client may ask for several at once. */
+    /** The pending responses of each socket, in order: a client may pipeline requests. */
     const underWay = new WeakMap<Socket, Set<ServerResponse>>()
     const answer = (request: IncomingMessage, response: ServerResponse): void => {
       cap.requested(request, response)
@@ -76,7 +74,7 @@ export class HttpServer {
     this.#server.on('connection', (socket: Socket) => cap.accepted(socket))
     this.#server.setTimeout(idleMs, (socket: Socket) => {
       const [first] = underWay.get(socket) ?? []
-      // The client has said all, and waits for us: an import takes as long as it takes. The answer starts the time anew.
+      // The client is not idle while it waits for the node, for example during a long import.
       const isOurTurn = first?.req.complete === true && !first.headersSent
       if (!isOurTurn) socket.destroy()
     })
@@ -87,7 +85,7 @@ export class HttpServer {
     return HttpServer.#listen(options, async () => new (await import('./api.ts')).Api(options))
   }
 
-  /** Prometheus' scrapes; rejects as `listenForApi`. */
+  /** The Prometheus endpoint. Rejects like `listenForApi`. */
   static listenForMetrics(options: PortOptions & MetricsOptions): Promise<HttpServer> {
     return HttpServer.#listen(options, async () => new (await import('./metrics/metrics.ts')).Metrics(options))
   }
@@ -111,7 +109,7 @@ export class HttpServer {
     return typeof address === 'object' && address !== null ? address.port : 0
   }
 
-  /** Answers that are under way are broken off. */
+  /** Aborts responses in progress. */
   close(): void {
     this.#server.close()
     this.#server.closeAllConnections()

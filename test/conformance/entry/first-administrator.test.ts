@@ -34,7 +34,7 @@ test('the link makes one administrator, who is signed in, and no second', async 
   const me = await fetch(`${origin}/api/whoami`, { headers: { cookie, 'x-warren-console': '1' } })
   expect(await me.json()).toEqual({ name: 'anna', tags: ['administrator'] })
   expect(await cluster.node(1).mustCtl('list_user_permissions', '--quiet', 'anna')).toContain('/\t.*\t.*\t.*')
-  expect(await (await post(link, { username: 'eve', password: 'secret' })).text()).toContain('holds no longer')
+  expect(await (await post(link, { username: 'eve', password: 'secret' })).text()).toContain('no longer valid')
   expect(await cluster.node(1).mustCtl('list_users', '--quiet')).not.toContain('eve')
 })
 

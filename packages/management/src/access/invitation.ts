@@ -1,12 +1,12 @@
 /**
- * For whoever has started the first node of a cluster: its log has a link by which one administrator can be made, once, from wherever the node can
- * be reached. Without it that takes a shell on the node's machine, for guest logs in from there only.
+ * The first node of a new cluster logs a link that creates one administrator from any host. Otherwise that would need a
+ * shell on the node, because guest may log in only from localhost.
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import type { NodeId } from '@warren/kernel'
 import type { AppControl } from '@warren/operations'
 
-/** Below the console's address, with `?key=`. */
+/** Relative to the console's URL, and followed by `?key=`. */
 export const INVITATION_PATH = '/first-administrator'
 const HOLDS_MS = 30 * 60_000
 const GUEST = 'guest'
@@ -17,32 +17,32 @@ export class Invitation {
   readonly #founder: NodeId
   #isTaken = false
 
-  /** `founder`: the node that it was made on. */
+  /** `founder` is the node that issues the link. */
   constructor(founder: NodeId) {
     this.#founder = founder
   }
 
-  /** No longer once there is an administrator besides guest, nor when the node has gone over to another cluster. */
+  /** False once an administrator other than guest exists, or the node has joined another cluster. */
   holds(app: AppControl, key: string): boolean {
     const [given, right] = [Buffer.from(key), Buffer.from(this.key)]
     if (given.length !== right.length || !timingSafeEqual(given, right)) return false
     return !this.#isTaken && Date.now() < this.endsAtMs && isFresh(app, this.#founder)
   }
 
-  /** False when somebody else was faster. */
+  /** Returns false if another request is already using the link. */
   take(): boolean {
     if (this.#isTaken) return false
     this.#isTaken = true
     return true
   }
 
-  /** What was to be made could not be. */
+  /** Makes the link usable again after creating the user has failed. */
   giveBack(): void {
     this.#isTaken = false
   }
 }
 
-/** Nobody has made an administrator in the cluster that this node has founded. */
+/** Whether this node founded the cluster, and guest is still the only administrator. */
 export function isFresh({ metadata }: AppControl, founder: NodeId): boolean {
   const [oldest] = [...metadata.members()]
   const administrators = [...metadata.users()].filter(({ tags }) => tags.includes('administrator'))

@@ -1,4 +1,4 @@
-/** Notes that a browser keeps and only nodes of the cluster can read or write: what they say need not be kept here. */
+/** Encrypts cookies with a key that all nodes share, so that no node has to store sessions. */
 import { createCipheriv, createDecipheriv, randomBytes, scrypt } from 'node:crypto'
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 
@@ -6,13 +6,13 @@ const KEY_BYTES = 32
 const CIPHER = 'aes-256-gcm'
 const START_BYTES = 12
 const TAG_BYTES = 16
-/** Browsers drop a cookie of more than 4,096 octets. */
+/** Browsers drop a cookie of more than 4,096 bytes. */
 export const NOTE_LENGTH_MAX = 3_900
 
 export class Seals {
   readonly #secret: () => Uint8Array
   #key: Promise<Buffer> | undefined
-  /** What that was made of. */
+  /** The secret from which `#key` was derived. */
   #keySecret: Uint8Array | undefined
 
   /** `secret` is shared by the nodes of the cluster. */
@@ -20,7 +20,7 @@ export class Seals {
     this.#secret = secret
   }
 
-  /** Slow to make, so that nobody finds the cluster's secret by trying what may have sealed their own note. */
+  /** The derivation is slow, so that a user cannot find the cluster's secret from a cookie by brute force. */
   key(): Promise<Buffer> {
     const secret = this.#secret()
     if (secret !== this.#keySecret) this.#key = undefined
@@ -33,16 +33,16 @@ export class Seals {
     return this.#key
   }
 
-  /** In letters for a cookie. `purpose`: it can be opened with the same alone. */
+  /** Returns base64url. Decryption succeeds only with the same `purpose`. */
   async seal(text: string, purpose: string): Promise<string> {
     const start = randomBytes(START_BYTES)
     const cipher = createCipheriv(CIPHER, await this.key(), start).setAAD(Buffer.from(purpose))
-    // A token has six bits in each letter: packed it takes no more room than before it was sealed.
+    // A token is base64 already. Compression offsets the growth from encoding it again.
     const sealed = Buffer.concat([cipher.update(deflateRawSync(text)), cipher.final()])
     return Buffer.concat([start, cipher.getAuthTag(), sealed]).toString('base64url')
   }
 
-  /** Undefined: sealed by nobody of this cluster, or for something else. */
+  /** Returns undefined unless this cluster encrypted the value for the same purpose. */
   async open(note: string, purpose: string): Promise<string | undefined> {
     const sealed = Buffer.from(note, 'base64url')
     const contentAt = START_BYTES + TAG_BYTES

@@ -1,7 +1,7 @@
 /**
- * Sign-ins of the console. A session is a note in a cookie: any node of the cluster can check it, none keeps it. Of a user of the cluster it is
- * signed, and ends with its time, with another password and with the user. Who is known elsewhere (to a service, by a token) has to be asked about
- * again each time: that note holds what was signed in with, sealed so that only nodes can read it.
+ * Console sessions. A session is a cookie that any node can verify and none stores. For an internal user the cookie is
+ * signed, and becomes invalid when it expires, the password changes or the user is deleted. A user of an authentication
+ * backend is authenticated again on every request, so that cookie holds the encrypted credentials.
  */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
@@ -22,25 +22,25 @@ export interface SessionOptions {
   readonly sessionMs: number
   readonly pathPrefix: string
   readonly restrictions: Restrictions
-  /** Undefined: people sign in with a name and a password. */
+  /** Undefined without single sign-on. */
   readonly provider?: IdentityProvider | undefined
 }
 
-/** The console's requests carry it. A page of another site cannot send it along. */
+/** The console sends this header with every request. A page of another site cannot. */
 export const CONSOLE_HEADER = 'x-warren-console'
 const READING = new Set(['GET', 'HEAD'])
-/** In place of a name; no name looks so in base64url. */
+/** Takes the place of the username in an encrypted cookie. It is not a base64url character. */
 const SEALED = '~'
-/** A token that ends within this time is renewed first. */
+/** A token that expires within this time is refreshed before it is used. */
 const RENEWED_BEFORE_MS = 30_000
 
-/** What is sealed: with a grant in place of a password where the provider has signed the user in. */
+/** The content of an encrypted cookie. After single sign-on, the password is the access token. */
 type Outsider = readonly [user: string, password: string, grant?: Omit<Grant, 'token'>]
 
 export class Sessions {
   readonly #options: SessionOptions
   readonly #seals: Seals
-  /** For answers to requests whose token was renewed. */
+  /** The new cookie of each request whose token was refreshed. */
   readonly #renewed = new WeakMap<IncomingMessage, string>()
 
   constructor(options: SessionOptions, seals: Seals) {
@@ -48,19 +48,19 @@ export class Sessions {
     this.#seals = seals
   }
 
-  /** The header `set-cookie` for who has just proved to be `user`. */
+  /** Returns the `set-cookie` header for an internal user who has just authenticated. */
   async begin(app: AppControl, request: IncomingMessage, user: UserRecord): Promise<string> {
     const endsAt = this.#endsAt()
     const note = `${Buffer.from(user.name).toString('base64url')}.${endsAt}.${await this.#sign(user, endsAt)}`
     return this.#cookie(app, request, note, endsAt)
   }
 
-  /** The same for who is known elsewhere; `credentials` were right just now. */
+  /** Like `begin`, for a user of an authentication backend. */
   beginOutside(app: AppControl, request: IncomingMessage, { user, password }: Credentials): Promise<string> {
     return this.#sealedCookie(app, request, [user, password], this.#endsAt())
   }
 
-  /** The same for whom the provider has signed in. */
+  /** Like `begin`, after single sign-on. */
   beginGranted(app: AppControl, request: IncomingMessage, { token, ...grant }: Grant): Promise<string> {
     return this.#sealedCookie(app, request, ['', token, grant], this.#endsAt())
   }
@@ -69,13 +69,13 @@ export class Sessions {
     return this.#cookie(app, request, '', '0')
   }
 
-  /** Whether the provider has signed this user in. */
+  /** Whether the session comes from single sign-on. */
   async isGranted(app: AppControl, request: IncomingMessage): Promise<boolean> {
     const [name, endsAt = '', sealed = ''] = cookieOf(request, cookieName(app))?.split('.') ?? []
     return name === SEALED && (await this.#outsider(endsAt, sealed))?.[2] !== undefined
   }
 
-  /** Undefined when the request brings none that holds. Throws HttpRefusal when another site may have sent it. */
+  /** Returns undefined without a valid session. Throws HttpRefusal for a possible cross-site request. */
   async visitorOf(app: AppControl, request: IncomingMessage): Promise<Visitor | undefined> {
     const [name, endsAt, signature] = cookieOf(request, cookieName(app))?.split('.') ?? []
     if (name === undefined || endsAt === undefined || signature === undefined) return undefined
@@ -98,12 +98,12 @@ export class Sessions {
     return admitted.ok ? { user: admitted.value, password: undefined, peerHost } : undefined
   }
 
-  /** The header `set-cookie` for the answer to a request whose session has another note by now. */
+  /** Returns the `set-cookie` header if the request's token was refreshed. */
   renewedCookie(request: IncomingMessage): string | undefined {
     return this.#renewed.get(request)
   }
 
-  /** Undefined when they do not log in any more: a token has its own end. */
+  /** Returns undefined if the credentials are no longer accepted, for example because the token has expired. */
   #outsideVisitor(app: AppControl, request: IncomingMessage, [user, password]: Outsider): Promise<Visitor | undefined> {
     return visitorOf(app, request, { user, password }).catch((error: unknown) => {
       if (error instanceof HttpRefusal && error.status === 401) return undefined
@@ -111,7 +111,7 @@ export class Sessions {
     })
   }
 
-  /** With another token where that one ends soon and the provider gives the next. */
+  /** Refreshes a token that is about to expire. */
   async #fresh(app: AppControl, request: IncomingMessage, outsider: Outsider, endsAt: string): Promise<Outsider> {
     const { renewal, endsAtMs } = outsider[2] ?? {}
     const { provider } = this.#options
@@ -123,13 +123,13 @@ export class Sessions {
       this.#renewed.set(request, await this.#sealedCookie(app, request, next, endsAt))
       return next
     } catch {
-      return outsider // The provider has logged why; the token counts for as long as it says.
+      return outsider // The provider has logged the error. The old token is valid until it expires.
     }
   }
 
   async #outsider(endsAt: string, sealed: string): Promise<Outsider | undefined> {
     const text = await this.#seals.open(sealed, endsAt)
-    return text === undefined ? undefined : (JSON.parse(text) as Outsider) // As it was sealed.
+    return text === undefined ? undefined : (JSON.parse(text) as Outsider) // Written by a node.
   }
 
   async #sealedCookie(app: AppControl, request: IncomingMessage, outsider: Outsider, endsAt: string): Promise<string> {
@@ -137,7 +137,7 @@ export class Sessions {
     const seal = async (content: Outsider) =>
       `${SEALED}.${endsAt}.${await this.#seals.seal(JSON.stringify(content), endsAt)}`
     let note = await seal(outsider)
-    // Without the means of renewal it ends earlier, and may fit.
+    // Without the refresh token the session ends earlier, but the cookie may fit.
     if (note.length > NOTE_LENGTH_MAX && grant?.renewal !== undefined)
       note = await seal([user, password, { ...grant, renewal: undefined }])
     if (note.length > NOTE_LENGTH_MAX) throw badRequest('the token is too large for a session cookie')
@@ -160,18 +160,18 @@ export class Sessions {
   }
 }
 
-/** For cookies that a browser may send back over TLS alone. */
+/** Returns the Secure attribute if the request came over TLS. */
 export function secureMark({ socket }: IncomingMessage): string {
   return (socket as Partial<TLSSocket>).encrypted === true ? '; Secure' : ''
 }
 
-/** Another site can send a cookie along, but not this header. */
+/** Prevents cross-site request forgery: another site can make the browser send the cookie, but not this header. */
 export function demandConsole({ method = '', headers }: IncomingMessage): void {
   if (READING.has(method) || headers[CONSOLE_HEADER] !== undefined) return
-  throw new HttpRefusal(403, { error: 'forbidden', reason: `a session needs the header ${CONSOLE_HEADER}` })
+  throw new HttpRefusal(403, { error: 'forbidden', reason: `a request with a session cookie requires the header ${CONSOLE_HEADER}` })
 }
 
-/** Cookies know no ports: two clusters of one machine have one each. The oldest member stays as long as any. */
+/** Cookies are not separated by port, so the name identifies the cluster by its oldest member. */
 export function cookieName(app: AppControl): string {
   const oldest = [...app.metadata.members()][0]?.id ?? ''
   return `warren-${createHash('sha256').update(oldest).digest('hex').slice(0, 12)}`

@@ -1,6 +1,6 @@
 /**
- * Signs people in to the console by an identity provider: the browser goes there, and comes back with a code that the node exchanges for a token.
- * Until then all that has to be remembered is a sealed cookie; without it a code is worth nothing to anybody.
+ * Single sign-on for the console. The browser visits the identity provider and returns with a code, which the node
+ * exchanges for a token. The state in between is an encrypted cookie, without which the code is useless.
  */
 import { randomBytes } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
@@ -13,10 +13,10 @@ import type { Seals } from './seals.ts'
 import { cookieName, cookieOf, type Sessions, secureMark } from './sessions.ts'
 import { has, visitorOf } from './visitor.ts'
 
-/** RabbitMQ's: providers know these addresses of a cluster already. */
+/** RabbitMQ's callback paths, which are already registered with the identity providers of existing clusters. */
 export const SIGNED_IN_PATH = '/js/oidc-oauth/login-callback.html'
 export const SIGNED_OUT_PATH = '/js/oidc-oauth/logout-callback.html'
-/** From there to the console. */
+/** The console's URL, relative to the callback paths. */
 const HOME = '../../'
 const UNDER_WAY_SECONDS = 600
 const PAGE_LENGTH_MAX = 2_000
@@ -25,11 +25,11 @@ interface UnderWay {
   readonly state: string
   readonly verifier: string
   readonly returnTo: string
-  /** Where the user was: `#/queues`. */
+  /** The console page to return to: `#/queues`. */
   readonly place: string
 }
 
-/** What the console is told, and says in its own words. */
+/** The error codes that the console translates into messages. */
 type Problem = 'denied' | 'late' | 'provider' | 'refused' | 'rights'
 
 export interface SingleSignOnOptions {
@@ -47,7 +47,7 @@ export class SingleSignOn {
     this.#options = options
   }
 
-  /** Where the console has to send its user. `page`: its own address, which only the browser knows for sure. */
+  /** Responds with the provider's sign-in URL. `page` is the console's URL as the browser sees it. */
   async begin(app: AppControl, request: IncomingMessage, page: string): Promise<Answer> {
     const { provider, seals, log } = this.#options
     const { hash: place } = pageAddress(page)
@@ -68,7 +68,7 @@ export class SingleSignOn {
     return { kind: 'json', value: { address }, headers: { 'set-cookie': this.#cookie(app, request, note) } }
   }
 
-  /** The browser has come back. */
+  /** Handles the callback from the identity provider. */
   async finish(app: AppControl, request: IncomingMessage, query: URLSearchParams): Promise<Answer> {
     const { provider, sessions, log } = this.#options
     const underWay = await this.#underWay(app, request)
@@ -96,23 +96,23 @@ export class SingleSignOn {
     return goTo(`${HOME}${underWay.place}`, { 'set-cookie': cookie })
   }
 
-  /** Where to send whom the provider had signed in, and who signs out here; undefined: nowhere. */
+  /** Returns the provider's sign-out URL, if it has one. */
   async goodbye(page: string): Promise<string | undefined> {
     try {
       return await this.#options.provider.signOutAddress(beside(page, SIGNED_OUT_PATH))
     } catch {
-      return undefined // It has logged why; here the user is signed out all the same.
+      return undefined // The provider has logged the error. The local session ends anyway.
     }
   }
 
   async #underWay(app: AppControl, request: IncomingMessage): Promise<UnderWay | undefined> {
     const note = cookieOf(request, `${cookieName(app)}-sign-in`)
     const text = note === undefined ? undefined : await this.#options.seals.open(note, 'sign-in')
-    const underWay = text === undefined ? undefined : (JSON.parse(text) as UnderWay & { readonly endsAtMs: number }) // As it was sealed.
+    const underWay = text === undefined ? undefined : (JSON.parse(text) as UnderWay & { readonly endsAtMs: number }) // Written by a node.
     return underWay !== undefined && underWay.endsAtMs > Date.now() ? underWay : undefined
   }
 
-  /** Lax: the request that needs it comes from a page of the provider. */
+  /** SameSite must be Lax, because the callback comes from the provider's site. */
   #cookie(app: AppControl, request: IncomingMessage, value: string): string {
     const path = `${this.#options.pathPrefix}${SIGNED_IN_PATH}`
     const name = `${cookieName(app)}-sign-in`
@@ -134,7 +134,7 @@ function beside(page: string, path: string): string {
 
 function pageAddress(page: string): URL {
   const address = page.length > PAGE_LENGTH_MAX ? null : URL.parse(page)
-  if (address === null || !/^https?:$/.test(address.protocol)) throw badRequest('page: not the address of the console')
+  if (address === null || !/^https?:$/.test(address.protocol)) throw badRequest('"page" must be the HTTP or HTTPS URL of the console')
   address.search = ''
   return address
 }

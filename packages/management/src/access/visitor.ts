@@ -1,4 +1,4 @@
-/** Who asks, and what the tags and permissions of that user allow (RabbitMQ: Access and Permissions of the management plugin). */
+/** Authenticates the caller, and checks user tags and permissions as RabbitMQ's management plugin does. */
 import type { IncomingMessage } from 'node:http'
 import { mayAccess, mayEnter, type OutsideRights, type Principal, type ResourceKind } from '@warren/broker'
 import type { VhostName } from '@warren/kernel'
@@ -8,12 +8,12 @@ import { HttpRefusal, notAuthorised } from '../http/refusal.ts'
 
 export interface Visitor {
   readonly user: Principal
-  /** Undefined: signed in to the console. */
+  /** Undefined for a console session. */
   readonly password: string | undefined
   readonly peerHost: string
 }
 
-/** What an endpoint needs beyond a login. */
+/** The user tag that a route requires. */
 export type Need = 'management' | 'monitoring' | 'policymaker' | 'administrator'
 
 const CHALLENGE = { 'www-authenticate': 'Basic realm="RabbitMQ Management"' }
@@ -23,7 +23,7 @@ const REFUSED_TEXTS: { readonly [need in Need]: string } = {
   policymaker: 'User not authorised to access object',
   administrator: 'Not administrator user',
 }
-/** Each tag holds what those before it give, but for the policymaker, who does not monitor. */
+/** The user tags that satisfy each requirement. */
 const TAGS: { readonly [need in Need]: readonly string[] } = {
   management: ['management', 'policymaker', 'monitoring', 'administrator'],
   monitoring: ['monitoring', 'administrator'],
@@ -31,7 +31,7 @@ const TAGS: { readonly [need in Need]: readonly string[] } = {
   administrator: ['administrator'],
 }
 
-/** Throws HttpRefusal for who does not log in rightly. */
+/** Throws HttpRefusal if authentication fails. */
 export async function visitorOf(
   app: AppControl,
   request: IncomingMessage,
@@ -49,7 +49,7 @@ export async function visitorOf(
   throw new HttpRefusal(401, { error: 'not_authorized', reason: 'Login failed' }, CHALLENGE)
 }
 
-/** What is not known is refused: a backend outside of the cluster is asked beforehand. */
+/** An authentication backend refuses a vhost that it has not looked up, so all vhosts are looked up in advance. */
 async function learnVhosts(app: AppControl, user: Principal, rights: OutsideRights): Promise<void> {
   for (const { name } of app.metadata.vhosts()) mayEnter(app.metadata, user, name)
   await new Promise<void>((settled) => rights.settle(settled))
@@ -58,7 +58,7 @@ async function learnVhosts(app: AppControl, user: Principal, rights: OutsideRigh
 function credentialsOf(request: IncomingMessage): { user: string; password: string } | undefined {
   const header = request.headers.authorization
   if (header === undefined) return undefined
-  // A token says itself whose it is (RabbitMQ).
+  // The username is part of the token (RabbitMQ).
   const token = /^bearer +(\S+) *$/i.exec(header)?.[1]
   if (token !== undefined) return { user: '', password: token }
   const encoded = /^basic +([A-Za-z0-9+/=_-]+) *$/i.exec(header)?.[1]
@@ -83,7 +83,7 @@ export function demand(visitor: Visitor, need: Need): void {
   if (!has(visitor, need)) throw notAuthorised(REFUSED_TEXTS[need])
 }
 
-/** An administrator sees every vhost, the others those in which they have permissions. */
+/** An administrator sees every vhost. Other users see those in which they have permissions. */
 export function maySee(app: AppControl, visitor: Visitor, vhost: VhostName): boolean {
   return has(visitor, 'administrator') || mayEnter(app.metadata, visitor.user, vhost)
 }
@@ -92,7 +92,7 @@ export function demandVhost(app: AppControl, visitor: Visitor, vhost: VhostName)
   if (!maySee(app, visitor, vhost)) throw notAuthorised('User not authorised to access virtual host')
 }
 
-/** By permissions, which administrators need as everybody does. */
+/** Checks a permission on a queue or exchange. Administrators need it too. */
 export async function demandAccess(
   app: AppControl,
   { user }: Visitor,

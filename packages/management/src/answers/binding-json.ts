@@ -1,4 +1,4 @@
-/** A binding as the HTTP API shows it, with the key that names it in paths. */
+/** The JSON of a binding, and the key that identifies it in paths. */
 import { createHash } from 'node:crypto'
 import { exactInteger, tableToPlain } from '@warren/codec'
 import type { BindingRecord, Json, QueueRecord } from '@warren/model'
@@ -6,7 +6,7 @@ import type { JsonObject } from '../http/request-body.ts'
 
 const HASH_BYTES = 4
 
-/** `~` for an empty routing key; arguments add a hash of them, for which any one will do that stays the same. */
+/** `~` stands for an empty routing key. Arguments add a hash, which need not equal RabbitMQ's. */
 export function propertiesKey({
   routingKey,
   arguments: table,
@@ -17,19 +17,19 @@ export function propertiesKey({
   return `${quoted(routingKey)}~${hash}`
 }
 
-/** Percent-encoded but for letters, digits, `.`, `-` and `_`; a space is a plus. */
+/** Percent-encodes everything except letters, digits, `.`, `-` and `_`. A space becomes a plus. */
 export function quoted(text: string): string {
   return encodeURIComponent(text)
     .replace(/[!'()*~]/g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`)
     .replaceAll('%20', '+')
 }
 
-/** As the last part of an address; `~`, which stands for an empty key, stays. */
+/** Encodes a properties key for a URL, keeping `~`. */
 export function quotedKey(key: string): string {
   return quoted(key).replaceAll('%7E', '~')
 }
 
-/** Whether a path names the binding: a key may come with its escapes or without them. */
+/** Whether `given` identifies the binding. Clients send the key with or without its percent-encoding. */
 export function isKeyOf(binding: BindingRecord, given: string): boolean {
   const key = propertiesKey(binding)
   return key === given || unquoted(key) === unquoted(given)
@@ -39,7 +39,7 @@ function unquoted(text: string): string {
   try {
     return decodeURIComponent(text.replaceAll('+', ' '))
   } catch {
-    return text // No escapes: a percent sign as such.
+    return text // The text has a literal percent sign.
   }
 }
 

@@ -1,4 +1,4 @@
-/** Connections, channels and consumers as the HTTP API shows them, out of the rows that all nodes give. */
+/** The JSON of connections, channels and consumers, built from the rows that the nodes report. */
 
 import type { QueueConsumerFacts } from '@warren/broker'
 import { exactInteger, tableToPlain } from '@warren/codec'
@@ -7,7 +7,7 @@ import { type Members, parseProcessId, type Row } from '@warren/operations'
 import type { JsonObject } from '../http/request-body.ts'
 import type { Counters, GrowthOf } from './rates.ts'
 
-/** `[["x","longstr","y"]]`, as rows have tables, to `{"x":"y"}`. */
+/** Converts a row's field table `[["x","longstr","y"]]` to `{"x":"y"}`. */
 export function plainTable(typed: Json | undefined): JsonObject {
   const plain = new Map<string, Json>()
   for (const entry of listOf(typed)) {
@@ -55,7 +55,7 @@ export function connectionJson(row: Row, growthOf: GrowthOf): JsonObject {
   }
 }
 
-/** `127.0.0.1:53072 -> 127.0.0.1:5672 (1)`; the name of a connection without the number. */
+/** Parses a channel name such as `127.0.0.1:53072 -> 127.0.0.1:5672 (1)`. A connection name has no number. */
 export function channelEnds(name: string): {
   peer_host: string
   peer_port: number
@@ -105,17 +105,17 @@ function channelCounters(row: Row): Counters {
   }
 }
 
-/** 0 where an older node does not tell. */
+/** Nodes of an older release do not report every column. */
 function numberOf(row: Row, name: string): number {
   return Number(row[name] ?? 0)
 }
 
-/** `users`: of the channels, by their names. */
+/** `users` maps channel names to usernames. */
 export function consumerJson(row: Row, users: ReadonlyMap<string, Json>, growthOf: GrowthOf): JsonObject {
   const channel = String(row['channel_name'])
   return {
     ...pick(row, 'ack_required active activity_status consumer_tag exclusive prefetch_count'),
-    ...nullable(row, 'messages_unacknowledged'), // An older node does not tell.
+    ...nullable(row, 'messages_unacknowledged'), // Nodes of an older release do not report it.
     arguments: plainTable(row['arguments']),
     channel_details: channelDetails(channel, nodeOf(row['channel_pid']), users.get(channel) ?? ''),
     queue: { name: row['queue_name'] ?? '', vhost: row['vhost'] ?? '' },
@@ -123,7 +123,7 @@ export function consumerJson(row: Row, users: ReadonlyMap<string, Json>, growthO
   }
 }
 
-/** Not RabbitMQ's. An older node does not tell. */
+/** Specific to Warren. Nodes of an older release do not report these counters. */
 function consumerStatistics(row: Row, growthOf: GrowthOf): JsonObject {
   const { delivered: deliver, acknowledged: ack } = row
   if (typeof deliver !== 'number' || typeof ack !== 'number') return {}
@@ -132,7 +132,7 @@ function consumerStatistics(row: Row, growthOf: GrowthOf): JsonObject {
   return { message_stats: growth.details(counters, 'msg_rates') }
 }
 
-/** As the queue's leader knows it. */
+/** A consumer as the queue's leader reports it. */
 export function queueConsumerJson(consumer: QueueConsumerFacts, queue: QueueRecord, members: Members): JsonObject {
   const nodeId = consumer.connectionId.split(':')[0]
   const node = [...members.values()].find(({ id }) => id === nodeId)?.name ?? ''
@@ -157,7 +157,7 @@ function pick(row: Row, names: string): Record<string, Json> {
   return Object.fromEntries(names.split(' ').map((name) => [name, row[name] ?? '']))
 }
 
-/** What is blank in ctl's lists is null here. */
+/** An empty column becomes null. */
 function nullable(row: Row, names: string): Record<string, Json> {
   return Object.fromEntries(names.split(' ').map((name) => [name, row[name] === '' ? null : (row[name] ?? null)]))
 }

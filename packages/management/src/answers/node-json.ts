@@ -1,4 +1,4 @@
-/** A node as the HTTP API shows it. */
+/** The JSON of a node. */
 import { AUTH_MECHANISMS } from '@warren/broker'
 import type { Json, MemberRecord } from '@warren/model'
 import type { ListenerSnapshot, NodeSnapshot, NodeTotals } from '@warren/operations'
@@ -34,7 +34,7 @@ export function listenerJson({ interface: address, port, protocol }: ListenerSna
   }
 }
 
-/** The path of an HTTP port, as the page with all ports shows it. The port is a text (RabbitMQ). */
+/** RabbitMQ's web contexts, one per HTTP listener. The port is a string. */
 export function contextsJson(listeners: readonly ListenerSnapshot[], node: string): Json[] {
   return listeners
     .filter(({ protocol }) => protocol.startsWith('http'))
@@ -59,10 +59,10 @@ export function churn(totals: NodeTotals): Counters {
 
 export interface NodeFacts {
   readonly member: MemberRecord
-  /** Undefined when it is down, or does not answer. */
+  /** Undefined if the node is down or does not respond. */
   readonly snapshot: NodeSnapshot | undefined
   readonly totals: NodeTotals | undefined
-  /** Those that it cannot reach. */
+  /** The nodes that this node cannot reach. */
   readonly partitions: readonly string[]
 }
 
@@ -144,7 +144,7 @@ export function memoryCategoriesJson({ memory }: NodeSnapshot): JsonObject {
   }
 }
 
-/** Parts by name, and the whole. */
+/** The memory use by category, and the total. */
 export function memoryJson({ memory }: NodeSnapshot): JsonObject {
   const { totalBytes } = memory
   return {

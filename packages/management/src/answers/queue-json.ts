@@ -1,4 +1,4 @@
-/** A queue as the HTTP API shows it. */
+/** The JSON of a queue. */
 import { exactInteger, tableToPlain } from '@warren/codec'
 import type { Json, QueueRecord } from '@warren/model'
 import {
@@ -16,7 +16,7 @@ import {
 import type { JsonObject } from '../http/request-body.ts'
 import type { Counters, GrowthOf } from './rates.ts'
 
-/** What the metadata tells. */
+/** The fields that come from the metadata. */
 export function queueBasics({ record, members }: Pick<QueueView, 'record' | 'members'>): Record<string, Json> {
   return {
     arguments: tableToPlain(record.arguments, exactInteger) as Json,
@@ -33,7 +33,7 @@ export function queueBasics({ record, members }: Pick<QueueView, 'record' | 'mem
   }
 }
 
-/** Of a quorum queue. */
+/** Only quorum queues have these fields. */
 function memberFields(record: QueueRecord, members: QueueView['members']): JsonObject {
   const replicas = quorumMembers(record)
   if (replicas === undefined) return {}
@@ -49,7 +49,7 @@ export function queueWithoutStatistics(view: QueueView): JsonObject {
 
 function policyFields({ record, definition }: QueueView): JsonObject {
   return {
-    effective_policy_definition: (definition ?? {}) as Json, // It was JSON.
+    effective_policy_definition: (definition ?? {}) as Json, // Parsed from JSON.
     operator_policy: record.operatorPolicy ?? null,
     policy: record.policy ?? null,
   }
@@ -99,21 +99,21 @@ function numbers(record: QueueRecord, statistics: StatisticsJson, growthOf: Grow
     message_bytes: messageBytes,
     message_bytes_ready: messageBytesReady,
     message_bytes_unacknowledged: messageBytesUnacknowledged,
-    // As RabbitMQ 4.3 has it of quorum queues.
+    // RabbitMQ 4.3 has this field for quorum queues.
     ...(record.settings.retry === undefined ? {} : { messages_delayed: statistics.messagesDelayed ?? 0 }),
     ...(statistics.messagesDeadLettered === undefined ? {} : { messages_dlx: statistics.messagesDeadLettered }),
     ...(statistics.messageGroups === undefined ? {} : { message_groups: statistics.messageGroups }),
     storage_version: 2,
     ...contentPlaces(statistics),
     ...contents(statistics),
-    // Not RabbitMQ's: of the message that waits longest.
+    // Specific to Warren.
     oldest_message_age_seconds: statistics.oldestWaitMs === undefined ? null : statistics.oldestWaitMs / 1000,
     ...seenFields(statistics),
     ...(hasActivity(counters) ? { message_stats: growth.details(counters, 'msg_rates', statistics.recent) } : {}),
   }
 }
 
-/** Not RabbitMQ's: of a queue that takes an id once. */
+/** Specific to Warren, for queues with deduplication. */
 function seenFields({ duplicates, idsRemembered }: StatisticsJson): JsonObject {
   if (duplicates === undefined || idsRemembered === undefined) return {}
   return { messages_deduplicated: duplicates, deduplication_ids: idsRemembered }

@@ -1,7 +1,4 @@
-/**
- * The order of a list of queues by one of their fields, without an answer for each: of thousands only those of one page are shown. Who goes
- * through all of them stops every few hundred, so that clients and heartbeats come in between.
- */
+/** Sorts queues by one field without building the JSON of each, because only one page of thousands is returned. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { QueueRecord } from '@warren/model'
 import {
@@ -14,15 +11,15 @@ import {
   type StatisticsJson,
 } from '@warren/operations'
 
-/** Some milliseconds. */
+/** Processing this many takes a few milliseconds. */
 const LOOKED_AT_ONCE = 1_000
 
 type Key = string | number | undefined
 
 export interface QueueOrder {
-  /** Whether the leaders have to be asked. */
+  /** Whether the key needs statistics from the queue leaders. */
   readonly needsNumbers: boolean
-  /** Undefined where the answer has no such field: those come first. */
+  /** Returns undefined if the queue has no such field. These queues sort first. */
   readonly keyOf: (record: QueueRecord, members: Members, numbers: StatisticsJson | undefined) => Key
 }
 
@@ -35,7 +32,7 @@ const ofNumbers = (keyOf: (numbers: StatisticsJson) => Key): QueueOrder => ({
   keyOf: (_record, _members, numbers) => (numbers === undefined ? undefined : keyOf(numbers)),
 })
 
-/** By the names of the fields in the answer. */
+/** By JSON field name. */
 const ORDERS: ReadonlyMap<string, QueueOrder> = new Map([
   ['name', ofRecord(({ name }) => name)],
   ['vhost', ofRecord(({ vhost }) => vhost)],
@@ -67,7 +64,7 @@ function stateOf(record: QueueRecord, members: Members, statistics: StatisticsJs
   return typeof state === 'string' ? state : 'syncing'
 }
 
-/** Undefined for a field that takes the whole answer. */
+/** Returns undefined if sorting by the field needs the whole JSON. */
 export function queueOrder(field: string): QueueOrder | undefined {
   return ORDERS.get(field)
 }
@@ -79,7 +76,7 @@ export interface Ordered {
   readonly isReversed: boolean
 }
 
-/** Equal ones stay in their order, or are reversed with the rest (RabbitMQ). */
+/** The sort is stable, and reversing also reverses ties (RabbitMQ). */
 export async function inOrder(order: QueueOrder, { records, members, numbers, isReversed }: Ordered) {
   const values: Key[] = []
   for (const record of records) {
@@ -94,10 +91,10 @@ export async function inOrder(order: QueueOrder, { records, members, numbers, is
     return difference === 0 ? left - right : difference
   })
   if (isReversed) places.reverse()
-  return Array.from(places, (place) => records[place] as QueueRecord) // One place for each.
+  return Array.from(places, (place) => records[place] as QueueRecord) // Within bounds.
 }
 
-/** Numbers are their own; words have the place of the word among all that there are. */
+/** Maps keys to numbers in the same order: a string becomes its rank among all the strings. */
 function ranksOf(values: readonly Key[]): Float64Array {
   const words = new Set<string>()
   for (const value of values) if (typeof value === 'string') words.add(value)

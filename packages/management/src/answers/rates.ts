@@ -1,21 +1,21 @@
 /**
- * Rates and history of counters. A look is kept every five seconds at most, RabbitMQ's interval, and only of what somebody asks for: a rate is
- * the growth between two looks.
+ * Rates and history of counters. A counter is sampled only when a request reads it, at most every five seconds
+ * (RabbitMQ's interval). A rate is the change between the last two samples.
  */
 import type { Json } from '@warren/model'
 import { badRequest } from '../http/refusal.ts'
 
 const INTERVAL_MS = 5_000
-/** How long a look is kept, and what nobody asks for any more. */
+/** How long samples are kept, and counters that no request reads. */
 const KEPT_MS = 600_000
-/** Samples in one answer, for each counter. */
+/** The maximum number of samples of one counter in a response. */
 const SAMPLES_MAX = 1_000
 
 export type Counters = { readonly [name: string]: number }
 type Look = { readonly atMs: number; readonly counters: Counters }
 type Subject = { readonly looks: Look[]; rates: Counters }
 
-/** What a query asks for by `<group>_age` and `<group>_incr`, in seconds. */
+/** A query requests history with `<group>_age` and `<group>_incr`, in seconds. */
 export type HistoryGroup = 'lengths' | 'msg_rates' | 'data_rates' | 'node_stats'
 interface Range {
   readonly ageMs: number
@@ -23,7 +23,7 @@ interface Range {
 }
 
 export class Rates {
-  /** Since 1970. */
+  /** Milliseconds since 1970. */
   readonly #now: () => number
   readonly #subjects = new Map<string, Subject>()
   #sweptAtMs = 0
@@ -32,7 +32,7 @@ export class Rates {
     this.#now = now
   }
 
-  /** With the history that `query` wants; without one, rates only. */
+  /** Records a sample if one is due. `query` selects the history; without it there are only rates. */
   of(key: string, counters: Counters, query?: URLSearchParams): Growth {
     const nowMs = this.#now()
     const subject = this.#subjects.get(key) ?? this.#enter(key, nowMs)
@@ -42,7 +42,7 @@ export class Rates {
     else if (nowMs - last.atMs >= INTERVAL_MS) {
       subject.rates = growth(last.counters, counters, (nowMs - last.atMs) / 1000)
       looks.push({ atMs: nowMs, counters })
-      // One that is older than the history is the beginning of its first step.
+      // One sample older than the history is kept, as the start of its first interval.
       while (looks.length > 2 && nowMs - (looks[1] as Look).atMs > KEPT_MS) looks.shift() // looks.length > 2.
     }
     return new Growth({ rates: subject.rates, looks, nowMs, query })
@@ -80,10 +80,10 @@ interface GrowthFacts {
   readonly query: URLSearchParams | undefined
 }
 
-/** For one request, which may ask for history. */
+/** Returns the rates of an object's counters, with the history that the request asks for. */
 export type GrowthOf = (key: string, counters: Counters) => Growth
 
-/** Of one thing, at one moment. */
+/** The rates and history of one object's counters. */
 export class Growth {
   readonly #facts: GrowthFacts
 
@@ -91,23 +91,26 @@ export class Growth {
     this.#facts = facts
   }
 
-  /** A second, by counter. */
+  /** The change per second of each counter. */
   get rates(): Counters {
     return this.#facts.rates
   }
 
-  /** What stands for a rate before there is one. */
+  /** The value to report for a rate that is not known yet. */
   get unknown(): 0 | null {
     return unknownRate(this.#facts.query)
   }
 
-  /** Each counter `X` with its `X_details`; `first`: rates before there is a second look. Throws HttpRefusal for a range that is none. */
+  /**
+   * Returns each counter `X` with its `X_details`. `first` supplies rates until there are two samples. Throws
+   * HttpRefusal for an invalid range.
+   */
   details(counters: Counters, group: HistoryGroup, first: Counters = {}): Record<string, Json> {
     const range = rangeOf(this.#facts.query, group)
     const fields: Record<string, Json> = {}
     for (const [name, count] of Object.entries(counters)) {
       const grown = this.#facts.rates[name]
-      // A count of messages that is lower than before has begun anew: a consumer's tag is used again, a queue has another leader.
+      // A message counter that decreased was reset: a consumer tag was reused, or the queue's leader changed.
       const isAnew = group === 'msg_rates' && grown !== undefined && grown < 0
       const rate = (isAnew ? undefined : grown) ?? first[name] ?? this.unknown
       fields[name] = count
@@ -116,7 +119,7 @@ export class Growth {
     return fields
   }
 
-  /** Newest first, at whole steps of the clock; none from before the first look. */
+  /** Newest first, at multiples of the step, and not earlier than the first sample. */
   #history(name: string, { ageMs, stepMs }: Range): { readonly [name: string]: Json } {
     const { looks, nowMs } = this.#facts
     const samples: { readonly sample: number; readonly timestamp: number }[] = []
@@ -140,12 +143,12 @@ export class Growth {
   }
 }
 
-/** RabbitMQ says 0 of what it does not know yet, and its clients count on a number. */
+/** RabbitMQ reports an unknown rate as 0, and its clients expect a number. */
 export function unknownRate(query: URLSearchParams | undefined): 0 | null {
   return query?.get('unknown_rates') === 'null' ? null : 0
 }
 
-/** Nobody looked for a while: what came in between came evenly, as far as anybody knows, and not all at once in the end. */
+/** Interpolates linearly, so that a gap between samples does not appear as a spike. */
 function between(
   before: Look,
   after: Look | undefined,
@@ -160,7 +163,7 @@ function between(
 function rangeOf(query: URLSearchParams | undefined, group: HistoryGroup): Range | undefined {
   const [age, step] = [query?.get(`${group}_age`), query?.get(`${group}_incr`)]
   if (age == null || step == null) return undefined
-  // What is no number asks for nothing (RabbitMQ).
+  // A value that is not a number is ignored (RabbitMQ).
   if (!/^-?\d+$/.test(age) || !/^-?\d+$/.test(step)) return undefined
   const [ageMs, stepMs] = [Number(age) * 1000, Number(step) * 1000]
   const isRange = Number.isSafeInteger(ageMs) && Number.isSafeInteger(stepMs) && ageMs > 0 && stepMs > 0

@@ -1,4 +1,4 @@
-/** What a request wants of a list: columns, order, one page, names that match. */
+/** Applies the query parameters of lists: columns, sorting, paging and the name filter. */
 import { grouped, stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { type Answer, list } from '../http/answer.ts'
@@ -18,7 +18,7 @@ interface Page {
   readonly size: number
 }
 
-/** Undefined when the whole list is wanted. */
+/** Returns undefined if the request is for the whole list. */
 export function pageOf(query: URLSearchParams): Page | undefined {
   const page = query.get('page')
   const size = query.get('page_size')
@@ -49,13 +49,13 @@ export function nameFilter(query: URLSearchParams): (name: string) => boolean {
   return nameMatcher(`(?i)${wanted}`, () => badRequest('Pagination parameters are invalid'))
 }
 
-/** By its name, or by the one that a client gave its connection. */
+/** Matches the item's name, or the client-provided name of a connection. */
 export function isNamed(item: JsonObject, matches: (name: string) => boolean): boolean {
   const { name, user_provided_name: own } = item
   return matches(String(name ?? '')) || (own !== undefined && own !== '' && matches(String(own)))
 }
 
-/** The value at `a.b` of an item; undefined when there is none. */
+/** Returns the nested value, or undefined. */
 export function valueAt(item: Json | undefined, path: readonly string[]): Json | undefined {
   let value = item
   for (const key of path) {
@@ -65,10 +65,10 @@ export function valueAt(item: Json | undefined, path: readonly string[]): Json |
   return value
 }
 
-/** What is wanted of an object, by name; undefined is all of it. */
+/** The selected fields by name. Undefined selects the whole value. */
 type Columns = ReadonlyMap<string, Columns | undefined>
 
-/** Only what `columns=a,b.c` names; of a list `b` the `c` of each member. */
+/** Keeps only the fields in `columns=a,b.c`. If `b` is an array, `c` is kept of each element. */
 export function withColumns(query: URLSearchParams): (item: JsonObject) => JsonObject {
   const columns = query.get('columns')
   if (columns === null || columns === '') return (item) => item
@@ -76,7 +76,7 @@ export function withColumns(query: URLSearchParams): (item: JsonObject) => JsonO
   if (paths.some((path) => path.length > COLUMN_DEPTH_MAX))
     throw badRequest(`a column exceeds the nesting limit of ${COLUMN_DEPTH_MAX} levels`)
   const wanted = columnsOf(paths)
-  return (item) => picked(item, wanted) as JsonObject // Of an object comes an object.
+  return (item) => picked(item, wanted) as JsonObject // The input is an object.
 }
 
 /** Whether the response shows, or is sorted by, a field that matches: costly fields are computed only then. */
@@ -91,7 +91,7 @@ function columnsOf(paths: readonly (readonly string[])[]): Columns {
   return new Map(rests.map(([name, own]) => [name, own.some((rest) => rest.length === 0) ? undefined : columnsOf(own)]))
 }
 
-/** Of `b.c` an empty `b` is left where there is no c. */
+/** `b.c` gives an empty `b` if there is no `c`. */
 function picked(value: Json | undefined, columns: Columns | undefined): Json | undefined {
   if (columns === undefined) return value
   if (Array.isArray(value)) return (value as readonly Json[]).map((one) => picked(one, columns) ?? {})
@@ -101,7 +101,7 @@ function picked(value: Json | undefined, columns: Columns | undefined): Json | u
   return Object.fromEntries(kept.filter((entry): entry is [string, Json] => entry[1] !== undefined))
 }
 
-/** Erlang's order of terms, as far as JSON knows it: numbers, words, objects, lists, texts; what is absent comes first. */
+/** Erlang's term order, applied to JSON: absent values, numbers, atoms, objects, arrays, strings. */
 function rank(value: Json | undefined): number {
   if (value === undefined) return 0
   if (typeof value === 'number') return 1
@@ -118,7 +118,7 @@ function compare(left: Json | undefined, right: Json | undefined): number {
   return a === b ? 0 : (a ?? '') < (b ?? '') ? -1 : 1
 }
 
-/** The keys of `sort`; empty when the order of the list is to stay. */
+/** The path of the field in `sort`; empty if the request has none. */
 export function sortPath(query: URLSearchParams): readonly string[] {
   const sort = query.get('sort')
   return sort === null || sort === '' ? [] : sort.split('.')
@@ -134,7 +134,7 @@ export function sorted<Item extends JsonObject>(items: Item[], query: URLSearchP
   return query.get('sort_reverse') === 'true' ? items.reverse() : items
 }
 
-/** One page with its counts. `items` are those of the page, `filtered` and `total` how many there are. */
+/** The response for one page. `filtered` and `total` count the items after and before the name filter. */
 export function pageAnswer(
   page: Page,
   items: readonly Json[],
@@ -149,7 +149,7 @@ function pageCount({ size }: Page, items: number): number {
   return Math.ceil(items / size)
 }
 
-/** The part of a list that is on the page. Throws HttpRefusal when it is beyond the last one. */
+/** Returns the items of the page. Throws HttpRefusal if the page is beyond the last one. */
 export function slicePage<Item>(page: Page, items: readonly Item[]): readonly Item[] {
   if (page.number > Math.max(1, pageCount(page, items.length))) {
     const reason = `Page out of range, page: ${page.number} page size: ${page.size}, len: ${items.length}`
@@ -158,7 +158,7 @@ export function slicePage<Item>(page: Page, items: readonly Item[]): readonly It
   return items.slice((page.number - 1) * page.size, page.number * page.size)
 }
 
-/** A list of finished items as the request wants it; only some lists come in pages. */
+/** The response for a list, with the query applied. `isPaged` is whether the route supports paging. */
 export function selected(items: JsonObject[], query: URLSearchParams, isPaged = false): Answer {
   const columns = withColumns(query)
   const page = isPaged ? pageOf(query) : undefined

@@ -1,4 +1,4 @@
-/** People who look at the same page share its answer for a while: twenty open consoles cost about what one does. */
+/** Caches the responses that consoles poll, so that twenty open consoles cost about as much as one. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
@@ -15,13 +15,13 @@ interface Shared {
 export class SharedAnswers {
   readonly #answers = new Map<string, Shared>()
 
-  /** One that was asked for less than `ageMs` ago, or a new one. Rejects as `make` does. */
+  /** Returns the response that was requested less than `ageMs` ago, or a new one. Rejects if `make` does. */
   get(key: string, ageMs: number, make: () => Promise<Answer>): Promise<Answer> {
     const nowMs = performance.now()
     const known = this.#answers.get(key)
     if (known !== undefined && nowMs - known.askedAtMs < ageMs) return known.answer
     const answer = make().then(packed)
-    this.#answers.delete(key) // The newest come last.
+    this.#answers.delete(key) // Keeps the map ordered by age.
     this.#answers.set(key, { askedAtMs: nowMs, answer })
     for (const oldest of this.#answers.keys()) {
       if (this.#answers.size <= ANSWERS_MAX) break
@@ -32,7 +32,7 @@ export class SharedAnswers {
   }
 }
 
-/** Written and packed once for all. */
+/** Serialises and compresses the response once for all clients. */
 async function packed(answer: Answer): Promise<Answer> {
   if (answer.kind !== 'list' && (answer.kind !== 'json' || answer.status !== undefined)) return answer
   let text = ''

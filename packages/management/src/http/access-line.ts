@@ -1,4 +1,4 @@
-/** A request in the form that programs for web servers' logs read (Combined Log Format). */
+/** Formats a request for the access log, in the Combined Log Format. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { loggedTarget } from '../access/logged-target.ts'
 
@@ -22,7 +22,7 @@ function userOf(authorization = ''): string {
   return user.replace(/[^!-~]/g, '?') || '-'
 }
 
-/** Nobody makes a line of his own, or writes to the terminal of whoever reads it. */
+/** Escaping keeps a client from forging log lines or sending control characters to a terminal. */
 function quoted(text = ''): string {
   return JSON.stringify(text).replace(/[^ -~]/g, '?')
 }

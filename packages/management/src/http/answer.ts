@@ -1,4 +1,6 @@
-/** What an endpoint answers, and how it is sent: in pieces, so that neither a long list nor a slow reader holds anybody up. */
+/**
+ * The responses of routes. Large ones are sent in chunks, so that a long list or a slow client does not block the node.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { createGzip, gunzipSync, gzipSync } from 'node:zlib'
@@ -17,7 +19,7 @@ export type Answer =
       readonly after?: string
       readonly headers?: Headers
     }
-  /** `bytes` octets in all. Where `parts` fails, the answer is broken off. */
+  /** `bytes` is the total length. The response is aborted if `parts` throws. */
   | {
       readonly kind: 'octets'
       readonly bytes: number
@@ -25,7 +27,7 @@ export type Answer =
       readonly headers?: Headers
     }
   | { readonly kind: 'text'; readonly type: string; readonly parts: Iterable<string>; readonly headers?: Headers }
-  /** A file that was packed with gzip before. */
+  /** Content that is already compressed with gzip. */
   | { readonly kind: 'packed'; readonly type: string; readonly bytes: Buffer; readonly headers: Headers }
 type Headers = Readonly<Record<string, string>>
 
@@ -44,9 +46,9 @@ const COMMON_HEADERS = {
   'content-security-policy': "script-src 'self' 'unsafe-eval' 'unsafe-inline'; object-src 'self'",
   vary: 'accept, accept-encoding, origin',
 }
-/** Characters that are gathered before they are sent; one piece takes a few milliseconds at most. */
+/** The number of characters in a chunk. Producing one takes a few milliseconds at most. */
 const PIECE_LENGTH = 65_536
-/** Below this, packing takes more than it saves. */
+/** Compressing a shorter response costs more than it saves. */
 const GZIP_LENGTH_MIN = 1_024
 
 /** Never weakens a page: its own headers win, and browsers enforce each policy of a comma-separated list. */
@@ -101,7 +103,7 @@ export async function send(answer: Answer, request: IncomingMessage, response: S
   output.write(first)
   let piece: string | undefined = second
   while (piece !== undefined && !response.destroyed) {
-    // The response's timeout ends a reader that takes nothing.
+    // The socket's timeout disconnects a client that stops reading.
     if (!output.write(piece)) await drained(output, response)
     await nextTurn()
     piece = pieces.next().value
@@ -135,7 +137,7 @@ function drained(output: NodeJS.WritableStream, response: ServerResponse): Promi
   })
 }
 
-/** What is sent of it, as text. */
+/** Yields the body in chunks. */
 export function* piecesOf(
   answer: Exclude<Answer, { kind: 'empty' | 'octets' | 'packed' }>,
 ): Generator<string, undefined> {

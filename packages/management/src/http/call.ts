@@ -1,4 +1,4 @@
-/** One request to an endpoint. */
+/** An authenticated request, as a route receives it. */
 
 import type { IncomingMessage } from 'node:http'
 import type { Log, VhostName } from '@warren/kernel'
@@ -11,21 +11,21 @@ export interface Call {
   readonly node: NodeControl
   readonly app: AppControl
   readonly growthOf: GrowthOf
-  /** Of everything, on this node. */
+  /** Clears all rates and their history on this node. */
   forgetGrowth(): void
   readonly log: Log
   readonly visitor: Visitor
   readonly restrictions: Restrictions
-  /** Parts of the path, decoded. */
+  /** The decoded path parameters. */
   readonly parameters: Readonly<Record<string, string>>
-  /** Of the path, if it names one; it exists, and the visitor may see it. */
+  /** The vhost in the path, which exists and is visible to the caller. Empty if the path has none. */
   readonly vhost: VhostName
   readonly query: URLSearchParams
   readonly request: IncomingMessage
   readonly raw: Buffer
 }
 
-/** A part of the path; its route has it. */
+/** Returns a path parameter that the route declares. */
 export function parameter({ parameters }: Pick<Call, 'parameters'>, name: string): string {
   return parameters[name] ?? ''
 }

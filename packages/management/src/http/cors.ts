@@ -1,14 +1,14 @@
-/** Which pages of other origins may call the API from a browser (`management.cors.*`). */
+/** CORS: the origins that may call the API from a browser (`management.cors.*`). */
 import type { IncomingMessage } from 'node:http'
 
 export interface CorsOptions {
   /** `https://console.example:8443`; `*` stands for all. */
   readonly origins: readonly string[]
-  /** For how long a browser may remember what it was told. */
+  /** How long a browser may cache a preflight response. */
   readonly maxAgeSeconds: number
 }
 
-/** Of every answer. `methods` is what the resource allows, where a browser asks for that. */
+/** `methods` lists the methods of the resource, for a preflight request. */
 export function corsHeaders(
   { headers, method }: Pick<IncomingMessage, 'headers' | 'method'>,
   { origins, maxAgeSeconds }: CorsOptions,

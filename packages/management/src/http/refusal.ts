@@ -1,10 +1,10 @@
-/** An answer that is an error, from wherever it is noticed. */
+/** Error responses. A route throws them, and the API sends them. */
 import type { Json } from '@warren/model'
 
 export class HttpRefusal extends Error {
   override readonly name = 'HttpRefusal'
   readonly status: number
-  /** Undefined for an empty answer. */
+  /** Undefined for a response without a body. */
   readonly body: Json | undefined
   readonly headers: Readonly<Record<string, string>>
 
@@ -20,22 +20,22 @@ export function badRequest(reason: Json, error = 'bad_request'): HttpRefusal {
   return new HttpRefusal(400, { error, reason })
 }
 
-/** Erlang's terms have angle brackets, which RabbitMQ escapes as if for a page. */
+/** RabbitMQ escapes some error texts as HTML. */
 export function escaped(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 }
 
-/** The path leads to nothing. */
+/** The route, or an object in the path, does not exist. */
 export function notFound(): HttpRefusal {
   return new HttpRefusal(404, { error: 'Object Not Found', reason: 'Not Found' })
 }
 
-/** What the request names besides does not exist. */
+/** A 404 with a specific reason. */
 export function missing(reason: string): HttpRefusal {
   return new HttpRefusal(404, { error: 'not_found', reason })
 }
 
-/** RabbitMQ answers 401, not 403, to who has logged in and may not. */
+/** RabbitMQ responds with 401, not 403, to an authenticated user who lacks a permission. */
 export function notAuthorised(reason: string): HttpRefusal {
   return new HttpRefusal(401, { error: 'not_authorised', reason })
 }

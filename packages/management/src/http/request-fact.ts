@@ -1,13 +1,13 @@
-/** Who asked for a change, and what came of it. */
+/** The audit record of a request. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { loggedTarget } from '../access/logged-target.ts'
 
 export interface RequestFact {
-  /** Empty when nobody had logged in. */
+  /** Empty if the request was not authenticated. */
   readonly user: string
   readonly peer: string
   readonly method: string
-  /** Without what may be secret behind the question mark. */
+  /** Without the query, which may contain secrets. */
   readonly path: string
   readonly status: number
 }

@@ -1,9 +1,9 @@
-/** All channels, and all connections, as if they were one: `/metrics` has the names that `/metrics/per-object` has. */
+/** Sums all channels, and all connections, into one row each, so that `/metrics` can use the per-object metrics. */
 import type { NodeTotals, Row, ScrapedFacts } from '@warren/operations'
 
 type Subject = { readonly totals: NodeTotals; readonly scraped: ScrapedFacts }
 
-/** With the closed ones, where a column counts what has happened. */
+/** The counters include closed channels. */
 export function channelSum({ totals, scraped: { channels } }: Subject): Row {
   return {
     consumer_count: totals.consumers,

@@ -1,12 +1,12 @@
-/** What a node knows of the others, who logs in, and how messages end. */
+/** Metrics of the cluster, queue membership, authentication attempts and dead-lettering. */
 import { QUEUE_TYPE_NAMES, type QueueRecord, type QueueType } from '@warren/model'
 import type { NodeControl, NodeTotals, ScrapedFacts } from '@warren/operations'
 import { familyLines, type Labels, labelText, type MetricType, type Sample } from './exposition.ts'
 import { QUEUE_TYPES } from './queue-types.ts'
 
-/** As RabbitMQ numbers them. */
+/** RabbitMQ's values for the state of a peer. */
 const [PEER_PENDING, PEER_UP] = [1, 3]
-/** RabbitMQ's names of the endings. */
+/** The reasons for dead-lettering, with RabbitMQ's name and help text. */
 const ENDINGS = [
   ['rejected', 'rejected', 'due to being rejected'],
   ['expired', 'expired', 'due to message TTL exceeded'],
@@ -76,7 +76,7 @@ export function* endingLines(prefix: string, { deadLettered, dropped }: ScrapedF
       'counter',
       `Total number of messages dead-lettered ${why}`,
     ]
-    // A letter is written until it is safe, whatever the queue asks for.
+    // Dead-lettering is always at-least-once, whichever strategy the queue sets.
     const samples = QUEUE_TYPE_NAMES.flatMap((type) => [
       counted(type, 'at_least_once', deadLettered[type][ending]),
       counted(type, 'disabled', dropped[type][ending]),

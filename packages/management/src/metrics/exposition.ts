@@ -1,4 +1,4 @@
-/** Prometheus' text format, version 0.0.4, made line by line: of many queues it is long. */
+/** The Prometheus text format, version 0.0.4. It is generated line by line, because it is long with many queues. */
 import type { Histogram } from '@warren/broker'
 
 export type MetricType = 'counter' | 'gauge' | 'untyped' | 'histogram' | 'summary'
@@ -11,7 +11,7 @@ export interface Metric<Subject> {
   readonly type: MetricType
   readonly help: string
   readonly value: (subject: Subject) => number
-  /** Of a summary, whose sum is `value`. */
+  /** The count of a summary, whose sum is `value`. */
   readonly count?: (subject: Subject) => number
 }
 
@@ -38,7 +38,7 @@ export function* familyLines(prefix: string, { name, type, help }: Named, sample
   for (const { labels, value } of samples) yield `${whole}${labels} ${value}\n`
 }
 
-/** `unit`: how many of its values' units one of the name's has; 1000 where it counts milliseconds and says seconds. */
+/** Values are divided by `unit`: 1000 if the histogram counts milliseconds and the metric is in seconds. */
 export function* histogramLines(
   prefix: string,
   { name, help, labels, unit }: Omit<Named, 'type'> & { readonly labels: Labels; readonly unit: number },

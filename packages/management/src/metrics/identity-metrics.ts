@@ -1,8 +1,8 @@
-/** What a node is, as labels: dashboards join everything with these. */
+/** The info metrics, whose labels dashboards join with all other series. */
 import type { AppControl, NodeControl } from '@warren/operations'
 import { familyLines, type Labels, labelText, type Metric } from './exposition.ts'
 
-/** Which of the paths is asked; dashboards show one of them. */
+/** The scraped path. Dashboards select one by this label. */
 export type MetricsEndpoint = 'aggregated' | 'per-object' | 'detailed'
 
 const BUILD = { name: 'build_info', type: 'untyped', help: 'Versions of the node' } as const
@@ -24,7 +24,7 @@ export function* identityLines(
     rabbitmq_node: node.name,
     rabbitmq_cluster: app.metadata.clusterName,
     rabbitmq_endpoint: endpoint,
-    // The oldest member stays as long as any.
+    // The oldest member identifies the cluster.
     rabbitmq_cluster_permanent_id: `rabbitmq-cluster-id-${[...app.metadata.members()][0]?.id ?? ''}`,
   })
 }

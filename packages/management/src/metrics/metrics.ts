@@ -1,4 +1,4 @@
-/** What a scrape is answered: `/metrics`, `/metrics/per-object`, `/metrics/detailed`. Each node tells of itself. */
+/** Serves `/metrics`, `/metrics/per-object` and `/metrics/detailed`. Each node reports only its own metrics. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Log } from '@warren/kernel'
@@ -49,7 +49,7 @@ import { deliveriesByType, QUEUE_TYPES } from './queue-types.ts'
 export interface MetricsOptions {
   readonly node: NodeControl
   readonly log: Log
-  /** `/metrics` has what `/metrics/per-object` has. */
+  /** Whether `/metrics` returns the same as `/metrics/per-object`. */
   readonly isPerObject: boolean
   /** Whether a scrape needs the credentials of a user with the `monitoring` tag. */
   readonly requiresLogin: boolean
@@ -62,7 +62,7 @@ const CLUSTER = 'rabbitmq_cluster_'
 const ALL_OF_EXCHANGES = Object.values(EXCHANGE_FAMILIES).flat()
 const ALL_OF_CHANNELS = Object.values(CHANNEL_FAMILIES).flat()
 const ALL_OF_CONNECTIONS = Object.values(CONNECTION_FAMILIES).flat()
-/** Queues whose numbers are taken in one turn: a few milliseconds. */
+/** Reading the statistics of this many queues takes a few milliseconds. */
 const QUEUES_AT_ONCE = 2_000
 
 type Subjects<Subject> = readonly { readonly labels: string; readonly subject: Subject }[]
@@ -79,7 +79,7 @@ export class Metrics {
     try {
       await send(await this.#answer(request), request, response)
     } catch (error) {
-      this.#options.log.warn('a scrape failed', { url: loggedTarget(request.url), error })
+      this.#options.log.warn('metrics scrape failed', { url: loggedTarget(request.url), error })
       response.destroy()
     }
   }
@@ -116,7 +116,7 @@ async function loginRefusal(app: AppControl, request: IncomingMessage): Promise<
   }
 }
 
-/** Of many queues and clients each part takes some milliseconds: others come in between. */
+/** Yields to the event loop between steps, because each takes milliseconds with many queues and clients. */
 async function subjectOf(node: NodeControl, app: AppControl): Promise<NodeSubject> {
   let queues = 0
   for (const { leader } of app.metadata.queues()) if (leader === node.id) queues += 1
@@ -174,9 +174,9 @@ async function perObject(node: NodeControl, app: AppControl): Promise<Iterable<s
   })()
 }
 
-/** `family=` says which, `vhost=` narrows queues down. */
+/** `family=` selects the metric families, and `vhost=` filters queues and exchanges. */
 async function detailed(node: NodeControl, app: AppControl, query: URLSearchParams): Promise<Iterable<string>> {
-  const families = [...new Set(query.getAll('family'))] // Prometheus refuses a metric that comes twice.
+  const families = [...new Set(query.getAll('family'))] // Prometheus refuses duplicate metrics.
   const asked = <Subject>(known: Readonly<Record<string, readonly Metric<Subject>[]>>): readonly Metric<Subject>[] =>
     families.flatMap((family) => (Object.hasOwn(known, family) ? (known[family] ?? []) : []))
   const [ofQueues, ofChannels, ofConnections] = [
@@ -253,7 +253,7 @@ function exchangeSubjects(app: AppControl, vhosts: readonly string[] = []): Subj
     .map((subject) => ({ labels: labelText({ vhost: subject.vhost, exchange: subject.exchange }), subject }))
 }
 
-/** Those that the node leads. */
+/** The queues that this node leads. */
 async function queueSubjects(
   node: NodeControl,
   app: AppControl,

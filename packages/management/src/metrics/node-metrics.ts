@@ -1,4 +1,4 @@
-/** Metrics of this node, under RabbitMQ's names: its official dashboards show them as they are. */
+/** Metrics of this node. They have RabbitMQ's names, so its official dashboards work unchanged. */
 import {
   type DeliveryTotals,
   messagesIn,
@@ -12,7 +12,7 @@ export interface NodeSubject {
   readonly snapshot: NodeSnapshot
   readonly totals: NodeTotals
   readonly scraped: ScrapedFacts
-  /** That the node leads. */
+  /** The number of queues that this node leads. */
   readonly queues: number
 }
 
@@ -52,7 +52,7 @@ export const CHURN = metrics<NodeSubject>('counter', [
   ['queues_deleted_total', 'Total number of queues deleted', ({ totals }) => totals.queuesDeleted],
 ])
 
-/** What is used, and how much of it there may be: two families of `/metrics/detailed`. */
+/** Resource usage and resource limits are separate families in `/metrics/detailed`. */
 export const RESOURCES = metrics<NodeSubject>('gauge', [
   ['process_open_fds', 'Open file descriptors', ({ snapshot }) => snapshot.fileDescriptors.total],
   ['process_open_tcp_sockets', 'Open TCP sockets', ({ snapshot }) => snapshot.fileDescriptors.sockets],
@@ -72,7 +72,7 @@ export const RESOURCE_LIMITS = metrics<NodeSubject>('gauge', [
   ['erlang_uptime_seconds', 'Node uptime', ({ snapshot }) => snapshot.uptimeSeconds],
   [
     'event_loop_delay_seconds',
-    'The longest that the event loop was held up in the last minute',
+    'Longest event loop stall in the last minute',
     ({ snapshot }) => Math.max(0, ...snapshot.loopDelayMsBySecond) / 1000,
   ],
 ])
@@ -114,10 +114,10 @@ const QUEUE_SUMS = metrics<NodeSubject>('gauge', [
     ({ totals }) => Math.max(0, messagesIn(totals) - (totals.messagesPagedOut ?? 0)),
   ],
   ['queue_messages_paged_out', 'Messages paged out to disk', ({ totals }) => totals.messagesPagedOut ?? 0],
-  // Not RabbitMQ's.
+  // Specific to Warren.
   [
     'queue_oldest_message_age_seconds',
-    'How long the message that waits longest in any queue has been there',
+    'Age of the oldest waiting message in any queue',
     ({ scraped }) => scraped.oldestWaitMs / 1000,
   ],
 ])
@@ -129,7 +129,7 @@ const QUEUE_TOTALS = metrics<NodeSubject>('counter', [
   ],
   ['queue_messages_published_total', 'Total number of messages published to queues', ({ totals }) => totals.enqueued],
   ['queue_disk_writes_total', 'Total number of times queue wrote messages to disk', ({ totals }) => totals.diskWrites],
-  // Not RabbitMQ's.
+  // Specific to Warren.
   [
     'queue_messages_damaged_total',
     'Total number of messages lost because they were damaged on disk',
@@ -137,14 +137,14 @@ const QUEUE_TOTALS = metrics<NodeSubject>('counter', [
   ],
 ])
 
-/** Not RabbitMQ's. */
+/** Specific to Warren. */
 const SPANS = metrics<NodeSubject>('counter', [
   [
     'trace_spans_sent_total',
-    'Spans of traced queues that the collector has taken',
+    'Trace spans accepted by the collector',
     ({ scraped }) => scraped.spans.sent,
   ],
-  ['trace_spans_lost_total', 'Spans for which there was no room or no collector', ({ scraped }) => scraped.spans.lost],
+  ['trace_spans_lost_total', 'Trace spans dropped because the buffer was full or the export failed', ({ scraped }) => scraped.spans.lost],
 ])
 
 export const NODE_METRICS: readonly Metric<NodeSubject>[] = [
@@ -190,7 +190,7 @@ export const GLOBAL_RECEIVED = metrics<NodeSubject>('counter', [
     ({ totals }) => totals.returned,
   ],
 ])
-/** For each type of queue. */
+/** Reported per queue type. */
 export const GLOBAL_DELIVERED = metrics<DeliveryTotals>('counter', [
   [
     'global_messages_acknowledged_total',
@@ -240,10 +240,10 @@ export const MESSAGE_SIZES = {
   labels: RECEIVING,
   unit: 1,
 }
-/** Not RabbitMQ's; single queues have its sum and count. */
+/** Specific to Warren. The metrics of a single queue have only the sum and the count. */
 export const WAITS = {
   name: 'queue_wait_seconds',
-  help: 'Time that messages spent in queues until they were handed out first',
+  help: 'Time from enqueue to first delivery',
   labels: {},
   unit: 1000,
 }

@@ -1,4 +1,4 @@
-/** Metrics of single queues, channels and connections, by the families that `/metrics/detailed` is asked for. */
+/** Metrics of single queues, exchanges, channels and connections, by their family in `/metrics/detailed`. */
 import type { ExchangeCount } from '@warren/broker'
 import { consumerCapacity, messagesIn, queueMemoryBytes, type Row, type StatisticsJson } from '@warren/operations'
 import { queueCounters } from '../answers/queue-json.ts'
@@ -16,7 +16,7 @@ const counter = <Subject>(name: string, help: string, value: (subject: Subject) 
   value,
   type: 'counter',
 })
-/** Its sum in seconds, and of how many. */
+/** A summary has a sum in seconds and a count. */
 const summary = <Subject>(
   name: string,
   help: string,
@@ -79,13 +79,13 @@ export const QUEUE_FAMILIES: Readonly<Record<string, readonly Metric<StatisticsJ
       'Total number of times queue wrote messages to disk',
       (one) => one.diskWrites ?? 0,
     ),
-    // Not RabbitMQ's.
+    // Specific to Warren.
     gauge(
       'queue_oldest_message_age_seconds',
-      'How long the message that waits longest has been in the queue',
+      'Age of the oldest waiting message',
       (one) => (one.oldestWaitMs ?? 0) / 1000,
     ),
-    summary('queue_wait_seconds', 'Time that messages spent in the queue until they were handed out first', [
+    summary('queue_wait_seconds', 'Time from enqueue to first delivery', [
       (one) => (one.waitedMs ?? 0) / 1000,
       (one) => one.waitedCount ?? 0,
     ]),

@@ -1,10 +1,10 @@
-/** What RabbitMQ counts for each type of queue. */
+/** Delivery counters by queue type. */
 import type { DeliveryTotals, NodeTotals } from '@warren/operations'
 
 /** `queue_type` in labels. */
 export const QUEUE_TYPES = { classic: 'rabbit_classic_queue', quorum: 'rabbit_quorum_queue' } as const
 
-/** Classic queues have what is left of the totals. */
+/** Only quorum queues are counted separately. The rest of the totals belongs to classic queues. */
 export function deliveriesByType(totals: NodeTotals): Readonly<Record<keyof typeof QUEUE_TYPES, DeliveryTotals>> {
   const quorum = totals.ofQuorum ?? NOTHING
   return {

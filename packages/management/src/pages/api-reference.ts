@@ -23,7 +23,7 @@ export function apiReferencePage({ info, servers, tags, paths, components }: Ope
   const body = [
     `<p>${escapeHtml(info.description)}</p>`,
     table(['Authentication', 'Credentials'], schemes),
-    `<p>This page is generated from the <a href="openapi.json">OpenAPI document</a> of ${escapeHtml(info.version)}.</p>`,
+    `<p>This page is generated from the <a href="openapi.json">OpenAPI document</a> of version ${escapeHtml(info.version)}.</p>`,
     `<nav>${sections.map(([title = '']) => sectionLink(title)).join('\n')}</nav>`,
     ...sections.flatMap(([title = '', ...parts]) => [`<h2 id="${anchor(title)}">${escapeHtml(title)}</h2>`, ...parts]),
   ]

@@ -1,4 +1,4 @@
-/** The page behind the link of an invitation: a name and a password, and its user is in the console. */
+/** The page of the setup link: it creates the first administrator and signs that user in to the console. */
 
 import type { IncomingMessage } from 'node:http'
 import type { UserName } from '@warren/kernel'
@@ -20,7 +20,7 @@ export interface Invited {
   readonly sessions: Sessions
 }
 
-/** Shows the form, and takes it. */
+/** Shows the form, and handles its submission. */
 export async function firstAdministrator(
   { node, app, invitation, sessions }: Invited,
   request: IncomingMessage,
@@ -29,14 +29,14 @@ export async function firstAdministrator(
   const form = request.method === 'POST' ? new URLSearchParams(String(await readBody(request, FORM_BYTES_MAX))) : query
   const key = form.get('key') ?? ''
   if (invitation?.holds(app, key) !== true)
-    return page('<p>This link holds no longer: it makes one administrator, within half an hour of the first start.</p>')
+    return page('<p>This link is no longer valid. It can be used once, within 30 minutes of the first start.</p>')
   if (request.method !== 'POST') return page(formText(key, ''))
   const [name, password] = [form.get('username') ?? '', form.get('password') ?? '']
-  if (name === '' || password === '') return page(formText(key, 'A name and a password are needed.'))
-  if (app.metadata.user(name as UserName) !== undefined) return page(formText(key, 'There is a user of that name.'))
+  if (name === '' || password === '') return page(formText(key, 'Enter a username and a password.'))
+  if (app.metadata.user(name as UserName) !== undefined) return page(formText(key, 'There is already a user of that name.'))
   const problem = node.settings.passwordProblem(password)
-  if (problem !== undefined) return page(formText(key, `The password is refused: ${problem}.`))
-  if (!invitation.take()) return page('<p>Somebody else has just used this link.</p>')
+  if (problem !== undefined) return page(formText(key, `The password was rejected: ${problem}.`))
+  if (!invitation.take()) return page('<p>This link has just been used.</p>')
   const user = name as UserName // Checked by the metadata.
   try {
     await change(
@@ -48,7 +48,7 @@ export async function firstAdministrator(
   } catch (error) {
     invitation.giveBack()
     if (!(error instanceof HttpRefusal)) throw error
-    return page(formText(key, 'That did not work: the name may be one that is not allowed, or the cluster is busy.'))
+    return page(formText(key, 'The user could not be created: the name is invalid, or the cluster is unavailable.'))
   }
   const record = app.metadata.user(user)
   const cookie = record === undefined ? {} : { 'set-cookie': await sessions.begin(app, request, record) }
@@ -57,15 +57,15 @@ export async function firstAdministrator(
 
 function formText(key: string, problem: string): string {
   const told = problem === '' ? '' : `<p role="alert">${escapeHtml(problem)}</p>\n`
-  return `<p>It may do everything, on every node. This form can be used once.</p>
+  return `<p>This user gets all permissions in the whole cluster. The form can be used once.</p>
 ${told}<form method="post" action="first-administrator">
 <input type="hidden" name="key" value="${key}">
 <label>User name <input name="username" autocomplete="username" required autofocus></label>
 <label>Password <input name="password" type="password" autocomplete="new-password" minlength="8" required></label>
-<button>Make it, and sign in</button>
+<button>Create and sign in</button>
 </form>`
 }
 
 function page(text: string): Answer {
-  return htmlPage('The first administrator', text, '.')
+  return htmlPage('Create the first administrator', text, '.')
 }
