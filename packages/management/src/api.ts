@@ -5,16 +5,16 @@ import { siteVersion } from '@warren/console'
 import type { Log, VhostName } from '@warren/kernel'
 import type { AppControl, NodeControl } from '@warren/operations'
 import findMyWay from 'find-my-way'
-import { INVITATION_PATH, type Invitation } from './access/invitation.ts'
+import { SETUP_PATH, type SetupLink } from './access/invitation.ts'
 import { loggedTarget } from './access/logged-target.ts'
 import { demandPasswordsEnabled, demandRouteEnabled } from './access/restrictions.ts'
-import { Seals } from './access/seals.ts'
+import { CookieCipher } from './access/seals.ts'
 import { CONSOLE_HEADER, type SessionOptions, Sessions } from './access/sessions.ts'
 import { SIGN_IN_ROUTES, SignIn } from './access/sign-in.ts'
 import { demand, demandVhost, splitCredentials, visitorOf } from './access/visitor.ts'
 import { type Counters, Rates } from './answers/rates.ts'
 import { withColumns } from './answers/selection.ts'
-import { SharedAnswers } from './answers/shared-answers.ts'
+import { ResponseCache } from './answers/shared-answers.ts'
 import { type Answer, send, withSecurityHeaders } from './http/answer.ts'
 import type { Call } from './http/call.ts'
 import { type CorsOptions, corsHeaders } from './http/cors.ts'
@@ -37,7 +37,7 @@ export interface ApiOptions extends SessionOptions {
   /** Called after each request other than a read. */
   readonly audited?: ((fact: RequestFact) => void) | undefined
   /** The link that creates the first administrator, if this node has issued one. */
-  readonly invitation?: () => Invitation | undefined
+  readonly setupLink?: () => SetupLink | undefined
   readonly cors: CorsOptions
   /** For every response, by lower-case name: `management.csp`, `management.hsts` and `management.headers`. */
   readonly securityHeaders: Readonly<Record<string, string>>
@@ -50,7 +50,7 @@ const REFERENCE_PATH = '/api/index.html'
 const DOCUMENT_PATH = '/api/openapi.json'
 /** RabbitMQ's interval. */
 const SAMPLE_MS = 5_000
-const ATTENTION_MS = 600_000
+const SAMPLING_IDLE_MS = 600_000
 /** A name of 255 bytes, each percent-encoded twice. */
 const PARAMETER_LENGTH_MAX = 255 * 5
 
@@ -61,23 +61,23 @@ export class Api {
   readonly #sessions: Sessions
   readonly #signIn: SignIn
   readonly #rates = new Rates(() => Date.now())
-  readonly #shared = new SharedAnswers()
+  readonly #shared = new ResponseCache()
   readonly #router = findMyWay({ ignoreTrailingSlash: true, maxParamLength: PARAMETER_LENGTH_MAX })
 
   /** The authenticated user of each request, for the audit log. */
   readonly #users = new WeakMap<IncomingMessage, string>()
   /** The reference page and the OpenAPI document by path, generated on the first request. */
   readonly #references = new Map<string, Answer>()
-  #askedAtMs = 0
+  #requestedAtMs = 0
   #sampling: NodeJS.Timeout | undefined
 
   constructor(options: ApiOptions) {
     this.#node = options.node
     this.#log = options.log
     this.#options = options
-    const seals = new Seals(options.secret)
-    this.#sessions = new Sessions(options, seals)
-    this.#signIn = new SignIn(options, this.#sessions, seals)
+    const cipher = new CookieCipher(options.secret)
+    this.#sessions = new Sessions(options, cipher)
+    this.#signIn = new SignIn(options, this.#sessions, cipher)
     for (const [route, resource] of Object.entries(RESOURCES)) {
       this.#router.on('GET', route, () => undefined, { route, resource })
     }
@@ -85,7 +85,7 @@ export class Api {
 
   /** Never rejects. */
   async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    this.#askedAtMs = Date.now()
+    this.#requestedAtMs = Date.now()
     this.#sampling ??= setInterval(() => this.#sample(), SAMPLE_MS).unref()
     try {
       await this.#send(await this.#answer(request), request, response)
@@ -115,7 +115,7 @@ export class Api {
   /** Samples the overview's counters until no request has arrived for `SAMPLING_IDLE_MS`. */
   #sample(): void {
     const app = this.#node.app()
-    if (Date.now() - this.#askedAtMs > ATTENTION_MS) {
+    if (Date.now() - this.#requestedAtMs > SAMPLING_IDLE_MS) {
       clearInterval(this.#sampling)
       this.#sampling = undefined
     } else if (app !== undefined) {
@@ -148,9 +148,9 @@ export class Api {
     const whole = url.pathname.slice(pathPrefix.length) || '/'
     const signIn = await this.#signIn.handle(whole, request, url.searchParams, () => this.#app())
     if (signIn !== undefined) return signIn
-    if (whole === INVITATION_PATH) {
-      const invited = { node: this.#node, app: this.#app(), invitation: this.#options.invitation?.() }
-      return firstAdministrator({ ...invited, sessions: this.#sessions }, request, url.searchParams)
+    if (whole === SETUP_PATH) {
+      const dependencies = { node: this.#node, app: this.#app(), setupLink: this.#options.setupLink?.() }
+      return firstAdministrator({ ...dependencies, sessions: this.#sessions }, request, url.searchParams)
     }
     if (whole === REFERENCE_PATH || whole === DOCUMENT_PATH) {
       const run = () => this.#reference(whole)

@@ -26,11 +26,11 @@ interface PortOptions {
   /** A connection is closed when its client neither sends nor reads for this long. */
   readonly idleMs: number
   /** Receives a line for the access log after each response. */
-  readonly noted?: (line: string) => void
-  readonly tls?: TlsSide
+  readonly logAccess?: (line: string) => void
+  readonly tls?: HttpsOptions
 }
 
-export interface TlsSide {
+export interface HttpsOptions {
   readonly options: ServerOptions
   /** Called before the server listens, to install the check of client certificates. */
   guard(server: TlsServer): void
@@ -44,19 +44,19 @@ export class HttpServer {
   readonly #server: Server
 
   private constructor(load: () => Promise<RequestHandler>, options: PortOptions) {
-    const { log, idleMs, tls, noted } = options
+    const { log, idleMs, tls, logAccess } = options
     const cap = new ConnectionCap(options.connectionsMax)
     let handler: Promise<RequestHandler> | undefined
     // Node's default keep-alive of five seconds would close a connection just when a monitor polls again.
     const limits = { headersTimeout: HEADERS_MS, requestTimeout: REQUEST_MS, keepAliveTimeout: idleMs }
     /** The pending responses of each socket, in order: a client may pipeline requests. */
-    const underWay = new WeakMap<Socket, Set<ServerResponse>>()
+    const pending = new WeakMap<Socket, Set<ServerResponse>>()
     const answer = (request: IncomingMessage, response: ServerResponse): void => {
       cap.requested(request, response)
-      const owed = underWay.get(request.socket) ?? new Set()
-      underWay.set(request.socket, owed.add(response))
-      response.once('close', () => owed.delete(response))
-      if (noted !== undefined) response.once('finish', () => noted(accessLine(request, response, new Date())))
+      const responses = pending.get(request.socket) ?? new Set()
+      pending.set(request.socket, responses.add(response))
+      response.once('close', () => responses.delete(response))
+      if (logAccess !== undefined) response.once('finish', () => logAccess(accessLine(request, response, new Date())))
       handler ??= load().catch((error: unknown) => {
         handler = undefined // Loading opens files, which may succeed next time.
         throw error
@@ -73,7 +73,7 @@ export class HttpServer {
     if (this.#server instanceof TlsServer) tls?.guard(this.#server)
     this.#server.on('connection', (socket: Socket) => cap.accepted(socket))
     this.#server.setTimeout(idleMs, (socket: Socket) => {
-      const [first] = underWay.get(socket) ?? []
+      const [first] = pending.get(socket) ?? []
       // The client is not idle while it waits for the node, for example during a long import.
       const isOurTurn = first?.req.complete === true && !first.headersSent
       if (!isOurTurn) socket.destroy()

@@ -7,15 +7,15 @@ import type { NodeId } from '@warren/kernel'
 import type { AppControl } from '@warren/operations'
 
 /** Relative to the console's URL, and followed by `?key=`. */
-export const INVITATION_PATH = '/first-administrator'
-const HOLDS_MS = 30 * 60_000
+export const SETUP_PATH = '/first-administrator'
+const VALID_MS = 30 * 60_000
 const GUEST = 'guest'
 
-export class Invitation {
+export class SetupLink {
   readonly key = randomBytes(24).toString('base64url')
-  readonly endsAtMs = Date.now() + HOLDS_MS
+  readonly endsAtMs = Date.now() + VALID_MS
   readonly #founder: NodeId
-  #isTaken = false
+  #isClaimed = false
 
   /** `founder` is the node that issues the link. */
   constructor(founder: NodeId) {
@@ -23,27 +23,27 @@ export class Invitation {
   }
 
   /** False once an administrator other than guest exists, or the node has joined another cluster. */
-  holds(app: AppControl, key: string): boolean {
-    const [given, right] = [Buffer.from(key), Buffer.from(this.key)]
-    if (given.length !== right.length || !timingSafeEqual(given, right)) return false
-    return !this.#isTaken && Date.now() < this.endsAtMs && isFresh(app, this.#founder)
+  isValid(app: AppControl, key: string): boolean {
+    const [given, expected] = [Buffer.from(key), Buffer.from(this.key)]
+    if (given.length !== expected.length || !timingSafeEqual(given, expected)) return false
+    return !this.#isClaimed && Date.now() < this.endsAtMs && needsAdministrator(app, this.#founder)
   }
 
   /** Returns false if another request is already using the link. */
-  take(): boolean {
-    if (this.#isTaken) return false
-    this.#isTaken = true
+  claim(): boolean {
+    if (this.#isClaimed) return false
+    this.#isClaimed = true
     return true
   }
 
   /** Makes the link usable again after creating the user has failed. */
-  giveBack(): void {
-    this.#isTaken = false
+  release(): void {
+    this.#isClaimed = false
   }
 }
 
 /** Whether this node founded the cluster, and guest is still the only administrator. */
-export function isFresh({ metadata }: AppControl, founder: NodeId): boolean {
+export function needsAdministrator({ metadata }: AppControl, founder: NodeId): boolean {
   const [oldest] = [...metadata.members()]
   const administrators = [...metadata.users()].filter(({ tags }) => tags.includes('administrator'))
   return oldest?.id === founder && administrators.every(({ name }) => name === GUEST)

@@ -4,12 +4,12 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib'
 
 const KEY_BYTES = 32
 const CIPHER = 'aes-256-gcm'
-const START_BYTES = 12
+const IV_BYTES = 12
 const TAG_BYTES = 16
 /** Browsers drop a cookie of more than 4,096 bytes. */
-export const NOTE_LENGTH_MAX = 3_900
+export const COOKIE_LENGTH_MAX = 3_900
 
-export class Seals {
+export class CookieCipher {
   readonly #secret: () => Uint8Array
   #key: Promise<Buffer> | undefined
   /** The secret from which `#key` was derived. */
@@ -34,24 +34,24 @@ export class Seals {
   }
 
   /** Returns base64url. Decryption succeeds only with the same `purpose`. */
-  async seal(text: string, purpose: string): Promise<string> {
-    const start = randomBytes(START_BYTES)
-    const cipher = createCipheriv(CIPHER, await this.key(), start).setAAD(Buffer.from(purpose))
+  async encrypt(text: string, purpose: string): Promise<string> {
+    const iv = randomBytes(IV_BYTES)
+    const cipher = createCipheriv(CIPHER, await this.key(), iv).setAAD(Buffer.from(purpose))
     // A token is base64 already. Compression offsets the growth from encoding it again.
-    const sealed = Buffer.concat([cipher.update(deflateRawSync(text)), cipher.final()])
-    return Buffer.concat([start, cipher.getAuthTag(), sealed]).toString('base64url')
+    const encrypted = Buffer.concat([cipher.update(deflateRawSync(text)), cipher.final()])
+    return Buffer.concat([iv, cipher.getAuthTag(), encrypted]).toString('base64url')
   }
 
   /** Returns undefined unless this cluster encrypted the value for the same purpose. */
-  async open(note: string, purpose: string): Promise<string | undefined> {
-    const sealed = Buffer.from(note, 'base64url')
-    const contentAt = START_BYTES + TAG_BYTES
-    if (sealed.length <= contentAt) return undefined
-    const decipher = createDecipheriv(CIPHER, await this.key(), sealed.subarray(0, START_BYTES))
-    decipher.setAAD(Buffer.from(purpose)).setAuthTag(sealed.subarray(START_BYTES, contentAt))
+  async decrypt(value: string, purpose: string): Promise<string | undefined> {
+    const encrypted = Buffer.from(value, 'base64url')
+    const contentAt = IV_BYTES + TAG_BYTES
+    if (encrypted.length <= contentAt) return undefined
+    const decipher = createDecipheriv(CIPHER, await this.key(), encrypted.subarray(0, IV_BYTES))
+    decipher.setAAD(Buffer.from(purpose)).setAuthTag(encrypted.subarray(IV_BYTES, contentAt))
     try {
-      const packed = Buffer.concat([decipher.update(sealed.subarray(contentAt)), decipher.final()])
-      return inflateRawSync(packed).toString()
+      const compressed = Buffer.concat([decipher.update(encrypted.subarray(contentAt)), decipher.final()])
+      return inflateRawSync(compressed).toString()
     } catch {
       return undefined
     }

@@ -13,7 +13,7 @@ import type { AppControl } from '@warren/operations'
 import { badRequest, HttpRefusal } from '../http/refusal.ts'
 import type { Grant, IdentityProvider } from './identity-provider.ts'
 import type { Restrictions } from './restrictions.ts'
-import { NOTE_LENGTH_MAX, type Seals } from './seals.ts'
+import { COOKIE_LENGTH_MAX, type CookieCipher } from './seals.ts'
 import { type Visitor, visitorOf } from './visitor.ts'
 
 export interface SessionOptions {
@@ -30,39 +30,39 @@ export interface SessionOptions {
 export const CONSOLE_HEADER = 'x-warren-console'
 const READING = new Set(['GET', 'HEAD'])
 /** Takes the place of the username in an encrypted cookie. It is not a base64url character. */
-const SEALED = '~'
+const ENCRYPTED = '~'
 /** A token that expires within this time is refreshed before it is used. */
 const RENEWED_BEFORE_MS = 30_000
 
 /** The content of an encrypted cookie. After single sign-on, the password is the access token. */
-type Outsider = readonly [user: string, password: string, grant?: Omit<Grant, 'token'>]
+type BackendLogin = readonly [user: string, password: string, grant?: Omit<Grant, 'token'>]
 
 export class Sessions {
   readonly #options: SessionOptions
-  readonly #seals: Seals
+  readonly #cipher: CookieCipher
   /** The new cookie of each request whose token was refreshed. */
   readonly #renewed = new WeakMap<IncomingMessage, string>()
 
-  constructor(options: SessionOptions, seals: Seals) {
+  constructor(options: SessionOptions, cipher: CookieCipher) {
     this.#options = options
-    this.#seals = seals
+    this.#cipher = cipher
   }
 
   /** Returns the `set-cookie` header for an internal user who has just authenticated. */
   async begin(app: AppControl, request: IncomingMessage, user: UserRecord): Promise<string> {
     const endsAt = this.#endsAt()
-    const note = `${Buffer.from(user.name).toString('base64url')}.${endsAt}.${await this.#sign(user, endsAt)}`
-    return this.#cookie(app, request, note, endsAt)
+    const value = `${Buffer.from(user.name).toString('base64url')}.${endsAt}.${await this.#sign(user, endsAt)}`
+    return this.#cookie(app, request, value, endsAt)
   }
 
   /** Like `begin`, for a user of an authentication backend. */
-  beginOutside(app: AppControl, request: IncomingMessage, { user, password }: Credentials): Promise<string> {
-    return this.#sealedCookie(app, request, [user, password], this.#endsAt())
+  beginForBackend(app: AppControl, request: IncomingMessage, { user, password }: Credentials): Promise<string> {
+    return this.#encryptedCookie(app, request, [user, password], this.#endsAt())
   }
 
   /** Like `begin`, after single sign-on. */
-  beginGranted(app: AppControl, request: IncomingMessage, { token, ...grant }: Grant): Promise<string> {
-    return this.#sealedCookie(app, request, ['', token, grant], this.#endsAt())
+  beginWithToken(app: AppControl, request: IncomingMessage, { token, ...grant }: Grant): Promise<string> {
+    return this.#encryptedCookie(app, request, ['', token, grant], this.#endsAt())
   }
 
   end(app: AppControl, request: IncomingMessage): string {
@@ -70,9 +70,9 @@ export class Sessions {
   }
 
   /** Whether the session comes from single sign-on. */
-  async isGranted(app: AppControl, request: IncomingMessage): Promise<boolean> {
-    const [name, endsAt = '', sealed = ''] = cookieOf(request, cookieName(app))?.split('.') ?? []
-    return name === SEALED && (await this.#outsider(endsAt, sealed))?.[2] !== undefined
+  async isSingleSignOn(app: AppControl, request: IncomingMessage): Promise<boolean> {
+    const [name, endsAt = '', encrypted = ''] = cookieOf(request, cookieName(app))?.split('.') ?? []
+    return name === ENCRYPTED && (await this.#login(endsAt, encrypted))?.[2] !== undefined
   }
 
   /** Returns undefined without a valid session. Throws HttpRefusal for a possible cross-site request. */
@@ -81,17 +81,17 @@ export class Sessions {
     if (name === undefined || endsAt === undefined || signature === undefined) return undefined
     if (!(Number(endsAt) > Date.now())) return undefined
     // A session that began with a password, earlier or on another node, ends when passwords are disabled.
-    if (this.#options.restrictions.refusesPasswords && !(await this.isGranted(app, request))) return undefined
-    if (name === SEALED) {
-      const outsider = await this.#outsider(endsAt, signature)
-      if (outsider === undefined) return undefined
+    if (this.#options.restrictions.refusesPasswords && !(await this.isSingleSignOn(app, request))) return undefined
+    if (name === ENCRYPTED) {
+      const login = await this.#login(endsAt, signature)
+      if (login === undefined) return undefined
       demandConsole(request)
-      return this.#outsideVisitor(app, request, await this.#fresh(app, request, outsider, endsAt))
+      return this.#backendCaller(app, request, await this.#refreshed(app, request, login, endsAt))
     }
     const user = app.metadata.user(Buffer.from(name, 'base64url').toString() as UserName) // Looked up.
     if (user === undefined) return undefined
-    const [given, right] = [Buffer.from(signature), Buffer.from(await this.#sign(user, endsAt))]
-    if (given.length !== right.length || !timingSafeEqual(given, right)) return undefined
+    const [given, expected] = [Buffer.from(signature), Buffer.from(await this.#sign(user, endsAt))]
+    if (given.length !== expected.length || !timingSafeEqual(given, expected)) return undefined
     demandConsole(request)
     const peerHost = request.socket.remoteAddress ?? ''
     const admitted = app.admit(user.name, peerHost)
@@ -104,7 +104,7 @@ export class Sessions {
   }
 
   /** Returns undefined if the credentials are no longer accepted, for example because the token has expired. */
-  #outsideVisitor(app: AppControl, request: IncomingMessage, [user, password]: Outsider): Promise<Visitor | undefined> {
+  #backendCaller(app: AppControl, request: IncomingMessage, [user, password]: BackendLogin): Promise<Visitor | undefined> {
     return visitorOf(app, request, { user, password }).catch((error: unknown) => {
       if (error instanceof HttpRefusal && error.status === 401) return undefined
       throw error
@@ -112,40 +112,40 @@ export class Sessions {
   }
 
   /** Refreshes a token that is about to expire. */
-  async #fresh(app: AppControl, request: IncomingMessage, outsider: Outsider, endsAt: string): Promise<Outsider> {
-    const { renewal, endsAtMs } = outsider[2] ?? {}
+  async #refreshed(app: AppControl, request: IncomingMessage, login: BackendLogin, endsAt: string): Promise<BackendLogin> {
+    const { renewal, endsAtMs } = login[2] ?? {}
     const { provider } = this.#options
-    if (provider === undefined || renewal === undefined || endsAtMs === undefined) return outsider
-    if (endsAtMs > Date.now() + RENEWED_BEFORE_MS) return outsider
+    if (provider === undefined || renewal === undefined || endsAtMs === undefined) return login
+    if (endsAtMs > Date.now() + RENEWED_BEFORE_MS) return login
     try {
       const { token, ...grant } = await provider.renew(renewal)
-      const next: Outsider = ['', token, { ...grant, renewal: grant.renewal ?? renewal }]
-      this.#renewed.set(request, await this.#sealedCookie(app, request, next, endsAt))
+      const next: BackendLogin = ['', token, { ...grant, renewal: grant.renewal ?? renewal }]
+      this.#renewed.set(request, await this.#encryptedCookie(app, request, next, endsAt))
       return next
     } catch {
-      return outsider // The provider has logged the error. The old token is valid until it expires.
+      return login // The provider has logged the error. The old token is valid until it expires.
     }
   }
 
-  async #outsider(endsAt: string, sealed: string): Promise<Outsider | undefined> {
-    const text = await this.#seals.open(sealed, endsAt)
-    return text === undefined ? undefined : (JSON.parse(text) as Outsider) // Written by a node.
+  async #login(endsAt: string, encrypted: string): Promise<BackendLogin | undefined> {
+    const text = await this.#cipher.decrypt(encrypted, endsAt)
+    return text === undefined ? undefined : (JSON.parse(text) as BackendLogin) // Written by a node.
   }
 
-  async #sealedCookie(app: AppControl, request: IncomingMessage, outsider: Outsider, endsAt: string): Promise<string> {
-    const [user, password, grant] = outsider
-    const seal = async (content: Outsider) =>
-      `${SEALED}.${endsAt}.${await this.#seals.seal(JSON.stringify(content), endsAt)}`
-    let note = await seal(outsider)
+  async #encryptedCookie(app: AppControl, request: IncomingMessage, login: BackendLogin, endsAt: string): Promise<string> {
+    const [user, password, grant] = login
+    const encrypt = async (content: BackendLogin) =>
+      `${ENCRYPTED}.${endsAt}.${await this.#cipher.encrypt(JSON.stringify(content), endsAt)}`
+    let value = await encrypt(login)
     // Without the refresh token the session ends earlier, but the cookie may fit.
-    if (note.length > NOTE_LENGTH_MAX && grant?.renewal !== undefined)
-      note = await seal([user, password, { ...grant, renewal: undefined }])
-    if (note.length > NOTE_LENGTH_MAX) throw badRequest('the token is too large for a session cookie')
-    return this.#cookie(app, request, note, endsAt)
+    if (value.length > COOKIE_LENGTH_MAX && grant?.renewal !== undefined)
+      value = await encrypt([user, password, { ...grant, renewal: undefined }])
+    if (value.length > COOKIE_LENGTH_MAX) throw badRequest('the token is too large for a session cookie')
+    return this.#cookie(app, request, value, endsAt)
   }
 
   async #sign({ name, passwordHash }: UserRecord, endsAt: string): Promise<string> {
-    const hmac = createHmac('sha256', await this.#seals.key())
+    const hmac = createHmac('sha256', await this.#cipher.key())
     return hmac.update(JSON.stringify([name, endsAt, passwordHash])).digest('base64url')
   }
 
@@ -156,12 +156,12 @@ export class Sessions {
   #cookie(app: AppControl, request: IncomingMessage, value: string, endsAt: string): string {
     const path = `${this.#options.pathPrefix}/`
     const seconds = Math.max(0, Math.round((Number(endsAt) - Date.now()) / 1000))
-    return `${cookieName(app)}=${value}; Path=${path}; Max-Age=${seconds}; HttpOnly; SameSite=Strict${secureMark(request)}`
+    return `${cookieName(app)}=${value}; Path=${path}; Max-Age=${seconds}; HttpOnly; SameSite=Strict${secureAttribute(request)}`
   }
 }
 
 /** Returns the Secure attribute if the request came over TLS. */
-export function secureMark({ socket }: IncomingMessage): string {
+export function secureAttribute({ socket }: IncomingMessage): string {
   return (socket as Partial<TLSSocket>).encrypted === true ? '; Secure' : ''
 }
 

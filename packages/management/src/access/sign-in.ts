@@ -7,9 +7,9 @@ import { type Answer, json } from '../http/answer.ts'
 import { HttpRefusal } from '../http/refusal.ts'
 import { jsonObject, readBody, textOf } from '../http/request-body.ts'
 import { demandPasswordsEnabled } from './restrictions.ts'
-import type { Seals } from './seals.ts'
+import type { CookieCipher } from './seals.ts'
 import { demandConsole, type SessionOptions, type Sessions } from './sessions.ts'
-import { goTo, SIGNED_IN_PATH, SIGNED_OUT_PATH, SingleSignOn } from './single-sign-on.ts'
+import { redirect, SIGNED_IN_PATH, SIGNED_OUT_PATH, SingleSignOn } from './single-sign-on.ts'
 import { demand, visitorOf } from './visitor.ts'
 
 /** Large enough for an access token as the password. */
@@ -38,11 +38,11 @@ export class SignIn {
   /** Undefined without an identity provider. */
   readonly #singleSignOn: SingleSignOn | undefined
 
-  constructor(options: SessionOptions & { readonly log: Log }, sessions: Sessions, seals: Seals) {
+  constructor(options: SessionOptions & { readonly log: Log }, sessions: Sessions, cipher: CookieCipher) {
     const { provider, pathPrefix, log } = options
     this.#options = options
     this.#sessions = sessions
-    this.#singleSignOn = provider && new SingleSignOn({ provider, sessions, seals, pathPrefix, log })
+    this.#singleSignOn = provider && new SingleSignOn({ provider, sessions, cipher, pathPrefix, log })
   }
 
   /** Returns undefined for any other path. `app` throws while the application is stopped. */
@@ -60,7 +60,7 @@ export class SignIn {
     if (path === '/api/session') return this.#session(app(), request)
     if (path === '/api/session/provider') return this.#singleSignOn?.begin(app(), request, await consoleUrl(request))
     if (path === SIGNED_IN_PATH) return this.#singleSignOn?.finish(app(), request, query)
-    return path === SIGNED_OUT_PATH ? goTo('../../') : undefined
+    return path === SIGNED_OUT_PATH ? redirect('../../') : undefined
   }
 
   /** RabbitMQ's form login. */
@@ -91,7 +91,7 @@ export class SignIn {
     const record = visitor.user.rights === undefined ? app.metadata.user(name) : undefined
     const cookie =
       record === undefined
-        ? await this.#sessions.beginOutside(app, request, credentials)
+        ? await this.#sessions.beginForBackend(app, request, credentials)
         : await this.#sessions.begin(app, request, record)
     return { kind: 'json', value: { name, tags }, headers: { 'set-cookie': cookie } }
   }
@@ -99,8 +99,8 @@ export class SignIn {
   /** A user of single sign-on is also signed out at the provider, so that the browser's next user has to sign in. */
   async #signOut(app: AppControl, request: IncomingMessage): Promise<Answer> {
     const headers = { 'set-cookie': this.#sessions.end(app, request) }
-    const isGranted = this.#singleSignOn !== undefined && (await this.#sessions.isGranted(app, request))
-    const address = isGranted ? await this.#singleSignOn?.goodbye(await consoleUrl(request)) : undefined
+    const isSingleSignOn = this.#singleSignOn !== undefined && (await this.#sessions.isSingleSignOn(app, request))
+    const address = isSingleSignOn ? await this.#singleSignOn?.signOutUrl(await consoleUrl(request)) : undefined
     return address === undefined
       ? { kind: 'empty', status: 204, headers }
       : { kind: 'json', value: { address }, headers }

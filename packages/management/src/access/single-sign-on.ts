@@ -9,8 +9,8 @@ import type { AppControl } from '@warren/operations'
 import type { Answer } from '../http/answer.ts'
 import { badRequest, HttpRefusal, unavailable } from '../http/refusal.ts'
 import type { Grant, IdentityProvider } from './identity-provider.ts'
-import type { Seals } from './seals.ts'
-import { cookieName, cookieOf, type Sessions, secureMark } from './sessions.ts'
+import type { CookieCipher } from './seals.ts'
+import { cookieName, cookieOf, type Sessions, secureAttribute } from './sessions.ts'
 import { has, visitorOf } from './visitor.ts'
 
 /** RabbitMQ's callback paths, which are already registered with the identity providers of existing clusters. */
@@ -18,10 +18,10 @@ export const SIGNED_IN_PATH = '/js/oidc-oauth/login-callback.html'
 export const SIGNED_OUT_PATH = '/js/oidc-oauth/logout-callback.html'
 /** The console's URL, relative to the callback paths. */
 const HOME = '../../'
-const UNDER_WAY_SECONDS = 600
+const SIGN_IN_SECONDS = 600
 const PAGE_LENGTH_MAX = 2_000
 
-interface UnderWay {
+interface PendingSignIn {
   readonly state: string
   readonly verifier: string
   readonly returnTo: string
@@ -35,7 +35,7 @@ type Problem = 'denied' | 'late' | 'provider' | 'refused' | 'rights'
 export interface SingleSignOnOptions {
   readonly provider: IdentityProvider
   readonly sessions: Sessions
-  readonly seals: Seals
+  readonly cipher: CookieCipher
   readonly pathPrefix: string
   readonly log: Log
 }
@@ -49,7 +49,7 @@ export class SingleSignOn {
 
   /** Responds with the provider's sign-in URL. `page` is the console's URL as the browser sees it. */
   async begin(app: AppControl, request: IncomingMessage, page: string): Promise<Answer> {
-    const { provider, seals, log } = this.#options
+    const { provider, cipher, log } = this.#options
     const { hash: place } = pageAddress(page)
     const returnTo = beside(page, SIGNED_IN_PATH)
     const [state, verifier] = [randomBytes(24).toString('base64url'), randomBytes(48).toString('base64url')]
@@ -60,44 +60,44 @@ export class SingleSignOn {
       log.error('single sign-on could not be started', { reason: reasonOf(error) })
       throw unavailable('The identity provider is unavailable. See the log of the node.')
     }
-    const underWay: UnderWay = { state, verifier, returnTo, place }
-    const note = await seals.seal(
-      JSON.stringify({ ...underWay, endsAtMs: Date.now() + UNDER_WAY_SECONDS * 1000 }),
+    const pending: PendingSignIn = { state, verifier, returnTo, place }
+    const value = await cipher.encrypt(
+      JSON.stringify({ ...pending, endsAtMs: Date.now() + SIGN_IN_SECONDS * 1000 }),
       'sign-in',
     )
-    return { kind: 'json', value: { address }, headers: { 'set-cookie': this.#cookie(app, request, note) } }
+    return { kind: 'json', value: { address }, headers: { 'set-cookie': this.#cookie(app, request, value) } }
   }
 
   /** Handles the callback from the identity provider. */
   async finish(app: AppControl, request: IncomingMessage, query: URLSearchParams): Promise<Answer> {
     const { provider, sessions, log } = this.#options
-    const underWay = await this.#underWay(app, request)
+    const pending = await this.#pending(app, request)
     const failed = (problem: Problem, reason: string): Answer => {
       log.warn('single sign-on failed', { peer: request.socket.remoteAddress, reason })
-      return goTo(`${HOME}?sign-in=${problem}${underWay?.place ?? ''}`)
+      return redirect(`${HOME}?sign-in=${problem}${pending?.place ?? ''}`)
     }
-    if (underWay === undefined || underWay.state !== query.get('state'))
+    if (pending === undefined || pending.state !== query.get('state'))
       return failed('late', 'the sign-in has expired or was started in another browser')
     if (!query.has('code')) {
-      const told = `${query.get('error') ?? 'no code'} ${query.get('error_description') ?? ''}`.trim().slice(0, 300)
-      return failed('denied', `the identity provider returned an error: ${told}`)
+      const detail = `${query.get('error') ?? 'no code'} ${query.get('error_description') ?? ''}`.trim().slice(0, 300)
+      return failed('denied', `the identity provider returned an error: ${detail}`)
     }
     let grant: Grant
     try {
-      grant = await provider.grant({ ...underWay, callback: query })
+      grant = await provider.grant({ ...pending, callback: query })
     } catch (error) {
       return failed('provider', reasonOf(error))
     }
     const visitor = await visitorOf(app, request, { user: '', password: grant.token }).catch(refused)
     if (visitor === undefined) return failed('refused', 'no authentication backend accepted the token')
     if (!has(visitor, 'management')) return failed('rights', 'the token has no scope that grants a management tag')
-    const cookie = await sessions.beginGranted(app, request, grant).catch(refused)
+    const cookie = await sessions.beginWithToken(app, request, grant).catch(refused)
     if (cookie === undefined) return failed('provider', 'the token is too large for a session cookie')
-    return goTo(`${HOME}${underWay.place}`, { 'set-cookie': cookie })
+    return redirect(`${HOME}${pending.place}`, { 'set-cookie': cookie })
   }
 
   /** Returns the provider's sign-out URL, if it has one. */
-  async goodbye(page: string): Promise<string | undefined> {
+  async signOutUrl(page: string): Promise<string | undefined> {
     try {
       return await this.#options.provider.signOutAddress(beside(page, SIGNED_OUT_PATH))
     } catch {
@@ -105,22 +105,22 @@ export class SingleSignOn {
     }
   }
 
-  async #underWay(app: AppControl, request: IncomingMessage): Promise<UnderWay | undefined> {
-    const note = cookieOf(request, `${cookieName(app)}-sign-in`)
-    const text = note === undefined ? undefined : await this.#options.seals.open(note, 'sign-in')
-    const underWay = text === undefined ? undefined : (JSON.parse(text) as UnderWay & { readonly endsAtMs: number }) // Written by a node.
-    return underWay !== undefined && underWay.endsAtMs > Date.now() ? underWay : undefined
+  async #pending(app: AppControl, request: IncomingMessage): Promise<PendingSignIn | undefined> {
+    const value = cookieOf(request, `${cookieName(app)}-sign-in`)
+    const text = value === undefined ? undefined : await this.#options.cipher.decrypt(value, 'sign-in')
+    const pending = text === undefined ? undefined : (JSON.parse(text) as PendingSignIn & { readonly endsAtMs: number }) // Written by a node.
+    return pending !== undefined && pending.endsAtMs > Date.now() ? pending : undefined
   }
 
   /** SameSite must be Lax, because the callback comes from the provider's site. */
   #cookie(app: AppControl, request: IncomingMessage, value: string): string {
     const path = `${this.#options.pathPrefix}${SIGNED_IN_PATH}`
     const name = `${cookieName(app)}-sign-in`
-    return `${name}=${value}; Path=${path}; Max-Age=${UNDER_WAY_SECONDS}; HttpOnly; SameSite=Lax${secureMark(request)}`
+    return `${name}=${value}; Path=${path}; Max-Age=${SIGN_IN_SECONDS}; HttpOnly; SameSite=Lax${secureAttribute(request)}`
   }
 }
 
-export function goTo(location: string, headers: Readonly<Record<string, string>> = {}): Answer {
+export function redirect(location: string, headers: Readonly<Record<string, string>> = {}): Answer {
   return { kind: 'empty', status: 302, headers: { location, 'cache-control': 'no-store', ...headers } }
 }
 

@@ -42,7 +42,7 @@ export async function visitorOf(
   const login = await app.login(credentials, peerHost)
   if (login.ok) {
     const user = login.value
-    if (user.rights !== undefined) await learnVhosts(app, user, user.rights)
+    if (user.rights !== undefined) await lookUpVhosts(app, user, user.rights)
     return { user, password: credentials.password, peerHost }
   }
   if (login.error.kind === 'loopbackOnly') throw notAuthorised('User can only log in via localhost')
@@ -50,7 +50,7 @@ export async function visitorOf(
 }
 
 /** An authentication backend refuses a vhost that it has not looked up, so all vhosts are looked up in advance. */
-async function learnVhosts(app: AppControl, user: Principal, rights: OutsideRights): Promise<void> {
+async function lookUpVhosts(app: AppControl, user: Principal, rights: OutsideRights): Promise<void> {
   for (const { name } of app.metadata.vhosts()) mayEnter(app.metadata, user, name)
   await new Promise<void>((settled) => rights.settle(settled))
 }

@@ -108,13 +108,13 @@ function numbers(record: QueueRecord, statistics: StatisticsJson, growthOf: Grow
     ...contents(statistics),
     // Specific to Warren.
     oldest_message_age_seconds: statistics.oldestWaitMs === undefined ? null : statistics.oldestWaitMs / 1000,
-    ...seenFields(statistics),
+    ...deduplicationFields(statistics),
     ...(hasActivity(counters) ? { message_stats: growth.details(counters, 'msg_rates', statistics.recent) } : {}),
   }
 }
 
 /** Specific to Warren, for queues with deduplication. */
-function seenFields({ duplicates, idsRemembered }: StatisticsJson): JsonObject {
+function deduplicationFields({ duplicates, idsRemembered }: StatisticsJson): JsonObject {
   if (duplicates === undefined || idsRemembered === undefined) return {}
   return { messages_deduplicated: duplicates, deduplication_ids: idsRemembered }
 }

@@ -12,7 +12,7 @@ import {
 } from '@warren/operations'
 
 /** Processing this many takes a few milliseconds. */
-const LOOKED_AT_ONCE = 1_000
+const BATCH_SIZE = 1_000
 
 type Key = string | number | undefined
 
@@ -80,7 +80,7 @@ export interface Ordered {
 export async function inOrder(order: QueueOrder, { records, members, numbers, isReversed }: Ordered) {
   const values: Key[] = []
   for (const record of records) {
-    if (values.length > 0 && values.length % LOOKED_AT_ONCE === 0) await nextTurn()
+    if (values.length > 0 && values.length % BATCH_SIZE === 0) await nextTurn()
     values.push(order.keyOf(record, members, numbers.get(record.uid)))
   }
   await nextTurn()

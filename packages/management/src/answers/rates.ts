@@ -7,13 +7,13 @@ import { badRequest } from '../http/refusal.ts'
 
 const INTERVAL_MS = 5_000
 /** How long samples are kept, and counters that no request reads. */
-const KEPT_MS = 600_000
+const HISTORY_MS = 600_000
 /** The maximum number of samples of one counter in a response. */
 const SAMPLES_MAX = 1_000
 
 export type Counters = { readonly [name: string]: number }
-type Look = { readonly atMs: number; readonly counters: Counters }
-type Subject = { readonly looks: Look[]; rates: Counters }
+type Snapshot = { readonly atMs: number; readonly counters: Counters }
+type Subject = { readonly snapshots: Snapshot[]; rates: Counters }
 
 /** A query requests history with `<group>_age` and `<group>_incr`, in seconds. */
 export type HistoryGroup = 'lengths' | 'msg_rates' | 'data_rates' | 'node_stats'
@@ -36,16 +36,16 @@ export class Rates {
   of(key: string, counters: Counters, query?: URLSearchParams): Growth {
     const nowMs = this.#now()
     const subject = this.#subjects.get(key) ?? this.#enter(key, nowMs)
-    const { looks } = subject
-    const last = looks.at(-1)
-    if (last === undefined) looks.push({ atMs: nowMs, counters })
+    const { snapshots } = subject
+    const last = snapshots.at(-1)
+    if (last === undefined) snapshots.push({ atMs: nowMs, counters })
     else if (nowMs - last.atMs >= INTERVAL_MS) {
       subject.rates = growth(last.counters, counters, (nowMs - last.atMs) / 1000)
-      looks.push({ atMs: nowMs, counters })
+      snapshots.push({ atMs: nowMs, counters })
       // One sample older than the history is kept, as the start of its first interval.
-      while (looks.length > 2 && nowMs - (looks[1] as Look).atMs > KEPT_MS) looks.shift() // looks.length > 2.
+      while (snapshots.length > 2 && nowMs - (snapshots[1] as Snapshot).atMs > HISTORY_MS) snapshots.shift() // looks.length > 2.
     }
-    return new Growth({ rates: subject.rates, looks, nowMs, query })
+    return new Growth({ rates: subject.rates, snapshots, nowMs, query })
   }
 
   clear(): void {
@@ -53,13 +53,13 @@ export class Rates {
   }
 
   #enter(key: string, nowMs: number): Subject {
-    if (nowMs - this.#sweptAtMs > KEPT_MS) {
+    if (nowMs - this.#sweptAtMs > HISTORY_MS) {
       this.#sweptAtMs = nowMs
-      for (const [known, { looks }] of this.#subjects) {
-        if (nowMs - (looks.at(-1)?.atMs ?? 0) > KEPT_MS) this.#subjects.delete(known)
+      for (const [known, { snapshots }] of this.#subjects) {
+        if (nowMs - (snapshots.at(-1)?.atMs ?? 0) > HISTORY_MS) this.#subjects.delete(known)
       }
     }
-    const subject: Subject = { looks: [], rates: {} }
+    const subject: Subject = { snapshots: [], rates: {} }
     this.#subjects.set(key, subject)
     return subject
   }
@@ -75,7 +75,7 @@ function growth(before: Counters, now: Counters, seconds: number): Counters {
 
 interface GrowthFacts {
   readonly rates: Counters
-  readonly looks: readonly Look[]
+  readonly snapshots: readonly Snapshot[]
   readonly nowMs: number
   readonly query: URLSearchParams | undefined
 }
@@ -111,8 +111,8 @@ export class Growth {
     for (const [name, count] of Object.entries(counters)) {
       const grown = this.#facts.rates[name]
       // A message counter that decreased was reset: a consumer tag was reused, or the queue's leader changed.
-      const isAnew = group === 'msg_rates' && grown !== undefined && grown < 0
-      const rate = (isAnew ? undefined : grown) ?? first[name] ?? this.unknown
+      const wasReset = group === 'msg_rates' && grown !== undefined && grown < 0
+      const rate = (wasReset ? undefined : grown) ?? first[name] ?? this.unknown
       fields[name] = count
       fields[`${name}_details`] = range === undefined ? { rate } : { rate, ...this.#history(name, range) }
     }
@@ -121,15 +121,15 @@ export class Growth {
 
   /** Newest first, at multiples of the step, and not earlier than the first sample. */
   #history(name: string, { ageMs, stepMs }: Range): { readonly [name: string]: Json } {
-    const { looks, nowMs } = this.#facts
+    const { snapshots, nowMs } = this.#facts
     const samples: { readonly sample: number; readonly timestamp: number }[] = []
-    let at = looks.length - 1
+    let at = snapshots.length - 1
     const newestMs = Math.floor(nowMs / stepMs) * stepMs
     for (let timestamp = newestMs; timestamp >= newestMs - ageMs; timestamp -= stepMs) {
-      while (at >= 0 && (looks[at] as Look).atMs >= timestamp + INTERVAL_MS) at -= 1 // Within bounds.
-      const look = looks[at]
-      if (look === undefined) break
-      samples.push({ sample: between(look, looks[at + 1], { name, timestamp }), timestamp })
+      while (at >= 0 && (snapshots[at] as Snapshot).atMs >= timestamp + INTERVAL_MS) at -= 1 // Within bounds.
+      const snapshot = snapshots[at]
+      if (snapshot === undefined) break
+      samples.push({ sample: interpolate(snapshot, snapshots[at + 1], { name, timestamp }), timestamp })
     }
     const [newest, oldest] = [samples[0], samples.at(-1)]
     if (newest === undefined || oldest === undefined) return { samples: [] }
@@ -149,9 +149,9 @@ export function unknownRate(query: URLSearchParams | undefined): 0 | null {
 }
 
 /** Interpolates linearly, so that a gap between samples does not appear as a spike. */
-function between(
-  before: Look,
-  after: Look | undefined,
+function interpolate(
+  before: Snapshot,
+  after: Snapshot | undefined,
   { name, timestamp }: { readonly name: string; readonly timestamp: number },
 ): number {
   const first = before.counters[name] ?? 0

@@ -1,14 +1,14 @@
 import { gunzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
 import { type Answer, json } from '../http/answer.ts'
-import { SharedAnswers } from './shared-answers.ts'
+import { ResponseCache } from './shared-answers.ts'
 
 function textOf(answer: Answer): string {
-  return answer.kind === 'packed' ? gunzipSync(answer.bytes).toString() : answer.kind
+  return answer.kind === 'gzipped' ? gunzipSync(answer.bytes).toString() : answer.kind
 }
 
 test('who asks for the same in time gets the same answer, made once', async () => {
-  const shared = new SharedAnswers()
+  const shared = new ResponseCache()
   let made = 0
   const make = async (): Promise<Answer> => {
     made += 1
@@ -21,7 +21,7 @@ test('who asks for the same in time gets the same answer, made once', async () =
 })
 
 test('a failure is told to who waits for it, and not kept', async () => {
-  const shared = new SharedAnswers()
+  const shared = new ResponseCache()
   await expect(shared.get('a', 60_000, () => Promise.reject(new Error('gone')))).rejects.toThrow('gone')
   expect(textOf(await shared.get('a', 60_000, async () => json(1)))).toBe('1')
 })

@@ -2,27 +2,27 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
-import { type Answer, piecesOf } from '../http/answer.ts'
+import { type Answer, chunksOf } from '../http/answer.ts'
 
-const pack = promisify(gzip)
+const compress = promisify(gzip)
 const ANSWERS_MAX = 200
 
 interface Shared {
-  readonly askedAtMs: number
+  readonly requestedAtMs: number
   readonly answer: Promise<Answer>
 }
 
-export class SharedAnswers {
+export class ResponseCache {
   readonly #answers = new Map<string, Shared>()
 
   /** Returns the response that was requested less than `ageMs` ago, or a new one. Rejects if `make` does. */
   get(key: string, ageMs: number, make: () => Promise<Answer>): Promise<Answer> {
     const nowMs = performance.now()
     const known = this.#answers.get(key)
-    if (known !== undefined && nowMs - known.askedAtMs < ageMs) return known.answer
-    const answer = make().then(packed)
+    if (known !== undefined && nowMs - known.requestedAtMs < ageMs) return known.answer
+    const answer = make().then(compressed)
     this.#answers.delete(key) // Keeps the map ordered by age.
-    this.#answers.set(key, { askedAtMs: nowMs, answer })
+    this.#answers.set(key, { requestedAtMs: nowMs, answer })
     for (const oldest of this.#answers.keys()) {
       if (this.#answers.size <= ANSWERS_MAX) break
       this.#answers.delete(oldest)
@@ -33,13 +33,13 @@ export class SharedAnswers {
 }
 
 /** Serialises and compresses the response once for all clients. */
-async function packed(answer: Answer): Promise<Answer> {
+async function compressed(answer: Answer): Promise<Answer> {
   if (answer.kind !== 'list' && (answer.kind !== 'json' || answer.status !== undefined)) return answer
   let text = ''
-  for (const piece of piecesOf(answer)) {
+  for (const chunk of chunksOf(answer)) {
     if (text !== '') await nextTurn()
-    text += piece
+    text += chunk
   }
   const headers = { ...answer.headers, 'cache-control': 'no-cache' }
-  return { kind: 'packed', type: 'application/json', bytes: await pack(text), headers }
+  return { kind: 'gzipped', type: 'application/json', bytes: await compress(text), headers }
 }

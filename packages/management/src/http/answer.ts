@@ -28,7 +28,7 @@ export type Answer =
     }
   | { readonly kind: 'text'; readonly type: string; readonly parts: Iterable<string>; readonly headers?: Headers }
   /** Content that is already compressed with gzip. */
-  | { readonly kind: 'packed'; readonly type: string; readonly bytes: Buffer; readonly headers: Headers }
+  | { readonly kind: 'gzipped'; readonly type: string; readonly bytes: Buffer; readonly headers: Headers }
 type Headers = Readonly<Record<string, string>>
 
 export const DONE: Answer = { kind: 'empty', status: 204 }
@@ -47,7 +47,7 @@ const COMMON_HEADERS = {
   vary: 'accept, accept-encoding, origin',
 }
 /** The number of characters in a chunk. Producing one takes a few milliseconds at most. */
-const PIECE_LENGTH = 65_536
+const CHUNK_LENGTH = 65_536
 /** Compressing a shorter response costs more than it saves. */
 const GZIP_LENGTH_MIN = 1_024
 
@@ -69,8 +69,8 @@ export async function send(answer: Answer, request: IncomingMessage, response: S
     response.end()
     return
   }
-  if (answer.kind === 'packed') {
-    sendPacked(answer, request, response)
+  if (answer.kind === 'gzipped') {
+    sendGzipped(answer, request, response)
     return
   }
   response.statusCode = answer.kind === 'json' ? (answer.status ?? 200) : 200
@@ -83,13 +83,13 @@ export async function send(answer: Answer, request: IncomingMessage, response: S
     return
   }
   response.setHeader('content-type', answer.kind === 'text' ? answer.type : 'application/json')
-  const pieces = piecesOf(answer)
-  const first = pieces.next().value ?? ''
-  const second = pieces.next().value
-  const isPacked = first.length >= GZIP_LENGTH_MIN && acceptsGzip(request.headers['accept-encoding'])
-  if (isPacked) response.setHeader('content-encoding', 'gzip')
+  const chunks = chunksOf(answer)
+  const first = chunks.next().value ?? ''
+  const second = chunks.next().value
+  const isCompressed = first.length >= GZIP_LENGTH_MIN && acceptsGzip(request.headers['accept-encoding'])
+  if (isCompressed) response.setHeader('content-encoding', 'gzip')
   if (second === undefined) {
-    const body = isPacked ? gzipSync(first) : Buffer.from(first)
+    const body = isCompressed ? gzipSync(first) : Buffer.from(first)
     response.setHeader('content-length', body.length)
     response.end(hasBody ? body : undefined)
     return
@@ -98,21 +98,21 @@ export async function send(answer: Answer, request: IncomingMessage, response: S
     response.end()
     return
   }
-  const output = isPacked ? createGzip() : response
+  const output = isCompressed ? createGzip() : response
   if (output !== response) output.pipe(response)
   output.write(first)
-  let piece: string | undefined = second
-  while (piece !== undefined && !response.destroyed) {
+  let chunk: string | undefined = second
+  while (chunk !== undefined && !response.destroyed) {
     // The socket's timeout disconnects a client that stops reading.
-    if (!output.write(piece)) await drained(output, response)
+    if (!output.write(chunk)) await drained(output, response)
     await nextTurn()
-    piece = pieces.next().value
+    chunk = chunks.next().value
   }
   output.end()
 }
 
-function sendPacked(
-  answer: Extract<Answer, { kind: 'packed' }>,
+function sendGzipped(
+  answer: Extract<Answer, { kind: 'gzipped' }>,
   request: IncomingMessage,
   response: ServerResponse,
 ): void {
@@ -138,21 +138,21 @@ function drained(output: NodeJS.WritableStream, response: ServerResponse): Promi
 }
 
 /** Yields the body in chunks. */
-export function* piecesOf(
-  answer: Exclude<Answer, { kind: 'empty' | 'octets' | 'packed' }>,
+export function* chunksOf(
+  answer: Exclude<Answer, { kind: 'empty' | 'octets' | 'gzipped' }>,
 ): Generator<string, undefined> {
   if (answer.kind === 'json') {
     yield stringifyJson(answer.value)
     return
   }
-  let piece = ''
+  let chunk = ''
   for (const part of partsOf(answer)) {
-    piece += part
-    if (piece.length < PIECE_LENGTH) continue
-    yield piece
-    piece = ''
+    chunk += part
+    if (chunk.length < CHUNK_LENGTH) continue
+    yield chunk
+    chunk = ''
   }
-  if (piece !== '') yield piece
+  if (chunk !== '') yield chunk
 }
 
 function* partsOf(answer: Extract<Answer, { kind: 'list' | 'text' }>): Generator<string> {

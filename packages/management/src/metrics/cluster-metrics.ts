@@ -7,7 +7,7 @@ import { QUEUE_TYPES } from './queue-types.ts'
 /** RabbitMQ's values for the state of a peer. */
 const [PEER_PENDING, PEER_UP] = [1, 3]
 /** The reasons for dead-lettering, with RabbitMQ's name and help text. */
-const ENDINGS = [
+const DEAD_LETTER_REASONS = [
   ['rejected', 'rejected', 'due to being rejected'],
   ['expired', 'expired', 'due to message TTL exceeded'],
   ['overflow', 'maxlen', 'due to overflow drop-head or reject-publish-dlx'],
@@ -67,10 +67,10 @@ export function* loginLines(prefix: string, { logins }: Pick<NodeTotals, 'logins
   yield* family('_failed', 'Total number of failed authentication attempts', ({ failed }) => failed)
 }
 
-export function* endingLines(prefix: string, { deadLettered, dropped }: ScrapedFacts): Iterable<string> {
+export function* deadLetterLines(prefix: string, { deadLettered, dropped }: ScrapedFacts): Iterable<string> {
   const counted = (type: QueueType, strategy: string, value: number) =>
     sample({ queue_type: QUEUE_TYPES[type], dead_letter_strategy: strategy }, value)
-  for (const [ending, name, why] of ENDINGS) {
+  for (const [reason, name, why] of DEAD_LETTER_REASONS) {
     const family: Family = [
       `global_messages_dead_lettered_${name}_total`,
       'counter',
@@ -78,8 +78,8 @@ export function* endingLines(prefix: string, { deadLettered, dropped }: ScrapedF
     ]
     // Dead-lettering is always at-least-once, whichever strategy the queue sets.
     const samples = QUEUE_TYPE_NAMES.flatMap((type) => [
-      counted(type, 'at_least_once', deadLettered[type][ending]),
-      counted(type, 'disabled', dropped[type][ending]),
+      counted(type, 'at_least_once', deadLettered[type][reason]),
+      counted(type, 'disabled', dropped[type][reason]),
     ])
     yield* lines(prefix, family, samples)
   }

@@ -18,7 +18,7 @@ import { demand, visitorOf } from '../access/visitor.ts'
 import { type Answer, send } from '../http/answer.ts'
 import { HttpRefusal } from '../http/refusal.ts'
 import { channelSum, connectionSum } from './client-sums.ts'
-import { clusterLines, endingLines, loginLines, queueInfoLines } from './cluster-metrics.ts'
+import { clusterLines, deadLetterLines, loginLines, queueInfoLines } from './cluster-metrics.ts'
 import { familyLines, histogramLines, labelText, type Metric, tableLines } from './exposition.ts'
 import { identityLines } from './identity-metrics.ts'
 import {
@@ -153,7 +153,7 @@ function* nodeLines(subject: NodeSubject): Iterable<string> {
     { labels: labelsOf(QUEUE_TYPES.quorum), subject: quorum },
   ])
   yield* loginLines(PREFIX, subject.totals)
-  yield* endingLines(PREFIX, subject.scraped)
+  yield* deadLetterLines(PREFIX, subject.scraped)
   yield* clusterLines(PREFIX, subject.scraped)
   yield* histogramLines(PREFIX, MESSAGE_SIZES, subject.scraped.messageBytes)
 }

@@ -20,5 +20,5 @@ export async function consoleFile(path: string): Promise<Answer | undefined> {
     'referrer-policy': 'no-referrer',
     'x-content-type-options': 'nosniff',
   }
-  return { kind: 'packed', type, bytes, headers }
+  return { kind: 'gzipped', type, bytes, headers }
 }

@@ -3,7 +3,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { UserName } from '@warren/kernel'
 import type { AppControl, NodeControl } from '@warren/operations'
-import type { Invitation } from '../access/invitation.ts'
+import type { SetupLink } from '../access/invitation.ts'
 import type { Sessions } from '../access/sessions.ts'
 import type { Answer } from '../http/answer.ts'
 import { HttpRefusal } from '../http/refusal.ts'
@@ -13,22 +13,22 @@ import { escapeHtml, htmlPage } from './html.ts'
 
 const FORM_BYTES_MAX = 10_000
 
-export interface Invited {
+export interface SetupDependencies {
   readonly node: NodeControl
   readonly app: AppControl
-  readonly invitation: Invitation | undefined
+  readonly setupLink: SetupLink | undefined
   readonly sessions: Sessions
 }
 
 /** Shows the form, and handles its submission. */
 export async function firstAdministrator(
-  { node, app, invitation, sessions }: Invited,
+  { node, app, setupLink, sessions }: SetupDependencies,
   request: IncomingMessage,
   query: URLSearchParams,
 ): Promise<Answer> {
   const form = request.method === 'POST' ? new URLSearchParams(String(await readBody(request, FORM_BYTES_MAX))) : query
   const key = form.get('key') ?? ''
-  if (invitation?.holds(app, key) !== true)
+  if (setupLink?.isValid(app, key) !== true)
     return page('<p>This link is no longer valid. It can be used once, within 30 minutes of the first start.</p>')
   if (request.method !== 'POST') return page(formText(key, ''))
   const [name, password] = [form.get('username') ?? '', form.get('password') ?? '']
@@ -36,7 +36,7 @@ export async function firstAdministrator(
   if (app.metadata.user(name as UserName) !== undefined) return page(formText(key, 'There is already a user of that name.'))
   const problem = node.settings.passwordProblem(password)
   if (problem !== undefined) return page(formText(key, `The password was rejected: ${problem}.`))
-  if (!invitation.take()) return page('<p>This link has just been used.</p>')
+  if (!setupLink.claim()) return page('<p>This link has just been used.</p>')
   const user = name as UserName // Checked by the metadata.
   try {
     await change(
@@ -46,7 +46,7 @@ export async function firstAdministrator(
     for (const { name: vhost } of app.metadata.vhosts())
       await change({ app }, { kind: 'setPermissions', user, vhost, configure: '.*', write: '.*', read: '.*' })
   } catch (error) {
-    invitation.giveBack()
+    setupLink.release()
     if (!(error instanceof HttpRefusal)) throw error
     return page(formText(key, 'The user could not be created: the name is invalid, or the cluster is unavailable.'))
   }
@@ -56,9 +56,9 @@ export async function firstAdministrator(
 }
 
 function formText(key: string, problem: string): string {
-  const told = problem === '' ? '' : `<p role="alert">${escapeHtml(problem)}</p>\n`
+  const detail = problem === '' ? '' : `<p role="alert">${escapeHtml(problem)}</p>\n`
   return `<p>This user gets all permissions in the whole cluster. The form can be used once.</p>
-${told}<form method="post" action="first-administrator">
+${detail}<form method="post" action="first-administrator">
 <input type="hidden" name="key" value="${key}">
 <label>User name <input name="username" autocomplete="username" required autofocus></label>
 <label>Password <input name="password" type="password" autocomplete="new-password" minlength="8" required></label>

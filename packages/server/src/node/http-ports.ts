@@ -3,7 +3,7 @@
 import { Oauth2Provider } from '@warren/auth-backends'
 import type { Config, TlsPort } from '@warren/config'
 import { errorMessage, type Log } from '@warren/kernel'
-import { HttpServer, type Invitation, type RequestFact, type TlsSide } from '@warren/management'
+import { HttpServer, type SetupLink, type RequestFact, type HttpsOptions } from '@warren/management'
 import type { ListenerSnapshot, NodeControl } from '@warren/operations'
 import { CertificateKeeper, guardedOptions, guardTls, httpSocketsMax, NODE_CLOCK, openWhenFree } from '@warren/platform'
 import { LineFiles } from '../auditing/line-files.ts'
@@ -42,24 +42,24 @@ interface HttpDependencies {
   /** All nodes of the cluster have the same. */
   readonly secret: () => Uint8Array
   readonly audited: ((fact: RequestFact) => void) | undefined
-  readonly invitation: () => Invitation | undefined
+  readonly setupLink: () => SetupLink | undefined
 }
 
 interface Place {
   readonly host: string | undefined
   readonly port: number
   readonly connectionsMax: number
-  readonly tls?: TlsSide
+  readonly tls?: HttpsOptions
 }
 
 /** Adds what it opens to `listeners`. Rejects with a text for the operator when a port that was asked for cannot be opened. */
 export async function openHttpPorts(
   config: Config,
-  { node, log, listeners, secret, audited, invitation }: HttpDependencies,
+  { node, log, listeners, secret, audited, setupLink }: HttpDependencies,
 ): Promise<HttpPorts> {
   const { httpLogDirectory, httpIdleMs: idleMs, https, metricsTls } = config
-  const noted = httpLogDirectory === undefined ? undefined : accessLog(httpLogDirectory, log)
-  const common = { node, log, idleMs, ...(noted === undefined ? {} : { noted }) }
+  const logAccess = httpLogDirectory === undefined ? undefined : accessLog(httpLogDirectory, log)
+  const common = { node, log, idleMs, ...(logAccess === undefined ? {} : { logAccess }) }
   const provider = config.singleSignOn && new Oauth2Provider(config.singleSignOn, { clock: NODE_CLOCK, log })
   const answering = {
     ...config.httpAnswers,
@@ -67,7 +67,7 @@ export async function openHttpPorts(
     secret,
     audited,
     provider,
-    invitation,
+    setupLink,
     restrictions: {
       refusesPasswords: config.refusesHttpPasswords,
       refusesOperatorPolicyChanges: config.refusesOperatorPolicyChanges,
@@ -159,7 +159,7 @@ async function open(
     host,
     port,
     connectionsMax,
-    ...(certificates === undefined ? {} : { tls: tlsSide(certificates, handshakeMs, log) }),
+    ...(certificates === undefined ? {} : { tls: httpsOptions(certificates, handshakeMs, log) }),
   }
   try {
     const server = await openWhenFree({ host, port, log }, () => wish.listen(place))
@@ -180,7 +180,7 @@ async function open(
   }
 }
 
-function tlsSide(certificates: CertificateKeeper, handshakeMs: number, log: Log): TlsSide {
+function httpsOptions(certificates: CertificateKeeper, handshakeMs: number, log: Log): HttpsOptions {
   return {
     options: guardedOptions(certificates, handshakeMs),
     guard: (server) => void guardTls(server, certificates, log),

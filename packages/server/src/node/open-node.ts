@@ -6,7 +6,7 @@
 import { type Config, describeConfig, PATTERN_LIBRARY } from '@warren/config'
 import { ControlCommands } from '@warren/control'
 import { type Disk, errorMessage, type Log, type NodeName, nodeHost, type Result } from '@warren/kernel'
-import { INVITATION_PATH, Invitation, isFresh } from '@warren/management'
+import { SETUP_PATH, SetupLink, needsAdministrator } from '@warren/management'
 import { MigrationSupervisor } from '@warren/migration'
 import type { ListenerSnapshot, NodeControl, StartRefusal } from '@warren/operations'
 import { CertificateKeeper, type LogControl, type LoopMonitor, type NodeNames, openWhenFree } from '@warren/platform'
@@ -53,7 +53,7 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
   const identity = await ownIdentity(disk, config)
   names.learn([identity, ...identity.contacts])
   // The endpoint needs the commands, they need the runtime, and it needs the endpoint.
-  const parts: { commands?: ControlCommands; invitation?: Invitation | undefined } = {}
+  const parts: { commands?: ControlCommands; setupLink?: SetupLink | undefined } = {}
   const endpoint = await openEndpoint({ ...dependencies, cookie }, identity, () => parts.commands)
   const otherListeners: ListenerSnapshot[] = []
   const { auditDirectory } = config
@@ -87,7 +87,7 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
     listeners: otherListeners,
     secret: () => cookie.secret,
     audited: audit?.request,
-    invitation: () => parts.invitation,
+    setupLink: () => parts.setupLink,
   })
   return {
     runtime,
@@ -96,7 +96,7 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
       const isFirstBoot = runtime.isBlank
       const started = await runtime.startApp()
       if (started.ok) await applyConfiguredTopology(runtime, config, log)
-      if (started.ok && isFirstBoot) parts.invitation = invite(runtime, config, { listeners: otherListeners, log })
+      if (started.ok && isFirstBoot) parts.setupLink = invite(runtime, config, { listeners: otherListeners, log })
       return started
     },
     close: async () => {
@@ -169,20 +169,20 @@ export function invite(
   node: NodeControl,
   config: Wishes,
   { listeners, log }: { readonly listeners: readonly ListenerSnapshot[]; readonly log: Log },
-): Invitation | undefined {
+): SetupLink | undefined {
   const app = node.app()
   const port =
     listeners.find(({ protocol }) => protocol === 'https') ?? listeners.find(({ protocol }) => protocol === 'http')
-  if (app === undefined || port === undefined || !isFresh(app, node.id)) return undefined
+  if (app === undefined || port === undefined || !needsAdministrator(app, node.id)) return undefined
   if (config.backends !== undefined || config.defaultPassword !== GUEST_PASSWORD) return undefined
   if (config.definitionsFile !== undefined) return undefined
-  const invitation = new Invitation(node.id)
+  const setupLink = new SetupLink(node.id)
   const everywhere = ['[::]', '::', '0.0.0.0']
   const host = everywhere.includes(port.interface) ? nodeHost(config.nodeName) : port.interface
   const shownHost = host.includes(':') ? `[${host}]` : host
-  const path = `${config.httpAnswers.pathPrefix}${INVITATION_PATH}?key=${invitation.key}`
+  const path = `${config.httpAnswers.pathPrefix}${SETUP_PATH}?key=${setupLink.key}`
   log.info('guest may log in from this machine only; this link makes an administrator, once, within half an hour', {
     link: `${port.protocol}://${shownHost}:${port.port}${path}`,
   })
-  return invitation
+  return setupLink
 }
