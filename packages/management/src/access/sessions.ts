@@ -11,9 +11,9 @@ import type { UserName } from '@warren/kernel'
 import type { UserRecord } from '@warren/model'
 import type { AppControl } from '@warren/operations'
 import { badRequest, HttpRefusal } from '../http/refusal.ts'
+import { COOKIE_LENGTH_MAX, type CookieCipher } from './cookie-cipher.ts'
 import type { Grant, IdentityProvider } from './identity-provider.ts'
 import type { Restrictions } from './restrictions.ts'
-import { COOKIE_LENGTH_MAX, type CookieCipher } from './seals.ts'
 import { type Visitor, visitorOf } from './visitor.ts'
 
 export interface SessionOptions {
@@ -104,7 +104,11 @@ export class Sessions {
   }
 
   /** Returns undefined if the credentials are no longer accepted, for example because the token has expired. */
-  #backendCaller(app: AppControl, request: IncomingMessage, [user, password]: BackendLogin): Promise<Visitor | undefined> {
+  #backendCaller(
+    app: AppControl,
+    request: IncomingMessage,
+    [user, password]: BackendLogin,
+  ): Promise<Visitor | undefined> {
     return visitorOf(app, request, { user, password }).catch((error: unknown) => {
       if (error instanceof HttpRefusal && error.status === 401) return undefined
       throw error
@@ -112,7 +116,12 @@ export class Sessions {
   }
 
   /** Refreshes a token that is about to expire. */
-  async #refreshed(app: AppControl, request: IncomingMessage, login: BackendLogin, endsAt: string): Promise<BackendLogin> {
+  async #refreshed(
+    app: AppControl,
+    request: IncomingMessage,
+    login: BackendLogin,
+    endsAt: string,
+  ): Promise<BackendLogin> {
     const { renewal, endsAtMs } = login[2] ?? {}
     const { provider } = this.#options
     if (provider === undefined || renewal === undefined || endsAtMs === undefined) return login
@@ -132,7 +141,12 @@ export class Sessions {
     return text === undefined ? undefined : (JSON.parse(text) as BackendLogin) // Written by a node.
   }
 
-  async #encryptedCookie(app: AppControl, request: IncomingMessage, login: BackendLogin, endsAt: string): Promise<string> {
+  async #encryptedCookie(
+    app: AppControl,
+    request: IncomingMessage,
+    login: BackendLogin,
+    endsAt: string,
+  ): Promise<string> {
     const [user, password, grant] = login
     const encrypt = async (content: BackendLogin) =>
       `${ENCRYPTED}.${endsAt}.${await this.#cipher.encrypt(JSON.stringify(content), endsAt)}`
@@ -168,7 +182,10 @@ export function secureAttribute({ socket }: IncomingMessage): string {
 /** Prevents cross-site request forgery: another site can make the browser send the cookie, but not this header. */
 export function demandConsole({ method = '', headers }: IncomingMessage): void {
   if (READING.has(method) || headers[CONSOLE_HEADER] !== undefined) return
-  throw new HttpRefusal(403, { error: 'forbidden', reason: `a request with a session cookie requires the header ${CONSOLE_HEADER}` })
+  throw new HttpRefusal(403, {
+    error: 'forbidden',
+    reason: `a request with a session cookie requires the header ${CONSOLE_HEADER}`,
+  })
 }
 
 /** Cookies are not separated by port, so the name identifies the cluster by its oldest member. */

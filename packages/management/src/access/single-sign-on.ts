@@ -8,8 +8,8 @@ import type { Log } from '@warren/kernel'
 import type { AppControl } from '@warren/operations'
 import type { Answer } from '../http/answer.ts'
 import { badRequest, HttpRefusal, unavailable } from '../http/refusal.ts'
+import type { CookieCipher } from './cookie-cipher.ts'
 import type { Grant, IdentityProvider } from './identity-provider.ts'
-import type { CookieCipher } from './seals.ts'
 import { cookieName, cookieOf, type Sessions, secureAttribute } from './sessions.ts'
 import { has, visitorOf } from './visitor.ts'
 
@@ -134,7 +134,8 @@ function beside(page: string, path: string): string {
 
 function pageAddress(page: string): URL {
   const address = page.length > PAGE_LENGTH_MAX ? null : URL.parse(page)
-  if (address === null || !/^https?:$/.test(address.protocol)) throw badRequest('"page" must be the HTTP or HTTPS URL of the console')
+  if (address === null || !/^https?:$/.test(address.protocol))
+    throw badRequest('"page" must be the HTTP or HTTPS URL of the console')
   address.search = ''
   return address
 }

@@ -1,6 +1,6 @@
 /** The audit record of a request. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { loggedTarget } from '../access/logged-target.ts'
+import { loggedTarget } from './logged-target.ts'
 
 export interface RequestFact {
   /** Empty if the request was not authenticated. */

@@ -13,9 +13,9 @@ import {
   type Row,
   type StatisticsJson,
 } from '@warren/operations'
-import { loggedTarget } from '../access/logged-target.ts'
 import { demand, visitorOf } from '../access/visitor.ts'
 import { type Answer, send } from '../http/answer.ts'
+import { loggedTarget } from '../http/logged-target.ts'
 import { HttpRefusal } from '../http/refusal.ts'
 import { channelSum, connectionSum } from './client-sums.ts'
 import { clusterLines, deadLetterLines, loginLines, queueInfoLines } from './cluster-metrics.ts'

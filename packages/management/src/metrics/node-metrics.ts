@@ -139,12 +139,12 @@ const QUEUE_TOTALS = metrics<NodeSubject>('counter', [
 
 /** Specific to Warren. */
 const SPANS = metrics<NodeSubject>('counter', [
+  ['trace_spans_sent_total', 'Trace spans accepted by the collector', ({ scraped }) => scraped.spans.sent],
   [
-    'trace_spans_sent_total',
-    'Trace spans accepted by the collector',
-    ({ scraped }) => scraped.spans.sent,
+    'trace_spans_lost_total',
+    'Trace spans dropped because the buffer was full or the export failed',
+    ({ scraped }) => scraped.spans.lost,
   ],
-  ['trace_spans_lost_total', 'Trace spans dropped because the buffer was full or the export failed', ({ scraped }) => scraped.spans.lost],
 ])
 
 export const NODE_METRICS: readonly Metric<NodeSubject>[] = [

@@ -3,8 +3,8 @@
 import type { IncomingMessage } from 'node:http'
 import type { UserName } from '@warren/kernel'
 import type { AppControl, NodeControl } from '@warren/operations'
-import type { SetupLink } from '../access/invitation.ts'
 import type { Sessions } from '../access/sessions.ts'
+import type { SetupLink } from '../access/setup-link.ts'
 import type { Answer } from '../http/answer.ts'
 import { HttpRefusal } from '../http/refusal.ts'
 import { readBody } from '../http/request-body.ts'
@@ -33,7 +33,8 @@ export async function firstAdministrator(
   if (request.method !== 'POST') return page(formText(key, ''))
   const [name, password] = [form.get('username') ?? '', form.get('password') ?? '']
   if (name === '' || password === '') return page(formText(key, 'Enter a username and a password.'))
-  if (app.metadata.user(name as UserName) !== undefined) return page(formText(key, 'There is already a user of that name.'))
+  if (app.metadata.user(name as UserName) !== undefined)
+    return page(formText(key, 'There is already a user of that name.'))
   const problem = node.settings.passwordProblem(password)
   if (problem !== undefined) return page(formText(key, `The password was rejected: ${problem}.`))
   if (!setupLink.claim()) return page('<p>This link has just been used.</p>')

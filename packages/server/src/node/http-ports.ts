@@ -3,7 +3,7 @@
 import { Oauth2Provider } from '@warren/auth-backends'
 import type { Config, TlsPort } from '@warren/config'
 import { errorMessage, type Log } from '@warren/kernel'
-import { HttpServer, type SetupLink, type RequestFact, type HttpsOptions } from '@warren/management'
+import { HttpServer, type HttpsOptions, type RequestFact, type SetupLink } from '@warren/management'
 import type { ListenerSnapshot, NodeControl } from '@warren/operations'
 import { CertificateKeeper, guardedOptions, guardTls, httpSocketsMax, NODE_CLOCK, openWhenFree } from '@warren/platform'
 import { LineFiles } from '../auditing/line-files.ts'

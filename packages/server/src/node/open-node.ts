@@ -6,7 +6,7 @@
 import { type Config, describeConfig, PATTERN_LIBRARY } from '@warren/config'
 import { ControlCommands } from '@warren/control'
 import { type Disk, errorMessage, type Log, type NodeName, nodeHost, type Result } from '@warren/kernel'
-import { SETUP_PATH, SetupLink, needsAdministrator } from '@warren/management'
+import { needsAdministrator, SETUP_PATH, SetupLink } from '@warren/management'
 import { MigrationSupervisor } from '@warren/migration'
 import type { ListenerSnapshot, NodeControl, StartRefusal } from '@warren/operations'
 import { CertificateKeeper, type LogControl, type LoopMonitor, type NodeNames, openWhenFree } from '@warren/platform'

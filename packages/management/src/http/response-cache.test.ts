@@ -1,7 +1,7 @@
 import { gunzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
-import { type Answer, json } from '../http/answer.ts'
-import { ResponseCache } from './shared-answers.ts'
+import { type Answer, json } from './answer.ts'
+import { ResponseCache } from './response-cache.ts'
 
 function textOf(answer: Answer): string {
   return answer.kind === 'gzipped' ? gunzipSync(answer.bytes).toString() : answer.kind

@@ -1,6 +1,6 @@
 /** Formats a request for the access log, in the Combined Log Format. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { loggedTarget } from '../access/logged-target.ts'
+import { loggedTarget } from '../http/logged-target.ts'
 
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
 
