@@ -1,6 +1,6 @@
 // The longest that each node's event loop was held up during a phase, as the nodes themselves measure it.
 import type { LocalNode } from '@warren/testkit/nodes'
-import { StandstillWatch } from '../measure/standstill.ts'
+import { StandstillWatch } from './standstill.ts'
 
 const POLL_MS = 20_000 // Nodes remember a minute.
 

@@ -13,9 +13,9 @@ import { runAwkwardInputs } from '@warren/testkit/awkward'
 import { chaos } from '@warren/testkit/chaos'
 import { residentMib, startCluster, until } from '@warren/testkit/nodes'
 import { bystander, killRounds, moveQueues, openAndDrop, pagedKills } from '@warren/testkit/workloads'
-import { stop } from './command-line.ts'
-import { steadyLoad } from './measure/steady-load.ts'
-import { runPlantedFaults } from './planted-faults/run-planted-faults.ts'
+import { stop } from '../command-line.ts'
+import { steadyLoad } from './steady-load.ts'
+import { runPlantedFaults } from '../planted-faults/run-planted-faults.ts'
 
 // The exit takes the nodes along.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130))
