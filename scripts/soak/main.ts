@@ -1,0 +1,104 @@
+// `npm run soak -- RUN [ARGUMENT...]`: the long forms of the tests. Without a run it lists them all.
+// Every run is bounded, prints its totals, and exits with 1 after a violation.
+import { join } from 'node:path'
+import { runAwkwardInputs } from '@warren/testkit/awkward'
+import { chaos } from '@warren/testkit/chaos'
+import { moveQueues, pagedKills } from '@warren/testkit/workloads'
+import { stop, wholeNumber } from '../command-line.ts'
+import { runPlantedFaults } from '../planted-faults/run-planted-faults.ts'
+import { root, runOnNode24 } from '../with-node-24.js'
+import { dropConnections, killNodes } from './runs.ts'
+import { steadyLoad } from './steady-load.ts'
+
+interface Run {
+  readonly syntax: string
+  readonly purpose: string
+  start(args: readonly string[]): void | Promise<void>
+}
+
+type Numbers = { readonly count: number; readonly seed: number; readonly rate: number }
+
+const { log } = console
+const RUNS: Readonly<Record<string, Run>> = {
+  kill: counted('[ROUNDS] [SEED]', 200, 'kill -9 of a node under confirmed load', killNodes),
+  paged: counted('[ROUNDS] [SEED]', 30, 'kill -9 of a node whose backlog is paged out', async ({ count, seed }) =>
+    log(JSON.stringify(await pagedKills({ rounds: count, seed, log }))),
+  ),
+  chaos: counted('[ROUNDS] [SEED]', 30, 'random faults on three nodes under mixed load', async ({ count, seed }) =>
+    report(seed, await chaos({ rounds: count, seed, log })),
+  ),
+  mirrored: counted('[ROUNDS] [SEED]', 30, 'the chaos run with mirrored queues', async ({ count, seed }) =>
+    report(seed, await chaos({ rounds: count, seed, isMirrored: true, log })),
+  ),
+  moves: counted('[MOVES] [SEED]', 30, 'mirrored queues move between nodes under load', async ({ count, seed }) =>
+    report(seed, await moveQueues({ moves: count, seed, log })),
+  ),
+  drop: counted('[CONNECTIONS]', 100_000, 'connections are dropped, and memory must be released', dropConnections),
+  steady: counted('[MINUTES] [SEED] [RATE]', 30, 'steady load with consumers that pause', ({ count, seed, rate }) =>
+    steadyLoad({ minutes: count, seed, rate, log }),
+  ),
+  inputs: counted('[INPUTS] [SEED]', 200_000, 'awkward values for every route, command and declaration', sendInputs),
+  faults: {
+    syntax: '[--sample COUNT] [NAME...]',
+    purpose: 'plants known faults and names the test that catches each',
+    start: async (args) => process.exit((await runPlantedFaults(args)) ? 0 : 1),
+  },
+  sim: program('packages/sim/src/main.ts', 'the simulator over many seeds'),
+  partitions: program('scripts/partitions/main.ts', 'network partitions of real processes (Linux, root)'),
+  jepsen: program('scripts/jepsen/main.ts', 'the Jepsen queue workload (Linux, root)'),
+  seen: program('scripts/seen/main.ts', 'a change on one node is visible on the others at once'),
+  'ten-nodes': program('scripts/cluster/ten-nodes.ts', 'the classic cluster walk-through on ten nodes'),
+  migration: program('scripts/migration/main.ts', 'a RabbitMQ cluster migrates to Warren and back under load'),
+  interop: program('scripts/migration/interop/main.ts', 'shovels, federation and migration with other releases'),
+  compare: program('test/compare/amqp.ts', 'AMQP behaviour compared with an installed RabbitMQ'),
+  'compare-http': program('test/compare/http.ts', 'the HTTP API compared with an installed RabbitMQ'),
+  'compare-commands': program('test/compare/commands.ts', 'ctl compared with an installed RabbitMQ'),
+  frameworks: program('test/frameworks/main.ts', 'Celery, Symfony, NestJS and other frameworks'),
+  installed: program('scripts/package/installed.ts', 'the package, installed outside the clone', ''),
+  containers: program('test/containers/main.ts', 'the files for Docker, Compose and Kubernetes', ''),
+}
+
+const USAGE = [
+  'Usage: npm run soak -- RUN [ARGUMENT...]',
+  '',
+  ...Object.entries(RUNS).map(([name, { syntax, purpose }]) => `  ${`${name} ${syntax}`.padEnd(35)}${purpose}`),
+  '',
+  'Counts, SEED (default 1) and RATE (messages per second, default 5000) are whole numbers.',
+].join('\n')
+
+const [name = '--help', ...args] = process.argv.slice(2)
+if (name === '--help') log(USAGE)
+else if (Object.hasOwn(RUNS, name)) await RUNS[name]?.start(args)
+else stop(USAGE)
+
+/** A run in this process whose arguments are a count, a seed and a rate. */
+function counted(syntax: string, defaultCount: number, purpose: string, run: (numbers: Numbers) => Promise<void>): Run {
+  const parse = (text: string, min: number): number =>
+    wholeNumber(text, { min, max: Number.MAX_SAFE_INTEGER, usage: USAGE })
+  return {
+    syntax,
+    purpose: `${purpose} (default ${defaultCount})`,
+    start([count = String(defaultCount), seed = '1', rate = '5000']) {
+      // The exit handlers stop the nodes.
+      for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130))
+      return run({ count: parse(count, 1), seed: parse(seed, Number.MIN_SAFE_INTEGER), rate: parse(rate, 1) })
+    },
+  }
+}
+
+/** A run that is a program with a command line of its own. */
+function program(file: string, purpose: string, syntax = '[OPTION...]'): Run {
+  return { syntax, purpose, start: (args) => runOnNode24([join(root, file), ...args]) }
+}
+
+async function sendInputs({ count, seed }: Numbers): Promise<void> {
+  const result = await runAwkwardInputs(count, seed, log)
+  log(JSON.stringify(result, undefined, 2))
+  if (result.problems.length > 0) process.exitCode = 1
+}
+
+function report(seed: number, { violations, ...totals }: { readonly violations: readonly string[] }): void {
+  log(`seed ${seed}: ${JSON.stringify(totals)}`)
+  for (const violation of violations) console.error(`seed ${seed}: ${violation}`)
+  if (violations.length > 0) process.exitCode = 1
+}
