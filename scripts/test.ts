@@ -1,8 +1,11 @@
-// `npm test`: every check and every test, in the order in which a failure is cheapest to find. Arguments go to vitest;
-// `npm run check` leaves the tests out; `npm run slow-tests` runs those that `npm test` leaves out, for they take minutes.
-import { spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
+// `npm test` runs the checks and the fast tests, `npm run check` only the checks, and `npm run slow-tests` the other
+// tests. Further arguments go to vitest.
+import { type ChildProcess, spawn } from 'node:child_process'
+import { constants, setPriority } from 'node:os'
 import { join, resolve } from 'node:path'
+
+type Step = { readonly name: string; readonly command: string; readonly args: readonly string[] }
+type Outcome = { readonly name: string; readonly isOk: boolean; readonly seconds: number; readonly output: string }
 
 const root = resolve(import.meta.dirname, '..')
 const bin = (name: string): string => join(root, 'node_modules', '.bin', name)
@@ -13,8 +16,7 @@ const isSlow = process.argv[2] === '--slow'
 if (isSlow) process.env['WARREN_TESTS'] = 'slow'
 const colors = `--colors=${process.stdout.isTTY ? 'force' : 'off'}`
 
-type Step = { readonly name: string; readonly command: string; readonly args: readonly string[] }
-const checks: readonly Step[] = [
+const CHECKS: readonly Step[] = [
   { name: 'types', command: bin('tsc'), args: ['-p', '.'] },
   { name: 'types of the console', command: bin('tsc'), args: ['-p', 'packages/console'] },
   { name: 'format and lint', command: bin('biome'), args: ['ci', '--error-on-warnings', colors, '.'] },
@@ -24,28 +26,45 @@ const checks: readonly Step[] = [
   { name: 'generated code', command: node, args: ['scripts/generate/generate-proto.ts', '--check'] },
   { name: 'generated codec', command: node, args: ['scripts/generate/generate-codec.ts', '--check'] },
 ]
-const tests: Step = {
+const TESTS: Step = {
   name: 'tests',
   command: bin('vitest'),
   args: ['run', '--config', 'test/vitest.config.ts', ...process.argv.slice(isSlow ? 3 : 2)],
 }
-const steps = checksOnly ? checks : isSlow ? [tests] : [...checks, tests]
 
-const failed: string[] = []
-for (const step of steps) {
-  console.log(`\n== ${step.name}`)
-  const startedMs = performance.now()
-  if (step.command !== node && !existsSync(step.command)) {
-    console.error(`${step.command} is missing; run 'npm install'`)
-    failed.push(step.name)
-    continue
-  }
-  const result = spawnSync(step.command, [...step.args], { cwd: root, stdio: 'inherit' })
-  console.log(
-    `== ${step.name}: ${result.status === 0 ? 'ok' : 'FAILED'} (${((performance.now() - startedMs) / 1000).toFixed(1)} s)`,
-  )
-  if (result.status !== 0) failed.push(step.name)
+// All steps run at once. The output of the checks is printed at the end, so that it does not mix with vitest's.
+const outcomes = await Promise.all([...(isSlow ? [] : CHECKS.map(runCheck)), ...(checksOnly ? [] : [runTests()])])
+for (const { name, isOk, seconds, output } of outcomes) {
+  console.log(`${output}== ${name}: ${isOk ? 'ok' : 'FAILED'} (${seconds.toFixed(1)} s)`)
 }
-console.log(`\n${steps.length - failed.length} passed, ${failed.length} failed`)
-if (failed.length > 0) console.error(`failed: ${failed.join(', ')}`)
-process.exit(failed.length === 0 ? 0 : 1)
+const failed = outcomes.filter(({ isOk }) => !isOk).map(({ name }) => name)
+console.log(`\n${outcomes.length - failed.length} passed, ${failed.length} failed`)
+if (failed.length > 0) {
+  console.error(`failed: ${failed.join(', ')}`)
+  process.exitCode = 1
+}
+
+function runTests(): Promise<Outcome> {
+  return outcomeOf(TESTS, spawn(TESTS.command, TESTS.args, { cwd: root, stdio: 'inherit' }))
+}
+
+function runCheck(step: Step): Promise<Outcome> {
+  const child = spawn(step.command, step.args, { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] })
+  // Beside the tests, a check uses the CPU time that they leave while they wait, and does not delay their nodes.
+  if (!checksOnly && child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW)
+  return outcomeOf(step, child)
+}
+
+function outcomeOf({ name, command }: Step, child: ChildProcess): Promise<Outcome> {
+  const startedMs = performance.now()
+  let output = ''
+  for (const stream of [child.stdout, child.stderr]) {
+    stream?.setEncoding('utf8').on('data', (text: string) => (output += text))
+  }
+  child.on('error', (error) => (output += `${command} cannot be started (${error.message}); run 'npm install'\n`))
+  return new Promise((done) => {
+    child.on('close', (code) =>
+      done({ name, isOk: code === 0, seconds: (performance.now() - startedMs) / 1000, output }),
+    )
+  })
+}

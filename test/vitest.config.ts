@@ -23,7 +23,9 @@ const EXHAUSTIVE = [
   'packages/sim/src/**/*-crash.test.ts',
   'test/sim/**/*.test.ts',
 ]
-const PROCESSES = ['test/cluster/**/*.test.ts', 'test/conformance/**/*.test.ts']
+/** These freeze and kill a peer process, and wait in real time until the transport notices. */
+const PEER_PROCESSES = ['packages/rpc/src/**/*-process.test.ts']
+const PROCESSES = ['test/cluster/**/*.test.ts', 'test/conformance/**/*.test.ts', ...PEER_PROCESSES]
 /** The real-process tests that `npm test` runs: joining, kill -9, failover, stored data, TLS, clients and HTTP. */
 const ESSENTIAL = [
   ...['classic', 'kill', 'mirrored', 'stored-data', 'tls'].map((name) => `test/cluster/${name}.test.ts`),
@@ -35,7 +37,12 @@ const SHARED: TestOptions = { isolate: false, experimental: { viteModuleRunner: 
 const WITH_NODES: TestOptions = { globalSetup: ['test/suite/build-bundle.ts'], testTimeout: 180_000 }
 
 const FAST_PROJECTS = [
-  project('unit', { ...SHARED, include: UNIT, exclude: [...MOCKING, ...EXHAUSTIVE], testTimeout: 30_000 }),
+  project('unit', {
+    ...SHARED,
+    include: UNIT,
+    exclude: [...MOCKING, ...EXHAUSTIVE, ...PEER_PROCESSES],
+    testTimeout: 30_000,
+  }),
   project('mocking', { include: MOCKING, testTimeout: 30_000 }),
   project('essential', { ...WITH_NODES, include: ESSENTIAL }),
 ]

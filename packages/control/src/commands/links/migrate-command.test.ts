@@ -6,6 +6,12 @@ import { afterEach, expect, test, vi } from 'vitest'
 import { declareQueue, foundCluster } from '../../../test-support/fake-cluster.ts'
 import { FakeNode, run } from '../../../test-support/fake-node.ts'
 
+// A migration pauses for seconds so that RabbitMQ can refresh its statistics. The fake server answers at once.
+vi.mock('node:timers/promises', async (importOriginal) => {
+  const timers = await importOriginal<typeof import('node:timers/promises')>()
+  return { ...timers, setTimeout: (delayMs: number) => timers.setTimeout(Math.min(delayMs, 50)) }
+})
+
 type Answers = Readonly<Record<string, unknown>>
 
 const RIGHTS = { user: 'mover', vhost: '/', configure: '.*', write: '.*', read: '.*' }
