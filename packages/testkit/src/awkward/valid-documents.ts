@@ -130,7 +130,7 @@ export function definitions(random: Random): object {
   return { [section]: [object] }
 }
 
-/** What the inputs refer to. */
+/** The objects that the inputs refer to. */
 export const FIXTURE = {
   vhosts: [{ name: VHOST }],
   users: [{ name: USER, password: 'secret', tags: [] }],

@@ -1,18 +1,18 @@
-/** A real browser that looks at the console: for its tests, and for pictures. */
+/** Starts a real browser for the console's tests and screenshots. */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { type BrowserContext, chromium, type Page } from 'playwright-core'
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable']
-/** It asks nobody outside for anything. */
+/** These flags stop Chromium from contacting any external service. */
 const ARGUMENTS = [
   ...['--headless', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking'],
   ...['--disable-component-update', '--disable-sync'],
 ]
 const WAIT_MS = 20_000
 
-/** `WARREN_CHROMIUM`, or what is on the PATH; undefined where there is none. */
+/** `WARREN_CHROMIUM`, or a Chromium on the PATH. Undefined if there is none. */
 export function chromiumPath(): string | undefined {
   const named = process.env['WARREN_CHROMIUM']
   if (named !== undefined && named !== '') return named
@@ -28,12 +28,12 @@ export interface Look {
 
 export interface Visit {
   readonly page: Page
-  /** Errors that the page logged, and requests that left the node. */
+  /** Errors that the page logged, and requests to any host other than the node. */
   readonly complaints: string[]
   close(): Promise<void>
 }
 
-/** `base`: the address of the console; nothing else may be asked. */
+/** `base` is the address of the console. A request to any other address is recorded as a problem. */
 export async function visit(base: string, { width = 1440, height = 900, isDark = false }: Look = {}): Promise<Visit> {
   const folder = mkdtempSync(join(tmpdir(), 'warren-chromium-'))
   const context: BrowserContext = await chromium.launchPersistentContext(folder, {

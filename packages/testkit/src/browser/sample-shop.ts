@@ -1,4 +1,4 @@
-/** Queues, exchanges and clients of a small shop, for pictures of the console and for trying it. It ends with `stop`. */
+/** The queues, exchanges and clients of a sample shop, for screenshots and demonstrations. It runs until `stop`. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import amqp from 'amqplib'
 
@@ -17,13 +17,13 @@ export interface SampleShop {
   stop(): Promise<void>
 }
 
-/** `uris`: clients are spread over them. */
+/** The clients are spread over `uris`. */
 export async function openShop(uris: readonly string[]): Promise<SampleShop> {
   const connections: amqp.ChannelModel[] = []
   const open = async (name: string): Promise<amqp.ChannelModel> => {
     const uri = uris[connections.length % uris.length] ?? ''
     const connection = await amqp.connect(uri, { clientProperties: { connection_name: name } })
-    connection.on('error', () => undefined) // The node may be stopped while somebody looks.
+    connection.on('error', () => undefined) // The node may be stopped during a demonstration.
     connections.push(connection)
     return connection
   }
@@ -71,7 +71,7 @@ async function work(
       try {
         channel.ack(message)
       } catch {
-        return // The connection has gone meanwhile.
+        return // The connection has closed.
       }
     }
     last = workMs === 0 ? last.then(done) : last.then(() => sleep(workMs)).then(done)
@@ -80,7 +80,7 @@ async function work(
 
 async function sell(channel: amqp.Channel, isOpen: () => boolean): Promise<void> {
   for (let number = 1; isOpen(); await sleep(TURN_MS)) {
-    // More at some times than at others.
+    // The rate varies over time.
     const count = MESSAGES_PER_TURN * (1 + Math.sin(number / 400))
     for (let index = 0; index < count; index += 1) {
       number += 1
@@ -89,7 +89,7 @@ async function sell(channel: amqp.Channel, isOpen: () => boolean): Promise<void>
       try {
         channel.publish('orders', key, Buffer.from(order), { persistent: true, contentType: 'application/json' })
       } catch {
-        return // The connection has gone.
+        return // The connection has closed.
       }
     }
   }

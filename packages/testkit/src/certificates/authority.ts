@@ -1,16 +1,17 @@
-// A certificate authority of a test's own, by the command line of OpenSSL 3: what it issues lies in its folder as NAME.pem and NAME-key.pem.
+// A CA for one test, built on the OpenSSL 3 command line. It writes each certificate to its folder as NAME.pem and
+// NAME-key.pem.
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 export interface Wanted {
-  /** As OpenSSL takes it: `/O=example/CN=client`. */
+  /** In OpenSSL's notation, such as `/O=example/CN=client`. */
   readonly subject?: string
   /** `DNS:localhost,IP:127.0.0.1` */
   readonly alternativeNames?: string
   readonly keyType?: 'rsa:2048' | 'ec'
-  /** Of this one, rather than of the authority itself. */
+  /** The issuer, if it is not the CA itself. */
   readonly issuer?: string
   readonly isAuthority?: boolean
 }
@@ -43,7 +44,7 @@ export class Authority {
     )
   }
 
-  /** In the folder; returns what it prints. */
+  /** Runs OpenSSL in the CA's folder and returns its output. */
   openssl(...args: readonly string[]): string {
     return execFileSync('openssl', args, { cwd: this.folder, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] })
   }

@@ -1,4 +1,5 @@
-// The clients of a chaos run: they publish, consume, settle in every way, break off, and come back until they are stopped.
+// The clients of a chaos run. They publish, consume, settle in every way, disconnect and reconnect until they are
+// stopped.
 import type { Socket } from 'node:net'
 import type { SeededRandom } from '@warren/kernel'
 import {
@@ -20,24 +21,24 @@ const BARRIER_EVERY_MS = 200
 
 export interface ClientOptions {
   readonly name: string
-  /** Where it connects; a consumer of its own queue moves about. */
+  /** The nodes that the client chooses from for each connection. */
   readonly nodes: readonly LocalNode[]
   readonly ledger: ChaosLedger
   readonly random: SeededRandom
   readonly queues: readonly string[]
-  /** An exchange, and the queues it is bound to. */
+  /** A fanout exchange and the queues that are bound to it. */
   readonly fanout: { readonly exchange: string; readonly queues: readonly string[] }
 }
 
 export const pause = (timeMs: number): Promise<void> => new Promise((wake) => setTimeout(wake, timeMs))
 
-/** What a client needs to know of a node. */
+/** The part of a node that a client needs. */
 export interface ClientNode {
   readonly name: string
   readonly uri: string
 }
 
-/** What a client waits for, for the watch over those that are stuck. */
+/** Records the operation that a client is waiting for, so that stuck clients can be detected. */
 export class ClientState<Node extends ClientNode = LocalNode> {
   node: Node
   isStopping = false
@@ -62,11 +63,11 @@ export class ClientState<Node extends ClientNode = LocalNode> {
 export interface ChaosClient {
   readonly name: string
   readonly state: ClientState
-  /** Until it is stopped; one connection after another. */
+  /** Opens one connection after another until the client is stopped. */
   run(): Promise<void>
 }
 
-/** Connection and confirm channel; either one's end is the end of both. */
+/** A connection with a confirm channel. If either closes, the session is broken. */
 export class Session {
   readonly connection: ChannelModel
   readonly channel: ConfirmChannel
@@ -88,11 +89,12 @@ export class Session {
 
   static async open(state: ClientState<ClientNode>, timeoutMs = CONNECT_MS): Promise<Session> {
     const connection = await state.wait('connect', connect(state.node.uri, { noDelay: true, timeout: timeoutMs }))
-    connection.on('error', () => undefined) // Until the session listens; opening the channel rejects.
+    // This covers the time until the session listens. Opening the channel rejects on an error.
+    connection.on('error', () => undefined)
     return new Session(connection, await state.wait('channel.open', connection.createConfirmChannel()))
   }
 
-  /** False when the connection is closing: amqplib throws then, before it says so. */
+  /** Returns false if the connection is closing: amqplib throws before it emits 'close'. */
   try(send: (channel: ConfirmChannel) => void): boolean {
     if (this.isBroken) return false
     try {
@@ -104,17 +106,18 @@ export class Session {
     }
   }
 
-  /** The client's host loses its power. */
+  /** Destroys the socket without a close handshake. */
   tearOff(): void {
     this.#end()
     const { connection } = this.connection
-    // amqplib has its socket here; its types do not say so.
+    // amqplib's types do not declare its socket.
     ;(connection as unknown as { readonly stream: Socket }).stream.destroy(new Error('torn off'))
   }
 
   async close(state: ClientState<ClientNode>): Promise<void> {
     this.isBroken = true
-    await state.wait('close', Promise.race([this.broken, this.connection.close()])).catch(() => undefined) // Broken.
+    // The connection is already broken.
+    await state.wait('close', Promise.race([this.broken, this.connection.close()])).catch(() => undefined)
   }
 
   #end(): void {
@@ -123,7 +126,7 @@ export class Session {
   }
 }
 
-/** Connects and lives until it is stopped; what breaks begins anew. */
+/** Connects and runs the client until it is stopped, and reconnects after every failure. */
 export async function runLives(state: ClientState, nodes: readonly LocalNode[], random: SeededRandom, live: Life) {
   while (!state.isStopping) {
     state.node = nodes[random.below(nodes.length)] as LocalNode // There is at least one.
@@ -132,7 +135,7 @@ export async function runLives(state: ClientState, nodes: readonly LocalNode[], 
       session = await Session.open(state)
       await live(session)
     } catch {
-      await pause(RETRY_MS) // The node, or the owner of a queue, is away; the next life finds out.
+      await pause(RETRY_MS) // The node or a queue's leader is down.
     }
     if (session !== undefined) await session.close(state)
   }
@@ -169,7 +172,7 @@ export class ChaosPublisher implements ChaosClient {
       if (this.#outstanding.size >= WINDOW) await this.#drained(session, WINDOW / 2)
       await pause(random.below(30))
     }
-    // Half of the lives end without waiting for what is under way.
+    // Half of the connections end without waiting for outstanding confirms.
     const ending = random.below(4)
     if (this.state.isStopping || ending < 2) await this.#drained(session, 0)
     else if (ending === 2) session.tearOff()
@@ -178,7 +181,7 @@ export class ChaosPublisher implements ChaosClient {
   #publish(session: Session, life: number): void {
     if (session.isBroken) return
     const { ledger, random, queues, fanout } = this.#options
-    const queue = queues[random.below(queues.length)] as string // Below its length.
+    const queue = queues[random.below(queues.length)] as string // Within bounds.
     const isFanout = random.below(5) === 0
     const persistent = random.below(10) > 0
     const bytes = random.below(200) === 0 ? random.below(LARGE_BYTES) : 20 + random.below(400)
@@ -213,10 +216,10 @@ interface HeldMessage {
   readonly raw: Message
   readonly consumer: ConsumerLife
 }
-/** By delivery tag: of a channel, whose consumers follow one another. */
+/** The unacked messages of a channel by delivery tag. The channel may have had several consumers. */
 type HeldMessages = Map<number, HeldMessage>
 
-/** Consumes one of its queues with manual acknowledgements until it breaks off. */
+/** Consumes one of its queues with manual acknowledgements until it disconnects. */
 export class ChaosConsumer implements ChaosClient {
   readonly name: string
   readonly state: ClientState
@@ -224,7 +227,7 @@ export class ChaosConsumer implements ChaosClient {
   readonly #isOrdered: boolean
   #serial = 0
 
-  /** `isOrdered`: it is the only consumer of its queue and acknowledges all it gets. */
+  /** With `isOrdered` it is the only consumer of its queue and acknowledges every message. */
   constructor(options: ClientOptions, isOrdered: boolean) {
     this.#options = options
     this.#isOrdered = isOrdered
@@ -239,8 +242,8 @@ export class ChaosConsumer implements ChaosClient {
 
   async #live(session: Session): Promise<void> {
     const { random, queues } = this.#options
-    const queue = queues[random.below(queues.length)] as string // Below its length.
-    const prefetch = [1, 5, 50, 300, 0][random.below(5)] as number // Below its length.
+    const queue = queues[random.below(queues.length)] as string // Within bounds.
+    const prefetch = [1, 5, 50, 300, 0][random.below(5)] as number // Within bounds.
     if (prefetch > 0) await this.state.wait('basic.qos', session.channel.prefetch(prefetch))
     const held: HeldMessages = new Map()
     for (let turns = 1 + random.below(3); turns > 0 && !this.state.isStopping && !session.isBroken; turns -= 1) {
@@ -250,11 +253,11 @@ export class ChaosConsumer implements ChaosClient {
     if (!this.#isOrdered && random.below(4) === 0) session.tearOff()
   }
 
-  /** One basic.get after another. */
+  /** Sends a series of basic.get. */
   async #get(session: Session, queue: string, held: HeldMessages): Promise<void> {
     const { ledger, random } = this.#options
     const settling = new Settling({ session, life: this.#begin(queue), ledger, random, held })
-    settling.isActive = false // Nobody says when what was got is the queue's again: no barrier.
+    settling.isActive = false // No cancel reports when a fetched message is requeued, so a barrier would prove nothing.
     for (let left = random.below(200); left > 0 && !session.isBroken && !this.state.isStopping; left -= 1) {
       const got = await this.state.wait('basic.get', Promise.race([session.channel.get(queue), session.broken]))
       if (got === undefined) return
@@ -269,7 +272,7 @@ export class ChaosConsumer implements ChaosClient {
     return { name, queue, sinceMs: performance.now(), isOrdered: this.#isOrdered, highest: new Map() }
   }
 
-  /** From basic.consume to the end of the consumer, by whatever. */
+  /** Runs one consumer from basic.consume until it ends for any reason. */
   async #consume(session: Session, queue: string, prefetch: number, held: HeldMessages): Promise<void> {
     const { ledger, random } = this.#options
     const life = this.#begin(queue)
@@ -301,7 +304,7 @@ interface SettlingOptions {
   readonly held: HeldMessages
 }
 
-/** What one consumer holds, and how it settles it. */
+/** Settles the unacked messages of one consumer. */
 class Settling {
   isActive = true
   readonly #session: Session
@@ -341,9 +344,9 @@ class Settling {
   }
 
   /**
-   * Everything settled before it is on the disk of the queue's node after it: a round trip, so that the settlements are
-   * under way before the publish, and a confirmed publish to the same queue. If the lane to the owner broke meanwhile,
-   * the consumer has been cancelled, and nothing is known.
+   * Makes sure that all earlier settlements are on the disk of the queue's node. A round trip sends the settlements
+   * first, and a confirmed publish to the same queue follows. If the connection to the leader broke meanwhile, the
+   * consumer was cancelled and the barrier proves nothing.
    */
   async barrier(state: ClientState, prefetch: number): Promise<void> {
     if (!this.isActive || this.#session.isBroken) return
@@ -387,7 +390,7 @@ class Settling {
     }
   }
 
-  /** What an earlier consumer got may be the owner's again: the barrier says nothing about it. */
+  /** A message of an earlier consumer may have been requeued, so the barrier does not cover it. */
   #settledNow({ message, consumer }: HeldMessage): void {
     message.isSettled = true
     if (consumer === this.#life) this.#settled.push(message)

@@ -1,4 +1,5 @@
-// A client that declares and deletes durable queues through one node; what was answered must hold, whatever falls.
+// A client that declares and deletes durable queues through one node. Every change that was answered must survive all
+// faults.
 import type { ConfirmChannel } from 'amqplib'
 import type { LocalNode } from '../nodes/index.ts'
 import { type ChaosClient, type ClientOptions, ClientState, pause, runLives, type Session } from './chaos-clients.ts'
@@ -10,7 +11,7 @@ export class ChaosDefiner implements ChaosClient {
   readonly name: string
   readonly state: ClientState
   readonly #options: ClientOptions
-  /** Answered; those whose last answer never came are in neither. */
+  /** A queue whose last request was not answered is in neither set. */
   readonly #declared = new Set<string>()
   readonly #deleted = new Set<string>()
   #serial = 0
@@ -26,7 +27,7 @@ export class ChaosDefiner implements ChaosClient {
     return runLives(this.state, nodes, random, (session) => this.#live(session))
   }
 
-  /** What `present` (all queues of the cluster) lacks, or has although it was deleted. */
+  /** Reports declared queues that are missing from `present`, and deleted queues that are in it. */
   check(present: ReadonlySet<string>): void {
     const { ledger } = this.#options
     for (const queue of this.#declared)
@@ -49,7 +50,7 @@ export class ChaosDefiner implements ChaosClient {
     const queue = `${this.name}.${this.#serial}`
     await this.#ask(session, 'queue.declare', (channel) => channel.assertQueue(queue, { durable: true }))
     this.#declared.add(queue)
-    // It is there at once, and is bound, through whatever node it was declared.
+    // The queue must be usable and bound at once, whichever node declared it.
     const { exchange } = this.#options.fanout
     await this.#ask(session, 'queue.bind', (channel) => channel.bindQueue(queue, `${exchange}.defined`, queue))
   }
@@ -64,7 +65,7 @@ export class ChaosDefiner implements ChaosClient {
 
   async #ask(session: Session, what: string, ask: (channel: ConfirmChannel) => Promise<unknown>): Promise<void> {
     const asked = ask(session.channel).catch((error: Error) => {
-      // Its exchange and its queues are known; but after a freeze the others may have declared its own node down.
+      // The exchange and the queues exist, but after a freeze the cluster may have declared this node down.
       if (/NOT_FOUND - no|PRECONDITION|INTERNAL/.test(error.message))
         this.#options.ledger.violation(`${this.name}: ${what} got ${error.message}`)
       throw error

@@ -1,4 +1,4 @@
-// The end of a chaos run: everything that is left is taken out, and it is known to be out for good.
+// Ends a chaos run: consumes all remaining messages and makes sure that their settlements are on disk.
 import type { SeededRandom } from '@warren/kernel'
 import { open } from '../clients/index.ts'
 import { type LocalNode, until } from '../nodes/index.ts'
@@ -7,7 +7,7 @@ import type { ChaosLedger, ConsumerLife, LedgerMessage } from './chaos-ledger.ts
 const DRAIN_MS = 60_000
 
 export interface DrainOptions {
-  /** Of one cluster, all running. */
+  /** The nodes of one cluster, all running. */
   readonly nodes: readonly LocalNode[]
   readonly queues: readonly string[]
   readonly ledger: ChaosLedger
@@ -17,7 +17,7 @@ export interface DrainOptions {
 /** One consumer for each queue, on any node, until all queues are empty; a barrier puts the settlements on disk. */
 export async function drain({ nodes, queues, ledger, random }: DrainOptions): Promise<void> {
   const drains = queues.map(async (queue) => {
-    const connection = await open((nodes[random.below(nodes.length)] as LocalNode).uri) // Below its length.
+    const connection = await open((nodes[random.below(nodes.length)] as LocalNode).uri) // Within bounds.
     const channel = await connection.createConfirmChannel()
     const life: ConsumerLife = {
       name: `drain of ${queue}`,

@@ -1,5 +1,5 @@
-// Chaos: three nodes under load from all sides, killed, frozen, stopped and restarted at random; afterwards everything is
-// brought back and drained, and the ledger tells whether a promise was broken.
+// Three nodes under mixed load are killed, frozen, stopped and restarted at random. At the end all nodes are started,
+// the queues are drained, and the ledger reports any violation.
 import { copyFileSync, mkdtempSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -13,15 +13,15 @@ import { ChaosLedger, type LedgerTotals } from './chaos-ledger.ts'
 
 const NODES = 3
 const QUEUES_PER_NODE = 3
-/** A client of a node that has run for so long is not to wait longer. */
+/** A client may not wait longer than this on a node that has been healthy for as long. */
 const STUCK_MS = 30_000
 const EXCHANGE = 'chaos.fanout'
 const READY_MS = 60_000
-/** What the log calls an error although it is no bug: clients that were refused or cut off, and what the faults do to nodes. */
+/** Logged errors that the faults are expected to cause, such as refused or disconnected clients. */
 const EXPECTED_ERRORS = /(?:connection|channel) error|declared down|connection to node rejected/
 const CRASH = /^\s+at |^\S+ fatal |INTERNAL_ERROR/
 const FAULTS = ['kill', 'kill', 'kill two', 'kill all', 'freeze', 'freeze', 'stop_app', 'terminate', 'storm'] as const
-/** Of a storm: each node has a fault of its own at about the same time. */
+/** In a storm each node gets one of these faults at about the same time. */
 const STORM = ['kill', 'freeze', 'stop_app', 'terminate'] as const
 const STOP_MS = 10_000
 type Fault = (typeof FAULTS)[number]
@@ -38,7 +38,7 @@ export interface ChaosResult extends LedgerTotals {
   readonly violations: readonly string[]
 }
 
-/** Runs and closes a cluster of its own. */
+/** Starts its own cluster and closes it at the end. */
 export async function chaos(options: ChaosOptions): Promise<ChaosResult> {
   const cluster = await startCluster(NODES, { joined: true })
   try {
@@ -67,12 +67,12 @@ class Chaos {
   readonly #ledger: ChaosLedger
   readonly #clients: ChaosClient[] = []
   readonly #definers: ChaosDefiner[] = []
-  /** Shared by several consumers, and with a single consumer each. */
+  /** Queues with several consumers, and queues with one consumer each. */
   readonly #shared: string[] = []
   readonly #ordered: string[] = []
-  /** To the fanout exchange: one at each node. */
+  /** The queues that are bound to the fanout exchange, one on each node. */
   readonly #bound: string[] = []
-  /** Since when each node serves without a fault. */
+  /** The time since which each node has run without a fault. */
   readonly #upSinceMs = new Map<LocalNode, number>()
 
   constructor(cluster: ProcessCluster, options: ChaosOptions) {
@@ -155,7 +155,7 @@ class Chaos {
 
   async #round(round: number): Promise<void> {
     const random = this.#random
-    const fault = FAULTS[random.below(FAULTS.length)] as Fault // Below its length.
+    const fault = FAULTS[random.below(FAULTS.length)] as Fault // Within bounds.
     const first = random.below(NODES)
     const count = fault === 'kill all' || fault === 'storm' ? NODES : fault === 'kill two' ? 2 : 1
     const victims = Array.from({ length: count }, (_, i) => this.#cluster.node(((first + i) % NODES) + 1))
@@ -163,13 +163,13 @@ class Chaos {
     const names = victims.map(({ name }) => name).join(' ')
     this.#log(`round ${round}: ${fault} ${names}; ${JSON.stringify(this.#ledger.totals)}`)
     const faults = victims.map(async (victim) => {
-      const own = fault === 'storm' ? (STORM[random.below(STORM.length)] as Fault) : fault // Below its length.
+      const own = fault === 'storm' ? (STORM[random.below(STORM.length)] as Fault) : fault // Within bounds.
       const awayMs = random.below(2_000)
       if (fault === 'storm') await pause(random.below(1_000))
       await this.#fault(own, victim, awayMs)
     })
     await Promise.all(faults)
-    // Half of the time the next fault comes while the nodes still start.
+    // Half of the time the next fault comes while the nodes are still starting.
     if (random.below(2) === 0) await Promise.all(victims.map((victim) => this.#ready(victim)))
   }
 
@@ -207,7 +207,7 @@ class Chaos {
     void this.#ready(victim)
   }
 
-  /** In its first moments a process has no word about signals, and the system ends it: no exit code to look at. */
+  /** A process that has just started has no signal handlers yet, so its exit code cannot be checked. */
   async #terminate(victim: LocalNode): Promise<void> {
     const hasStarted = this.#upSinceMs.has(victim)
     this.#upSinceMs.delete(victim)
@@ -248,7 +248,7 @@ class Chaos {
     }
   }
 
-  /** Takes out all there is, and sees that it stays out when all nodes are killed and started once more. */
+  /** Drains all queues, and checks that they stay empty after all nodes are killed and restarted. */
   async #settleAll(): Promise<void> {
     try {
       await this.#drain()
@@ -284,7 +284,7 @@ class Chaos {
     for (const definer of this.#definers) definer.check(present)
   }
 
-  /** `error` means that someone must act; nobody has to, after crashes. */
+  /** The `error` level means that an operator must act, which a crash must never require. */
   #checkLogs(): void {
     for (const node of this.#cluster.nodes) {
       for (const line of readFileSync(node.logFile, 'utf8').split('\n')) {

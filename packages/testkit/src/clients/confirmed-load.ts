@@ -1,4 +1,4 @@
-// A publisher that numbers its messages and remembers which the broker confirmed, and a drain that checks what came back.
+// A publisher that numbers its messages and records the confirms, and a drain that returns the numbers in a queue.
 import { type ChannelModel, type ConfirmChannel, connect } from 'amqplib'
 import { until } from '../nodes/index.ts'
 
@@ -10,11 +10,11 @@ export interface Drained {
   readonly numbers: readonly number[]
 }
 
-/** What a message has beside its number. */
+/** The size and routing of the messages. */
 export interface LoadShape {
   /** At least 16. */
   bodyBytes(number: number): number
-  /** Queues that get it, too. */
+  /** Further queues that receive each message. */
   readonly copiesTo: readonly string[]
 }
 
@@ -45,13 +45,13 @@ export class ConfirmedLoad {
     this.#done = this.#run(connection, channel)
   }
 
-  /** Once what is outstanding was answered, or the connection broke. */
+  /** Resolves once all outstanding publishes are answered or the connection has broken. */
   async stop(): Promise<void> {
     this.#running = false
     await this.#done
   }
 
-  /** So many confirms later it is on its way, or on its way again. */
+  /** Resolves after `count` more confirms. */
   flows(count = 500): Promise<void> {
     const before = this.confirmed.size
     return until('publishes are confirmed', () => this.confirmed.size > before + count)
@@ -92,7 +92,7 @@ export class ConfirmedLoad {
       await answer()
     }
     while (outstanding > 0 && !isBroken) await answer()
-    await connection.close().catch(() => undefined) // Broken already: nothing is left to close.
+    await connection.close().catch(() => undefined) // The connection is already broken.
   }
 }
 
@@ -117,7 +117,7 @@ export async function drain(uri: string, queue: string, ackCount: number): Promi
   }
   if (acknowledgedTo > 0)
     channel.ack({ fields: { deliveryTag: acknowledgedTo } } as Parameters<typeof channel.ack>[0], true)
-  // A confirmed persistent publish behind the acks: once it is on disk, so are they.
+  // Once a later persistent publish is confirmed, the acks are on disk too.
   await channel.assertQueue(`${queue}.barrier`, { durable: true })
   channel.sendToQueue(`${queue}.barrier`, Buffer.from('barrier'), { persistent: true })
   await channel.waitForConfirms()
@@ -127,7 +127,7 @@ export async function drain(uri: string, queue: string, ackCount: number): Promi
   return { numbers }
 }
 
-/** Connects, again and again until the node accepts or the deadline passes. */
+/** Retries until the node accepts the connection or the deadline passes. */
 export async function open(uri: string): Promise<ChannelModel> {
   const deadlineMs = performance.now() + CONNECT_MS
   for (;;) {

@@ -1,4 +1,4 @@
-// The handshake, for cases that are about something else.
+// The AMQP handshake, for tests of a raw client that are about something else.
 import { bool, type FieldTable, type Method } from '@warren/codec'
 import type { RawClient, Received } from './raw-client.ts'
 
@@ -7,7 +7,7 @@ export const CAPABILITIES = ['consumer_cancel_notify', 'connection.blocked', 'au
 const LOGIN_MS = 10_000
 
 export interface Login {
-  /** The password is the user's name unless told. */
+  /** The password defaults to the user name. */
   readonly user?: string
   readonly password?: string
   readonly vhost?: string

@@ -1,15 +1,15 @@
-// A consumer that acknowledges what it gets and notes in which order the numbers of a ConfirmedLoad came for the first time.
+// A consumer for a ConfirmedLoad. It acknowledges every message and checks the order of first deliveries.
 import type { ChannelModel } from 'amqplib'
 import { open } from './confirmed-load.ts'
 
 const PREFETCH = 100
 
 export class OrderedConsumer {
-  /** Each number once. */
+  /** The numbers that were delivered. */
   readonly seen = new Set<number>()
-  /** Came for the first time after a higher one had. */
+  /** Numbers that were first delivered after a higher one. */
   readonly late: number[] = []
-  /** Came before without being marked as redelivered now. */
+  /** Numbers that were delivered again without the `redelivered` flag. */
   readonly unmarked: number[] = []
   /** The broker cancelled it. */
   isCancelled = false
@@ -25,7 +25,7 @@ export class OrderedConsumer {
     const connection = await open(uri)
     this.#connection = connection
     const channel = await connection.createChannel()
-    channel.on('error', () => undefined) // 'close' of the connection or a missing message tells.
+    channel.on('error', () => undefined) // A failure shows as a closed connection or a missing message.
     await channel.prefetch(PREFETCH)
     await channel.consume(this.#queue, (message) => {
       if (message === null) {
@@ -42,7 +42,7 @@ export class OrderedConsumer {
     this.#connection = undefined
   }
 
-  /** How many of `numbers` have not come. */
+  /** Counts the `numbers` that have not been delivered. */
   missing(numbers: ReadonlySet<number>): number {
     return [...numbers].filter((number) => !this.seen.has(number)).length
   }

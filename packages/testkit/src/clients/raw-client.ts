@@ -1,4 +1,4 @@
-// An AMQP 0-9-1 client that speaks raw frames, rightly or wrongly, to any broker, and hands over what comes back one by one.
+// An AMQP 0-9-1 client that sends raw frames, valid or not, to any broker and returns the responses one by one.
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import {
@@ -21,7 +21,7 @@ import {
 import type { Result } from '@warren/kernel'
 
 const CONNECT_MS = 10_000
-/** Whatever a broker may send; the sizes of what came are there to be looked at. */
+/** The client accepts frames of any size, so that tests can inspect the sizes. */
 const FRAME_BYTES_MAX = 16_777_216
 const PROTOCOL_HEADER_BYTES = 8
 
@@ -32,17 +32,17 @@ export interface ReceivedMethod {
   readonly method: Method
   readonly properties: BasicProperties
   readonly body: Buffer
-  /** Payload octets of each body frame. */
+  /** The payload bytes of each body frame. */
   readonly bodyFrames: readonly number[]
 }
 
 export type Received =
   | ReceivedMethod
   | { readonly kind: 'heartbeat' }
-  /** A protocol header: the broker speaks another version than was asked for. */
+  /** A protocol header: the broker does not support the requested version. */
   | { readonly kind: 'header'; readonly bytes: Buffer }
   | { readonly kind: 'undecodable'; readonly channel: number; readonly payload: Buffer }
-  /** The broker ended the TCP connection; stays the last word. */
+  /** The broker closed the TCP connection. Every later read returns this again. */
   | { readonly kind: 'closed' }
 
 export interface PublishOptions {
@@ -52,7 +52,7 @@ export interface PublishOptions {
   readonly immediate?: boolean
   readonly properties?: BasicProperties
   readonly body?: string | Buffer
-  /** Body frames are at most this large, with their overhead. */
+  /** The maximum size of a body frame, including its overhead. */
   readonly frameMax?: number
 }
 
@@ -106,7 +106,7 @@ export class RawClient {
     this.bytes(methodFrames(channel, ...methods))
   }
 
-  /** All that `write` sends goes out in one write. */
+  /** Combines everything that `write` sends into one socket write. */
   together(write: () => void): void {
     this.#socket.cork()
     write()
@@ -118,8 +118,8 @@ export class RawClient {
   }
 
   /**
-   * Takes what came next for `channel`, for any channel when it is undefined, or the end of the connection. Heartbeats
-   * belong to channel 0. Undefined when nothing came in time.
+   * Returns the next item for `channel` (for any channel if it is undefined), or the end of the connection. Heartbeats
+   * belong to channel 0. Returns undefined on a timeout.
    */
   async next(channel: number | undefined, timeoutMs: number): Promise<Received | undefined> {
     const deadlineMs = performance.now() + timeoutMs
@@ -132,7 +132,7 @@ export class RawClient {
     }
   }
 
-  /** What has come and was not taken yet. */
+  /** The items that were received and not yet taken. */
   rest(): readonly Received[] {
     return this.#received.splice(0)
   }
@@ -144,12 +144,12 @@ export class RawClient {
     return this.isClosed
   }
 
-  /** Sends what is written, and the end of the stream. */
+  /** Flushes the socket and closes its sending side. */
   end(): void {
     this.#socket.end()
   }
 
-  /** The client's end goes away without a word. */
+  /** Destroys the socket without a close handshake. */
   destroy(): void {
     this.#socket.destroy()
   }
@@ -186,7 +186,7 @@ export class RawClient {
     this.#wake()
   }
 
-  /** A broker answers with frames, or with a protocol header, which no frame begins like. */
+  /** A broker sends frames or a protocol header. No frame starts like the header. */
   #readStart(): Buffer {
     const start = this.#start
     if (start[0] !== 'A'.charCodeAt(0)) {
@@ -257,7 +257,7 @@ export function methodFrames(channel: number, ...methods: readonly Method[]): Bu
   return writer.toBuffer()
 }
 
-/** Any frame, whatever its type and end. */
+/** Builds a frame with any type and end byte. */
 export function rawFrame(type: number, channel: number, payload: Uint8Array, end = 0xce): Buffer {
   const head = Buffer.alloc(7)
   head.writeUInt8(type, 0)
@@ -277,7 +277,7 @@ export function publishFrames(channel: number, options: PublishOptions): Buffer 
   return writer.toBuffer()
 }
 
-/** A broker may pass on what no text is, such as the routing key of a publish: then `?` stands for the octets. */
+/** A broker may pass on bytes that are not UTF-8, for example in a routing key. `?` replaces them. */
 function decodeLeniently(payload: Buffer): Result<Method, DecodeError> {
   const decoded = decodeMethod(payload, 0, payload.length)
   if (decoded.ok || decoded.error.kind !== 'invalidText') return decoded
@@ -285,7 +285,7 @@ function decodeLeniently(payload: Buffer): Result<Method, DecodeError> {
   return decodeMethod(repaired, 0, repaired.length)
 }
 
-/** connection.close ends what any channel waits for. */
+/** connection.close ends the wait of every channel. */
 function concerns(received: Received, channel: number | undefined): boolean {
   if (channel === undefined) return true
   if (received.kind === 'method' && received.method.kind === 'connection.close') return true

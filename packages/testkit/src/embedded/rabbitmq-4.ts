@@ -1,5 +1,5 @@
-// What RabbitMQ 4.3 refuses that RabbitMQ 3 and Warren take, in front of a broker that serves the rest: made after its source and its release
-// notes, for tests that have no RabbitMQ. AMQP clients and the HTTP API come through ports of its own.
+// A proxy for AMQP and HTTP that refuses the requests that RabbitMQ 4.3 refuses but RabbitMQ 3 and Warren accept. It
+// follows RabbitMQ's source and release notes, and serves tests that have no RabbitMQ.
 import { createServer as createHttpServer, type IncomingMessage } from 'node:http'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { ByteWriter, decodeMethod, encodeMethodFrame, type Method } from '@warren/codec'
@@ -9,15 +9,15 @@ type Facts = { readonly [name: string]: unknown }
 
 export interface Rabbitmq4 {
   readonly url: string
-  /** Of its HTTP API, with credentials. */
+  /** The address of its HTTP API, with credentials. */
   readonly api: string
-  /** What it has refused. */
+  /** The requests that it has refused. */
   readonly refusals: readonly string[]
   close(): Promise<void>
 }
 
 const VERSION = '4.3.1'
-/** Before the login, and the least that a client may ask for afterwards. */
+/** The frame size before the login, and the smallest that a client may negotiate. */
 const FRAME_BYTES_MIN = 8192
 const MESSAGE_BYTES_MAX = 16 * 1024 ** 2
 const HEADER_BYTES = 8
@@ -66,7 +66,7 @@ async function listen(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port
 }
 
-/** Passes whole frames on, until one is not taken. */
+/** Forwards whole frames until one is refused. */
 function guard(client: Socket, broker: Socket, refusals: string[]): void {
   let held = Buffer.alloc(0)
   let isGreeted = false

@@ -1,4 +1,4 @@
-// Two brokers in the process of a test that know nothing of each other, and what links between them are made and watched with.
+// Two independent in-process brokers, for tests of shovels, federation and migration.
 
 import type { Broker, BrokerOptions } from '@warren/server'
 import { startBroker } from '@warren/server'
@@ -10,7 +10,7 @@ export type Facts = Readonly<Record<string, unknown>>
 export interface TwoBrokers {
   readonly here: Broker
   readonly there: Broker
-  /** Of the HTTP API `here`; `path` is below /api. */
+  /** Calls the HTTP API of `here`. `path` is relative to /api. */
   ask(
     method: string,
     path: string,
@@ -49,14 +49,14 @@ export async function withChannel<Value>(
   const client = await connect(url)
   try {
     const channel = await client.createConfirmChannel()
-    channel.on('error', () => undefined) // Whoever asks for what is not there hears of it.
+    channel.on('error', () => undefined) // The call that caused the error rejects.
     return await work(channel)
   } finally {
     await client.close()
   }
 }
 
-/** The next message, however long it takes to come. */
+/** Waits for the next message of the queue. */
 export async function take(channel: ConfirmChannel, queue: string): Promise<GetMessage> {
   for (;;) {
     const found: GetMessage[] = []

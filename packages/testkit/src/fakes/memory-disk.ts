@@ -1,4 +1,4 @@
-/** A Disk in memory for unit tests: writes and syncs can be held back, failed and counted. Nothing is ever lost. */
+/** An in-memory Disk for unit tests. Writes and syncs can be delayed, failed and counted. It never loses data. */
 import { type Disk, type DiskDone, type DiskFile, DiskFullError, UnreadableError } from '@warren/kernel'
 
 export class MemoryDisk implements Disk {
@@ -15,13 +15,13 @@ export class MemoryDisk implements Disk {
   writes = 0
   openFiles = 0
 
-  /** Of all files, beyond which there is no room. Whoever waits for room tries again when it is set. */
+  /** The capacity for all files together. Setting it wakes the callers of `roomLater`. */
   set bytesMax(bytes: number) {
     this.#bytesMax = bytes
     for (const resolve of this.#waiting.splice(0)) resolve()
   }
 
-  /** How many wait for room. */
+  /** The number of callers that wait for disk space. */
   get waiting(): number {
     return this.#waiting.length
   }
@@ -30,7 +30,7 @@ export class MemoryDisk implements Disk {
     return new Promise((resolve) => this.#waiting.push(resolve))
   }
 
-  /** `bytes`: what the file is to have. */
+  /** Throws if the disk would be full with `file` at a size of `bytes`. */
   checkRoom(file: string, bytes: number): void {
     let others = 0
     for (const [name, content] of this.files) if (name !== file) others += content.length
@@ -42,7 +42,7 @@ export class MemoryDisk implements Disk {
     this.#isHeld = true
   }
 
-  /** Completes the oldest write or sync that is held back. */
+  /** Completes the oldest delayed write or sync. */
   step(): void {
     this.#held.shift()?.()
   }
@@ -78,7 +78,7 @@ export class MemoryDisk implements Disk {
 
   async replaceFile(name: string, ...parts: readonly Uint8Array[]): Promise<void> {
     const bytes = Buffer.concat(parts)
-    this.checkRoom('', bytes.length) // Beside the old one.
+    this.checkRoom('', bytes.length) // The old file still takes up its space.
     this.files.set(name, bytes)
   }
 

@@ -1,4 +1,4 @@
-/** Appends messages for tests: any octets as their contents. */
+/** Appends messages with arbitrary content to a message log. */
 import { type Epoch, type LogIndex, MessageRef, NO_TTL, type Position, type QueueUid } from '@warren/kernel'
 import type { MessageLog } from '@warren/storage'
 
@@ -10,7 +10,7 @@ export interface WrittenMessage {
 
 export type Target = readonly [uid: QueueUid, index: number, epoch?: number]
 
-/** With one reference. Without targets it is in memory only. */
+/** The message gets one reference. Without targets it stays in memory. */
 export function writeMessage(
   log: MessageLog,
   content: Buffer,

@@ -1,16 +1,16 @@
-// A cluster whose nodes serve the HTTP API, for tests that ask through several of them.
+// A cluster whose nodes all serve the HTTP API.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePort, type LocalNode, localNodes, nodeNumber } from '../nodes/index.ts'
 
 export interface ApiCluster {
-  /** For files of the test; it goes with the cluster. */
+  /** A folder for the test's files. It is removed with the cluster. */
   readonly folder: string
-  /** From 1 on, as in all that follows. */
+  /** Node numbers start at 1. */
   node(number: number): LocalNode
   httpPort(number: number): number
-  /** `path` is below /api; `user`: whose password is the same, `guest` when absent. */
+  /** `path` is relative to /api. `user` defaults to `guest`, and its password is its name. */
   fetch(
     via: number,
     path: string,

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 const INSTALL_MS = 120_000
 
-/** What `package-lock.json` of a folder of tests names, into its own node_modules. False when it could not be installed. */
+/** Installs the packages in a test folder's own `package-lock.json`. Returns false if that fails. */
 export function installOwnPackages(folder: string): boolean {
   const lock = join(folder, 'package-lock.json')
   const installed = join(folder, 'node_modules/.package-lock.json')

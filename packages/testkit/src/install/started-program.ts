@@ -3,12 +3,12 @@ import { type ChildProcess, spawn } from 'node:child_process'
 
 const START_MS = 60_000
 
-/** Settles once the node serves clients. Rejects with its log when it ends before, or takes longer than a minute. */
+/** Resolves once the node serves clients. Rejects with its log if it exits first or takes more than a minute. */
 export function startedNode(
   program: string,
   { args = [], cwd, env }: { args?: readonly string[]; cwd: string; env: NodeJS.ProcessEnv },
 ): Promise<ChildProcess> {
-  // Not by npx, which ends before what it has started.
+  // npx is not used, because it exits before the process that it starts.
   const child = spawn(program, [...args], { cwd, env, stdio: ['ignore', 'pipe', 'inherit'] })
   return new Promise((settle, reject) => {
     let log = ''
@@ -25,7 +25,7 @@ export function startedNode(
       if (!log.includes('application started')) return
       clearTimeout(timer)
       child.removeAllListeners('exit')
-      child.stdout.removeAllListeners('data').resume() // What it says from here on is nobody's.
+      child.stdout.removeAllListeners('data').resume() // Discards further output.
       settle(child)
     })
   })

@@ -1,4 +1,4 @@
-// What the queue workload asks of a cluster in network namespaces, be it Warren's or RabbitMQ's.
+// The operations that the queue workload needs from a Warren or RabbitMQ cluster in network namespaces.
 import type { Cut } from '../network/cut.ts'
 
 export interface NodeUnderTest {
@@ -6,38 +6,38 @@ export interface NodeUnderTest {
   readonly uri: string
   readonly isRunning: boolean
   signal(signal: NodeJS.Signals): void
-  /** At once, as by kill -9. */
+  /** Sends SIGKILL. */
   kill(): Promise<void>
 }
 
-/** Where the queues' replicas are and who of them has everything, for those who wait until all is mirrored. */
+/** The leader and the synchronised mirrors of a queue. */
 export interface QueuePlaces {
   readonly leader: string
-  /** Nodes other than the leader that have all that it has. */
+  /** The synchronised mirrors. */
   readonly inSync: readonly string[]
 }
 
 export interface ClusterUnderTest {
   readonly nodes: readonly NodeUnderTest[]
   node(number: number): NodeUnderTest
-  /** Queues whose names begin with `prefix` are mirrored on all nodes, and new mirrors are filled by themselves. */
+  /** Mirrors the queues whose names begin with `prefix` on all nodes, with automatic synchronisation. */
   mirror(prefix: string): Promise<void>
-  /** Exactly what it says is lost from now on. */
+  /** From now on exactly the directions of this cut drop their packets. */
   cut(cut: Cut): Promise<void>
-  /** Nothing is lost any more. */
+  /** Restores all links. */
   mend(): Promise<void>
   unplug(number: number): Promise<void>
   plug(number: number): Promise<void>
-  /** A process that was killed, with what its folder holds; nobody waits for anything. */
+  /** Restarts a killed node with its data, without waiting for it. */
   start(number: number): void
-  /** Undefined once all nodes run and say so of one another. */
+  /** Returns undefined once every node reports all nodes as running. */
   whyNotWhole(): Promise<string | undefined>
-  /** What the manual asks of an operator after a cut; says what was done. */
+  /** Performs the operator's recovery steps from the system's manual, and describes them. */
   attend(): Promise<string | undefined>
   places(queue: string): Promise<QueuePlaces | undefined>
-  /** Bodies of messages that nodes have put aside for an operator, as text in which to look. */
+  /** The bodies of the messages that nodes have saved for republishing, as searchable text. */
   keptAside(): string
-  /** What the nodes' logs say that nobody may overlook. */
+  /** Unexpected errors in the nodes' logs. */
   logViolations(): readonly string[]
   keepLogs(folder: string): void
   close(): Promise<void>

@@ -1,5 +1,5 @@
-// Two nodes, everything mirrored: how long clients of the survivor can neither enqueue nor dequeue after the other one was
-// killed, or vanished without closing its sockets.
+// Measures failover on two nodes with mirrored queues: how long clients of the survivor cannot enqueue or dequeue after
+// the other node was killed, or vanished without closing its sockets.
 import { type ClientNode, pause, type Session } from '../chaos/chaos-clients.ts'
 import { until } from '../nodes/index.ts'
 import type { ClusterUnderTest } from './cluster-under-test.ts'
@@ -10,7 +10,7 @@ export const FAILURES = ['kill', 'vanish'] as const
 export type Failure = (typeof FAILURES)[number]
 
 const QUEUE = 'failover'
-/** Twice the resolution of what is measured. */
+/** Twice the resolution of the measurement. */
 const ENQUEUE_EVERY_MS = 5
 const AGAIN_MS = 60_000
 const IN_STEP_MS = 90_000
@@ -23,24 +23,24 @@ export interface Failover {
   readonly failure: Failure
   /** The node that failed led the queue. */
   readonly wasLeader: boolean
-  /** From the failure to the first confirm of what was published after it. */
+  /** From the failure to the first confirm of a message published after it. */
   readonly enqueueMs: number
-  /** From the failure to the first delivery of what was published after it. */
+  /** From the failure to the first delivery of a message published after it. */
   readonly dequeueMs: number
 }
 
 export interface FailoverOptions {
   readonly system: System
-  /** Kills; vanishes are half as many, for each takes a detection. */
+  /** The number of kills. Nodes vanish half as often, because each time the failure detector has to time out. */
   readonly times: number
   readonly ticktimeSeconds: number
   readonly onFailover?: (failover: Failover) => void
 }
 
-/** Starts and closes a cluster of its own. Each node fails twice in a row: as the queue's leader, and then as its mirror. */
+/** Starts and closes its own cluster. Each node fails twice in a row: as the queue's leader, and then as its mirror. */
 export async function measureFailover(options: FailoverOptions): Promise<Failover[]> {
   const { system, times, ticktimeSeconds, onFailover } = options
-  // Warren's own default; with two nodes RabbitMQ's users have `ignore`, its default.
+  // Each system runs with its default partition handling, which is `ignore` for RabbitMQ.
   const mode = system === 'warren' ? 'auto' : 'ignore'
   const cluster = await startUnderTest(system, { mode, nodes: 2, ticktimeSeconds })
   const failovers: Failover[] = []
@@ -89,7 +89,7 @@ async function failOver(
   }
 }
 
-/** Both nodes run and the mirror has everything; the leader's name. */
+/** Waits until both nodes run and the mirror is in sync. Returns the leader's name. */
 async function inSync(cluster: ClusterUnderTest): Promise<string> {
   const deadlineMs = performance.now() + IN_STEP_MS
   while (performance.now() < deadlineMs) {
@@ -99,13 +99,13 @@ async function inSync(cluster: ClusterUnderTest): Promise<string> {
     }
     await pause(ASK_EVERY_MS)
   }
-  throw new Error(`not within ${IN_STEP_MS} ms: ${(await cluster.whyNotWhole()) ?? 'the mirror is in step'}`)
+  throw new Error(`not within ${IN_STEP_MS} ms: ${(await cluster.whyNotWhole()) ?? 'the mirror is in sync'}`)
 }
 
-/** One that publishes and one that consumes, on one connection; both begin anew when it breaks. */
+/** A publisher and a consumer on one connection. Both restart when it breaks. */
 class FailoverClients {
   failedMs = Number.POSITIVE_INFINITY
-  /** First success of what was published after the failure; 0 until then. */
+  /** The first success of a message published after the failure, or 0 until then. */
   enqueuedMs = 0
   dequeuedMs = 0
   readonly #node: ClientNode

@@ -1,4 +1,4 @@
-// What happens to a cluster during the queue workload, and how it ends.
+// The faults of the queue workload and their recovery.
 import { assertNever, type SeededRandom } from '@warren/kernel'
 import { type Cut, chooseCut, shuffled, split } from '../network/cut.ts'
 import { expectedReactions, type Mode } from '../network/expectation.ts'
@@ -13,11 +13,11 @@ export interface Fault {
   readonly cut: Cut | undefined
   readonly killed: readonly number[]
   readonly frozen: readonly number[]
-  /** Nodes that have to go on serving; undefined where the nodes' views are too mixed to say. */
+  /** The nodes that must keep serving. Undefined if the nodes' views differ too much to predict that. */
   readonly serving: readonly number[] | undefined
 }
 
-/** A bridge needs a node on either side of the shared one, and more than that to be no line of single nodes. */
+/** A bridge needs nodes on both sides of the shared node, and more than one on a side. */
 export function faultKinds(nodes: number): readonly FaultKind[] {
   return FAULT_KINDS.filter((kind) => kind !== 'bridge' || nodes >= 4)
 }
@@ -54,7 +54,7 @@ export async function inject(cluster: ClusterUnderTest, fault: Fault): Promise<v
   await Promise.all(fault.killed.map((number) => cluster.node(number).kill()))
 }
 
-/** Nobody waits for anything. */
+/** Ends the fault without waiting for recovery. */
 export async function repair(cluster: ClusterUnderTest, fault: Fault): Promise<void> {
   if (fault.cut !== undefined) await cluster.mend()
   for (const number of fault.frozen) cluster.node(number).signal('SIGCONT')
@@ -71,7 +71,7 @@ function cutFault(kind: FaultKind, cut: Cut, options: { mode: Mode; nodes: numbe
   return { kind, cut, text: cut.text, killed: [], frozen: [], serving: serving(options, cut) }
 }
 
-/** For what the others do it is the same whether a node is cut off or does not run. */
+/** The other nodes react in the same way to a node that is isolated and to one that is down. */
 function downCut(victim: number, all: readonly number[]): Cut {
   return { ...split('isolate', [[victim], all.filter((node) => node !== victim)]), victim }
 }

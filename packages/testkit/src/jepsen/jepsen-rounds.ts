@@ -1,5 +1,5 @@
-// The queue workload of the Jepsen tests on a mirrored cluster: enqueue with confirms and dequeue with acknowledgements on all
-// nodes, faults that come and go, recovery, and a drain after which everything that was confirmed must have been dequeued.
+// The queue workload of the Jepsen tests on a mirrored cluster. Clients on all nodes enqueue with confirms and dequeue
+// with acknowledgements during faults. After recovery and a drain, every confirmed message must have been dequeued.
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -21,20 +21,20 @@ export type System = (typeof SYSTEMS)[number]
 const PREFIX = 'jepsen.'
 const QUEUES = 3
 const CALM_MS = 1_200
-/** Beyond the time in which a silent node is noticed. */
+/** A fault lasts this much longer than the detection of an unreachable node. */
 const HOLD_MS_MIN = 2_000
 const HOLD_MS_MORE = 3_000
-/** One fault in so many is over before anybody, or just when somebody, has noticed. */
+/** One fault in this many ends before, or just as, the nodes detect it. */
 const BLIP_ONE_IN = 6
-/** One round in so many has a second fault, while the cluster has not yet recovered from the first. */
+/** One round in this many has a second fault before the cluster has recovered from the first. */
 const SECOND_ONE_IN = 3
-/** In one round of so many messages pile up. */
+/** One round in this many builds up a backlog. */
 const PILING_ONE_IN = 2
 const BETWEEN_FAULTS_MS = 1_500
-/** A node that was used so lately is taken for one that serves. */
+/** A node with a success this recent counts as serving. */
 const LATELY_MS = 1_500
 const WHOLE_MS = 90_000
-/** An operator looks at what has not healed by itself after so long. */
+/** The harness acts as an operator if the cluster has not recovered after this time. */
 const ATTEND_AFTER_MS = 12_000
 const LOOK_EVERY_MS = 200
 const SERVES_MS = 45_000
@@ -45,7 +45,7 @@ export interface JepsenOptions {
   readonly system: System
   readonly mode: Mode
   readonly nodes: number
-  /** In turn. */
+  /** The rounds use these faults in turn. */
   readonly faults: readonly FaultKind[]
   readonly rounds: number
   readonly seed: number
@@ -60,7 +60,7 @@ export interface FaultReport {
   readonly text: string
   readonly isBlip: boolean
   readonly holdMs: number
-  /** The longest time in which some queue could not be used from some node that has to serve; undefined when none has to. */
+  /** The longest outage of any queue on any node that must serve. Undefined if no node must. */
   readonly enqueueGapMs: number | undefined
   readonly dequeueGapMs: number | undefined
 }
@@ -72,14 +72,14 @@ export interface JepsenRound {
   readonly faults: readonly FaultReport[]
   /** From the end of the last fault until all nodes saw one another. */
   readonly wholeMs: number | undefined
-  /** Until all queues could be used from all nodes. */
+  /** The time until all queues were usable from all nodes. */
   readonly servesMs: number | undefined
   readonly drainMs: number
-  /** What an operator had to do. */
+  /** The steps that an operator had to take. */
   readonly attended: string | undefined
-  /** Missed after the drain. */
+  /** The number of messages missing after the drain. */
   readonly lost: number
-  /** The share of the time in which the harness, and so the nodes beside it, waited for a processor that others had. */
+  /** The share of the time in which the harness, and so the nodes beside it, waited for a CPU. */
   readonly waitShare: number
   readonly violations: readonly string[]
 }
@@ -98,7 +98,7 @@ export function startUnderTest(
   return system === 'warren' ? WarrenUnderTest.start(options) : RabbitmqUnderTest.start(options)
 }
 
-/** Starts and closes a cluster of its own. After a round that did not recover no other follows. */
+/** Starts and closes its own cluster. The run ends after a round that does not recover. */
 export async function jepsenRounds(options: JepsenOptions): Promise<JepsenResult> {
   const { system, mode, nodes, seed, ticktimeSeconds } = options
   const cluster = await startUnderTest(system, options)
@@ -123,8 +123,8 @@ function wrongs({ lost, unexpected, misordered, keptAside }: LedgerCounts): stri
   const of = (count: number, text: string): string[] => (count === 0 ? [] : [`${count} ${text}`])
   return [
     ...of(lost - keptAside, 'confirmed messages are lost'),
-    ...of(keptAside, 'confirmed messages are lost but kept aside'),
-    ...of(unexpected, 'deliveries of what nobody published'),
+    ...of(keptAside, 'confirmed messages are lost but saved for republishing'),
+    ...of(unexpected, 'deliveries of messages that were never published'),
     ...of(misordered, 'messages came after a later one'),
   ]
 }
@@ -239,7 +239,7 @@ class JepsenRun {
     const serving =
       fault.serving === undefined
         ? this.#services.filter((service) => service.isUsedSince(nowMs - LATELY_MS))
-        : fault.serving.map((number) => this.#services[number - 1] as Service) // Of this cluster.
+        : fault.serving.map((number) => this.#services[number - 1] as Service) // Within bounds.
     const longest = (of: (service: Service) => Service['enqueues']): number | undefined => {
       const gaps = serving.flatMap((service) =>
         [...of(service).values()].map((each) => each.longestGapMs(fromMs, nowMs)),
@@ -249,7 +249,7 @@ class JepsenRun {
     return { enqueueGapMs: longest(({ enqueues }) => enqueues), dequeueGapMs: longest(({ dequeues }) => dequeues) }
   }
 
-  /** When all queues could be used from all nodes, counted from now; undefined when that took too long. */
+  /** Returns the time until all queues are usable from all nodes, or undefined on a timeout. */
   async #serves(timeoutMs: number): Promise<number | undefined> {
     const sinceMs = performance.now()
     while (performance.now() - sinceMs < timeoutMs) {
@@ -286,7 +286,7 @@ class JepsenRun {
   }
 }
 
-/** Durable, their leaders spread over the nodes. */
+/** Declares durable queues whose leaders are spread over the nodes. */
 async function declareQueues(cluster: ClusterUnderTest, queues: readonly string[]): Promise<void> {
   for (const [i, queue] of queues.entries()) {
     const session = await openSession(cluster.nodes[i % cluster.nodes.length] as ClientNode) // There is at least one.

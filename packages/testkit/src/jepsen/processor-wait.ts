@@ -1,11 +1,11 @@
-// How long this process was ready to run and had no processor, as Linux tells: what a cluster on a machine that is too busy cannot help.
+// Reads how long this process has waited for a CPU. On an overloaded machine, failures say little about the cluster.
 import { readFileSync } from 'node:fs'
 
-/** Since it began; 0 where no system tells of it. */
+/** The total since the process started, or 0 on systems other than Linux. */
 export function processorWaitMs(): number {
   try {
     return Number(readFileSync('/proc/self/schedstat', 'latin1').split(' ')[1]) / 1e6 // Nanoseconds, the second of three numbers.
   } catch {
-    return 0 // Said above.
+    return 0 // The system has no such file.
   }
 }

@@ -14,7 +14,7 @@ const WINDOW = 100
 const BETWEEN_ENQUEUES_MS = 60
 const BETWEEN_GETS_MS = 60
 const ACK_LATER_MS = 60
-/** While messages pile up. */
+/** The consumers' pace while a backlog builds up. */
 const BURST = 4
 const ACK_MUCH_LATER_MS = 1_200
 const PREFETCH = 20
@@ -27,11 +27,11 @@ export interface QueueClientOptions {
   readonly ledger: QueueLedger
   readonly random: SeededRandom
   readonly service: Service
-  /** More is enqueued than dequeued, so that there is something to fill mirrors with. */
+  /** More is enqueued than dequeued, so that mirrors have a backlog to synchronise. */
   readonly isPiling: boolean
 }
 
-/** When a node's clients got what they asked for, by queue. */
+/** The times of the successful operations of one node's clients, by queue. */
 export class Service {
   readonly enqueues: ReadonlyMap<string, Successes>
   readonly dequeues: ReadonlyMap<string, Successes>
@@ -90,13 +90,13 @@ export class Enqueuer implements QueueClient {
 
   #enqueue(session: Session, life: number, returned: Set<string>): void {
     const { ledger, queues, random, service } = this.#options
-    const queue = queues[random.below(queues.length)] as string // Below its length.
+    const queue = queues[random.below(queues.length)] as string // Within bounds.
     const { message, body } = ledger.enqueue(life, queue, 40 + random.below(BODY_BYTES))
     this.#outstanding.set(message, performance.now())
     const answered = (error: unknown): void => {
       this.#outstanding.delete(message)
       const isAck = error === null || error === undefined
-      // After the end of a channel amqplib answers what nobody has answered.
+      // When a channel closes, amqplib fails all unanswered publishes itself.
       if (!isAck && !String(error).includes('nacked')) return
       const isConfirmed = isAck && !returned.delete(message.key)
       message.isConfirmed = isConfirmed
@@ -121,7 +121,7 @@ export class Dequeuer implements QueueClient {
   readonly #state: ClientState<ClientNode>
   readonly #consumes: boolean
 
-  /** `consumes`: by basic.consume, else by basic.get. */
+  /** With `consumes` it uses basic.consume, otherwise basic.get. */
   constructor(options: QueueClientOptions, consumes: boolean) {
     this.#options = options
     this.#consumes = consumes
@@ -138,7 +138,7 @@ export class Dequeuer implements QueueClient {
     this.#state.isStopping = true
   }
 
-  /** All queues on one channel, until it has had enough or is cancelled; what it holds is acknowledged first. */
+  /** Consumes all queues on one channel for a while or until it is cancelled, and acknowledges its messages. */
   async #consume(session: Session): Promise<void> {
     const { queues, random } = this.#options
     const held = new Map<ConsumeMessage, Enqueued>()
@@ -180,14 +180,14 @@ export class Dequeuer implements QueueClient {
     const { ledger, queues, random, service } = this.#options
     const stream: Stream = new Map()
     while (!session.isBroken && !this.#state.isStopping) {
-      const queue = queues[random.below(queues.length)] as string // Below its length.
+      const queue = queues[random.below(queues.length)] as string // Within bounds.
       if (await dequeueOne(session, queue, ledger, stream)) service.dequeues.get(queue)?.add()
       await pause(random.below(BETWEEN_GETS_MS))
     }
   }
 }
 
-/** By basic.get and basic.ack; false when the queue was empty. */
+/** Dequeues with basic.get and basic.ack. Returns false if the queue was empty. */
 export async function dequeueOne(
   session: Session,
   queue: string,
@@ -202,7 +202,7 @@ export async function dequeueOne(
   return true
 }
 
-/** Rejects when the connection breaks first; and breaks it when nothing comes for too long. */
+/** Rejects if the connection breaks first, and breaks the connection after a timeout. */
 export async function answered<Value>(what: string, session: Session, answer: PromiseLike<Value>): Promise<Value> {
   const timer = setTimeout(() => session.tearOff(), OPERATION_MS)
   const broke = session.broken.then(() => {
@@ -212,11 +212,11 @@ export async function answered<Value>(what: string, session: Session, answer: Pr
     return await Promise.race([answer, broke])
   } finally {
     clearTimeout(timer)
-    broke.catch(() => undefined) // Whoever waits for the next answer hears of it there.
+    broke.catch(() => undefined) // The next operation reports the failure.
   }
 }
 
-/** One connection after another until it is stopped, as `runLives` of the chaos clients, but nothing is waited for without end. */
+/** Reconnects until the client is stopped, like `runLives` of the chaos clients, but with a deadline on every wait. */
 async function lives(
   state: ClientState<ClientNode>,
   random: SeededRandom,
@@ -227,7 +227,7 @@ async function lives(
       const session = await openSession(state.node)
       await live(session).finally(() => closeSession(session))
     } catch {
-      await pause(RETRY_MS + random.below(RETRY_MS)) // The node, or a queue's leader, is away; the next life finds out.
+      await pause(RETRY_MS + random.below(RETRY_MS)) // The node or a queue's leader is down.
     }
   }
 }
@@ -236,7 +236,7 @@ export async function openSession(node: ClientNode): Promise<Session> {
   const opening = Session.open(new ClientState(node), CONNECT_MS)
   const opened = await Promise.race([opening, pause(OPERATION_MS)])
   if (opened !== undefined) return opened
-  opening.then((late) => late.tearOff()).catch(() => undefined) // Nobody waits for it any more.
+  opening.then((late) => late.tearOff()).catch(() => undefined) // The connection came too late to be used.
   throw new Error(`${node.name} opens no channel`)
 }
 

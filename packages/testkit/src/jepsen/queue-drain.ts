@@ -1,9 +1,9 @@
-// Takes everything out of the queues, from all nodes, by basic.get and basic.ack.
+// Drains the queues from all nodes with basic.get and basic.ack.
 import { type ClientNode, pause, type Session } from '../chaos/chaos-clients.ts'
 import { closeSession, dequeueOne, openSession } from './queue-clients.ts'
 import type { QueueLedger, Stream } from './queue-ledger.ts'
 
-/** In a row, of all nodes and queues. */
+/** The number of consecutive passes in which all queues must be empty on all nodes. */
 const EMPTY_PASSES = 3
 const BETWEEN_PASSES_MS = 250
 
@@ -14,7 +14,7 @@ export interface QueueDrainOptions {
   readonly timeoutMs: number
 }
 
-/** Undefined once all queues are empty from wherever one looks; else what stood in the way until the deadline. */
+/** Returns undefined once all queues are empty on all nodes. At the deadline it returns the last obstacle. */
 export async function drainQueues(options: QueueDrainOptions): Promise<string | undefined> {
   const drains = options.nodes.map((node) => new NodeDrain(node, options))
   const deadlineMs = performance.now() + options.timeoutMs
@@ -30,7 +30,7 @@ export async function drainQueues(options: QueueDrainOptions): Promise<string | 
 }
 
 class NodeDrain {
-  /** What the last pass met. */
+  /** The obstacle of the last pass. */
   problem: string | undefined = undefined
   readonly #node: ClientNode
   readonly #options: QueueDrainOptions
@@ -42,7 +42,7 @@ class NodeDrain {
     this.#options = options
   }
 
-  /** How many it took out; undefined when it could not look everywhere. */
+  /** Returns the number of messages taken, or undefined if a queue could not be read. */
   async pass(deadlineMs: number): Promise<number | undefined> {
     let taken = 0
     let queue = ''

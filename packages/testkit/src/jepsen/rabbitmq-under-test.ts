@@ -1,5 +1,5 @@
-// RabbitMQ 3.10 in the same namespaces, for the queue workload. Its nodes are restarted by the harness where the manual says
-// that an operator has to.
+// RabbitMQ 3.10 in network namespaces, for the queue workload. The harness restarts its nodes where RabbitMQ's manual
+// requires an operator to.
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Cut } from '../network/cut.ts'
@@ -8,7 +8,7 @@ import { NetworkedNodes } from '../network/networked-nodes.ts'
 import { RabbitmqNode } from '../rabbitmq/index.ts'
 import type { ClusterUnderTest, QueuePlaces } from './cluster-under-test.ts'
 
-/** Both ports are the default ones: each node has a network to itself. */
+/** Each node has its own network, so all use the default ports. */
 const AMQP_PORT = 5672
 const DISTRIBUTION_PORT = 25_672
 const STEP_MS = 40_000
@@ -86,8 +86,9 @@ export class RabbitmqUnderTest implements ClusterUnderTest {
   }
 
   /**
-   * The first node is the one that is trusted: who does not see it, or is not seen, is restarted; all are stopped before the first
-   * is started, for it forgets a partition only while nobody of it runs. One that does not answer is killed.
+   * Trusts the first node and restarts every node that is partitioned from it. All of those are stopped before any is
+   * started, because RabbitMQ clears a partition only while none of its nodes runs. A node that does not respond is
+   * killed.
    */
   async attend(): Promise<string | undefined> {
     const [trusted, ...others] = this.nodes

@@ -69,7 +69,7 @@ export class WarrenUnderTest implements ClusterUnderTest {
     return texts.find((text) => text !== undefined)
   }
 
-  /** Nothing: in each of its modes a cluster becomes whole by itself. */
+  /** Does nothing: a Warren cluster recovers by itself in every mode. */
   attend(): Promise<undefined> {
     return Promise.resolve(undefined)
   }
@@ -113,7 +113,7 @@ export class WarrenUnderTest implements ClusterUnderTest {
   }
 }
 
-/** Of messages as they were sent, between the headers of their records. */
+/** The files hold the message bodies unchanged, between record headers. */
 function readKeptAside(folder: string): string {
   if (!existsSync(folder)) return ''
   const files = readdirSync(folder).filter((name) => name.endsWith('.messages'))

@@ -1,4 +1,4 @@
-// What the dashboard and the alert rules in deploy/ ask of Prometheus.
+// Extracts the Prometheus queries from the dashboard and the alert rules in deploy/.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -19,7 +19,7 @@ export function deployedQueries(): readonly string[] {
   )
 }
 
-/** Of a query; `up` is Prometheus' own. */
+/** The metric names in a query, except Prometheus' own `up`. */
 export function metricsIn(query: string): readonly string[] {
   const withoutLabels = query.replace(/\{[^}]*\}|\b(?:by|on|without|group_left) *\([^)]*\)/g, '')
   return withoutLabels.match(/\b(?:rabbitmq|erlang)_\w+/g) ?? []

@@ -1,4 +1,4 @@
-/** Types the examples of a manual's page as its reader would, on a cluster of three nodes of its own. */
+/** Runs the examples of a manual page in a shell, against its own cluster of three nodes. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -12,16 +12,16 @@ import { missingLine } from './shown-output.ts'
 const ROOT = resolve(import.meta.dirname, '../../../..')
 const COMMAND_MS = 90_000
 const PROMPT = '$ '
-/** Behind a fence: the command stays, and the next example is typed in another terminal. */
+/** Marks a code block whose command keeps running while the next example runs in another terminal. */
 const GOES_ON = 'goes on'
-/** What stands in the manual for a machine with the service; each node here is one. */
+/** The data folder of the systemd service in the manual. Each node stands for one such machine. */
 const SERVICE_FOLDER = '/var/lib/warren'
 const HTTP_ADDRESS = 'http://127.0.0.1:15'
 const BACKUP_FOLDER = '/var/backups'
 const TEMPORARY_FOLDER = '/var/tmp'
-/** Folders that belong to root, and those below the reader's own that take their places. */
+/** Folders that belong to root, and the folders of the test that replace them. */
 const ROOTS_FOLDERS = { '/usr/local/bin': 'bin', '/etc/warren': 'etc' }
-/** Of nodes that a page starts, unless it names them: else they would be RabbitMQ's. */
+/** The ports of nodes that a page starts without naming any. They would otherwise be RabbitMQ's defaults. */
 const PORTS_OF_OTHERS = {
   WARREN_AMQP_PORT: '0',
   WARREN_CLUSTER_PORT: '0',
@@ -30,7 +30,7 @@ const PORTS_OF_OTHERS = {
 }
 /** For nodes that a page starts itself. */
 const FREE_PORTS = 6
-/** `systemctl` of such a machine. */
+/** A stand-in for `systemctl`. */
 const SYSTEMCTL = '#!/bin/sh\ncurl -sf "$SERVICE_URL/$1"\n'
 
 interface Machine {
@@ -39,7 +39,7 @@ interface Machine {
   readonly metricsPort: string
 }
 
-/** A command that goes on while others are typed. */
+/** A command that keeps running while later examples run. */
 interface Staying {
   readonly child: ChildProcess
   readonly shown: readonly string[]
@@ -50,7 +50,7 @@ interface Staying {
 export class ManualShell {
   readonly #cluster: ProcessCluster
   #machines: readonly Machine[]
-  /** Nodes have started anew, with other ports for HTTP. */
+  /** Nodes have restarted, so their HTTP ports have changed. */
   #haveMoved = false
   readonly #freePorts: string[] = []
   readonly #folder: string
@@ -91,7 +91,7 @@ export class ManualShell {
     await this.#cluster.close()
   }
 
-  /** Fails where a command does, or prints something else than the manual says. */
+  /** Fails if a command fails or its output differs from the manual. */
   async run(block: CodeBlock): Promise<void> {
     if (this.#haveMoved && block.lines.some((line) => line.includes(HTTP_ADDRESS))) {
       this.#machines = await Promise.all(this.#cluster.nodes.map(machineOf))
@@ -105,7 +105,7 @@ export class ManualShell {
     if (!block.remark.includes(GOES_ON)) await this.#heard()
   }
 
-  /** What goes on has printed all that the manual shows: an example in between may have caused it. */
+  /** Waits until the running commands have printed the output that the manual shows. A later example may cause it. */
   async #heard(): Promise<void> {
     for (const { shown, line, child } of this.#staying) {
       const complete = (): boolean => missingLine(shown, this.#printed(child)) === undefined
@@ -138,7 +138,7 @@ export class ManualShell {
     const [code] = (await once(child, 'close')) as [number | null]
     clearTimeout(late)
     const missing = shown === undefined ? undefined : missingLine(shown, printed)
-    // What the manual shows to fail has to.
+    // A command that fails in the manual must fail here too.
     const shallFail = shown?.some((each) => /^Error\b/.test(each)) === true
     if (missing === undefined && (code !== 0) === shallFail) return
     const problem = missing === undefined ? `ended with ${code}` : `did not print: ${missing}`
@@ -178,7 +178,7 @@ export class ManualShell {
       env: {
         ...process.env,
         HOME: this.#folder,
-        TMPDIR: dirname(this.#folder), // There ctl finds nodes by their names.
+        TMPDIR: dirname(this.#folder), // ctl finds nodes by name in this folder.
         PATH: [join(this.#folder, 'bin'), join(ROOT, 'node_modules/.bin'), process.env['PATH']].join(delimiter),
         WARREN_NAME: machine.node.name,
         ...PORTS_OF_OTHERS,
@@ -188,7 +188,7 @@ export class ManualShell {
     })
   }
 
-  /** With the ports and folders of this cluster. */
+  /** Substitutes the ports and folders of this cluster. */
   #here(text: string, { node }: Machine): string {
     const ports = this.#machines.flatMap((machine, index) => [
       [5672 + index, machine.node.options.amqpPort],
@@ -213,9 +213,9 @@ export class ManualShell {
       .replace(/\b\d{4,5}\b/g, (port) => known.get(port) ?? port)
   }
 
-  /** The reader's working directory is a clone. */
+  /** Makes the working directory look like a clone. */
   #furnish(): void {
-    // What `npm install` makes in a clone, if it has not been made: programs import it as `warren`.
+    // Example programs import `warren`, which needs the bundle that `npm install` builds.
     if (!existsSync(join(ROOT, 'dist/index.js')))
       execFileSync(process.execPath, [join(ROOT, 'scripts/package/build.js')])
     for (const name of Object.values(ROOTS_FOLDERS)) mkdirSync(join(this.#folder, name), { recursive: true })
@@ -241,11 +241,11 @@ async function service(node: LocalNode, action: string): Promise<void> {
   if (action === 'start' || action === 'restart') node.start()
 }
 
-/** With what it has started. */
+/** Ends the process and its children. */
 function end({ pid }: ChildProcess): void {
   try {
     if (pid !== undefined) process.kill(-pid, 'SIGKILL')
   } catch {
-    // It has ended by itself.
+    // The process has already exited.
   }
 }

@@ -1,11 +1,11 @@
-/** Compares what a command printed with what the manual shows of it. */
+/** Compares the output of a command with the output that the manual shows. */
 
 /** A line of the manual that stands for any number of lines. */
 const LEFT_OUT = '...'
 
 /**
- * The first shown line that was not printed where it should have been; undefined when all were. Numbers of two and more digits, and the width of
- * gaps, may be others: ports, times and process ids are.
+ * Returns the first shown line that is missing from the output, or undefined. Whitespace and numbers of two or more
+ * digits may differ, because ports, times and process ids do.
  */
 export function missingLine(shown: readonly string[], printed: string): string | undefined {
   const lines = printed

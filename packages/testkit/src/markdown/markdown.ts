@@ -1,18 +1,18 @@
-/** What the checks of the manual read of a page: its blocks of code, and the lines around them. */
+/** Splits a Markdown page into code blocks and prose, for the checks of the manual. */
 
 export interface CodeBlock {
-  /** The first word behind the fence: `sh`, `console`, `ini`. */
+  /** The first word after the fence: `sh`, `console`, `ini`. */
   readonly language: string
-  /** What stands behind it. */
+  /** The rest of the fence line. */
   readonly remark: string
-  /** Of its first line, counted from 1. */
+  /** The number of the block's first line, starting at 1. */
   readonly line: number
   readonly lines: readonly string[]
 }
 
 export interface Markdown {
   readonly blocks: readonly CodeBlock[]
-  /** The page with its blocks left empty, so that an index is a line's number less 1. */
+  /** The lines of the page, with those of code blocks emptied so that line numbers stay valid. */
   readonly prose: readonly string[]
 }
 
@@ -36,7 +36,7 @@ export function readMarkdown(text: string): Markdown {
   return { blocks, prose }
 }
 
-/** Why a block is left out by the test that runs the examples; undefined when it is run. */
+/** Returns why the test of the examples skips a block, or undefined if it runs the block. */
 export function reasonNotRun({ remark }: CodeBlock): string | undefined {
   return /^not run: (.+)$/.exec(remark)?.[1]
 }

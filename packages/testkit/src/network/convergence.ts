@@ -1,11 +1,12 @@
-// Whether a cluster is whole again: all nodes run and say so of one another, serve clients, and have the same metadata.
+// Checks that a cluster has recovered: all nodes report each other as running, serve clients and have the same
+// metadata.
 import { pause } from '../chaos/chaos-clients.ts'
 import type { LocalNode } from '../nodes/index.ts'
 import type { ServiceProbe } from './service-probe.ts'
 
 const ASK_EVERY_MS = 100
 const ASK_MS = 5_000
-/** It has to last: a node may be well for a moment before it learns that it lost. */
+/** Recovery must last this long, because a node may look healthy just before it learns that its side lost. */
 const STABLE_MS = 1_500
 const EQUAL_MS = 15_000
 const LISTS = [
@@ -17,7 +18,7 @@ const LISTS = [
   ['list_permissions', []],
 ] as const
 
-/** When (performance.now) the cluster had become whole; undefined when it had not after `timeoutMs`. */
+/** Returns the `performance.now()` at which the cluster recovered, or undefined after `timeoutMs`. */
 export async function awaitConvergence(
   probes: readonly ServiceProbe[],
   timeoutMs: number,
@@ -35,7 +36,7 @@ export async function awaitConvergence(
   return undefined
 }
 
-/** Why the cluster is not whole, node by node. */
+/** Describes for each node why it has not recovered. */
 export async function whyNotConverged(probes: readonly ServiceProbe[], healedMs: number): Promise<string> {
   const texts = await Promise.all(probes.map((probe) => notWell(probe, probes, healedMs)))
   return texts.filter((text) => text !== undefined).join('; ')
@@ -60,7 +61,9 @@ async function notWell(
   return undefined
 }
 
-/** Undefined when all nodes list the same within a while; else the first difference. Nobody may define anything. */
+/**
+ * Returns the first lasting difference between the nodes' lists, or undefined. Definitions must not change meanwhile.
+ */
 export async function metadataDifference(nodes: readonly LocalNode[]): Promise<string | undefined> {
   const deadlineMs = performance.now() + EQUAL_MS
   for (;;) {

@@ -1,4 +1,4 @@
-// Kinds of cuts between the nodes 1 to N, as directions that lose every packet.
+// The kinds of network cuts between nodes 1 to N. A cut is a set of directions that drop every packet.
 import { assertNever, type SeededRandom } from '@warren/kernel'
 
 export const CUT_KINDS = ['split', 'isolate', 'one-way', 'intermediate', 'bridge', 'vanish', 'crash'] as const
@@ -7,14 +7,14 @@ export type CutKind = (typeof CUT_KINDS)[number]
 export interface Cut {
   readonly kind: CutKind
   readonly text: string
-  /** Sides within which all see one another, and nobody else; undefined where the nodes' views are not that simple. */
+  /** Groups of nodes that reach each other and no other node. Undefined if the cut has no such groups. */
   readonly sides: readonly (readonly number[])[] | undefined
-  /** This node's process is killed; with `vanish` its cable is pulled first, so that nobody is told. */
+  /** The node whose process is killed. With `vanish` it is unplugged first, so that its peers get no RST. */
   readonly victim: number | undefined
   isLost(from: number, to: number): boolean
 }
 
-/** Which kinds make sense with so many nodes: with two, the finer ones are all the same as a split. */
+/** The kinds that apply to this number of nodes. With two nodes, the finer kinds equal a split. */
 export function cutKinds(nodes: number): readonly CutKind[] {
   if (nodes === 2) return ['split', 'one-way', 'vanish', 'crash']
   return CUT_KINDS.filter((kind) => kind !== 'bridge' || nodes >= 4)
@@ -56,13 +56,13 @@ export function chooseCut(kind: CutKind, nodes: number, random: SeededRandom): C
   }
 }
 
-/** `node` and the others are out of each other's sight. */
+/** Cuts `node` off from all others, in both directions. */
 export function isolate(node: number, nodes: number): Cut {
   const others = Array.from({ length: nodes }, (_, i) => i + 1).filter((other) => other !== node)
   return split('isolate', [[node], others])
 }
 
-/** Nobody sees a node of another side. */
+/** No node reaches a node of another side. */
 export function split(kind: CutKind, unsorted: readonly (readonly number[])[]): Cut {
   const sides = unsorted.map((side) => [...side].sort())
   const sideOf = new Map(sides.flatMap((side, index) => side.map((node) => [node, index] as const)))
@@ -83,12 +83,12 @@ function oneWay(first: number, second: number, form: number): Cut {
   const cut = { kind: 'one-way', sides: undefined, victim: undefined } as const
   switch (form) {
     case 0:
-      return { ...cut, text: `${first} is not heard by anybody`, isLost: (from) => from === first }
+      return { ...cut, text: `${first} reaches no other node`, isLost: (from) => from === first }
     case 1:
       return { ...cut, text: `${first} hears nobody`, isLost: (_, to) => to === first }
     default: {
       const isLost = (from: number, to: number) => from === first && to === second
-      return { ...cut, isLost, text: `${second} does not hear ${first}` }
+      return { ...cut, isLost, text: `${second} receives nothing from ${first}` }
     }
   }
 }
@@ -106,7 +106,7 @@ function bridge(order: readonly number[]): Cut {
 export function shuffled(numbers: number[], random: SeededRandom): number[] {
   for (let i = numbers.length - 1; i > 0; i -= 1) {
     const j = random.below(i + 1)
-    const moved = numbers[i] as number // Both are below the length.
+    const moved = numbers[i] as number // Within bounds.
     numbers[i] = numbers[j] as number
     numbers[j] = moved
   }

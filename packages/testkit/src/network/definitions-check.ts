@@ -1,4 +1,4 @@
-// Whether the definitions that nodes answered during a cut hold once it is healed.
+// Checks that the definition changes that nodes accepted during a cut still hold after it.
 import { pause } from '../chaos/chaos-clients.ts'
 import { open } from '../clients/index.ts'
 import type { LocalNode } from '../nodes/index.ts'
@@ -9,15 +9,15 @@ const REMOVAL_MS = 20_000
 const RETRY_MS = 500
 
 export interface DefinitionsCheck {
-  /** Rounds without a fork have no losers: everything answered has to hold. */
+  /** Without a fork no side loses, so every accepted change must hold. */
   readonly canFork: boolean
-  /** What was answered before has to hold in any case. */
+  /** Changes that were accepted before this time must always hold. */
   readonly cutMs: number
 }
 
 /**
- * After a fork only the winner's answers hold: then it is enough that those of one node all do. Returns what is wrong.
- * Nobody may define anything meanwhile; afterwards the probes begin with nothing.
+ * Returns the violations. After a fork only the winner's changes hold, so it is enough that all changes of one node do.
+ * Definitions must not change during the check. Afterwards the probes start empty.
  */
 export async function checkDefinitions(probes: readonly ServiceProbe[], check: DefinitionsCheck): Promise<string[]> {
   const [first] = probes
@@ -53,8 +53,8 @@ async function presentQueues(node: LocalNode): Promise<ReadonlySet<string>> {
 }
 
 /**
- * Also those whose answers never came. On a starved machine a node may be declared down just now: another one, or a later
- * time, will do; and what is left in the end is in nobody's way.
+ * Also deletes the queues whose requests were never answered. On an overloaded machine a node may be declared down at
+ * this moment, so it retries on other nodes. Leftover queues do no harm.
  */
 async function removeAll(probes: readonly ServiceProbe[], queues: ReadonlySet<string>): Promise<void> {
   const deadlineMs = performance.now() + REMOVAL_MS
@@ -63,7 +63,7 @@ async function removeAll(probes: readonly ServiceProbe[], queues: ReadonlySet<st
     try {
       const connection = await open(node.uri)
       const channel = await connection.createChannel()
-      channel.on('error', () => undefined) // What was asked rejects.
+      channel.on('error', () => undefined) // The call that caused the error rejects.
       await Promise.all([...queues].map((queue) => channel.deleteQueue(queue)))
       await connection.close()
       return

@@ -1,4 +1,4 @@
-// How long the others take to know that a node is gone: killed, frozen or cut off.
+// Measures how long the other nodes take to detect a node that was killed, frozen or cut off.
 import { SeededRandom } from '@warren/kernel'
 import { pause } from '../chaos/chaos-clients.ts'
 import { type LocalNode, until } from '../nodes/index.ts'
@@ -8,42 +8,42 @@ import { type LogEntry, readLog } from './node-log.ts'
 
 const NODES = 3
 const DETECTED_MS = 30_000
-/** Questions overlap: one that meets a node without a leader waits, and its answer comes too late to measure by. */
+/** Requests overlap, because one that reaches a node without a leader waits too long to be used for timing. */
 const ASK_EVERY_MS = 25
 const ASK_MS = 5_000
-/** So that the victim is in any phase of its heartbeats. */
+/** Varies the phase of the victim's heartbeats at the failure. */
 const REST_MS = 700
 
 export const FAILURES = ['kill', 'freeze', 'cut'] as const
 export type Failure = (typeof FAILURES)[number]
 
-/** All from the failure on. */
+/** All times are measured from the failure. */
 export interface Detection {
   readonly failure: Failure
   readonly victim: number
   /** An election had to come first. */
   readonly wasLeader: boolean
-  /** When the first and the last of the others suspected it, by their logs. */
+  /** When the first and the last of the other nodes suspected the victim, according to their logs. */
   readonly firstSuspectedMs: number | undefined
   readonly suspectedMs: number | undefined
-  /** When one of the others became the metadata leader; undefined when none had to. */
+  /** When another node became the metadata leader. Undefined if no election was needed. */
   readonly electedMs: number | undefined
   /** When the metadata leader made its decision, by its log. */
   readonly decidedMs: number | undefined
-  /** When `cluster_status` of each of the others no longer had it among the running nodes. */
+  /** When `cluster_status` on all other nodes stopped listing the victim as running. */
   readonly visibleMs: number
 }
 
 export interface DetectionOptions {
   readonly failures: readonly Failure[]
-  /** Of each failure. */
+  /** The number of repetitions of each failure. */
   readonly times: number
   readonly seed: number
   readonly settings?: readonly string[]
   readonly onDetection?: (detection: Detection) => void
 }
 
-/** Runs and closes a cluster of three. Rejects when one was not detected at all. */
+/** Starts and closes a cluster of three nodes. Rejects if a failure is not detected. */
 export async function measureDetection(options: DetectionOptions): Promise<Detection[]> {
   const random = new SeededRandom(options.seed)
   const cluster = await NetworkCluster.start({
@@ -115,9 +115,9 @@ async function repair(cluster: NetworkCluster, failure: Failure, victim: number)
   await node.ready()
 }
 
-/** Asks one node again and again who runs. */
+/** Polls one node for the running members. */
 class Watch {
-  /** Wall clock; 0 until then. */
+  /** Wall-clock time, or 0 while the victim is still listed. */
   goneMs = 0
   readonly #node: LocalNode
   readonly #victim: string
@@ -148,12 +148,12 @@ function says(text: string, about: LocalNode): (entry: LogEntry) => boolean {
   return (entry) => entry.text === text && entry.fields['node'] === about.name
 }
 
-/** Of the newest term, as far as the logs tell. */
+/** The metadata leader of the newest term in the logs. */
 function leaderOf(cluster: NetworkCluster): LocalNode | undefined {
   let newest: { readonly term: number; readonly node: LocalNode } | undefined
   for (const node of cluster.nodes) {
     const { entries } = readLog(node)
-    // Before it joined it led a cluster of its own.
+    // Before it joined, the node led its own cluster.
     const joined = entries.findLastIndex(({ text }) => text === 'node joined a cluster')
     for (const entry of entries.slice(joined + 1)) {
       const term = Number(entry.fields['term'])
@@ -163,7 +163,7 @@ function leaderOf(cluster: NetworkCluster): LocalNode | undefined {
   return newest?.node
 }
 
-/** When `node` logged what `wanted` accepts, after `sinceMs` and counted from it. */
+/** The times of the log events of `node` that `wanted` accepts, relative to `sinceMs`. */
 function timesOf(node: LocalNode, wanted: (entry: LogEntry) => boolean, sinceMs: number): number[] {
   const times = readLog(node)
     .entries.filter(wanted)

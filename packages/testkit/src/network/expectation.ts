@@ -1,4 +1,4 @@
-// What each node is to do while the network is cut, by mode. Silent where the nodes' views are too mixed to say.
+// The expected behaviour of each node during a cut, by partition handling mode. Some cuts have no expectation.
 import { assertNever } from '@warren/kernel'
 import type { Cut } from './cut.ts'
 
@@ -12,13 +12,13 @@ export const MODES = [
 ] as const
 export type Mode = (typeof MODES)[number]
 
-/** What a node was seen to do. */
+/** The observed behaviour of a node. */
 export type Reaction =
-  /** Definitions and messages. */
+  /** Serves definition changes and messages. */
   | 'serves'
-  /** Confirms and delivers messages of its own queues; no definitions. */
+  /** Confirms and delivers the messages of its own queues, but refuses definition changes. */
   | 'messages'
-  /** Takes connections, and nothing comes of it. */
+  /** Accepts connections and serves nothing. */
   | 'idle'
   /** Its listener is closed. */
   | 'paused'
@@ -29,7 +29,7 @@ export type Reaction =
 const LISTED = 1
 const GOES_ON: readonly Reaction[] = ['serves']
 const PAUSES: readonly Reaction[] = ['paused']
-/** Its listener is open; what it serves without a majority is its own affair, but no definitions. */
+/** A node without a majority keeps its listener open and may serve messages, but no definition changes. */
 const WITHOUT_DEFINITIONS: readonly Reaction[] = ['messages', 'idle']
 
 /** Lines for the nodes' configuration files. */
@@ -40,7 +40,7 @@ export function settingsOf(mode: Mode, nodeName: (number: number) => string): re
   return [`${key} = ${base}`, `${key}.${base}.recover = ${recover}`, `${key}.${base}.nodes.1 = ${nodeName(LISTED)}`]
 }
 
-/** Whether two sides can both go on, so that one of them loses what it answered meanwhile. */
+/** Whether two sides can both continue, so that one of them later loses its changes. */
 export function canFork(mode: Mode, nodes: number): boolean {
   switch (mode) {
     case 'auto':
@@ -57,7 +57,7 @@ export function canFork(mode: Mode, nodes: number): boolean {
   }
 }
 
-/** By node: what it may do once it has seen the cut. Undefined: anything. */
+/** The allowed reactions of each node after it has detected the cut. Undefined allows any. */
 export function expectedReactions(
   mode: Mode,
   nodes: number,

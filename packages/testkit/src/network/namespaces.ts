@@ -1,25 +1,25 @@
-// Network namespaces in which each node has a machine of its own, as far as the network goes. Two subnets: `cluster` links
-// the nodes and can be cut, `clients` links each node with this process and never is.
+// Gives each node a network namespace of its own, with two subnets. `cluster` links the nodes and can be cut. `clients`
+// links each node with this process and is never cut.
 //
-// N1 A cut direction is a true loss: frames go to a hardware address that nobody has. No error, no RST, no ICMP.
-// N2 Everything carries this process's id, and what a dead process left behind is swept at the next start.
+// N1 A cut direction drops frames silently, by sending them to an unused hardware address. There is no error, RST or
+//    ICMP message.
+// N2 Every name contains this process's id, and the next run removes the leftovers of a dead process.
 import { execFile, execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, networkInterfaces } from 'node:os'
 import { join } from 'node:path'
-import type { TestContext } from 'vitest'
 
 const HOSTS_FOLDER = '/etc/netns'
 const PREFIX = 'warren-'
 const OURS = /^warren-(?<pid>\d+)-/
 const OUR_LINK = /^w(?<pid>\d+)-/
 const NODES_MAX = 9
-/** RFC 2544: for benchmarks of devices, routed nowhere. */
+/** RFC 2544 reserves this range for benchmarks, so it is not routed. */
 const CLUSTER_NET = '198.18'
 const CLIENT_NET = '198.19'
 const IP_MS = 20_000
 
-/** Why namespaces cannot be made here; undefined when they can. */
+/** Returns why namespaces cannot be created on this machine, or undefined if they can. */
 export function namespacesRefusal(): string | undefined {
   if (process.platform !== 'linux') return 'network namespaces are a thing of Linux'
   if (process.getuid?.() !== 0) return 'network namespaces need root'
@@ -35,15 +35,15 @@ export function namespacesRefusal(): string | undefined {
   }
 }
 
-/** A test that needs them, as its first step. */
-export function skipWithoutNamespaces(context: TestContext): void {
+/** A test that needs namespaces calls this first. */
+export function skipWithoutNamespaces(context: { skip(condition: boolean, note?: string): void }): void {
   const refusal = namespacesRefusal()
   context.skip(refusal !== undefined, refusal)
 }
 
 export class Namespaces {
   readonly count: number
-  /** Third octet of both subnets. */
+  /** The third byte of both subnets. */
   readonly #third: number
   readonly #name = `${PREFIX}${process.pid}-`
   readonly #link = `w${process.pid}-`
@@ -73,12 +73,12 @@ export class Namespaces {
     return `warren${number}`
   }
 
-  /** Where this process reaches what listens in namespace `number`. */
+  /** The address at which this process reaches listeners in namespace `number`. */
   clientAddress(number: number): string {
     return `${CLIENT_NET}.${this.#third}.${number}`
   }
 
-  /** What comes before a command that is to run in namespace `number`. */
+  /** The prefix of a command that is to run in namespace `number`. */
   launcher(number: number): readonly string[] {
     return ['ip', 'netns', 'exec', this.#namespace(number)]
   }
@@ -97,21 +97,21 @@ export class Namespaces {
     )
   }
 
-  /** Pulls or plugs the cable between a node and the others: nothing gets out, whatever its kernel has still to say. */
+  /** Connects or disconnects a node's cluster link. A disconnected node cannot even send a RST. */
   async plug(number: number, isUp: boolean): Promise<void> {
     await ip(this.#namespace('hub'), [`link set ${this.#link}a${number} ${isUp ? 'up' : 'down'}`])
   }
 
-  /** Processes that still run in the namespaces are ended. */
+  /** Also ends the processes that still run in the namespaces. */
   remove(): void {
     process.off('exit', this.#onExit)
     this.removeNow()
   }
 
-  /** Synchronous, for the end of the process. */
+  /** The synchronous form, for the exit handler. */
   removeNow(): void {
     for (const part of [...this.#numbers(), 'hub'] as const) deleteNamespace(this.#namespace(part))
-    // The kernel lets go of a namespace later; a deleted end of a link takes the other one along at once.
+    // The kernel frees a namespace later, but deleting one end of a link removes the other at once.
     for (const end of [...this.#numbers(), '']) quietly('ip', ['link', 'delete', `${this.#link}b${end}`])
   }
 
@@ -150,7 +150,7 @@ export class Namespaces {
     const folder = join(HOSTS_FOLDER, this.#namespace(number))
     mkdirSync(folder, { recursive: true })
     const lines = this.#numbers().map((other) => `${this.#clusterAddress(other)} ${this.hostName(other)}`)
-    // Erlang's tools look this machine's own name up.
+    // Erlang's tools resolve this machine's own name.
     writeFileSync(join(folder, 'hosts'), [`127.0.0.1 localhost ${hostname()}`, ...lines, ''].join('\n'))
   }
 
@@ -176,7 +176,7 @@ function nobodysHardware(number: number): string {
   return `02:57:ff:00:00:0${number}`
 }
 
-/** One that no interface of this machine has; runs side by side start to look in different places. */
+/** Finds a subnet that no interface uses. Concurrent runs start their search at different places. */
 function freeSubnet(): number {
   const taken = new Set<string>()
   for (const addresses of Object.values(networkInterfaces()))
@@ -188,7 +188,7 @@ function freeSubnet(): number {
   throw new Error(`all subnets of ${CLIENT_NET}.0.0/16 are taken`)
 }
 
-/** What processes that are gone have left behind: namespaces with all that runs in them, links, hosts files. */
+/** Removes the leftovers of dead processes: namespaces and their processes, links and hosts files. */
 function sweep(): void {
   const namespaces = new Set(existsSync('/run/netns') ? readdirSync('/run/netns') : [])
   if (existsSync(HOSTS_FOLDER)) for (const name of readdirSync(HOSTS_FOLDER)) namespaces.add(name)
@@ -197,12 +197,12 @@ function sweep(): void {
     if (isLeftOver(OUR_LINK.exec(name))) quietly('ip', ['link', 'delete', name])
 }
 
-/** Whether the name has the id of a process that is gone. */
+/** Whether the name contains the id of a dead process. */
 export function isLeftOver(match: RegExpExecArray | null): boolean {
   const pid = match?.groups?.['pid']
   if (pid === undefined) return false
   try {
-    // The state comes after the name in parentheses. Whoever was killed and has not been asked about yet is a zombie.
+    // The state follows the name in parentheses. A killed process is a zombie until its parent reaps it.
     return readFileSync(`/proc/${pid}/stat`, 'utf8')
       .replace(/^.*\) /s, '')
       .startsWith('Z')
@@ -219,7 +219,7 @@ function deleteNamespace(name: string): void {
   rmSync(join(HOSTS_FOLDER, name), { recursive: true, force: true })
 }
 
-/** Standard output; empty when it failed, for what is to be removed may be gone or never have been made. */
+/** Returns standard output, or nothing on a failure: the object to remove may not exist. */
 function quietly(program: string, args: readonly string[]): string {
   try {
     return execFileSync(program, args, { stdio: 'pipe', timeout: IP_MS }).toString()
@@ -228,7 +228,7 @@ function quietly(program: string, args: readonly string[]): string {
   }
 }
 
-/** Runs lines of `ip -batch` in a namespace, or outside of all. */
+/** Runs lines of `ip -batch` in a namespace, or on the host. */
 function ip(namespace: string | undefined, lines: readonly string[]): Promise<void> {
   if (lines.length === 0) return Promise.resolve()
   const args = [...(namespace === undefined ? [] : ['-n', namespace]), '-batch', '-']

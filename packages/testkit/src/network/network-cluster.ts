@@ -5,12 +5,12 @@ import { LocalNode, until } from '../nodes/index.ts'
 import type { Cut } from './cut.ts'
 import { NetworkedNodes, type NodePlace } from './networked-nodes.ts'
 
-/** The default ports, the same for all: each node has a network to itself. */
+/** Each node has its own network, so all use the default ports. */
 const AMQP_PORT = 5672
 const CLUSTER_PORT = 25_672
 const JOIN_MS = 30_000
 const ALL_RUNNING_MS = 30_000
-/** Between the pulled cable and the kill, so that the kernel's last words are lost too. */
+/** The pause between unplugging and killing a node, so that the kernel's RSTs are lost too. */
 const UNPLUGGED_MS = 20
 
 export interface NetworkClusterOptions {
@@ -34,7 +34,7 @@ export class NetworkCluster {
     const cluster = new NetworkCluster(networked)
     await networked.started(async () => {
       writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
-      // Clients are not on the nodes' loopbacks.
+      // Clients do not connect over the nodes' loopback interfaces.
       writeFileSync(join(folder, 'warren.conf'), ['loopback_users = none', ...settings, ''].join('\n'))
       for (const each of nodes) each.start()
       await Promise.all(nodes.map((each) => each.ready()))
@@ -52,7 +52,7 @@ export class NetworkCluster {
     return this.#networked.node(number)
   }
 
-  /** Resolves once each node says that all run. */
+  /** Resolves once every node reports all nodes as running. */
   allRunning(timeoutMs = ALL_RUNNING_MS): Promise<void> {
     return until('all nodes run', () => this.#areAllRunning(), timeoutMs)
   }
@@ -67,14 +67,14 @@ export class NetworkCluster {
     await this.node(cut.victim).kill()
   }
 
-  /** The network is whole again, and who was killed is started; nobody waits for anything. */
+  /** Restores the network and starts a killed node, without waiting for recovery. */
   async heal(cut: Cut): Promise<void> {
     if (cut.victim !== undefined) await this.#networked.namespaces.plug(cut.victim, true)
     await this.#networked.namespaces.setLoss(() => false)
     if (cut.victim !== undefined) this.node(cut.victim).start()
   }
 
-  /** The cable between `number` and the other nodes; `cut` and `heal` say no more than this about what is lost. */
+  /** Disconnects the cluster link of node `number`. */
   unplug(number: number): Promise<void> {
     return this.#networked.namespaces.plug(number, false)
   }
@@ -87,7 +87,7 @@ export class NetworkCluster {
     return this.#networked.close()
   }
 
-  /** In the classic steps, without the command line. */
+  /** Joins with stop_app, join_cluster and start_app, without starting ctl. */
   async #join(node: LocalNode): Promise<void> {
     const steps = [['stop_app'], ['join_cluster', `${this.node(1).name}:${CLUSTER_PORT}`], ['start_app']] as const
     for (const [command, ...args] of steps) {

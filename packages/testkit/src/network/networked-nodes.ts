@@ -1,4 +1,4 @@
-// Processes of either system, each in a network namespace of its own, with one folder for what all of them write.
+// Warren or RabbitMQ processes, each in its own network namespace, with one folder for all their files.
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,14 +9,14 @@ const OUR_FOLDER = /^warren-network-(?<pid>\d+)-/
 
 export interface NetworkedNode {
   signal(signal: NodeJS.Signals): void
-  /** At once, as by kill -9. */
+  /** Sends SIGKILL. */
   kill(): Promise<void>
 }
 
-/** Where nodes are made. */
+/** The environment in which nodes are created. */
 export interface NodePlace {
   readonly namespaces: Namespaces
-  /** Goes with them. */
+  /** The folder is removed with the nodes. */
   readonly folder: string
 }
 
@@ -29,11 +29,11 @@ export class NetworkedNodes<Node extends NetworkedNode> implements NodePlace {
   private constructor(namespaces: Namespaces, make: (number: number, place: NodePlace) => Node) {
     this.namespaces = namespaces
     this.folder = temporaryFolder()
-    process.once('exit', this.#onExit) // After the namespaces' own, which ends the nodes.
+    process.once('exit', this.#onExit) // Runs after the namespaces' handler, which ends the nodes.
     this.nodes = Array.from({ length: namespaces.count }, (_, i) => make(i + 1, this))
   }
 
-  /** None of them runs yet. */
+  /** Creates the nodes without starting them. */
   static async make<Node extends NetworkedNode>(
     count: number,
     make: (number: number, place: NodePlace) => Node,
@@ -41,7 +41,7 @@ export class NetworkedNodes<Node extends NetworkedNode> implements NodePlace {
     return new NetworkedNodes(await Namespaces.create(count), make)
   }
 
-  /** Whatever `start` does with them: they are closed when it fails. */
+  /** Runs `start`, and closes the nodes if it fails. */
   async started(start: () => Promise<void>): Promise<void> {
     try {
       await start()
@@ -57,7 +57,7 @@ export class NetworkedNodes<Node extends NetworkedNode> implements NodePlace {
 
   async close(): Promise<void> {
     for (const node of this.nodes) node.signal('SIGCONT')
-    // Killed, not stopped: in a cluster that did not heal a stop may wait for a long time.
+    // Kills the nodes, because a graceful stop can take long in a cluster that has not recovered.
     await Promise.all(this.nodes.map((node) => node.kill()))
     this.namespaces.remove()
     process.off('exit', this.#onExit)
@@ -65,7 +65,7 @@ export class NetworkedNodes<Node extends NetworkedNode> implements NodePlace {
   }
 }
 
-/** Those of processes that were killed go. */
+/** Also removes the folders of earlier runs that were killed. */
 function temporaryFolder(): string {
   for (const name of readdirSync(tmpdir()))
     if (isLeftOver(OUR_FOLDER.exec(name))) rmSync(join(tmpdir(), name), { recursive: true, force: true })

@@ -1,4 +1,4 @@
-// What nodes with `--log-format json` wrote.
+// Reads the log of a node that runs with `--log-format json`.
 import { readFileSync } from 'node:fs'
 import type { LocalNode } from '../nodes/index.ts'
 
@@ -12,7 +12,7 @@ export interface LogEntry {
 
 export interface NodeLog {
   readonly entries: readonly LogEntry[]
-  /** Lines that are no events: stack traces, and what the runtime says. */
+  /** Lines that are not log events, such as stack traces and messages of the runtime. */
   readonly strays: readonly string[]
 }
 

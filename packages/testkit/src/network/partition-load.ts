@@ -1,5 +1,5 @@
-// What goes on while the network is cut: publishers and consumers of the chaos run on every node, on queues of every node,
-// with its ledger, and a probe of each node.
+// The load during network cuts: the chaos run's publishers, consumers and ledger on every node, with queues on every
+// node, and one probe for each node.
 import { SeededRandom } from '@warren/kernel'
 import { type ChaosClient, ChaosConsumer, ChaosPublisher } from '../chaos/chaos-clients.ts'
 import { drain, within } from '../chaos/chaos-drain.ts'
@@ -9,7 +9,7 @@ import type { LocalNode } from '../nodes/index.ts'
 import { DEFINED_EXCHANGE, ServiceProbe } from './service-probe.ts'
 
 const EXCHANGE = 'partition.fanout'
-/** Longer than any round: a client that waits for so long has waited on a cluster that was whole. */
+/** This is longer than any round, so a client that waits this long is stuck on a healthy cluster. */
 const STUCK_MS = 60_000
 const WATCH_MS = 1_000
 const END_MS = 30_000
@@ -20,7 +20,7 @@ export class PartitionLoad {
   readonly #nodes: readonly LocalNode[]
   readonly #random: SeededRandom
   readonly #clients: ChaosClient[] = []
-  /** With a single consumer each, for the order. */
+  /** Queues with one consumer each, whose order is checked. */
   readonly #ordered: readonly string[]
   /** Shared by consumers of all nodes, and bound to the fanout exchange. */
   readonly #shared: readonly string[]
@@ -35,7 +35,7 @@ export class PartitionLoad {
     this.#shared = nodes.map((_, i) => `shared.${i + 1}`)
   }
 
-  /** Declares the queues, one of each sort on each node, and lets the clients run. */
+  /** Declares one queue of each kind on each node, and starts the clients. */
   async start(): Promise<void> {
     for (const [i, node] of this.#nodes.entries()) await this.#declare(node, i)
     const fanout = { exchange: EXCHANGE, queues: this.#shared }
@@ -57,7 +57,7 @@ export class PartitionLoad {
     return [...this.#ordered, ...this.#shared]
   }
 
-  /** Ends the clients; with a cluster that is whole also takes out all there is, and judges. */
+  /** Stops the clients. If the cluster has recovered, it also drains the queues and checks for loss. */
   async end(isWhole: boolean): Promise<void> {
     clearInterval(this.#watch)
     for (const probe of this.probes) probe.stop()

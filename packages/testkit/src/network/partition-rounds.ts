@@ -1,4 +1,4 @@
-// Rounds of cutting and healing a cluster under load, for one mode and one size. The clients see all nodes throughout.
+// Cuts and heals a cluster under load in rounds, for one mode and size. The clients always reach all nodes.
 import { copyFileSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -14,37 +14,37 @@ import { readLog } from './node-log.ts'
 import { PartitionLoad } from './partition-load.ts'
 import type { ServiceProbe } from './service-probe.ts'
 
-/** A cut lasts until the nodes do what they should: at least so long, and at most so much longer. */
+/** A cut lasts until the nodes react as expected, within these bounds. */
 const HOLD_MS_MIN = 2_500
 const HOLD_MS_MAX = 20_000
 const STEADY_MS = 700
-/** One cut in so many is over before anybody, or just when somebody, has noticed. */
+/** One cut in this many ends before, or just as, the nodes detect it. */
 const BLIP_ONE_IN = 5
 const BLIP_MS_MAX = 2_500
 const LOOK_EVERY_MS = 150
-/** A node that answered so lately is taken for one that serves. */
+/** A node with a success this recent counts as serving. */
 const LATELY_MS = 1_500
 const CONVERGED_MS = 60_000
 const QUIET_MS = 20_000
 const UP_MS = 20_000
 const CALM_MS = 1_500
-/** What the log calls an error although it is no bug: what the faults do to clients and nodes. */
+/** Logged errors that the faults are expected to cause. */
 const EXPECTED_ERRORS =
   /(?:connection|channel) error|handshake timeout|declared down|connection to node rejected|partition/i
 
 export interface RoundsOptions {
   readonly mode: Mode
   readonly nodes: number
-  /** In turn. */
+  /** The rounds use these cuts in turn. */
   readonly cuts: readonly CutKind[]
   readonly rounds: number
   readonly seed: number
   readonly onRound?: (round: RoundReport) => void
   /** `net_ticktime` of the nodes; their default when absent. */
   readonly ticktimeSeconds?: number
-  /** No cut is shorter, and none is a blip; else as long as it takes. */
+  /** The minimum duration of every cut. Without it, a cut lasts until the nodes react. */
   readonly holdMs?: number
-  /** Keep the nodes' logs in any case, not only after a violation. */
+  /** Keeps the nodes' logs even if there is no violation. */
   readonly keepsLogs?: boolean
   /** Where the nodes' logs were kept. */
   readonly onLogs?: (folder: string) => void
@@ -54,12 +54,12 @@ export interface RoundReport {
   readonly round: number
   readonly kind: CutKind
   readonly text: string
-  /** Too short for anybody to have to react. */
+  /** The cut was too short to require a reaction. */
   readonly isBlip: boolean
   readonly holdMs: number
-  /** What each node did at the end of the cut. */
+  /** The behaviour of each node at the end of the cut. */
   readonly reactions: readonly Reaction[]
-  /** From the healing on; undefined when the cluster did not become whole. */
+  /** The time from healing to recovery. Undefined if the cluster did not recover. */
   readonly convergedMs: number | undefined
   /** The longest time without service, during the cut, of the nodes that served at its end. */
   readonly messageGapMs: number | undefined
@@ -70,11 +70,11 @@ export interface RoundReport {
 export interface RoundsResult extends Pick<RoundsOptions, 'mode' | 'nodes' | 'cuts' | 'seed'> {
   readonly rounds: readonly RoundReport[]
   readonly totals: LedgerTotals
-  /** Of the rounds and of the whole. */
+  /** The violations of all rounds and of the final checks. */
   readonly violations: readonly string[]
 }
 
-/** Starts and closes a cluster of its own. After a round that did not heal no other follows. */
+/** Starts and closes its own cluster. The run ends after a round that does not recover. */
 export async function partitionRounds(options: RoundsOptions): Promise<RoundsResult> {
   const { mode, nodes: count, cuts, seed } = options
   const ticktime = options.ticktimeSeconds === undefined ? [] : [`net_ticktime = ${options.ticktimeSeconds}`]
@@ -139,7 +139,7 @@ class Rounds {
     await this.#cluster.heal(cut)
     const wholeMs = await awaitConvergence(this.#probes, CONVERGED_MS)
     if (wholeMs === undefined)
-      violations.push(`not whole after ${CONVERGED_MS} ms: ${await whyNotConverged(this.#probes, healMs)}`)
+      violations.push(`not recovered after ${CONVERGED_MS} ms: ${await whyNotConverged(this.#probes, healMs)}`)
     else violations.push(...(await this.#checkMetadata(cutMs)))
     return {
       round,
@@ -154,7 +154,10 @@ class Rounds {
     }
   }
 
-  /** Until all nodes do what they should; where that is open, for a random time. Returns what is wrong. */
+  /**
+   * Holds the cut until all nodes react as expected, or for a random time without an expectation. Returns the
+   * violations.
+   */
   async #hold(cut: Cut, cutMs: number): Promise<string[]> {
     const { mode, nodes } = this.#options
     const expected = expectedReactions(mode, nodes, cut)
@@ -205,7 +208,7 @@ class Rounds {
   async #checkMetadata(cutMs: number): Promise<string[]> {
     const { mode, nodes } = this.#options
     const deadlineMs = performance.now() + QUIET_MS
-    // Each is told, also when an earlier one still waits.
+    // Every probe is paused, even if an earlier one is still waiting.
     while (!this.#probes.map((probe) => probe.quiet()).every((isQuiet) => isQuiet)) {
       if (performance.now() > deadlineMs) return [`a definition was not answered within ${QUIET_MS} ms`]
       await pause(LOOK_EVERY_MS)
@@ -222,7 +225,7 @@ class Rounds {
   }
 }
 
-/** `error` means that someone must act; nobody has to. */
+/** The `error` level means that an operator must act, which a partition must never require. */
 export function logViolations({ nodes }: Pick<NetworkCluster, 'nodes'>): string[] {
   return nodes.flatMap((node) => {
     const { entries, strays } = readLog(node)

@@ -1,5 +1,5 @@
-// A client of one node that finds out when the node serves, and whether what it answered holds: it publishes and gets
-// messages of a queue that the node leads, and declares, binds and deletes queues.
+// A client that records when one node serves and which changes it accepted. It publishes and gets messages on a queue
+// that the node leads, and it declares, binds and deletes queues.
 import { connect } from 'node:net'
 import type { SeededRandom } from '@warren/kernel'
 import { ClientState, pause, runLives, type Session } from '../chaos/chaos-clients.ts'
@@ -8,10 +8,10 @@ import type { LocalNode } from '../nodes/index.ts'
 const MESSAGE_EVERY_MS = 40
 const DEFINITION_EVERY_MS = 200
 const CONNECT_MS = 1_000
-/** To which the probes bind. */
+/** The exchange to which the probes bind their queues. */
 export const DEFINED_EXCHANGE = 'partition.defined'
 
-/** What the node answered last about a queue. */
+/** The last change of a queue that the node accepted. */
 export interface Definition {
   readonly isThere: boolean
   readonly atMs: number
@@ -22,7 +22,7 @@ export class ServiceProbe {
   readonly ownQueue: string
   readonly messages = new Successes()
   readonly definitions = new Successes()
-  /** By queue; without those whose last answer never came. */
+  /** By queue name. A queue whose last request was not answered is absent. */
   readonly answered = new Map<string, Definition>()
   readonly states: readonly [ClientState, ClientState]
   readonly #prefix: string
@@ -40,7 +40,7 @@ export class ServiceProbe {
     this.states = [new ClientState(node), new ClientState(node)]
   }
 
-  /** Until `stop`. */
+  /** Runs until `stop`. */
   run(): Promise<unknown> {
     const [messages, definitions] = this.states
     return Promise.all([
@@ -68,7 +68,7 @@ export class ServiceProbe {
     })
   }
 
-  /** Declares and deletes nothing until `resume`; false while an answer is still awaited. */
+  /** Pauses definition changes until `resume`. Returns false while a request is outstanding. */
   quiet(): boolean {
     this.#isQuiet = true
     return !this.#isAsking
@@ -123,7 +123,7 @@ export class ServiceProbe {
     const present = [...this.answered].filter(([, { isThere }]) => isThere)
     const [queue] = present[this.#random.below(present.length)] ?? []
     if (queue === undefined) return
-    // Unless it is answered nothing is known of the queue.
+    // The state of the queue is unknown until the request is answered.
     this.answered.delete(queue)
     await this.#settle(queue, false, state.wait('queue.delete', Promise.race([channel.deleteQueue(queue), broken])))
   }
@@ -136,7 +136,7 @@ export class ServiceProbe {
   }
 }
 
-/** When something succeeded, for gaps and for "lately". */
+/** The times of successful operations. */
 export class Successes {
   #times: number[] = []
 
@@ -148,7 +148,7 @@ export class Successes {
     this.#times.push(performance.now())
   }
 
-  /** The longest time without one within the span; what was before it is forgotten. */
+  /** Returns the longest time without a success within the span, and forgets earlier successes. */
   longestGapMs(fromMs: number, toMs: number): number {
     const lastBefore = this.#times.findLastIndex((timeMs) => timeMs <= fromMs)
     this.#times = this.#times.slice(Math.max(0, lastBefore))

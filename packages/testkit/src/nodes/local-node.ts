@@ -10,14 +10,14 @@ import { DEFAULT_CLUSTER_PORT, executeControl, type Json, readTlsFiles, type Tls
 /** A folder with the bundled programs, which start faster than the sources. The tests set it. */
 const BUNDLE = process.env['WARREN_BUNDLE']
 const MAIN = BUNDLE ? join(BUNDLE, 'warren.js') : resolve(import.meta.dirname, '../../../server/src/main.ts')
-/** So that a node does not outlive a script that was killed. */
+/** This module ends a node when the script that started it is killed. */
 const END_WITH_STARTER = resolve(import.meta.dirname, '../../../../scripts/end-with-starter.js')
 const CTL = BUNDLE ? join(BUNDLE, 'ctl.js') : resolve(import.meta.dirname, '../../../ctl/src/main.ts')
 const READY_MS = 60_000
 const STOP_MS = 20_000
 const EXIT_MS = 60_000
 
-/** They end with this process. */
+/** These processes are killed when this one exits. */
 const running = new Set<ChildProcess>()
 process.on('exit', () => {
   for (const child of running) child.kill('SIGKILL')
@@ -31,13 +31,13 @@ export interface LocalNodeOptions {
   readonly clusterPort: number
   /** Further flags of `warren`. */
   readonly flags?: readonly string[]
-  /** Where its ports are reached; this machine's loopback when absent. */
+  /** The address of its ports. The default is the loopback address. */
   readonly address?: string
-  /** What comes before `node` on the command lines: `ip netns exec NAMESPACE`, say. It has to become the process itself. */
+  /** A prefix for the command lines, such as `ip netns exec NAMESPACE`. It must exec the command, not fork it. */
   readonly launcher?: readonly string[]
-  /** `ctl -n NAME` of this user finds it, and no other node here may have its name; else only its neighbours in the folder know of it. */
+  /** Registers the node for this user, so that `ctl -n NAME` finds it. By default only nodes in the same folder do. */
   readonly isPublic?: boolean
-  /** The node speaks TLS with these files, and so do those who command it here. */
+  /** The TLS files of the node and of the commands sent to it. */
   readonly tls?: TlsFiles
   /** Entry points of another version of Warren; this checkout's when absent. */
   readonly programs?: { readonly server: string; readonly ctl: string } | undefined
@@ -81,7 +81,7 @@ export class LocalNode {
     return `amqp://guest:guest@${this.#address}:${this.options.amqpPort}`
   }
 
-  /** Starts the process; `ready` tells when it serves. */
+  /** Starts the process. Use `ready` to wait until it serves. */
   start(): void {
     if (this.#child !== undefined) return
     const { name, folder, cookieFile, amqpPort, clusterPort, flags } = this.options
@@ -128,12 +128,12 @@ export class LocalNode {
     throw new Error(`${this.name} did not start within ${timeoutMs} ms:\n${this.logTail()}`)
   }
 
-  /** A ctl command without the command line; undefined when it failed. */
+  /** Sends a ctl command without starting ctl. Returns undefined if it fails. */
   control(command: string, args: readonly string[], timeoutMs = 10_000): Promise<ControlAnswer | undefined> {
     return this.#execute({ command, arguments: args, options: {} }, timeoutMs)
   }
 
-  /** A list_* command with these columns, without the command line; undefined when it failed. */
+  /** Sends a list command with these columns without starting ctl. Returns undefined if it fails. */
   list(
     command: string,
     columns: readonly string[],
@@ -143,7 +143,7 @@ export class LocalNode {
     return this.#execute({ command, arguments: [], options: {}, columns, vhost }, timeoutMs)
   }
 
-  /** The command line itself, as an operator types it. */
+  /** Runs the ctl program, as an operator does. */
   ctl(...args: readonly string[]): Promise<CtlOutcome> {
     const { cookieFile, clusterPort, name } = this.options
     const node = ['-n', `${name}:${clusterPort}`, '--cookie-file', cookieFile, ...this.#tlsFlags('--tls')]
@@ -168,7 +168,7 @@ export class LocalNode {
     return outcome.stdout
   }
 
-  /** Makes this node a member of `seed`'s cluster, in the classic steps, without the command line. */
+  /** Joins the cluster of `seed` with stop_app, join_cluster and start_app, without starting ctl. */
   async join(seed: LocalNode, options: { readonly ram?: true } = {}): Promise<void> {
     const { name, clusterPort } = seed.options
     const steps = [
@@ -191,7 +191,7 @@ export class LocalNode {
     return this.#exit
   }
 
-  /** As `exit`, of a process that is about to end; fails with the end of its log when that takes too long. */
+  /** Like `exit`, but fails with the end of the log if the process does not exit in time. */
   async exited(): Promise<number> {
     const late = new AbortController()
     const tooLong = sleep(EXIT_MS, undefined, { signal: late.signal }).then(() => {
@@ -223,7 +223,7 @@ export class LocalNode {
     return readFileSync(this.logFile, 'utf8').trimEnd().split('\n').slice(-lines).join('\n')
   }
 
-  /** Below TMPDIR nodes of a machine, and ctl, find each other by their names. */
+  /** Nodes and ctl find local nodes by name through files below TMPDIR. */
   get #environment(): NodeJS.ProcessEnv {
     const { isPublic, folder } = this.options
     return isPublic === true ? process.env : { ...process.env, TMPDIR: dirname(folder) }
@@ -279,14 +279,14 @@ export class LocalNode {
 }
 
 const FIRST_PORT = 10_000
-/** From here on the system gives ports to outgoing connections: none shall take the port of a node that is down for a moment. */
+/** The start of the ephemeral ports. An outgoing connection must not take the port of a node that is restarting. */
 const FIRST_OUTGOING_PORT = firstOutgoingPort()
 const PORT_COUNT = (FIRST_OUTGOING_PORT > FIRST_PORT + 1000 ? FIRST_OUTGOING_PORT : 32_000) - FIRST_PORT
-/** Processes side by side begin at different places. */
+/** Concurrent test processes start their search at different ports. */
 const PORTS_PER_PROCESS = 128
 let nextPort = (process.pid * PORTS_PER_PROCESS) % PORT_COUNT
 
-/** A port of this machine that nobody listens on; each call gives another one. */
+/** Returns a free local port, a different one on each call. */
 export async function freePort(): Promise<number> {
   for (let tries = 0; tries < PORT_COUNT; tries += 1) {
     const port = FIRST_PORT + nextPort
@@ -296,9 +296,12 @@ export async function freePort(): Promise<number> {
   throw new Error(`no port from ${FIRST_PORT} to ${FIRST_PORT + PORT_COUNT - 1} is free`)
 }
 
-const MANAGEMENT_PORT = 15_672 // RabbitMQ's.
+const MANAGEMENT_PORT = 15_672 // RabbitMQ's default.
 
-/** The first of `count` inter-node ports in a row: RabbitMQ's, or lower ones where outgoing connections may get those or somebody has them. */
+/**
+ * Returns the first of `count` consecutive inter-node ports: RabbitMQ's, or lower ones if those are ephemeral or in
+ * use.
+ */
 export async function freeClusterPorts(count: number): Promise<number> {
   for (let first = DEFAULT_CLUSTER_PORT; first > FIRST_PORT; first -= 1000) {
     const ports = Array.from({ length: count }, (_, index) => first + index)
@@ -312,7 +315,7 @@ function firstOutgoingPort(): number {
   try {
     return Number(readFileSync('/proc/sys/net/ipv4/ip_local_port_range', 'utf8').split(/\s+/)[0])
   } catch {
-    return 49_152 // Of the systems that have no such file.
+    return 49_152 // The default of systems without this file.
   }
 }
 
@@ -324,7 +327,7 @@ function canListen(port: number): Promise<boolean> {
   })
 }
 
-/** Whether somebody listens on `port` of this machine. */
+/** Whether a local process listens on `port`. */
 export function portTaken(port: number): Promise<boolean> {
   return new Promise((answer) => {
     const socket = connect({ port, host: '127.0.0.1' })
@@ -354,7 +357,7 @@ export async function localNodes(count: number, folder: string, flags: readonly 
   return nodes
 }
 
-/** Counted from 1, as their names are. */
+/** Node numbers start at 1, as in the node names. */
 export function nodeNumber<Node>(nodes: readonly Node[], number: number): Node {
   const found = nodes[number - 1]
   if (found === undefined) throw new Error(`there is no node ${number}`)

@@ -1,10 +1,10 @@
-// One run of the load tool, in a process of its own, and what it says at its end.
+// Runs warren-perf in its own process and returns its summary.
 import { spawn } from 'node:child_process'
 import { resolve } from 'node:path'
 
 const PERF = resolve(import.meta.dirname, '../../../perf/src/main.ts')
 
-/** Of the last line that `--json` prints; the fields that are compared. */
+/** The fields of the last `--json` line that are compared. */
 export interface PerfSummary {
   readonly deliverRate: number
   readonly confirmRate: number
@@ -14,13 +14,13 @@ export interface PerfSummary {
 }
 
 export interface PerfRun {
-  /** Rejects when it failed, whatever it had measured until then. */
+  /** Rejects if the run fails, even after partial results. */
   readonly done: Promise<PerfSummary>
-  /** Ends what has no end of its own. */
+  /** Ends a run that has no time or message limit. */
   stop(): void
 }
 
-/** `authority`: a file with the certificate that is trusted, for `amqps`. */
+/** `authority` is the file of the CA certificate for `amqps`. */
 export function runPerf(flags: readonly string[], authority?: string): PerfRun {
   const env = authority === undefined ? process.env : { ...process.env, NODE_EXTRA_CA_CERTS: authority }
   const child = spawn(process.execPath, [PERF, '--json', ...flags], { env, stdio: ['ignore', 'pipe', 'inherit'] })

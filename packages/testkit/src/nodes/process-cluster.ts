@@ -7,7 +7,7 @@ import { type LocalNode, localNodes, nodeNumber } from './local-node.ts'
 export interface ProcessCluster {
   readonly nodes: readonly LocalNode[]
   node(number: number): LocalNode
-  /** Ends what runs, at once, and removes the folder. */
+  /** Kills the nodes and removes their folder. */
   close(): Promise<void>
 }
 
@@ -36,8 +36,8 @@ export async function startCluster(
 }
 
 /**
- * Polls until `condition` holds; fails with `what` after `timeoutMs`. A condition that throws does not hold yet: a node
- * whose application starts again refuses commands meanwhile. What it threw last is the cause of the failure.
+ * Polls until `condition` holds, and fails with `what` after `timeoutMs`. A condition that throws is retried, because a
+ * restarting node refuses commands. Its last error becomes the cause of the failure.
  */
 export async function until(
   what: string,
@@ -57,7 +57,7 @@ export async function until(
   }
 }
 
-/** What `via` lists of one queue; undefined when it lists no such queue, or does not answer. */
+/** Lists one queue through `via`. Returns undefined if the queue is absent or the node does not respond. */
 export async function queueFacts<Column extends string>(
   via: LocalNode,
   queue: string,
@@ -67,7 +67,7 @@ export async function queueFacts<Column extends string>(
   return rows?.find(({ name }) => name === queue) as Readonly<Record<Column, unknown>> | undefined
 }
 
-/** What `cluster_status --formatter json` says of the members. */
+/** The members in `cluster_status --formatter json`. */
 export async function clusterStatus(node: LocalNode): Promise<{ disc: string[]; ram: string[]; running: string[] }> {
   const text = await node.mustCtl('cluster_status', '--formatter', 'json')
   const status = JSON.parse(text) as { disk_nodes: string[]; ram_nodes?: string[]; running_nodes: string[] }

@@ -1,9 +1,9 @@
-// What other processes take of this machine, as Linux tells.
+// Reads the CPU time and memory of other processes on Linux.
 import { readFileSync } from 'node:fs'
 
-const MS_PER_TICK = 10 // Linux counts in these, whatever its own clock does.
+const MS_PER_TICK = 10 // /proc uses this unit regardless of the kernel's tick rate.
 
-/** Since they began: theirs and the kernel's for them, of all together. Those that are gone, or that no system tells of, count as 0. */
+/** The total user and system time of these processes. A process that cannot be read counts as 0. */
 export function processorMs(processIds: readonly (number | undefined)[]): number {
   return processIds.reduce((sum: number, id) => sum + (id === undefined ? 0 : ticks(id)), 0) * MS_PER_TICK
 }
@@ -14,7 +14,7 @@ function ticks(processId: number): number {
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ') // The name before it may hold spaces.
     return Number(fields[11]) + Number(fields[12]) // utime and stime, see proc(5).
   } catch {
-    return 0 // Said above.
+    return 0 // The process has exited, or the system has no /proc.
   }
 }
 

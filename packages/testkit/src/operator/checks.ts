@@ -1,4 +1,4 @@
-// What has to hold: each claim is said as it is checked, and those that fail are kept for the end.
+// Prints each claim as it is checked, and collects the failed ones for the summary.
 import type { Say } from './operator.ts'
 
 const POLL_MS = 50
@@ -16,7 +16,7 @@ export class Checks {
     return this.#held
   }
 
-  /** `found` is said when the claim does not hold. */
+  /** `found` is printed if the claim does not hold. */
   that(claim: string, holds: boolean, found = ''): void {
     this.#say(`  ${holds ? 'ok    ' : 'FAILED'} ${claim}${holds || found === '' ? '' : `: ${found}`}`)
     if (holds) this.#held += 1

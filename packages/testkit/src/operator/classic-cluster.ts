@@ -1,5 +1,5 @@
-// The cluster of the classic guides: one node process after another is made a member by stop_app, reset, join_cluster and
-// start_app, and one changes its type and back. All on loopback, on ports that were free a moment ago.
+// Builds the cluster of RabbitMQ's clustering guide on loopback. Each node joins with stop_app, reset, join_cluster and
+// start_app, and one node changes its type and back.
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,24 +7,26 @@ import { freePort, LocalNode } from '../nodes/index.ts'
 import type { Operator, Say } from './operator.ts'
 
 const LOOPBACK = ['--amqp-host', '127.0.0.1', '--cluster-host', '127.0.0.1']
-/** So many nodes on one machine keep one another from the processor: longer than the default of 2 s. RabbitMQ's is 60. */
+/**
+ * Many nodes on one machine compete for the CPU, so they need a longer tick time than the default. RabbitMQ's is 60.
+ */
 const CONFIG = 'net_ticktime = 10\n'
 const SHOWN = 12
 
 export interface ClusterPlan {
   readonly disc: number
   readonly ram: number
-  /** Nodes are called `PREFIXn@localhost`; unique among what this user runs on this machine. */
+  /** Nodes are named `PREFIXn@localhost`. The prefix must be unique among this user's nodes on this machine. */
   readonly prefix: string
   readonly folder: string
 }
 
 export interface JoinTimes {
-  /** From the start of the process until it answers that it runs. */
+  /** The time from the start of each process until it reports that it runs. */
   readonly startMs: readonly number[]
-  /** From typing stop_app until the prompt after start_app; not for the first node. */
+  /** The time from stop_app until start_app returns, for each node but the first. */
   readonly joinMs: readonly number[]
-  /** One entry a node, by command. */
+  /** The duration of each command on each node. */
   readonly commandMs: ReadonlyMap<string, readonly number[]>
   /** From the start of the first process until the last node has joined. */
   readonly totalMs: number
@@ -39,7 +41,7 @@ export class ClassicCluster {
     this.nodes = nodes
   }
 
-  /** Nothing runs yet. */
+  /** Creates the nodes without starting them. */
   static async layOut(plan: ClusterPlan): Promise<ClassicCluster> {
     mkdirSync(plan.folder, { recursive: true, mode: 0o700 })
     const cookieFile = join(plan.folder, 'cookie')
@@ -99,7 +101,7 @@ export class ClassicCluster {
     }
   }
 
-  /** The nodes whose processes did not end with 0. */
+  /** Returns the nodes that did not exit with 0. */
   async stop(): Promise<readonly string[]> {
     const running = this.nodes.filter((node) => node.isRunning)
     const codes = await Promise.all(running.map((node) => node.stop()))

@@ -1,4 +1,4 @@
-// A client on the node that has the queue, and one on another node, whose publishing and consuming the owner is forwarded.
+// Exchanges messages between a client on a queue's node and a client on another node, whose traffic is forwarded.
 import { randomUUID } from 'node:crypto'
 import { connect } from 'amqplib'
 import type { LocalNode } from '../nodes/index.ts'
@@ -12,13 +12,13 @@ export interface Exchanged {
   readonly publisher: string
   readonly consumer: string
   readonly confirmed: number
-  /** Different messages that the consumer got and acknowledged. */
+  /** The number of distinct messages that the consumer acknowledged. */
   readonly received: number
   readonly inOrder: boolean
   readonly tookMs: number
 }
 
-/** Every way round between the owner of a durable queue and another node; `owner` is what list_queues says it is. */
+/** Tries every direction between the node of a durable queue and another node. `owner` comes from list_queues. */
 export async function exchangeBetween(
   operator: Operator,
   owner: LocalNode,

@@ -1,17 +1,17 @@
-// Who types `ctl` at a node: the program that `npx ctl` runs, which finds node and cookie by the node's name.
+// Runs ctl as an operator does with `npx ctl`, which finds the node and its cookie by the node's name.
 import { spawn } from 'node:child_process'
 import { resolve } from 'node:path'
 import type { LocalNode } from '../nodes/index.ts'
 
 const CTL = resolve(import.meta.dirname, '../../../ctl/bin/ctl.js')
-/** No command of this cluster should need more; what hangs is killed and reported. */
+/** A command that takes longer is killed and reported. */
 const COMMAND_MS = 90_000
 
 export type Say = (text: string) => void
 
 export interface Typed {
   readonly text: string
-  /** From typing to the next prompt: the start of `ctl` itself is in it. */
+  /** The duration of the command, including the start of ctl. */
   readonly tookMs: number
 }
 
@@ -22,7 +22,7 @@ export class Operator {
     this.#say = say
   }
 
-  /** Says the command and its first `linesShown` lines. Rejects when it fails, with what it printed. */
+  /** Prints the command and the first `linesShown` lines of its output. Rejects with the output if it fails. */
   async type(node: LocalNode, args: readonly string[], linesShown = 0): Promise<Typed> {
     const shown = `$ ctl -n ${node.name} ${args.join(' ')}`
     if (linesShown > 0) this.#say(shown)
@@ -34,7 +34,7 @@ export class Operator {
     return { text, tookMs }
   }
 
-  /** A command whose answer is JSON: nothing is said. */
+  /** Runs a command silently and parses its JSON output. */
   async ask<Answer>(node: LocalNode, args: readonly string[]): Promise<Answer> {
     const { text } = await this.type(node, [...args, '--formatter', 'json'])
     return JSON.parse(text) as Answer

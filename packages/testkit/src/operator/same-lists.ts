@@ -1,4 +1,4 @@
-// Whatever is listed is the same on every node: something of each kind is made through different nodes, then all are asked.
+// Creates objects of each kind through different nodes, and checks that all nodes list the same.
 import { type ChannelModel, connect } from 'amqplib'
 import type { LocalNode } from '../nodes/index.ts'
 import type { ClassicCluster } from './classic-cluster.ts'
@@ -13,13 +13,13 @@ const LISTS: readonly (readonly string[])[] = [
   ['list_bindings', 'source_name', 'destination_name', 'routing_key'],
   ['list_connections', 'pid', 'name', 'state'],
 ]
-/** Commands at a time: each is a process of its own. */
+/** The number of concurrent ctl processes. */
 const AT_ONCE = 2
 
 export interface ListComparison {
   readonly list: string
   readonly rows: number
-  /** Nodes that answer something else than the first one. */
+  /** The nodes whose list differs from the first node's. */
   readonly different: readonly string[]
 }
 
@@ -42,7 +42,7 @@ export async function makeSomething(operator: Operator, cluster: ClassicCluster)
   }
 }
 
-/** All lists, or `only` these. One connection is open meanwhile, so that list_connections has something to show. */
+/** Compares all lists, or `only` these. One connection stays open, so that list_connections has a row. */
 export async function compareLists(
   operator: Operator,
   cluster: ClassicCluster,

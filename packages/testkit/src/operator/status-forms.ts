@@ -1,4 +1,4 @@
-// cluster_status in its three forms, read back: what a person reads, JSON, and the Erlang term of 3.6.
+// Parses the three formats of cluster_status: text, JSON, and the Erlang term of RabbitMQ 3.6.
 import type { LocalNode } from '../nodes/index.ts'
 import type { Operator } from './operator.ts'
 
@@ -10,13 +10,13 @@ export interface Members {
 
 export interface StatusForm {
   readonly form: string
-  /** Names in order. */
+  /** The names are sorted. */
   readonly members: Members
 }
 
 const SHOWN = 90
 
-/** All three, asked of `node` and said in full. */
+/** Requests all three formats from `node` and prints them. */
 export async function statusForms(operator: Operator, node: LocalNode): Promise<readonly StatusForm[]> {
   const pretty = await operator.type(node, ['cluster_status'], SHOWN)
   const json = await operator.type(node, ['cluster_status', '--formatter', 'json'], SHOWN)

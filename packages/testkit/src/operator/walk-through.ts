@@ -1,4 +1,4 @@
-// What the classic guide has its reader look at once the cluster stands, each step with what has to hold.
+// The steps of the clustering guide after the cluster is formed, each with its checks.
 import { type Checks, seconds, within } from './checks.ts'
 import type { ClassicCluster } from './classic-cluster.ts'
 import { exchangeBetween } from './forwarded-clients.ts'

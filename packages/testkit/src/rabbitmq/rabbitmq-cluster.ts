@@ -1,4 +1,4 @@
-// A cluster of real RabbitMQ nodes on this machine's loopback, for those who measure.
+// A cluster of real RabbitMQ nodes on loopback, for measurements.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,11 +8,11 @@ import { RabbitmqNode, type RabbitmqNodeOptions } from './rabbitmq-node.ts'
 export interface RabbitmqCluster {
   readonly nodes: readonly RabbitmqNode[]
   readonly first: RabbitmqNode
-  /** And removes what they wrote. */
+  /** Stops the nodes and removes their data. */
   stop(): Promise<void>
 }
 
-/** `count` (1 or more) nodes `<prefix>1@localhost` and so on; what was started stops when one of them cannot be. */
+/** Starts `count` nodes named `<prefix>1@localhost` and so on. If one fails to start, all are stopped. */
 export async function startRabbitmqCluster(
   prefix: string,
   count: number,

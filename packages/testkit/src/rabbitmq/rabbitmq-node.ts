@@ -1,19 +1,20 @@
-// A real RabbitMQ beside Warren, for comparisons: own ports, own folders, no plugins but those asked for. It is Debian's package
-// rabbitmq-server, unless COMPARED_RABBITMQ names the folder `sbin` of another release; the Erlang for that has to come first in PATH.
+// A real RabbitMQ node for comparisons, with its own ports and folders and only the requested plugins. It uses Debian's
+// rabbitmq-server, unless COMPARED_RABBITMQ names the `sbin` folder of another release. The Erlang for that release
+// must come first in PATH.
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process'
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 const BIN = process.env['COMPARED_RABBITMQ'] || '/usr/lib/rabbitmq/bin'
-/** Of a machine that has much else to do. */
+/** This allows for a busy machine. */
 const READY_MS = 300_000
 const CALL_MS = 5_000
-/** Longer than rabbitmqctl gives a node by itself. */
+/** This is longer than rabbitmqctl's own timeout. */
 const CTL_MS = 90_000
 const STOP_MS = 60_000
 const COOKIE = 'COMPARISONCOOKIE'
 const DISTRIBUTION_ON_LOOPBACK = '-kernel inet_dist_use_interface {127,0,0,1}'
-/** Its cookie is no secret, and whoever has that can run anything in it. */
+/** The cookie is not secret and allows running any code in the node, so the node listens only on loopback. */
 const ON_LOOPBACK = {
   ERL_EPMD_ADDRESS: '127.0.0.1',
   RABBITMQ_NODE_IP_ADDRESS: '127.0.0.1',
@@ -21,7 +22,7 @@ const ON_LOOPBACK = {
   RABBITMQ_CTL_ERL_ARGS: DISTRIBUTION_ON_LOOPBACK,
 }
 
-/** Whether the one that is to be compared is there. */
+/** Whether the RabbitMQ to compare with is installed. */
 export function rabbitmqInstalled(): boolean {
   return existsSync(join(BIN, 'rabbitmq-server'))
 }
@@ -31,13 +32,13 @@ export interface RabbitmqNodeOptions {
   readonly amqpPort: number
   readonly distributionPort: number
   readonly folder: string
-  /** What comes before the command lines: `ip netns exec NAMESPACE`, say. The node then listens on all of its addresses. */
+  /** A prefix for the command lines, such as `ip netns exec NAMESPACE`. The node then listens on all its addresses. */
   readonly launcher?: readonly string[]
-  /** Where clients reach it; this machine's loopback when absent. */
+  /** The address for clients. The default is the loopback address. */
   readonly address?: string
   /** Lines of `rabbitmq.conf`. */
   readonly settings?: readonly string[]
-  /** `rabbitmq_management`, say. */
+  /** For example `rabbitmq_management`. */
   readonly plugins?: readonly string[]
 }
 
@@ -48,7 +49,7 @@ export class RabbitmqNode {
   readonly #options: RabbitmqNodeOptions
   #child: ChildProcess | undefined
   #exit: Promise<void> = Promise.resolve()
-  /** Where this start's part of the output begins. */
+  /** The offset at which the output of the current start begins. */
   #outputStart = 0
 
   constructor(options: RabbitmqNodeOptions) {
@@ -66,7 +67,7 @@ export class RabbitmqNode {
     return this.#child !== undefined
   }
 
-  /** `3.10.8`, say; once it has been started. */
+  /** The version, such as `3.10.8`. It is known once the node has started. */
   get release(): string {
     return /RabbitMQ (\d+\.\d+\.\d+)/.exec(this.#output())?.[1] ?? 'of an unknown release'
   }
@@ -75,13 +76,13 @@ export class RabbitmqNode {
     return this.release.startsWith('3.')
   }
 
-  /** The Erlang machine itself: the child is a shell that waits for it. */
+  /** The id of the Erlang VM. The child process is a shell that waits for the VM. */
   get processId(): number | undefined {
     const file = join(this.folder, 'pid')
     return existsSync(file) ? Number(readFileSync(file, 'utf8')) : undefined
   }
 
-  /** From nothing; resolves once it serves. */
+  /** Starts the node with empty data, and resolves once it serves. */
   async start(): Promise<void> {
     rmSync(this.folder, { recursive: true, force: true })
     mkdirSync(this.folder, { recursive: true })
@@ -93,14 +94,14 @@ export class RabbitmqNode {
     await this.ready()
   }
 
-  /** With what its folder holds; `ready` tells when it serves. */
+  /** Starts the node with its existing data. Use `ready` to wait until it serves. */
   launch(): void {
     if (this.#child !== undefined) return
     this.#outputStart = this.#output().length
     rmSync(join(this.folder, 'pid'), { force: true })
     const output = openSync(join(this.folder, 'output.log'), 'a')
     const [program, args] = this.#commandLine('rabbitmq-server')
-    // In its own folder: Mnesia writes what it leaves behind into the current one.
+    // Mnesia writes its dumps to the working directory.
     const options = { cwd: this.folder, env: this.#environment() }
     const child = spawn(program, args, { ...options, stdio: ['ignore', output, output] })
     closeSync(output)
@@ -138,19 +139,19 @@ export class RabbitmqNode {
     return result.stdout
   }
 
-  /** One of RabbitMQ's programs for this node's user, and the environment that it wants. */
+  /** The command line and environment for one of RabbitMQ's programs. */
   programOf(name: string): readonly [path: string, environment: NodeJS.ProcessEnv] {
     return [join(BIN, name), this.#environment()]
   }
 
-  /** Makes this node a member of `seed`'s cluster, in the classic steps. */
+  /** Joins the cluster of `seed` with stop_app, join_cluster and start_app. */
   join(seed: RabbitmqNode): void {
     this.ctl('stop_app')
     this.ctl('join_cluster', seed.name)
     this.ctl('start_app')
   }
 
-  /** A call in the node without the second that starting rabbitmqctl takes; what it says, undefined when it failed. */
+  /** Calls a function in the node, which saves the second that rabbitmqctl takes to start. Undefined on a failure. */
   call(module: string, name: string, args: string, timeoutMs = CALL_MS): Promise<string | undefined> {
     const [program, ...rest] = [...(this.#options.launcher ?? []), 'erl_call']
     const call = ['-sname', this.name, '-c', COOKIE, '-timeout', String(Math.ceil(timeoutMs / 1000))]
@@ -168,7 +169,7 @@ export class RabbitmqNode {
     try {
       process.kill(processId, signal)
     } catch {
-      // It has just ended; the child, which waits for it, tells in a moment.
+      // The VM has just exited, and the child process will report that shortly.
     }
   }
 
@@ -178,7 +179,7 @@ export class RabbitmqNode {
     await this.#exit
   }
 
-  /** SIGTERM, and SIGKILL when that takes too long; what it wrote goes. */
+  /** Sends SIGTERM, then SIGKILL after a timeout, and removes the node's data. */
   async stop(): Promise<void> {
     if (this.#child === undefined) return
     if (this.processId === undefined) this.#child.kill('SIGTERM')

@@ -1,4 +1,4 @@
-// An identity provider (OpenID Connect) that knows one person, who is signed in there and agrees to everything.
+// An OpenID Connect provider with one user, who is already signed in and consents to every request.
 import { createHash, randomUUID } from 'node:crypto'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -7,7 +7,7 @@ import { exportJWK, generateKeyPair, SignJWT } from 'jose'
 const KEY = 'first'
 
 export interface ProviderWish {
-  /** Of the only client, with its secret. */
+  /** The id and secret of the only client. */
   readonly clientId: string
   readonly clientSecret?: string
 }
@@ -15,18 +15,18 @@ export interface ProviderWish {
 type Pending = { readonly returnTo: string; readonly challenge: string }
 
 export class TestIdentityProvider {
-  /** What the next tokens say. */
+  /** The scope of the next tokens. */
   scope = 'rabbitmq.tag:administrator rabbitmq.read:*/* rabbitmq.write:*/* rabbitmq.configure:*/*'
   tokenSeconds = 600
-  /** Instead of a code. */
+  /** An error to return instead of an authorization code. */
   refusal: string | undefined
-  /** `GET /authorize`, `POST /token authorization_code`, in their order. */
+  /** The requests in order, such as `GET /authorize` and `POST /token authorization_code`. */
   readonly asked: string[] = []
   readonly #wish: ProviderWish
   readonly #keys: Awaited<ReturnType<typeof generateKeyPair>>
   readonly #server: Server
   readonly #codes = new Map<string, Pending>()
-  /** Each is taken once. */
+  /** Each refresh token can be used once. */
   readonly #renewals = new Set<string>()
 
   private constructor(wish: ProviderWish, keys: Awaited<ReturnType<typeof generateKeyPair>>) {

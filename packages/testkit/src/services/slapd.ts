@@ -1,4 +1,4 @@
-// A directory of a test's own: OpenLDAP's slapd on the loopback, with a few people and groups.
+// An LDAP server for one test: OpenLDAP's slapd on loopback, with a few users and groups.
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'

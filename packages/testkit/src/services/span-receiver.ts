@@ -1,10 +1,10 @@
-// A collector of OpenTelemetry for tests, on a port of this machine: reads what comes, and answers as it is told.
+// An OpenTelemetry collector for tests. It decodes the spans that it receives and sends a configurable response.
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import protobuf from 'protobufjs'
 
-/** Of opentelemetry-proto's `ExportTraceServiceRequest` what spans of a broker can have. */
+/** The part of opentelemetry-proto's `ExportTraceServiceRequest` that a broker's spans use. */
 const { root } = protobuf.parse(`syntax = "proto3";
   message Request { repeated ResourceSpans resourceSpans = 1; }
   message ResourceSpans { Resource resource = 1; repeated ScopeSpans scopeSpans = 2; }
@@ -32,14 +32,14 @@ export interface ReceivedSpan {
   readonly endMs: number
   readonly attributes: Plain
   readonly status: Plain | undefined
-  /** Who sent it. */
+  /** The attributes of the sending service. */
   readonly service: Plain
 }
 
 export class SpanReceiver {
   readonly spans: ReceivedSpan[] = []
   readonly requests: IncomingMessage[] = []
-  /** Status of the answers; undefined: it never answers. */
+  /** The status of the responses. With undefined the collector never responds. */
   status: number | undefined = 200
   /** Body of the responses. */
   body: string | Uint8Array = ''
@@ -69,7 +69,7 @@ export class SpanReceiver {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`
   }
 
-  /** `node name outcome`, in the order of their beginnings. */
+  /** The spans as `node name outcome`, ordered by start time. */
   told(): readonly string[] {
     const inOrder = this.spans.toSorted((a, b) => a.startMs - b.startMs || a.endMs - b.endMs)
     return inOrder.map(({ service, name, attributes }) => {
@@ -105,7 +105,7 @@ export class SpanReceiver {
   }
 }
 
-/** As the JSON has it. */
+/** Decodes a protobuf request into the shape of the JSON encoding. */
 function decoded(body: Buffer): Plain {
   const type = root.lookupType('Request')
   const plain = type.toObject(type.decode(body), { longs: String, bytes: String, arrays: true })

@@ -1,16 +1,16 @@
-// A node's data directory as one small file. Most of a directory is zeroes that files were made with: only what lies before them is kept.
+// Packs a node's data directory into one small file, without the trailing zeroes of preallocated files.
 import { mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib'
 
-/** In the order of the archive; a file has `used` bytes there, and is filled up with zeroes to `bytes`. */
+/** The archive holds the first `used` bytes of a file. Unpacking pads the file with zeroes to `bytes`. */
 interface ArchivedFile {
   readonly path: string
   readonly bytes: number
   readonly used: number
 }
 
-/** The node must not run. What says that a process uses the folder stays out. */
+/** The node must be stopped. The lock file is skipped. */
 export function packFolder(folder: string): Buffer {
   const files: ArchivedFile[] = []
   const parts: Buffer[] = []

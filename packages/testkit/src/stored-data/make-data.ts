@@ -1,9 +1,9 @@
-// Makes the data directory that test/cluster/stored-data.test.ts opens, by the version whose clone this file lies in:
+// Writes a data directory for test/cluster/stored-data.test.ts with the version of this checkout:
 //
 //   node scripts/bootstrap.js packages/testkit/src/stored-data/make-data.ts FILE
 //
-// Three nodes; a history that one of them loses and keeps aside; queues of all kinds, published to through all nodes; then two nodes
-// leave, and the third, which leads everything by then, is killed. Its folder is what is kept.
+// One of three nodes loses a partition and saves its messages for republishing. Queues of all kinds are filled through
+// all nodes. Then two nodes leave, and the third, which leads all queues by then, is killed and archived.
 import { writeFileSync } from 'node:fs'
 import type { Channel, ChannelModel, Options } from 'amqplib'
 import { open } from '../clients/index.ts'
@@ -35,7 +35,7 @@ async function withClient(uri: string, use: (connection: ChannelModel) => Promis
   await connection.close()
 }
 
-/** One after the other, all confirmed. */
+/** Publishes the messages one by one, with confirms. */
 function publish(
   node: LocalNode,
   messages: readonly { exchange?: string; key: string; body: Buffer; properties?: Options.Publish }[],
@@ -68,7 +68,7 @@ async function acknowledge(
   }
 }
 
-/** Two of three nodes go on without the third, declare a queue and fill it; then the third is told to go on without them. */
+/** Two nodes declare and fill a queue without the third. The third is then forced to start without them. */
 async function loseHistory(cluster: ProcessCluster): Promise<void> {
   const [one, two, three] = [cluster.node(1), cluster.node(2), cluster.node(3)]
   await two.kill()
@@ -122,7 +122,7 @@ async function define(cluster: ProcessCluster): Promise<void> {
     await channel.assertQueue(UNICODE_QUEUE)
     await channel.bindQueue(UNICODE_QUEUE, 'события', '*.größe.#')
   })
-  await until('the mirrors are in step', async () => {
+  await until('the mirrors are in sync', async () => {
     const facts = await queueFacts(one, MIRRORED, 'synchronised_mirrors')
     return Array.isArray(facts?.synchronised_mirrors) && facts.synchronised_mirrors.length === 2
   })
@@ -158,7 +158,7 @@ async function fill(cluster: ProcessCluster): Promise<void> {
     await acknowledge(channel, 'emptied', 50, () => true)
     for (const { name, from } of SHARING) await acknowledge(channel, name, from, () => true)
     await acknowledge(channel, MIRRORED, MIRRORED_ACKNOWLEDGED, () => true)
-    await channel.close() // The client sends a connection's close before what a channel has written last.
+    await channel.close() // Otherwise amqplib sends connection.close before the channel's last frames.
   })
 }
 

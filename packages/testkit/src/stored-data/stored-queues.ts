@@ -1,4 +1,5 @@
-// What lies in the queues of a stored data directory: said once, for the program that makes one and for the test that opens it.
+// The contents of the queues in a stored data directory, shared by the program that writes it and the test that opens
+// it.
 import type { Options } from 'amqplib'
 
 export interface StoredMessage {
@@ -12,7 +13,7 @@ export interface StoredQueue {
   readonly vhost: string
   readonly name: string
   readonly arguments: Readonly<Record<string, unknown>>
-  /** In order, without those that were acknowledged before the node ended. */
+  /** The messages in order, without those that were acknowledged. */
   readonly messages: readonly StoredMessage[]
 }
 
@@ -20,19 +21,19 @@ export const UNICODE_VHOST = 'größe/中文'
 export const UNICODE_QUEUE = 'очередь 📬'
 export const FANOUT = 'to-several'
 export const MIRRORED = 'ha.orders'
-/** Only a lost history had it, so that its messages wait in `kept-aside/`. */
+/** This queue existed only on the losing side of a partition, so its messages are in `kept-aside/`. */
 export const KEPT_ASIDE = 'kept aside'
 export const KEPT_MESSAGES = 40
-/** Of `published` messages every third has been acknowledged, from the first on. */
+/** Every third of these messages was acknowledged, starting with the first. */
 export const PUBLISHED = 300
-/** One message for all three; each of them has acknowledged another part. */
+/** These messages went to three queues, each of which acknowledged a different part. */
 export const SHARED = 60
 export const SHARING = [
   { name: 'shared.whole', from: 0, to: SHARED },
   { name: 'shared.tail', from: 25, to: SHARED },
   { name: 'shared.none', from: SHARED, to: SHARED },
 ] as const
-/** Published through each of three nodes in turn, the first 40 acknowledged; then as many through the one that is left. */
+/** Published through three nodes in turn, with the first 40 acknowledged, and as many again through the last node. */
 export const MIRRORED_PUBLISHED = 90
 export const MIRRORED_ACKNOWLEDGED = 40
 export const LARGE_BODIES = [300_000, 1_500_000] as const
@@ -46,7 +47,7 @@ export function largeBody(bytes: number): Buffer {
 }
 
 export const PERSISTENT = { deliveryMode: 2 } as const
-/** Everything that AMQP has. No message of it expires while anybody reads this. */
+/** Every AMQP property. The expiration is too long to be reached. */
 export const ALL_PROPERTIES: Options.Publish = {
   ...PERSISTENT,
   contentType: 'text/größe',

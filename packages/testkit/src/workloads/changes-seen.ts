@@ -1,5 +1,5 @@
-// Changes of the metadata through one node, used at once through another: whatever was answered ok has to hold there. Each round makes
-// a change and undoes it, and looks for both.
+// Checks that a metadata change accepted by one node takes effect on another node at once. Each round makes a change,
+// undoes it, and checks both steps.
 import amqp, { type Channel, type ConfirmChannel } from 'amqplib'
 import type { LocalNode } from '../nodes/index.ts'
 
@@ -7,17 +7,17 @@ export const CHANGES = ['bind', 'exchange bind', 'declare', 'permission', 'polic
 export type Change = (typeof CHANGES)[number]
 
 export interface Way {
-  /** Where the change is asked for, and where it is used. */
+  /** The node that receives the change, and the node that uses it. */
   readonly from: LocalNode
   readonly to: LocalNode
 }
 
-/** Both directions between any two. */
+/** Both directions between every pair of nodes. */
 export function waysBetween(nodes: readonly LocalNode[]): readonly Way[] {
   return nodes.flatMap((from) => nodes.filter((to) => to !== from).map((to) => ({ from, to })))
 }
 
-/** How many of `rounds` were not seen at the other node: the change, or that it was undone. */
+/** Returns the number of rounds in which the other node missed the change or its undoing. */
 export async function roundsMissed(way: Way, change: Change, rounds: number): Promise<number> {
   const parties = await Parties.open(way)
   try {
@@ -40,7 +40,7 @@ const ROUNDS: Readonly<Record<Change, (parties: Parties) => Promise<Round>>> = {
   policy: policies,
 }
 
-/** The message has a queue already: a node that knows of none asks the cluster, and would not show what it missed. */
+/** The message is always routable. For an unroutable one the node would read the cluster's state and hide its lag. */
 async function bindings(parties: Parties): Promise<Round> {
   const { changing, name } = parties
   const queue = await parties.queue('bound')
@@ -67,7 +67,7 @@ async function exchangeBindings(parties: Parties): Promise<Round> {
   }
 }
 
-/** Declared with one argument or the other: a node that still has the queue of the round before refuses it. */
+/** The argument alternates, so a node that still has the previous round's queue refuses the declaration. */
 async function declarations(parties: Parties): Promise<Round> {
   const queue = `${parties.name}.declared`
   return async (i) => {
@@ -83,7 +83,7 @@ async function declarations(parties: Parties): Promise<Round> {
   }
 }
 
-/** A right that was taken away; one that was given is asked for again by a node that lacks it. */
+/** Checks a revoked permission. A node that lacks a granted permission rereads the cluster's state anyway. */
 async function permissions(parties: Parties): Promise<Round> {
   const { name, way } = parties
   const queue = await parties.queue('permitted')
@@ -99,7 +99,7 @@ async function permissions(parties: Parties): Promise<Round> {
   }
 }
 
-/** Where messages without a queue go: to one exchange or the other. */
+/** Alternates the policy between two alternate exchanges. */
 async function policies(parties: Parties): Promise<Round> {
   const { name, way } = parties
   const queues = [await parties.queue('0'), await parties.queue('1')] as const
@@ -121,10 +121,10 @@ async function command(node: LocalNode, name: string, ...args: readonly string[]
 
 let serial = 0
 
-/** One who changes, at one node, and one who uses what was changed, at another. */
+/** A client that makes changes on one node, and a client that uses them on another. */
 class Parties {
   readonly way: Way
-  /** Of this pair's own things. */
+  /** The name of this pair's queues and exchanges. */
   readonly name: string
   readonly changing: Channel
   using: ConfirmChannel
@@ -150,14 +150,14 @@ class Parties {
     return queue
   }
 
-  /** An exchange with a queue of its own, so that no message is without one. */
+  /** Declares an exchange with its own queue, so that every message is routable. */
   async fanout(name: string): Promise<void> {
     await this.changing.assertExchange(name, 'fanout', { durable: false })
     const { queue } = await this.changing.assertQueue('', { exclusive: true, arguments: { 'x-max-length': 1 } })
     await this.changing.bindQueue(queue, name, '')
   }
 
-  /** Whether a message through the other node is in the queue once it is confirmed. `refused`: it was not taken. */
+  /** Whether a message published through the other node is in the queue once it is confirmed, or `refused`. */
   async arrives(exchange: string, queue: string, refused?: () => Promise<unknown>): Promise<boolean> {
     const isTaken = await new Promise<boolean>((resolve) => {
       const closed = (): void => resolve(false)
@@ -171,7 +171,7 @@ class Parties {
     return (await this.changing.get(queue, { noAck: true })) !== false
   }
 
-  /** A channel in place of one that was closed, by `user` from now on. Answers false, for those who ask whether all went well. */
+  /** Replaces a closed channel, as `user` if given. Returns false, so that a failed operation can return its result. */
   async reopen(user?: string): Promise<false> {
     if (user !== undefined) {
       const connection = await amqp.connect(this.way.to.uri.replace('guest:guest', `${user}:secret`))
@@ -189,6 +189,6 @@ class Parties {
 
 async function confirmChannel(connection: amqp.ChannelModel): Promise<ConfirmChannel> {
   const channel = await connection.createConfirmChannel()
-  channel.on('error', () => undefined) // A refusal is what some rounds are about.
+  channel.on('error', () => undefined) // Some rounds expect a refusal.
   return channel
 }

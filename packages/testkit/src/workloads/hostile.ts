@@ -1,4 +1,4 @@
-// Input nobody should send, and a bystander who must notice nothing of it.
+// Malformed AMQP input, and a bystander client that must not be affected by it.
 import { connect as connectSocket, type Socket } from 'node:net'
 import type { Random } from '@warren/kernel'
 import { open } from '../clients/index.ts'
@@ -17,7 +17,7 @@ export function assault(port: number, bytes: readonly Buffer[], lingerMs: number
       if (lingerMs === 0) socket.destroy()
     })
     socket.on('data', () => undefined)
-    socket.on('error', () => undefined) // A reset is what this asks for.
+    socket.on('error', () => undefined) // A reset is expected.
     socket.on('close', () => {
       clearTimeout(timer)
       done()
@@ -41,11 +41,11 @@ export function conversation(random: Random): readonly Buffer[] {
       return [HEADER, noise]
     case 2:
       return [HEADER.subarray(0, 1 + random.below(7))]
-    case 3: // A method frame that says it is as long as a frame can be, and then is not.
+    case 3: // A method frame that declares the maximum length and is shorter.
       return [HEADER, Buffer.from([1, 0, 0, 0xff, 0xff, 0xff, 0xff]), noise]
     case 4: // start-ok's class and method, with noise for arguments.
       return [HEADER, frame(1, 0, Buffer.concat([Buffer.from([0, 10, 0, 11]), noise]))]
-    default: // A body where a method is due, then a frame whose end is not one.
+    default: // A body frame where a method is expected, then a frame with a wrong end byte.
       return [HEADER, frame(3, 1, noise), frame(1, 0, noise).fill(0, 7 + noise.length)]
   }
 }
@@ -70,7 +70,7 @@ export async function assaultMany(port: number, count: number, random: Random, l
   await Promise.all(Array.from({ length: PARALLEL }, worker))
 }
 
-/** `count` connections that are opened and dropped, some before the first octet, some in the middle of the handshake. */
+/** Opens and drops `count` connections, some before the first byte and some during the handshake. */
 export async function openAndDrop(port: number, count: number): Promise<void> {
   let left = count
   const worker = async (): Promise<void> => {

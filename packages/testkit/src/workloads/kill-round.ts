@@ -1,5 +1,5 @@
-// One round of "kill -9 under confirmed load": what was confirmed must be there after the restart, in order; what was
-// acknowledged must be gone.
+// Kills a node with SIGKILL under confirmed load. After each restart the confirmed messages must be present and in
+// order, and the acknowledged messages must be gone.
 
 import { ConfirmedLoad, drain, open } from '../clients/index.ts'
 import { RestartLedger } from '../ledger/index.ts'
@@ -15,7 +15,7 @@ export interface KillTotals {
 export interface KillOptions {
   readonly queue: string
   readonly kills: number
-  /** The queue lives here, and this one is killed. */
+  /** The node that holds the queue and is killed. */
   readonly victim: LocalNode
   /** Publishing goes through this node: the victim, or another one that forwards. */
   readonly publishTo: LocalNode
@@ -24,7 +24,7 @@ export interface KillOptions {
   readonly onRound?: (round: number) => void
 }
 
-/** Runs `kills` rounds; throws on the first violation, with what was wrong. */
+/** Runs `kills` rounds and throws on the first violation. */
 export async function killRounds(options: KillOptions): Promise<KillTotals> {
   const { queue, victim, publishTo } = options
   const setup = await open(victim.uri)

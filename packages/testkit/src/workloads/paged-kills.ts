@@ -1,5 +1,5 @@
-// kill -9 of a node whose contents leave memory and come back all the while: a backlog in two queues that share each message, which their
-// consumers acknowledge in any order. What was confirmed and nobody acknowledged must be there, whole and in order, whatever was under way.
+// Kills a node with SIGKILL while message bodies are paged out and in. Two queues share each message of a backlog, and
+// their consumers acknowledge in any order. Every confirmed, unacknowledged message must survive, intact and in order.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,11 +11,11 @@ import { RestartLedger } from '../ledger/index.ts'
 import { type LocalNode, startCluster } from '../nodes/index.ts'
 
 const QUEUES = ['paged', 'paged.copies'] as const
-/** Of `message_memory_limit`, another one in each life. */
+/** Each start of the node picks one of these as `message_memory_limit`. */
 const LIMITS = ['1MiB', '8MiB', '64MiB'] as const
 const ROUND_MS_MAX = 12_000
 const PREFETCH = 300
-/** Waiting in a queue: beyond it more are acknowledged than left. */
+/** Above this backlog, most messages are acknowledged. */
 const BACKLOG_MAX = 10_000
 const LARGE_EVERY = 300
 
@@ -29,11 +29,11 @@ export interface PagedKillsTotals {
   readonly kills: number
   readonly confirmed: number
   readonly acknowledged: number
-  /** Looked at after a start, all rounds together. */
+  /** The total number of messages that were checked after restarts. */
   readonly readBack: number
 }
 
-/** Runs and closes a node of its own; throws on the first violation. */
+/** Starts and closes its own node. Throws on the first violation. */
 export async function pagedKills({ rounds, seed, log }: PagedKillsOptions): Promise<PagedKillsTotals> {
   const random = new SeededRandom(seed)
   const folder = mkdtempSync(join(tmpdir(), 'warren-paged-'))
@@ -76,7 +76,7 @@ export async function pagedKills({ rounds, seed, log }: PagedKillsOptions): Prom
   return { kills: rounds, confirmed: load.confirmed.size, acknowledged, readBack }
 }
 
-/** Mostly some KiB, so that a life fills segments; now and then one that has a chunk of the log to itself. */
+/** Most bodies have some KiB, so that each run fills segments. A few are large enough to take a whole page. */
 function bodyBytes(number: number): number {
   return number % LARGE_EVERY === 0 ? 200_000 : 1000 + ((number * 7919) % 60_000)
 }
@@ -88,7 +88,7 @@ async function declare(node: LocalNode): Promise<void> {
   await connection.close()
 }
 
-/** Until the node is killed, which `ended` tells: a message in three stays with its consumer. */
+/** Consumes until the node is killed, which resolves `ended`. Every third message stays unacknowledged. */
 async function acknowledgeSome(
   uri: string,
   { queue: name, unsure }: RestartLedger,
@@ -106,7 +106,7 @@ async function acknowledgeSome(
   return { ended }
 }
 
-/** All that waits, looked at; then some of it is acknowledged, in any order, and that is on disk when this returns. */
+/** Reads all ready messages and acknowledges some of them. The acknowledgements are on disk when this returns. */
 async function takeAll(
   uri: string,
   { queue: name }: RestartLedger,
@@ -134,7 +134,7 @@ async function takeAll(
     })
   }
   for (const fields of kept) channel.ack({ fields } as Parameters<typeof channel.ack>[0])
-  // A confirmed persistent publish behind them: once it is on disk, so are they.
+  // Once a later persistent publish is confirmed, the acks are on disk too.
   await channel.assertQueue('barrier', { durable: true })
   channel.sendToQueue('barrier', Buffer.from('barrier'), { persistent: true })
   await channel.waitForConfirms()
@@ -144,10 +144,10 @@ async function takeAll(
   return { all, acknowledged }
 }
 
-/** Throws for a message that is not as it was published. */
+/** Throws if the body differs from the published one. */
 function numberOf({ content }: ConsumeMessage): number {
   const number = Number.parseInt(content.toString('latin1', 0, 16), 10)
   const isWhole = content.length === bodyBytes(number) && content.at(-1) === 'x'.charCodeAt(0)
-  if (!isWhole) throw new Error(`message ${number} has changed: ${content.length} octets`)
+  if (!isWhole) throw new Error(`message ${number} has changed: ${content.length} bytes`)
   return number
 }

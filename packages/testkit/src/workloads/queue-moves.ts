@@ -1,5 +1,5 @@
-// Mirrored queues that are moved about under load: leaders passed on, policies changed and removed, a node drained, stopped, killed
-// and frozen, all at random. Whoever publishes and consumes on the other two nodes is to notice nothing of it.
+// Moves mirrored queues at random under load: leaders are transferred, policies changed and removed, and one node is
+// drained, stopped, killed and frozen. Publishers and consumers on the other two nodes must not be affected.
 import { copyFileSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -7,7 +7,7 @@ import { SeededRandom } from '@warren/kernel'
 import { ConfirmedLoad, OrderedConsumer, open } from '../clients/index.ts'
 import { type LocalNode, type ProcessCluster, startCluster, until } from '../nodes/index.ts'
 
-/** Of each queue: the nodes where its publisher and its consumer are. The first node has none, so that it may go. */
+/** The nodes of each queue's publisher and consumer. Node 1 has no clients, so that it can be taken down. */
 const ENDS = { 'ha.there': [2, 3], 'ha.back': [3, 2], 'ha.beside': [2, 2] } as const
 const MOVES = [
   'transfer',
@@ -21,7 +21,7 @@ const MOVES = [
   'kill',
   'freeze',
 ] as const
-/** Queues that change in place, beside what moves them. */
+/** Changes of a queue in place, in addition to the moves. */
 const CHANGES = ['change', 'change', 'change', 'transfer', 'kill'] as const
 const ARGUMENTS = [
   '{"x-max-priority":null,"x-message-group-key":"customer"}',
@@ -30,16 +30,16 @@ const ARGUMENTS = [
   '{"x-single-active-consumer":null,"x-message-ttl":null}',
 ]
 const PAUSE_MS = 1_000
-/** From hardly noticed to declared down. */
+/** Freezes range from barely noticed to long enough for the node to be declared down. */
 const FREEZE_MS = 8_000
 const CONFIRMS = 50
-/** A consumer that was slower than its publisher has as much left to take. */
+/** A slow consumer may need this long to catch up with its publisher. */
 const DELIVERED_MS = 60_000
 
 export interface MovesOptions {
   readonly moves: number
   readonly seed: number
-  /** They change in place more often than they move. */
+  /** Makes changes in place more frequent than moves. */
   readonly areChanging?: boolean
   readonly log?: (text: string) => void
 }
@@ -49,7 +49,7 @@ export interface MovesResult {
   readonly violations: readonly string[]
 }
 
-/** Runs and closes a cluster of its own. */
+/** Starts and closes its own cluster. */
 export async function moveQueues(options: MovesOptions): Promise<MovesResult> {
   const cluster = await startCluster(3, { joined: true })
   try {
@@ -110,13 +110,13 @@ class QueueMoves {
     await declaring.close()
     for (const [queue, [publisherAt, consumerAt]] of Object.entries(ENDS)) {
       const flow = { queue, load: new ConfirmedLoad(queue), consumer: new OrderedConsumer(queue) }
-      await flow.consumer.start((this.#nodes[consumerAt - 1] as LocalNode).uri) // Of three.
+      await flow.consumer.start((this.#nodes[consumerAt - 1] as LocalNode).uri) // The cluster has three nodes.
       await flow.load.start((this.#nodes[publisherAt - 1] as LocalNode).uri)
       this.#flows.push(flow)
     }
   }
 
-  /** Resolves to what it did, in words. */
+  /** Makes one random move and describes it. */
   async #move(): Promise<string> {
     const move = this.#pick<(typeof MOVES | typeof CHANGES)[number]>(this.#options.areChanging ? CHANGES : MOVES)
     switch (move) {
@@ -125,7 +125,8 @@ class QueueMoves {
       case 'transfer': {
         const { queue } = this.#pick(this.#flows)
         const { name } = this.#pick(this.#nodes)
-        const { exitCode } = await this.#operator.ctl('transfer_leader', queue, name) // Refused without a mirror in step there.
+        // This is refused if that node has no synchronised mirror.
+        const { exitCode } = await this.#operator.ctl('transfer_leader', queue, name)
         return `transfer_leader ${queue} ${name}: ${exitCode}`
       }
       case 'policy':
@@ -143,7 +144,7 @@ class QueueMoves {
     }
   }
 
-  /** Clients know nothing of it: they go on with the name that they have. */
+  /** Clients are not affected, because the queue keeps its name. */
   async #change(): Promise<string> {
     const { queue } = this.#pick(this.#flows)
     const wishes = this.#pick([
@@ -167,12 +168,12 @@ class QueueMoves {
       undefined,
     ])
     if (definition === undefined)
-      await this.#operator.ctl('clear_policy', 'ha') // Refused when it is not there.
+      await this.#operator.ctl('clear_policy', 'ha') // This is refused if the policy does not exist.
     else await this.#policy(definition)
     return `policy ${definition ?? 'removed'}`
   }
 
-  /** A node that holds the only copy of a queue is not to be stopped: it is given mirrors first, as an operator would. */
+  /** The node may hold the only copy of a queue, so the queues get mirrors first, as an operator would arrange. */
   async #away(move: 'stop' | 'kill' | 'freeze'): Promise<string> {
     await this.#policy('{"ha-mode":"all"}')
     await until('it may be stopped', async () => {
@@ -194,10 +195,10 @@ class QueueMoves {
     return move
   }
 
-  /** After a freeze the application of the moving node may start anew, and refuses meanwhile. */
+  /** After a freeze the node may restart its application, and it refuses commands meanwhile. */
   async #manages(command: 'drain' | 'revive'): Promise<void> {
     await until(command, async () => {
-      await this.#moving.mustCtl(command) // Its refusal is the cause that is told when time is up.
+      await this.#moving.mustCtl(command) // A refusal becomes the cause of the timeout.
       return true
     })
   }
@@ -212,7 +213,7 @@ class QueueMoves {
   }
 }
 
-/** Ends both, when all that was confirmed has been delivered. What was broken, in words. */
+/** Stops publisher and consumer once all confirmed messages are delivered. Returns the violations. */
 async function settle({ queue, load, consumer }: Flow): Promise<string[]> {
   await load.stop()
   await until('', () => consumer.missing(load.confirmed) === 0, DELIVERED_MS).catch(() => undefined) // Reported below.
@@ -224,7 +225,7 @@ async function settle({ queue, load, consumer }: Flow): Promise<string[]> {
   ]
 }
 
-/** What can be said while both run. */
+/** The violations that can be detected while both clients run. */
 function broken({ queue, load, consumer }: Flow): string[] {
   const counts = {
     nacked: load.nacked.size,
