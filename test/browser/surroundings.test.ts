@@ -180,7 +180,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.open(['exchanges'])
     expect(await page.getByText('0/s').first().getAttribute('title')).toMatch(/^Rates are averages/)
     await tour.open([])
-    await page.getByRole('figure').getByText('the mean of each 5 s').waitFor()
+    await page.getByRole('figure').getByText('averaged over 5 s').waitFor()
   })
 
   test('a rate is a dash until the node has looked twice', async () => {

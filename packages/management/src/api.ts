@@ -1,5 +1,6 @@
 /** Routes a request, authenticates and authorises the caller, and sends the response. Loaded on the first request. */
 
+import type { StatisticsSampler } from './statistics-sampler.ts'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { siteVersion } from '@warren/console'
 import type { Log, VhostName } from '@warren/kernel'
@@ -11,7 +12,7 @@ import { CONSOLE_HEADER, type SessionOptions, Sessions } from './access/sessions
 import { SETUP_PATH, type SetupLink } from './access/setup-link.ts'
 import { SIGN_IN_ROUTES, SignIn } from './access/sign-in.ts'
 import { demand, demandVhost, splitCredentials, visitorOf } from './access/visitor.ts'
-import { type Counters, Rates } from './answers/rates.ts'
+import type { Counters, Rates } from './answers/rates.ts'
 import { withColumns } from './answers/selection.ts'
 import { type Answer, send, withSecurityHeaders } from './http/answer.ts'
 import type { Call } from './http/call.ts'
@@ -28,9 +29,12 @@ import { consoleFile } from './pages/console-file.ts'
 import { firstAdministrator } from './pages/first-administrator.ts'
 import { movedTo, pageAt } from './pages/pages.ts'
 import { RESOURCES, ROUTES_BY_TAG } from './route-table.ts'
-import { sampleOverview } from './routes/node-routes.ts'
 
 export interface ApiOptions extends SessionOptions {
+/** Shared by the HTTP and HTTPS listeners. */
+readonly sampler: StatisticsSampler
+/** False if statistics are disabled. Rates are then only sampled by the requests that read them. */
+readonly recordsHistory: boolean
   readonly node: NodeControl
   readonly log: Log
   readonly bodyBytesMax: number
@@ -48,9 +52,6 @@ export interface ApiOptions extends SessionOptions {
 const PREFIX = '/api'
 const REFERENCE_PATH = '/api/index.html'
 const DOCUMENT_PATH = '/api/openapi.json'
-/** RabbitMQ's interval. */
-const SAMPLE_MS = 5_000
-const SAMPLING_IDLE_MS = 600_000
 /** A name of 255 bytes, each percent-encoded twice. */
 const PARAMETER_LENGTH_MAX = 255 * 5
 
@@ -60,7 +61,7 @@ export class Api {
   readonly #options: ApiOptions
   readonly #sessions: Sessions
   readonly #signIn: SignIn
-  readonly #rates = new Rates(() => Date.now())
+  readonly #rates: Rates
   readonly #shared = new ResponseCache()
   readonly #router = findMyWay({ ignoreTrailingSlash: true, maxParamLength: PARAMETER_LENGTH_MAX })
 
@@ -68,13 +69,12 @@ export class Api {
   readonly #users = new WeakMap<IncomingMessage, string>()
   /** The reference page and the OpenAPI document by path, generated on the first request. */
   readonly #references = new Map<string, Answer>()
-  #requestedAtMs = 0
-  #sampling: NodeJS.Timeout | undefined
 
   constructor(options: ApiOptions) {
     this.#node = options.node
     this.#log = options.log
     this.#options = options
+this.#rates = options.sampler.rates
     const cipher = new CookieCipher(options.secret)
     this.#sessions = new Sessions(options, cipher)
     this.#signIn = new SignIn(options, this.#sessions, cipher)
@@ -85,8 +85,6 @@ export class Api {
 
   /** Never rejects. */
   async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    this.#requestedAtMs = Date.now()
-    this.#sampling ??= setInterval(() => this.#sample(), SAMPLE_MS).unref()
     try {
       await this.#send(await this.#answer(request), request, response)
     } catch (error) {
@@ -112,20 +110,6 @@ export class Api {
     return send(withSecurityHeaders(answer, this.#options.securityHeaders), request, response)
   }
 
-  /** Samples the overview's counters until no request has arrived for `SAMPLING_IDLE_MS`. */
-  #sample(): void {
-    const app = this.#node.app()
-    if (Date.now() - this.#requestedAtMs > SAMPLING_IDLE_MS) {
-      clearInterval(this.#sampling)
-      this.#sampling = undefined
-    } else if (app !== undefined) {
-      sampleOverview({ node: this.#node, app }, (key, counters) => this.#rates.of(key, counters)).catch(
-        (error: unknown) => {
-          this.#log.warn('overview statistics could not be sampled', { error })
-        },
-      )
-    }
-  }
 
   #failure(error: unknown, { method, url, headers: asked }: IncomingMessage): Answer {
     if (!(error instanceof HttpRefusal)) {

@@ -81,8 +81,11 @@ export class HttpServer {
   }
 
   /** RabbitMQ's HTTP API. Rejects with the system's error (EADDRINUSE, ...). */
-  static listenForApi(options: PortOptions & ApiOptions): Promise<HttpServer> {
-    return HttpServer.#listen(options, async () => new (await import('./api.ts')).Api(options))
+  static async listenForApi(options: PortOptions & ApiOptions): Promise<HttpServer> {
+    const opened = await HttpServer.#listen(options, async () => new (await import('./api.ts')).Api(options))
+    if (options.recordsHistory) options.sampler.start()
+    opened.#server.once('close', () => options.sampler.stop())
+    return opened
   }
 
   /** The Prometheus endpoint. Rejects like `listenForApi`. */

@@ -23,8 +23,7 @@ export const TAKEN_KEYS: Readonly<Record<string, string>> = {
   'log.file': 'false',
   'log.journald': 'false',
   'log.syslog': 'false',
-  'management_agent.disable_metrics_collector': 'true',
-  'management.rates_mode': 'basic none',
+
   'management.tcp.compress': 'true',
   'management.tcp.inactivity_timeout': '*',
   'management.tcp.max_keepalive': '*',

@@ -1,7 +1,7 @@
 /** Options of the HTTP API's responses: path prefix, sessions, CORS, security headers, statistics and the access log. */
 import { fail, ok } from '@warren/kernel'
 import { family, optional, single, type ValuesOf } from '../values/setting.ts'
-import { BOOLEAN, type SettingType, text, wholeNumber } from '../values/setting-type.ts'
+import { BOOLEAN, oneOf, type SettingType, text, wholeNumber } from '../values/setting-type.ts'
 
 /** As in RabbitMQ, the slashes at either end are optional. `/` alone means no prefix. */
 const PREFIX: SettingType<string> = {
@@ -86,23 +86,41 @@ export function httpAnswerSettings() {
       defaultText: 'none',
       text: "Headers of the HTTP API and the console: `content_type_options`, `frame_options`, `referrer_policy` and `xss_protection`. The console's files keep their own `nosniff` and `no-referrer`.",
     }),
+    ...statisticsSettings(),
+    httpLogDirectory: optional({
+      key: 'management.http_log_dir',
+      type: text('a directory', '/var/log/warren/http'),
+      defaultText: 'none',
+      text: 'Directory for the access log of the HTTP API and the Prometheus endpoint, with one file per hour (`access.log.2026_12_31_23`).',
+    }),
+  }
+}
+
+function statisticsSettings() {
+  return {
     isHttpWithoutStatistics: single({
       key: 'management.disable_stats',
       type: BOOLEAN,
       default: false,
-      text: 'Whether lists of queues, exchanges and virtual hosts omit statistics, unless a request has `disable_stats=false`.',
+      text: 'Whether lists of queues, exchanges and virtual hosts omit statistics, unless a request has `disable_stats=false`. Also turns off the recording of chart history.',
+    }),
+    isMetricsCollectorDisabled: single({
+      key: 'management_agent.disable_metrics_collector',
+      type: BOOLEAN,
+      default: false,
+      text: 'Whether the node skips recording chart history in the background. Current figures and rates remain available.',
+    }),
+    httpRatesMode: single({
+      key: 'management.rates_mode',
+      type: oneOf({ none: 'none', basic: 'basic', detailed: 'detailed' }, 'none'),
+      default: 'basic',
+      text: '`none` turns off the recording of chart history. `detailed` is the same as `basic`.',
     }),
     hasHttpQueueTotals: single({
       key: 'management.enable_queue_totals',
       type: BOOLEAN,
       default: false,
       text: 'Whether queue lists keep their message counts when `management.disable_stats` is on.',
-    }),
-    httpLogDirectory: optional({
-      key: 'management.http_log_dir',
-      type: text('a directory', '/var/log/warren/http'),
-      defaultText: 'none',
-      text: 'Directory for the access log of the HTTP API and the Prometheus endpoint, with one file per hour (`access.log.2026_12_31_23`).',
     }),
   }
 }
@@ -114,6 +132,7 @@ export interface HttpAnswers {
   readonly presets: Readonly<Record<string, string>>
   /** The lifetime of a console session. */
   readonly sessionMs: number
+  readonly recordsHistory: boolean
 }
 
 export function httpAnswersOf(values: Omit<ValuesOf<typeof httpAnswerSettings>, 'httpLogDirectory'>): HttpAnswers {
@@ -126,6 +145,7 @@ export function httpAnswersOf(values: Omit<ValuesOf<typeof httpAnswerSettings>, 
   return {
     pathPrefix: httpPathPrefix,
     sessionMs: values.httpSessionMinutes * 60_000,
+    recordsHistory: !isHttpWithoutStatistics && !values.isMetricsCollectorDisabled && values.httpRatesMode !== 'none',
     cors: { origins: [...(httpOrigins?.values() ?? [])], maxAgeSeconds: httpOriginSeconds },
     securityHeaders: Object.fromEntries(headers.filter(([, value]) => value !== '')),
     presets: {

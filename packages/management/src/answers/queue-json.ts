@@ -81,12 +81,12 @@ function mirrorFields({ record, members }: QueueView): JsonObject {
 }
 
 function numbers(record: QueueRecord, statistics: StatisticsJson, growthOf: GrowthOf): JsonObject {
-  const { messagesReady, messagesUnacknowledged, messageBytesReady, messageBytesUnacknowledged } = statistics
-  const messages = messagesIn(statistics)
+  const { messagesReady, messageBytesReady, messageBytesUnacknowledged } = statistics
+
   const messageBytes = messageBytesReady + messageBytesUnacknowledged
-  const totals = { messages, messages_ready: messagesReady, messages_unacknowledged: messagesUnacknowledged }
+  const totals = queueLengths(statistics)
   const counters = queueCounters(statistics)
-  const growth = growthOf(`queue ${record.uid}`, { ...totals, ...counters })
+  const growth = growthOf(queueKey(record), { ...totals, ...counters })
   const capacity = consumerCapacity(statistics)
   return {
     ...growth.details(totals, 'lengths'),
@@ -124,6 +124,20 @@ function contents({ messagesPersistent, messageBytesPersistent }: StatisticsJson
   return { messages_persistent: messagesPersistent, message_bytes_persistent: messageBytesPersistent }
 }
 
+/** The key of a queue in `Rates`. */
+export function queueKey({ uid }: QueueRecord): string {
+  return `queue ${uid}`
+}
+
+export function queueLengths(statistics: StatisticsJson): Counters {
+  const { messagesReady, messagesUnacknowledged } = statistics
+  return {
+    messages: messagesIn(statistics),
+    messages_ready: messagesReady,
+    messages_unacknowledged: messagesUnacknowledged,
+  }
+}
+
 export function queueCounters(statistics: StatisticsJson): Counters {
   const { delivered, got, deliveredNoAck = 0, gotNoAck = 0, getsEmpty = 0 } = statistics
   return {
@@ -139,6 +153,6 @@ export function queueCounters(statistics: StatisticsJson): Counters {
   }
 }
 
-function hasActivity(counters: Counters): boolean {
+export function hasActivity(counters: Counters): boolean {
   return Object.values(counters).some((count) => count > 0)
 }

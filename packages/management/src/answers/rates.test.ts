@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { HttpRefusal } from '../http/refusal.ts'
-import { Rates } from './rates.ts'
+import { DAY_MS, HOUR_MS, Rates } from './rates.ts'
 
 const rate = (rates: Rates, publish: number) =>
   rates.of('q', { publish }).details({ publish }, 'msg_rates')['publish_details']
@@ -94,5 +94,38 @@ test('what is no number asks for no history (RabbitMQ)', () => {
   expect(new Rates(() => 0).of('q', { ack: 1 }, query).details({ ack: 1 }, 'msg_rates')).toEqual({
     ack: 1,
     ack_details: { rate: 0 },
+  })
+})
+
+test('a day of history is thinned, and still gives the right rate at every age', () => {
+  let nowMs = 0
+  const rates = new Rates(() => nowMs)
+  for (; nowMs < 26 * HOUR_MS; nowMs += 5_007) rates.record('cluster', { publish: nowMs / 10 }, DAY_MS)
+  const samplesOf = (age: number, step: number) => {
+    const query = new URLSearchParams(`msg_rates_age=${age}&msg_rates_incr=${step}`)
+    const counters = { publish: nowMs / 10 }
+    const details = rates.of('cluster', counters, query).details(counters, 'msg_rates')['publish_details']
+    return (details as { readonly samples: readonly { readonly sample: number; readonly timestamp: number }[] }).samples
+  }
+  for (const [age, step] of [
+    [600, 5],
+    [3_600, 60],
+    [86_100, 300],
+  ] as const) {
+    const samples = samplesOf(age, step)
+    expect(samples).toHaveLength(age / step + 1)
+    expect(samples.filter(({ sample, timestamp }) => sample !== timestamp / 10)).toEqual([])
+  }
+  expect(samplesOf(2 * 86_400, 300).length).toBeLessThan(291)
+})
+
+test('a burst after a long idle period is not spread over that period', () => {
+  let nowMs = 0
+  const rates = new Rates(() => nowMs)
+  for (; nowMs <= 1_800_000; nowMs += 5_000) rates.record('q', { messages: 0 }, HOUR_MS)
+  for (; nowMs <= 3_000_000; nowMs += 5_000) rates.record('q', { messages: 900 }, HOUR_MS)
+  const query = new URLSearchParams('lengths_age=3000&lengths_incr=600')
+  expect(rates.of('q', { messages: 900 }, query).details({ messages: 900 }, 'lengths')).toMatchObject({
+    messages_details: { rate: 0, samples: [900, 900, 0, 0, 0, 0].map((sample) => ({ sample })) },
   })
 })

@@ -1,21 +1,37 @@
 /**
- * Rates and history of counters. A counter is sampled only when a request reads it, at most every five seconds
- * (RabbitMQ's interval). A rate is the change between the last two samples.
+ * Rates and history of counters. A sample is recorded when a request or the `StatisticsSampler` reads the counters,
+ * at most every five seconds (RabbitMQ's interval). A rate is the growth between the last two samples.
+ *
+ * Memory is bounded per subject: samples older than ten minutes are thinned, and a run of unchanged samples is stored
+ * as its first and last.
  */
 import type { Json } from '@warren/model'
 import { badRequest } from '../http/refusal.ts'
 
-const INTERVAL_MS = 5_000
-/** How long samples are kept, and counters that no request reads. */
-const HISTORY_MS = 600_000
-/** The maximum number of samples of one counter in a response. */
+export const INTERVAL_MS = 5_000
+export const HOUR_MS = 3_600_000
+export const DAY_MS = 24 * HOUR_MS
+/** How long samples keep their full resolution. Also the default retention. */
+const RECENT_MS = 600_000
+/** The resolution of older samples: up to an hour old, and beyond. */
+const HOUR_STEP_MS = 60_000
+const DAY_STEP_MS = 300_000
+/** Samples in one response, for each counter. */
 const SAMPLES_MAX = 1_000
 
 export type Counters = { readonly [name: string]: number }
-type Snapshot = { readonly atMs: number; readonly counters: Counters }
-type Subject = { readonly snapshots: Snapshot[]; rates: Counters }
+/** The time, then the values in the order of the subject's `names`. An array needs less memory than an object. */
+type Sample = readonly [atMs: number, ...values: number[]]
 
-/** A query requests history with `<group>_age` and `<group>_incr`, in seconds. */
+interface Subject {
+  /** Only ever appended to, so older samples may be shorter. */
+  names: readonly string[]
+  /** Oldest first. */
+  readonly samples: Sample[]
+  retentionMs: number
+}
+
+/** A query selects history with `<group>_age` and `<group>_incr`, in seconds. */
 export type HistoryGroup = 'lengths' | 'msg_rates' | 'data_rates' | 'node_stats'
 interface Range {
   readonly ageMs: number
@@ -23,116 +39,162 @@ interface Range {
 }
 
 export class Rates {
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly #now: () => number
   readonly #subjects = new Map<string, Subject>()
+  /** Subjects of one kind share their list of names. */
+  readonly #nameLists = new Map<string, readonly string[]>()
   #sweptAtMs = 0
 
   constructor(now: () => number) {
     this.#now = now
   }
 
-  /** Records a sample if one is due. `query` selects the history; without it there are only rates. */
+  /** Records the counters and returns their rates, with the history that `query` selects. */
   of(key: string, counters: Counters, query?: URLSearchParams): Growth {
     const nowMs = this.#now()
-    const subject = this.#subjects.get(key) ?? this.#enter(key, nowMs)
-    const { snapshots } = subject
-    const last = snapshots.at(-1)
-    if (last === undefined) snapshots.push({ atMs: nowMs, counters })
-    else if (nowMs - last.atMs >= INTERVAL_MS) {
-      subject.rates = growth(last.counters, counters, (nowMs - last.atMs) / 1000)
-      snapshots.push({ atMs: nowMs, counters })
-      // One sample older than the history is kept, as the start of its first interval.
-      while (snapshots.length > 2 && nowMs - (snapshots[1] as Snapshot).atMs > HISTORY_MS) snapshots.shift() // looks.length > 2.
-    }
-    return new Growth({ rates: subject.rates, snapshots, nowMs, query })
+    return new Growth({ subject: this.#record(key, counters, nowMs, RECENT_MS), counters, nowMs, query })
+  }
+
+  /** Records the counters, and keeps the subject's history for at least `retentionMs`. */
+  record(key: string, counters: Counters, retentionMs: number): void {
+    this.#record(key, counters, this.#now(), retentionMs)
+  }
+
+  has(key: string): boolean {
+    return this.#subjects.has(key)
+  }
+
+  forget(key: string): void {
+    this.#subjects.delete(key)
   }
 
   clear(): void {
     this.#subjects.clear()
   }
 
+  #record(key: string, counters: Counters, nowMs: number, retentionMs: number): Subject {
+    const subject = this.#subjects.get(key) ?? this.#enter(key, nowMs)
+    subject.retentionMs = Math.max(subject.retentionMs, retentionMs)
+    const { samples } = subject
+    const last = samples.at(-1)
+    if (last !== undefined && nowMs - last[0] < INTERVAL_MS) return subject
+    const added = Object.keys(counters).filter((name) => !subject.names.includes(name))
+    if (added.length > 0) subject.names = this.#shared([...subject.names, ...added])
+    // `concat` allocates the exact length, whereas a spread leaves spare capacity.
+    const sample = [nowMs].concat(subject.names.map((name) => counters[name] ?? Number.NaN)) as unknown as Sample
+    if (hasSameValues(sample, last) && hasSameValues(sample, samples.at(-2))) samples.pop()
+    samples.push(sample)
+    thin(subject, nowMs)
+    return subject
+  }
+
+  #shared(names: readonly string[]): readonly string[] {
+    const key = names.join()
+    const shared = this.#nameLists.get(key) ?? names
+    this.#nameLists.set(key, shared)
+    return shared
+  }
+
   #enter(key: string, nowMs: number): Subject {
-    if (nowMs - this.#sweptAtMs > HISTORY_MS) {
+    if (nowMs - this.#sweptAtMs > RECENT_MS) {
       this.#sweptAtMs = nowMs
-      for (const [known, { snapshots }] of this.#subjects) {
-        if (nowMs - (snapshots.at(-1)?.atMs ?? 0) > HISTORY_MS) this.#subjects.delete(known)
+      for (const [known, { samples, retentionMs }] of this.#subjects) {
+        if (nowMs - (samples.at(-1)?.[0] ?? 0) > retentionMs) this.#subjects.delete(known)
       }
     }
-    const subject: Subject = { snapshots: [], rates: {} }
+    const subject: Subject = { names: [], samples: [], retentionMs: 0 }
     this.#subjects.set(key, subject)
     return subject
   }
 }
 
-function growth(before: Counters, now: Counters, seconds: number): Counters {
-  const rates: Record<string, number> = {}
-  for (const [name, count] of Object.entries(now)) {
-    rates[name] = Math.round(((count - (before[name] ?? count)) / seconds) * 100) / 100
+function hasSameValues(sample: Sample, other: Sample | undefined): boolean {
+  return other !== undefined && sample.every((value, index) => index === 0 || Object.is(value, other[index]))
+}
+
+/** Drops expired samples, and old ones whose neighbours are within one step. One expired sample stays to interpolate from. */
+function thin({ samples, retentionMs }: Subject, nowMs: number): void {
+  let kept = 0
+  for (let index = 0; index < samples.length - 1; index += 1) {
+    const [sample, next] = [samples[index] as Sample, samples[index + 1] as Sample] // Within bounds.
+    const ageMs = nowMs - sample[0]
+    if (ageMs <= RECENT_MS) {
+      samples.splice(kept, index - kept)
+      return
+    }
+    const gapMs = kept === 0 ? Number.POSITIVE_INFINITY : next[0] - (samples[kept - 1] as Sample)[0]
+    if (nowMs - next[0] > retentionMs || gapMs <= (ageMs > HOUR_MS ? DAY_STEP_MS : HOUR_STEP_MS)) continue
+    samples[kept] = sample
+    kept += 1
   }
-  return rates
+  samples.splice(kept, samples.length - 1 - kept)
 }
 
 interface GrowthFacts {
-  readonly rates: Counters
-  readonly snapshots: readonly Snapshot[]
+  readonly subject: Subject
+  /** The current values, which may be newer than the last sample. */
+  readonly counters: Counters
   readonly nowMs: number
   readonly query: URLSearchParams | undefined
 }
 
-/** Returns the rates of an object's counters, with the history that the request asks for. */
+/** Bound to one request, whose query may select history. */
 export type GrowthOf = (key: string, counters: Counters) => Growth
 
-/** The rates and history of one object's counters. */
+/** The rates and history of one subject at one moment. */
 export class Growth {
   readonly #facts: GrowthFacts
+  /** Per second, by counter. Empty until there are two samples. */
+  readonly rates: Counters
 
   constructor(facts: GrowthFacts) {
     this.#facts = facts
+    this.rates = latestRates(facts.subject)
   }
 
-  /** The change per second of each counter. */
-  get rates(): Counters {
-    return this.#facts.rates
-  }
-
-  /** The value to report for a rate that is not known yet. */
+  /** The value reported for a rate that is not known yet. */
   get unknown(): 0 | null {
     return unknownRate(this.#facts.query)
   }
 
-  /**
-   * Returns each counter `X` with its `X_details`. `first` supplies rates until there are two samples. Throws
-   * HttpRefusal for an invalid range.
-   */
+  /** Each counter `X` with its `X_details`. `first` supplies rates until there are two samples. Throws HttpRefusal for an invalid range. */
   details(counters: Counters, group: HistoryGroup, first: Counters = {}): Record<string, Json> {
     const range = rangeOf(this.#facts.query, group)
     const fields: Record<string, Json> = {}
     for (const [name, count] of Object.entries(counters)) {
-      const grown = this.#facts.rates[name]
-      // A message counter that decreased was reset: a consumer tag was reused, or the queue's leader changed.
-      const wasReset = group === 'msg_rates' && grown !== undefined && grown < 0
-      const rate = (wasReset ? undefined : grown) ?? first[name] ?? this.unknown
+      const grown = this.rates[name]
+      // A message counter falls when it restarts: a consumer tag is reused, or a queue gets another leader.
+      const isReset = group === 'msg_rates' && grown !== undefined && grown < 0
+      const rate = (isReset ? undefined : grown) ?? first[name] ?? this.unknown
       fields[name] = count
       fields[`${name}_details`] = range === undefined ? { rate } : { rate, ...this.#history(name, range) }
     }
     return fields
   }
 
-  /** Newest first, at multiples of the step, and not earlier than the first sample. */
+  /** Newest first, at whole steps of the clock, interpolated between the recorded samples. */
   #history(name: string, { ageMs, stepMs }: Range): { readonly [name: string]: Json } {
-    const { snapshots, nowMs } = this.#facts
-    const samples: { readonly sample: number; readonly timestamp: number }[] = []
-    let at = snapshots.length - 1
+    const { subject, counters, nowMs } = this.#facts
+    const column = subject.names.indexOf(name) + 1
+    const points = subject.samples
+      .map((sample) => ({ atMs: sample[0], value: column === 0 ? Number.NaN : (sample[column] ?? Number.NaN) }))
+      .filter(({ value }) => !Number.isNaN(value))
+    const current = { atMs: nowMs, value: counters[name] ?? 0 }
     const newestMs = Math.floor(nowMs / stepMs) * stepMs
+    const samples: { readonly sample: number; readonly timestamp: number }[] = []
+    let after = current
     for (let timestamp = newestMs; timestamp >= newestMs - ageMs; timestamp -= stepMs) {
-      while (at >= 0 && (snapshots[at] as Snapshot).atMs >= timestamp + INTERVAL_MS) at -= 1 // Within bounds.
-      const snapshot = snapshots[at]
-      if (snapshot === undefined) break
-      samples.push({ sample: interpolate(snapshot, snapshots[at + 1], { name, timestamp }), timestamp })
+      while (points.length > 0 && (points.at(-1)?.atMs ?? 0) > timestamp) after = points.pop() ?? after
+      const before = points.at(-1)
+      if (before === undefined) break
+      const share = timestamp === before.atMs ? 0 : (timestamp - before.atMs) / (after.atMs - before.atMs)
+      samples.push({ sample: Math.round(before.value + (after.value - before.value) * share), timestamp })
     }
-    const [newest, oldest] = [samples[0], samples.at(-1)]
-    if (newest === undefined || oldest === undefined) return { samples: [] }
+    // A subject that was first sampled within the current step still reports one value.
+    const [newest = { sample: current.value, timestamp: newestMs }] = samples
+    if (samples.length === 0) samples.push(newest)
+    const oldest = samples.at(-1) ?? newest
     const seconds = (newest.timestamp - oldest.timestamp) / 1000
     const sum = samples.reduce((total, { sample }) => total + sample, 0)
     return {
@@ -143,27 +205,27 @@ export class Growth {
   }
 }
 
+function latestRates({ names, samples }: Subject): Counters {
+  const [before, last] = [samples.at(-2), samples.at(-1)]
+  const rates: Record<string, number> = {}
+  if (before === undefined || last === undefined) return rates
+  const seconds = (last[0] - before[0]) / 1000
+  for (const [index, name] of names.entries()) {
+    const growth = (last[index + 1] ?? Number.NaN) - (before[index + 1] ?? Number.NaN)
+    if (!Number.isNaN(growth)) rates[name] = Math.round((growth / seconds) * 100) / 100
+  }
+  return rates
+}
+
 /** RabbitMQ reports an unknown rate as 0, and its clients expect a number. */
 export function unknownRate(query: URLSearchParams | undefined): 0 | null {
   return query?.get('unknown_rates') === 'null' ? null : 0
 }
 
-/** Interpolates linearly, so that a gap between samples does not appear as a spike. */
-function interpolate(
-  before: Snapshot,
-  after: Snapshot | undefined,
-  { name, timestamp }: { readonly name: string; readonly timestamp: number },
-): number {
-  const first = before.counters[name] ?? 0
-  if (after === undefined || timestamp <= before.atMs) return first
-  const last = after.counters[name] ?? first
-  return Math.round(first + ((last - first) * (timestamp - before.atMs)) / (after.atMs - before.atMs))
-}
-
 function rangeOf(query: URLSearchParams | undefined, group: HistoryGroup): Range | undefined {
   const [age, step] = [query?.get(`${group}_age`), query?.get(`${group}_incr`)]
   if (age == null || step == null) return undefined
-  // A value that is not a number is ignored (RabbitMQ).
+  // What is no number asks for nothing (RabbitMQ).
   if (!/^-?\d+$/.test(age) || !/^-?\d+$/.test(step)) return undefined
   const [ageMs, stepMs] = [Number(age) * 1000, Number(step) * 1000]
   const isRange = Number.isSafeInteger(ageMs) && Number.isSafeInteger(stepMs) && ageMs > 0 && stepMs > 0

@@ -9,16 +9,14 @@ import {
   isQueueDown,
   loginRows,
   messagesIn,
-  type NodeSnapshot,
   type NodeTotals,
   PEER_TIMEOUT_MS,
-  type Place,
   queueNumbers,
   rebalanceQueues,
-  snapshotsOf,
 } from '@warren/operations'
 import { z } from 'zod'
 import { has } from '../access/visitor.ts'
+import { lengthsOf, messageCounters, nodeFacts, OVERVIEW, snapshotsByName, sumOf } from '../answers/cluster-counters.ts'
 import {
   churn,
   contextsJson,
@@ -26,12 +24,11 @@ import {
   listenerJson,
   memoryCategoriesJson,
   memoryJson,
-  type NodeFacts,
   nodeJson,
   versionsJson,
 } from '../answers/node-json.ts'
 import { queueCounters } from '../answers/queue-json.ts'
-import type { Counters, GrowthOf } from '../answers/rates.ts'
+import type { Counters } from '../answers/rates.ts'
 import { selected, withColumns } from '../answers/selection.ts'
 import { type Answer, DONE, json } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
@@ -99,15 +96,6 @@ export const NODE_ROUTES: Resources = {
   },
 }
 
-const OVERVIEW = 'overview'
-
-/** Counts what the overview shows, so that its charts have a past when somebody looks. */
-export async function sampleOverview(place: Place, growthOf: GrowthOf): Promise<void> {
-  const totals = [...(await clusterTotals(place)).values()]
-  const sum = (pick: (one: NodeTotals) => number): number => totals.reduce((count, one) => count + pick(one), 0)
-  growthOf(OVERVIEW, { ...lengthsOf(sum), ...messageCounters(sum), ...sumOf(totals.map(churn)) })
-}
-
 /** Of one vhost, if the path names one; churn and ports are the cluster's all the same. */
 async function overview(call: Call): Promise<Answer> {
   const { app, node, growthOf, visitor } = call
@@ -138,7 +126,7 @@ async function overview(call: Call): Promise<Answer> {
     withColumns(call.query)({
       management_version: snapshot.rabbitmqVersion,
       rates_mode: 'basic',
-      sample_retention_policies: { global: [600], basic: [600], detailed: [600] },
+      sample_retention_policies: { global: [600, 3600, 86400], basic: [600, 3600], detailed: [600] },
       exchange_types: EXCHANGE_TYPES,
       product_version: snapshot.version,
       product_name: 'Warren',
@@ -171,14 +159,6 @@ async function visibleClients(call: Call): Promise<{ readonly channels: number; 
   return { channels: await count('channels'), connections: await count('connections') }
 }
 
-type Sum = (pick: (one: NodeTotals) => number) => number
-
-function lengthsOf(sum: Sum): Counters {
-  const ready = sum((one) => one.messagesReady)
-  const unacknowledged = sum((one) => one.messagesUnacknowledged)
-  return { messages: sum(messagesIn), messages_ready: ready, messages_unacknowledged: unacknowledged }
-}
-
 /** Of the queues in the visitor's vhosts. */
 async function visibleNumbers(
   call: Call,
@@ -195,36 +175,6 @@ async function visibleNumbers(
   return { lengths, messages: sumOf(numbers.map(queueCounters)), consumers }
 }
 
-function messageCounters(sum: Sum): Counters {
-  const noAck = sum((one) => one.deliveredNoAck - one.gotNoAck)
-  const delivered = sum((one) => one.delivered)
-  const [get, getNoAck] = [sum((one) => one.got), sum((one) => one.gotNoAck)]
-  return {
-    ack: sum((one) => one.acknowledged),
-    confirm: sum((one) => one.confirmed),
-    deliver: delivered - noAck - get - getNoAck,
-    deliver_get: delivered,
-    deliver_no_ack: noAck,
-    disk_reads: sum((one) => one.diskReads ?? 0),
-    disk_writes: sum((one) => one.diskWrites),
-    drop_unroutable: sum((one) => one.dropped),
-    get,
-    get_empty: sum((one) => one.getsEmpty),
-    get_no_ack: getNoAck,
-    publish: sum((one) => one.published),
-    redeliver: sum((one) => one.redelivered),
-    return_unroutable: sum((one) => one.returned),
-  }
-}
-
-function sumOf(all: readonly Counters[]): Counters {
-  const sums: Record<string, number> = {}
-  for (const counters of all) {
-    for (const [name, count] of Object.entries(counters)) sums[name] = (sums[name] ?? 0) + count
-  }
-  return sums
-}
-
 async function portsJson(call: Call): Promise<JsonObject> {
   const snapshots = [...(await snapshotsByName(call)).values()]
   const listeners = snapshots.flatMap((one) => one.listeners.map((listener) => listenerJson(listener, one.name)))
@@ -232,27 +182,9 @@ async function portsJson(call: Call): Promise<JsonObject> {
   return { node: call.node.name, listeners, contexts }
 }
 
-/** Of the nodes that run and answer, by name. */
-async function snapshotsByName(call: Call): Promise<ReadonlyMap<string, NodeSnapshot>> {
-  const running = [...call.app.metadata.members()].filter((member) => member.running)
-  return new Map((await snapshotsOf(call, running, [])).map((snapshot) => [snapshot.name, snapshot]))
-}
-
 async function setClusterName(call: Call, body: JsonObject): Promise<Answer> {
   await change(call, { kind: 'setClusterName', name: textOf(body['name'], 'name') })
   return DONE
-}
-
-async function nodeFacts(call: Call): Promise<readonly NodeFacts[]> {
-  const { app } = call
-  const [snapshots, totals] = await Promise.all([snapshotsByName(call), clusterTotals(call)])
-  const partitions = new Map(app.partitions().map(({ node, cannotReach }) => [node, cannotReach]))
-  return [...app.metadata.members()].map((member) => ({
-    member,
-    snapshot: snapshots.get(member.name),
-    totals: totals.get(member.name),
-    partitions: partitions.get(member.name) ?? [],
-  }))
 }
 
 async function listNodes(call: Call): Promise<Answer> {

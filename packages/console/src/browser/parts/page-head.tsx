@@ -72,7 +72,7 @@ export function AddressChoice({
     <label class="choice">
       <span class="unseen">{label}</span>
       <select
-        value={address.value.query[name] ?? preset}
+        value={values.find(([value]) => value === address.value.query[name])?.[0] ?? preset}
         onChange={({ currentTarget: { value } }) =>
           changeQuery({ [name]: value === preset ? undefined : value, page: undefined }, true)
         }

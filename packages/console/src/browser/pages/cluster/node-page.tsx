@@ -17,7 +17,7 @@ import { DiskIo } from './disk-io.tsx'
 import { DiskMeter, stateOf } from './node-table.tsx'
 
 export function NodePage({ name }: { readonly name: string }): JSX.Element {
-  const query = { ...historyQuery(['node_stats'], rangeOf()), ...UNKNOWN_RATES, memory: 'true' }
+  const query = { ...historyQuery(['node_stats'], rangeOf('day')), ...UNKNOWN_RATES, memory: 'true' }
   const { value: node, error } = useLive<Node>(withQuery(apiPath('nodes', name), query))
   return (
     <>
@@ -69,7 +69,7 @@ function Running({ node }: { readonly node: Node }): JSX.Element {
         ]}
       />
       <div class="charts">
-        <RangeChoice />
+        <RangeChoice longest="day" />
         <Chart
           title="Memory"
           series={[{ name: 'used', colour: 1, points: pointsOf(node.mem_used_details) }]}

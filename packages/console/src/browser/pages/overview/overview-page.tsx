@@ -1,8 +1,9 @@
 /** The overview of the cluster or one vhost, with findings first. */
+
 import type { JSX } from 'preact'
 import { PerSecond } from '../../parts/amount.tsx'
 import { Chart } from '../../parts/chart/chart.tsx'
-import { historyQuery, lengthSeries, type RateLine, rateSeries } from '../../parts/chart/history.ts'
+import { historyQuery, lengthSeries, type RateLine, rateNote, rateSeries } from '../../parts/chart/history.ts'
 import { RangeChoice, rangeOf } from '../../parts/chart/range.tsx'
 import { Section, Stats } from '../../parts/facts.tsx'
 import { VhostChoice } from '../../parts/form/vhost-choice.tsx'
@@ -33,9 +34,11 @@ const UNROUTABLE: readonly RateLine[] = [
 
 export function OverviewPage(): JSX.Element {
   const { vhost } = address.value.query
+  // The node only records the totals of the whole cluster in the background.
+  const longest = vhost === undefined && isMonitor.value ? 'day' : 'ten minutes'
   const path = vhost === undefined ? apiPath('overview') : apiPath('vhosts', vhost, 'overview')
   const { value: overview, error } = useLive<Overview>(
-    withQuery(path, { ...historyQuery(['lengths', 'msg_rates'], rangeOf()), ...UNKNOWN_RATES }),
+    withQuery(path, { ...historyQuery(['lengths', 'msg_rates'], rangeOf(longest)), ...UNKNOWN_RATES }),
   )
   // Otherwise the previous vhost's figures would be shown for a vhost that the user cannot access.
   if (vhost !== undefined && error !== undefined && error.status >= 400 && error.status < 500)
@@ -47,7 +50,7 @@ export function OverviewPage(): JSX.Element {
         <h1>Overview</h1>
         <div class="actions">
           <VhostChoice />
-          <RangeChoice />
+          <RangeChoice longest={longest} />
         </div>
       </header>
       <Attention />
@@ -56,7 +59,7 @@ export function OverviewPage(): JSX.Element {
         <Chart title="Queued messages" series={lengthSeries(overview.queue_totals)} text={countText} />
         <Chart
           title="Messages per second"
-          note="the mean of each 5 s"
+          note={rateNote(rangeOf(longest))}
           series={rateSeries(overview.message_stats, linesOf(overview))}
           text={rateText}
         />

@@ -37,7 +37,7 @@ export interface QueueName {
 }
 
 export function QueuePage({ vhost, name }: QueueName): JSX.Element {
-  const history = historyQuery(['lengths', 'msg_rates'], rangeOf())
+  const history = historyQuery(['lengths', 'msg_rates'], rangeOf('hour'))
   const { value: queue, error } = useLive<Queue>(
     withQuery(apiPath('queues', vhost, name), { ...history, ...UNKNOWN_RATES }),
   )

@@ -3,8 +3,8 @@
 import type { JSX } from 'preact'
 import { ActionButton } from '../../parts/action-button.tsx'
 import { Chart } from '../../parts/chart/chart.tsx'
-import { lengthSeries, type RateLine, rateSeries } from '../../parts/chart/history.ts'
-import { RangeChoice } from '../../parts/chart/range.tsx'
+import { lengthSeries, type RateLine, rateNote, rateSeries } from '../../parts/chart/history.ts'
+import { RangeChoice, rangeOf } from '../../parts/chart/range.tsx'
 import { Arguments, type Fact, Facts, Meter, Section, Stats } from '../../parts/facts.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { apiPath } from '../../state/api.ts'
@@ -55,11 +55,11 @@ export function QueueState({ queue }: { readonly queue: Queue }): JSX.Element {
         ]}
       />
       <div class="charts">
-        <RangeChoice />
+        <RangeChoice longest="hour" />
         <Chart title="Messages" series={lengthSeries(queue as unknown as Counted)} text={countText} />
         <Chart
           title="Messages per second"
-          note="the mean of each 5 s"
+          note={rateNote(rangeOf('hour'))}
           series={rateSeries(stats, RATES)}
           text={rateText}
         />

@@ -1,9 +1,11 @@
 /** A time series chart with a legend that follows the pointer, and an equivalent table. */
+
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { zone } from '../../state/settings.ts'
 import { shortCount } from '../../text/amounts.ts'
 import { At } from '../time.tsx'
-import { areaOf, axisOf, type Frame, frameOf, lineOf, type Series, xOf, yOf } from './scale.ts'
+import { areaOf, axisOf, type Frame, frameOf, lineOf, type Series, timeTicks, xOf, yOf } from './scale.ts'
 
 interface ChartProps {
   readonly title: string
@@ -16,7 +18,7 @@ interface ChartProps {
 
 const HEIGHT = 168
 /** Space for the axis labels. The placeholder has the same height, so that the layout does not shift. */
-const MARGINS = 20
+const MARGINS = 38
 const TABLE_ROWS = 12
 
 export function Chart({ title, note, series, text, height = HEIGHT }: ChartProps): JSX.Element {
@@ -69,11 +71,20 @@ function Lines({
 }) {
   const { width, height, end } = frame
   const { step } = axisOf(end)
+  const offsetMs = zone.value === 'utc' ? 0 : -new Date(frame.toMs).getTimezoneOffset() * 60_000
   const marks = Array.from({ length: Math.round(end / step) + 1 }, (_, index) => index * step)
   return (
     <svg width={width} height={height + MARGINS} viewBox={`0 -16 ${width} ${height + MARGINS}`} aria-hidden="true">
       {marks.map((mark) => (
         <line key={mark} class="grid" x1={0} x2={width} y1={yOf(frame, mark)} y2={yOf(frame, mark)} />
+      ))}
+      {timeTicks(frame, offsetMs).map(({ atMs, label }) => (
+        <g key={atMs} transform={`translate(${xOf(frame, atMs)})`}>
+          <line class="grid" y2={height + 4} />
+          <text class="axis time" y={height + 17}>
+            {label}
+          </text>
+        </g>
       ))}
       <path class="area" d={areaOf(frame, series[0]?.points ?? [])} />
       {series.map(({ name, colour, points }) => (

@@ -1,9 +1,16 @@
 /** Converts the API's samples to chart series. */
+
 import type { Counted, Rate } from '../../state/api-types.ts'
+import { durationText } from '../../text/times.ts'
 import { type Point, ratesOf, type Series } from './scale.ts'
 
-/** In seconds. */
-export const RANGES = { minute: { age: 60, step: 5 }, 'ten minutes': { age: 600, step: 5 } } as const
+/** In seconds, shortest first. The steps match the resolution that the node keeps. */
+export const RANGES = {
+  minute: { age: 60, step: 5 },
+  'ten minutes': { age: 600, step: 5 },
+  hour: { age: 3_600, step: 60 },
+  day: { age: 86_400, step: 300 },
+} as const
 export type RangeName = keyof typeof RANGES
 
 export function historyQuery(groups: readonly string[], range: RangeName): Readonly<Record<string, number>> {
@@ -14,6 +21,10 @@ export function historyQuery(groups: readonly string[], range: RangeName): Reado
       [`${group}_incr`, step],
     ]),
   )
+}
+
+export function rateNote(range: RangeName): string {
+  return `averaged over ${durationText(RANGES[range].step * 1000)}`
 }
 
 /** Returns the points oldest first. */

@@ -1,4 +1,4 @@
-/** The time range of the charts, stored in the URL. */
+/** The time range of the charts, stored in the URL. `longest` is how much history the node keeps for the page's object. */
 import type { JSX } from 'preact'
 import { address } from '../../state/address-bar.ts'
 import { AddressChoice } from '../page-head.tsx'
@@ -6,12 +6,15 @@ import { RANGES, type RangeName } from './history.ts'
 
 const PRESET = 'ten minutes'
 
-export function rangeOf(): RangeName {
-  const asked = address.value.query['range'] ?? PRESET
-  return Object.hasOwn(RANGES, asked) ? (asked as RangeName) : PRESET
+function rangesUpTo(longest: RangeName): readonly RangeName[] {
+  return (Object.keys(RANGES) as RangeName[]).filter((name) => RANGES[name].age <= RANGES[longest].age)
 }
 
-export function RangeChoice(): JSX.Element {
-  const values = Object.keys(RANGES).map((name) => [name, `last ${name}`] as const)
+export function rangeOf(longest: RangeName = PRESET): RangeName {
+  return rangesUpTo(longest).find((name) => name === address.value.query['range']) ?? PRESET
+}
+
+export function RangeChoice({ longest = PRESET }: { readonly longest?: RangeName }): JSX.Element {
+  const values = rangesUpTo(longest).map((name) => [name, `last ${name}`] as const)
   return <AddressChoice name="range" label="Time range" preset={PRESET} values={values} />
 }

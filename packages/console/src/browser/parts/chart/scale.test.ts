@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { axisOf, frameOf, lineOf, ratesOf } from './scale.ts'
+import { axisOf, frameOf, lineOf, ratesOf, timeTicks } from './scale.ts'
 
 test('axes end at round numbers above the largest value', () => {
   for (const largest of [0.3, 1, 7, 99, 4_377, 1_234_567]) {
@@ -30,4 +30,12 @@ test('a sample that came late is no pause', () => {
     ratesOf(values.map((value, index) => ({ atMs: index * 1_000, value }))).map(({ value }) => value)
   expect(rates([0, 10, 10, 30, 40, 40])).toEqual([10, 10, 10])
   expect(rates([0, 10, 10, 10, 20])).toEqual([10, 0, 0, 10]) // A real one.
+})
+
+test('the time axis has labels at round local times, as many as fit', () => {
+  const labels = (seconds: number, offsetMs: number) =>
+    timeTicks({ fromMs: 0, toMs: seconds * 1000, width: 400, height: 100, end: 1 }, offsetMs).map(({ label }) => label)
+  expect(labels(60, 0)).toEqual(['00:00:15', '00:00:30', '00:00:45'])
+  expect(labels(600, 0)).toEqual(['00:02', '00:04', '00:06', '00:08'])
+  expect(labels(86_400, 5.5 * 3_600_000)).toEqual(['12:00', '18:00', '00:00'])
 })

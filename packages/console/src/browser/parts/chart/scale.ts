@@ -23,6 +23,26 @@ export function axisOf(largest: number): { readonly end: number; readonly step: 
   return { end: Math.ceil(largest / step - 1e-9) * step, step }
 }
 
+const TICK_STEPS_S = [5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 10_800, 21_600, 43_200]
+/** The space that one time label needs. */
+const TICK_WIDTH = 72
+
+/** Round times for the labels of the time axis. `offsetMs` is the time zone's offset from UTC. */
+export function timeTicks(
+  { fromMs, toMs, width }: Frame,
+  offsetMs: number,
+): { readonly atMs: number; readonly label: string }[] {
+  const leastMs = ((toMs - fromMs) * TICK_WIDTH) / width
+  const stepMs = (TICK_STEPS_S.find((seconds) => seconds * 1000 >= leastMs) ?? 86_400) * 1000
+  const ticks = []
+  // A centred label must not be cut off at either edge.
+  const firstMs = Math.ceil((fromMs + leastMs / 2 + offsetMs) / stepMs) * stepMs - offsetMs
+  for (let atMs = firstMs; atMs <= toMs - leastMs / 2; atMs += stepMs) {
+    ticks.push({ atMs, label: new Date(atMs + offsetMs).toISOString().slice(11, stepMs < 60_000 ? 19 : 16) })
+  }
+  return ticks
+}
+
 export interface Frame {
   readonly fromMs: number
   readonly toMs: number

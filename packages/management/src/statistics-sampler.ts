@@ -1,0 +1,108 @@
+/**
+ * Records the history behind the charts from the moment the node starts: a day for the cluster and its nodes, and an
+ * hour for queues. Every node samples the whole cluster with the same peer queries as a request, so any node can serve
+ * the history, it survives a change of queue leader, and older nodes are included. Nothing is done per message.
+ */
+import type { Log } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import { type NodeControl, type NodeTotals, type Place, queueNumbers } from '@warren/operations'
+import { lengthsOf, messageCounters, nodeFacts, OVERVIEW, sumOf } from './answers/cluster-counters.ts'
+import { churn, nodeJson } from './answers/node-json.ts'
+import { hasActivity, queueCounters, queueKey, queueLengths } from './answers/queue-json.ts'
+import { DAY_MS, HOUR_MS, INTERVAL_MS, Rates } from './answers/rates.ts'
+
+/**
+ * Queues are sampled in turn, so that the CPU time per tick does not depend on their number. This also bounds the
+ * memory: an hour has at most 720 ticks, or 360,000 queue samples.
+ */
+const QUEUES_PER_TICK = 500
+/** Each node visits all of its queues and channels to sum them. A larger cluster is therefore sampled less often. */
+const OBJECTS_PER_TICK = 5_000
+
+export class StatisticsSampler {
+  readonly rates: Rates
+  readonly #node: NodeControl
+  readonly #log: Log
+  /** The queues of the current round, of which the first `#sampledCount` have been sampled. */
+  #round: readonly QueueRecord[] = []
+  #sampledCount = 0
+  #ticksUntilCluster = 0
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(node: NodeControl, log: Log, now: () => number = Date.now) {
+    this.#node = node
+    this.#log = log
+    this.rates = new Rates(now)
+  }
+
+  /** Does nothing if the sampler is already running. */
+  start(): void {
+    // Timers can fire a millisecond early, and `Rates` would ignore such a sample.
+    this.#timer ??= setTimeout(() => void this.#tick(), INTERVAL_MS + 5).unref()
+  }
+
+  stop(): void {
+    clearTimeout(this.#timer)
+    this.#timer = undefined
+  }
+
+  /** Takes one sample. Does nothing while the application is stopped. */
+  async sample(): Promise<void> {
+    const app = this.#node.app()
+    if (app === undefined) return
+    const place = { node: this.#node, app }
+    await Promise.all([this.#sampleCluster(place), this.#sampleQueues(place)])
+  }
+
+  /** The next tick is only scheduled after this one, so that samples do not pile up behind an unresponsive node. */
+  async #tick(): Promise<void> {
+    await this.sample().catch((error: unknown) => this.#log.warn('statistics could not be sampled', { error }))
+    this.#timer?.refresh()
+  }
+
+  async #sampleCluster(place: Place): Promise<void> {
+    this.#ticksUntilCluster -= 1
+    if (this.#ticksUntilCluster > 0) return
+    const nodes = await nodeFacts(place)
+    for (const facts of nodes) {
+      nodeJson(facts, (key, counters) => {
+        this.rates.record(key, counters, DAY_MS)
+        return this.rates.of(key, counters)
+      })
+    }
+    const totals = nodes.flatMap((facts) => facts.totals ?? [])
+    const sum = (pick: (one: NodeTotals) => number): number => totals.reduce((count, one) => count + pick(one), 0)
+    const objects = this.#round.length + sum((one) => one.channels + one.connections)
+    this.#ticksUntilCluster = Math.ceil(objects / OBJECTS_PER_TICK)
+    // Without one running node's counters, the sums would dip now and show a false peak in the next sample.
+    if (nodes.some(({ member, totals }) => member.running && totals === undefined)) return
+    this.rates.record(OVERVIEW, { ...lengthsOf(sum), ...messageCounters(sum), ...sumOf(totals.map(churn)) }, DAY_MS)
+  }
+
+  async #sampleQueues(place: Place): Promise<void> {
+    const { metadata } = place.app
+    if (this.#sampledCount >= this.#round.length) this.#startRound([...metadata.queues()])
+    const due = this.#round.slice(this.#sampledCount, this.#sampledCount + QUEUES_PER_TICK)
+    this.#sampledCount += due.length
+    // A queue may have another leader than at the start of the round.
+    const queues = due
+      .flatMap(({ vhost, name }) => metadata.queue(vhost, name) ?? [])
+      .filter(({ leader }) => metadata.member(leader)?.running === true)
+    const numbers = await queueNumbers(place, queues, { contents: false, warnings: [] })
+    for (const queue of queues) {
+      const statistics = numbers.get(queue.uid)
+      if (statistics === undefined) continue
+      const counters = { ...queueLengths(statistics), ...queueCounters(statistics) }
+      // A queue that has never been used takes no memory.
+      if (hasActivity(counters) || this.rates.has(queueKey(queue)))
+        this.rates.record(queueKey(queue), counters, HOUR_MS)
+    }
+  }
+
+  #startRound(queues: readonly QueueRecord[]): void {
+    const existing = new Set(queues.map(({ uid }) => uid))
+    for (const queue of this.#round) if (!existing.has(queue.uid)) this.rates.forget(queueKey(queue))
+    this.#round = queues
+    this.#sampledCount = 0
+  }
+}
