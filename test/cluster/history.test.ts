@@ -31,7 +31,9 @@ async function historyOf(nodes: number, settings: string): Promise<readonly (rea
     const port = listeners.find(({ protocol }) => protocol === 'http')?.port
     const get = async (path: string, group: string): Promise<Response> => {
       const url = `http://127.0.0.1:${port}/api/${path}?${group}_age=600&${group}_incr=5&disable_stats=false`
-      return (await fetch(url, { headers: { authorization: `Basic ${btoa('guest:guest')}` } })).json() as Promise<Response>
+      return (
+        await fetch(url, { headers: { authorization: `Basic ${btoa('guest:guest')}` } })
+      ).json() as Promise<Response>
     }
     return [
       (await get('overview', 'lengths')).queue_totals['messages_details'],
@@ -48,9 +50,10 @@ test.concurrent('the first request already gets the history of the cluster, of a
   for (const samples of await historyOf(2, '')) expect(samples.slice(0, 2)).toEqual([1, 1])
 })
 
-test.concurrent.each(['management.disable_stats = true', 'management_agent.disable_metrics_collector = true', 'management.rates_mode = none'])(
-  'no history is recorded with %s',
-  async (setting) => {
-    expect(await historyOf(1, `${setting}\n`)).toEqual([[1], [1], [1]])
-  },
-)
+test.concurrent.each([
+  'management.disable_stats = true',
+  'management_agent.disable_metrics_collector = true',
+  'management.rates_mode = none',
+])('no history is recorded with %s', async (setting) => {
+  expect(await historyOf(1, `${setting}\n`)).toEqual([[1], [1], [1]])
+})

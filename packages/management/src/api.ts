@@ -1,6 +1,5 @@
 /** Routes a request, authenticates and authorises the caller, and sends the response. Loaded on the first request. */
 
-import type { StatisticsSampler } from './statistics-sampler.ts'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { siteVersion } from '@warren/console'
 import type { Log, VhostName } from '@warren/kernel'
@@ -29,12 +28,13 @@ import { consoleFile } from './pages/console-file.ts'
 import { firstAdministrator } from './pages/first-administrator.ts'
 import { movedTo, pageAt } from './pages/pages.ts'
 import { RESOURCES, ROUTES_BY_TAG } from './route-table.ts'
+import type { StatisticsSampler } from './statistics-sampler.ts'
 
 export interface ApiOptions extends SessionOptions {
-/** Shared by the HTTP and HTTPS listeners. */
-readonly sampler: StatisticsSampler
-/** False if statistics are disabled. Rates are then only sampled by the requests that read them. */
-readonly recordsHistory: boolean
+  /** Shared by the HTTP and HTTPS listeners. */
+  readonly sampler: StatisticsSampler
+  /** False if statistics are disabled. Rates are then only sampled by the requests that read them. */
+  readonly recordsHistory: boolean
   readonly node: NodeControl
   readonly log: Log
   readonly bodyBytesMax: number

@@ -4,8 +4,8 @@ import { type Job, placeOf, progressText, skippedWords } from './move-text.ts'
 test('what would stay is told with its reason', () => {
   const skipped = { no_origin: 2, gone: 0, unroutable: 1, refused: 0 }
   expect(skippedWords({ targets: [], scanned: 3, end: true, skipped })).toEqual([
-    '2 messages never died anywhere, so there is no place to send them back to',
-    '1 message would reach no queue',
+    '2 messages will be skipped: never dead-lettered',
+    '1 message will be skipped: unroutable',
   ])
 })
 
@@ -27,6 +27,6 @@ test('a job tells how far it is, and why it failed', () => {
     started: 0,
     ended: 1,
   }
-  expect(progressText(job)).toBe('1,200 of 5,000, 3 came back, another node leads the queue')
+  expect(progressText(job)).toBe('1,200 of 5,000, 3 requeued, another node leads the queue')
   expect([placeOf(job), placeOf({ to: { kind: 'queue', name: 'q' } })]).toEqual(['original queue', 'queue q'])
 })
