@@ -74,7 +74,7 @@ export class Api {
     this.#node = options.node
     this.#log = options.log
     this.#options = options
-this.#rates = options.sampler.rates
+    this.#rates = options.sampler.rates
     const cipher = new CookieCipher(options.secret)
     this.#sessions = new Sessions(options, cipher)
     this.#signIn = new SignIn(options, this.#sessions, cipher)
@@ -109,7 +109,6 @@ this.#rates = options.sampler.rates
     if (cookie !== undefined) response.setHeader('set-cookie', cookie)
     return send(withSecurityHeaders(answer, this.#options.securityHeaders), request, response)
   }
-
 
   #failure(error: unknown, { method, url, headers: asked }: IncomingMessage): Answer {
     if (!(error instanceof HttpRefusal)) {

@@ -3,7 +3,7 @@
 import { Oauth2Provider } from '@warren/auth-backends'
 import type { Config, TlsPort } from '@warren/config'
 import { errorMessage, type Log } from '@warren/kernel'
-import { HttpServer, type HttpsOptions, type RequestFact, type SetupLink , StatisticsSampler } from '@warren/management'
+import { HttpServer, type HttpsOptions, type RequestFact, type SetupLink, StatisticsSampler } from '@warren/management'
 import type { ListenerSnapshot, NodeControl } from '@warren/operations'
 import { CertificateKeeper, guardedOptions, guardTls, httpSocketsMax, NODE_CLOCK, openWhenFree } from '@warren/platform'
 import { LineFiles } from '../auditing/line-files.ts'
@@ -63,7 +63,7 @@ export async function openHttpPorts(
   const provider = config.singleSignOn && new Oauth2Provider(config.singleSignOn, { clock: NODE_CLOCK, log })
   const answering = {
     ...config.httpAnswers,
-sampler: new StatisticsSampler(node, log),
+    sampler: new StatisticsSampler(node, log),
     bodyBytesMax: config.httpBodyBytesMax,
     secret,
     audited,
