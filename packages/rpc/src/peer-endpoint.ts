@@ -1,6 +1,7 @@
 /**
- * A node's end of everything that is said between nodes and by ctl: one port, the lanes, the control service. Lives as long
- * as the process; the application comes and goes by `setIdentity`, the lanes' listeners and `setPeers`.
+ * A node's endpoint for other nodes and for ctl: one port, the lanes and the control service. It lives as long as the
+ * process. Each start and stop of the application is signalled through `setIdentity`, the lanes' listeners and
+ * `setPeers`.
  */
 import type { ControlLanes, DataLanes, PeerIdentity } from '@warren/cluster'
 import type { Log } from '@warren/kernel'
@@ -20,14 +21,14 @@ export interface PeerEndpointOptions {
   readonly host: string | undefined
   /** 0: the system chooses, see `port`. */
   readonly port: number
-  /** It may get another secret later; or the bytes of the cookie file. */
+  /** A Cookie, whose secret may change later, or the bytes of the cookie file. */
   readonly cookie: Cookie | Uint8Array
   /** Absent: plain connections only. Present: TLS only, both sides with certificates. */
   readonly tls?: TlsIdentity | undefined
   readonly identity: PeerIdentity
   readonly controlHandler: ControlHandler
   readonly log: Log
-  /** A peer that answers nothing is noticed within twice this time. Default: a second. */
+  /** An unresponsive peer is detected within twice this time. Default: one second. */
   readonly keepaliveMs?: number
   /** See `PeerIdentity`. */
   readonly patterns?: string | undefined
@@ -39,7 +40,7 @@ export class PeerEndpoint {
   readonly #dataLanes: GrpcDataLanes
   #identity: PeerIdentity
 
-  /** Rejects when the port cannot be had. */
+  /** Rejects when the port cannot be opened. */
   static async open(options: PeerEndpointOptions): Promise<PeerEndpoint> {
     const log = options.log.scope('cluster')
     const cookie = options.cookie instanceof Cookie ? options.cookie : new Cookie(options.cookie)
@@ -145,13 +146,13 @@ function refusalOf(purpose: Purpose, controlLanes: ControlLanes, dataLanes: Data
 const TOLD_MAX = 100
 
 /**
- * Which queues a policy is for, and what a permission allows, each node decides by itself: with another version of the library that
- * matches patterns it may decide otherwise, and the replicas part without anybody noticing. So it is told who has one.
+ * Warns about peers with another version of the pattern library. Each node matches policies and permissions by itself,
+ * so with different versions the replicas could diverge unnoticed.
  */
 export class PatternCheck {
   readonly #own: string | undefined
   readonly #log: Log
-  /** The versions that were told, by node: one line for each, not one for each connection. */
+  /** The versions that have been logged, by node, so that reconnecting does not repeat the warning. */
   readonly #told = new Map<string, string>()
 
   constructor(own: string | undefined, log: Log) {

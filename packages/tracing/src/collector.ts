@@ -59,7 +59,7 @@ export class Collector {
   }
 }
 
-/** Reads the body of a collector's successful response (`ExportTraceServiceResponse`), which may still reject spans. */
+/** The body of a collector's successful response (`ExportTraceServiceResponse`), which may still reject spans. */
 import protobuf from 'protobufjs/minimal.js'
 
 export interface PartialSuccess {

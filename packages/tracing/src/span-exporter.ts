@@ -1,6 +1,7 @@
 /**
- * Sends the spans of this node to a collector, in batches, one at a time. A collector that is slow, away or refuses costs spans: as many wait
- * as there is room for, the others are lost and counted, and the log says so once until it is over. Nothing here ever holds up a message.
+ * Sends this node's spans to a collector, one batch at a time. If the collector is slow, down or refuses them, spans
+ * wait in a bounded buffer. The rest are dropped and counted, with one log line per outage. Exporting never delays a
+ * message.
  */
 import type { Span, SpanSink } from '@warren/broker'
 import { type TracingConfig, VERSION } from '@warren/config'
@@ -12,13 +13,13 @@ import type { Sender } from './sender.ts'
 
 /** Some 10 MB. */
 const WAITING_MAX = 8_192
-/** Written in a few milliseconds, for clients wait meanwhile. */
+/** A batch of this size is encoded in a few milliseconds, during which clients wait. */
 const BATCH_MAX = 256
 const GATHERING_MS = 1_000
 const ATTEMPTS_MAX = 5
 const PAUSE_MS = 1_000
 const QUOTED_LENGTH_MAX = 200
-/** For what is left when the node stops. */
+/** How long a stopping node tries to send the remaining spans. */
 const FAREWELL_MS = 2_000
 
 export interface SpanCounts {
@@ -30,7 +31,7 @@ export interface SpanExporterOptions {
   readonly config: TracingConfig
   readonly sender: Sender
   readonly log: Log
-  /** For tests: in place of a second each. */
+  /** Replaces the one-second intervals in tests. */
   readonly pauseMs?: number
 }
 
@@ -44,9 +45,9 @@ export class SpanExporter implements SpanSink {
   /** Ends the pause under way. */
   #hurry: (() => void) | undefined = undefined
   #isStopping = false
-  /** The node stops, and its collector does not answer. */
+  /** Set when the node stops and the collector does not respond. */
   #hasGivenUp = false
-  /** Spans lost since the log said that there is trouble; undefined while there is none. */
+  /** Spans lost since the outage was logged, or undefined while there is no outage. */
   #lostInTrouble: number | undefined = undefined
 
   constructor(options: SpanExporterOptions) {
@@ -69,7 +70,7 @@ export class SpanExporter implements SpanSink {
     this.#lose(1)
   }
 
-  /** Sends what is left, as far as that is quick. */
+  /** Sends the remaining spans, if that is quick. */
   async stop(): Promise<void> {
     this.#isStopping = true
     this.#hurry?.()
@@ -122,12 +123,12 @@ export class SpanExporter implements SpanSink {
         this.#lose(batch.length)
         return
       }
-      // Not all nodes at the same time.
+      // Jitter, so that the nodes do not all retry at once.
       await this.#pause(Math.max(answer.afterMs, this.#pauseMs * 2 ** (attempt - 1) * (0.5 + Math.random())))
     }
   }
 
-  /** The files of its TLS are read when there is something to send. */
+  /** The TLS files are read only when there is something to send. */
   async #ask(body: Uint8Array): Promise<CollectorAnswer> {
     try {
       this.#collector ??= new Collector(this.#options.config)
@@ -174,7 +175,7 @@ export interface SpanOutlet extends SpanSink {
   stop(): Promise<void>
 }
 
-/** Who takes the spans of a node: its exporter, or nobody, who says so. */
+/** Returns the exporter, or a sink that drops spans with a warning if no collector is configured. */
 export function openExporter(
   config: TracingConfig | undefined,
   { name, log }: { readonly name: NodeName; readonly log: Log },
@@ -184,7 +185,7 @@ export function openExporter(
   return new SpanExporter({ config, log, sender: { name: 'warren', version: VERSION, attributes } })
 }
 
-/** A policy wants traces, and the configuration names no collector: whoever looks for them finds out why there are none. */
+/** Warns once that a policy enables tracing although no collector is configured. */
 class NoCollector implements SpanOutlet {
   readonly counts = { sent: 0, lost: 0 }
   readonly #log: Log

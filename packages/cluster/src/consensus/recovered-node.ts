@@ -4,11 +4,11 @@ import { decodeProposal, FORCED_LINEAGE_FLAG, FOUNDING_LINEAGE, Metadata } from 
 import { RaftNode } from '@warren/raft'
 import type { RaftRecovery } from '../interfaces/raft-store.ts'
 
-/** Its Raft server, with what the store has behind the snapshot. */
+/** Creates the Raft node from the snapshot and the entries after it. */
 export function raftNodeOf(id: NodeId, recovery: RaftRecovery, random: Random): RaftNode {
   const { snapshot, hardState, entries } = recovery
   const snapshotIndex = snapshot?.index ?? 0
-  const covered = Math.max(0, snapshotIndex + 1 - (entries[0]?.index ?? 0)) // They follow on one another.
+  const covered = Math.max(0, snapshotIndex + 1 - (entries[0]?.index ?? 0)) // Entries have no gaps.
   return new RaftNode({
     id,
     configuration: snapshot?.configuration ?? { voters: [], learners: [] },
@@ -21,12 +21,12 @@ export function raftNodeOf(id: NodeId, recovery: RaftRecovery, random: Random): 
   })
 }
 
-/** The store is as new. */
+/** Whether the store is empty. */
 export function isBlank({ snapshot, entries }: RaftRecovery): boolean {
   return snapshot === undefined && entries.length === 0
 }
 
-/** That the log goes through, oldest first. What an applied entry did to the metadata an unapplied one may still do. */
+/** The lineages that the log passes through, oldest first, including those of entries that are not applied yet. */
 export function lineagesOf({ entries }: RaftRecovery, metadata: Metadata): readonly Lineage[] {
   const lineages: Lineage[] = [FOUNDING_LINEAGE, ...metadata.lineages.map(({ lineage }) => lineage)]
   for (const entry of entries.filter(({ kind, data }) => kind === 'configuration' && data.length > 0)) {

@@ -9,7 +9,10 @@ export interface RaftRecovery {
   /** Without a gap; those up to `snapshot.index` are ignored. */
   readonly entries: readonly Entry[]
   readonly snapshot: Snapshot | undefined
-  /** What the snapshot stands for, by who has decoded it already (in steps: a large one takes long). */
+  /**
+   * The decoded snapshot, if the caller has decoded it already. Decoding a large one takes long, so it is done in
+   * steps.
+   */
   readonly metadata?: Metadata
 }
 
@@ -34,8 +37,8 @@ export const BLANK_RECOVERY: RaftRecovery = {
 }
 
 /**
- * A ram node keeps its Raft log in memory only: it is a learner, so nobody counts on what it acknowledged, and after a
- * restart the leader begins anew with it. The entries themselves are in the RaftNode; nothing needs to be kept here.
+ * The store of a ram node. The node is a learner, so no quorum depends on its acknowledgements, and after a restart the
+ * leader replicates to it from the beginning. The entries are in the RaftNode, so nothing is kept here.
  */
 export class MemoryRaftStore implements RaftStore {
   readonly #timers: Timers

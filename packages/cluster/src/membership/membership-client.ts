@@ -1,4 +1,6 @@
-/** The joining side: one question to the seed. The node's application is stopped meanwhile; it starts as a member. */
+/**
+ * The requests that join, leave and list a cluster, and that remove a member. `membership-coordinator.ts` answers them.
+ */
 import { fail, type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
 import type { RaftNode } from '@warren/raft'
@@ -26,24 +28,25 @@ export type JoinError =
 
 export interface Joined {
   readonly kind: 'joined' | 'alreadyMember'
-  /** All members, the joiner too: keep them as the contacts to start with. */
+  /** All members, including the joining node. They are the contacts for its next start. */
   readonly members: readonly Peer[]
-  /** The history to follow: `MetadataServiceOptions.lineage` of the starts to come. */
+  /** The lineage to follow: `MetadataServiceOptions.lineage` for later starts. */
   readonly lineage: Lineage
 }
 
 const JOIN_TIMEOUT_MS = 10_000
 
 /**
- * `self.id` is the new identity, made for this cluster; `formerId` the one before. On success the caller wipes the node,
- * keeps `self.id` and the members, and starts the application. A join that failed may be tried again with the same id.
+ * Asks the seed to add this node, whose application is stopped. `self.id` is the new identity for this cluster, and
+ * `formerId` the previous one. On success the caller wipes the node, stores `self.id` and the members, and starts the
+ * application. A failed join may be retried with the same id.
  */
 export function joinCluster(
   options: {
     readonly lanes: Pick<ControlLanes, 'ask'>
     readonly self: LocalMember
     readonly formerId: NodeId
-    /** With its `id`, only that very node is asked: another one may have its address by now. */
+    /** If `id` is given, only that node may answer. Another node may have its address by now. */
     readonly seed: PeerAddress & { readonly id?: NodeId }
   },
   done: (joined: Result<Joined, JoinError>) => void,
@@ -79,9 +82,8 @@ export type LeaveError =
 const LEAVE_TIMEOUT_MS = 10_000
 
 /**
- * The leaving side of `reset`: the application is stopped, so another member is asked to take this node out.
- * Asks one contact after another. A node that is no member any more has left; a former member that was reset, and answers at its old
- * address, cannot say so.
+ * Asks one contact after another to remove this node, for `reset`. The answer "not a member" counts as success, unless
+ * it comes from a former member that was reset and still has its old address.
  */
 export function leaveCluster(
   options: { readonly lanes: Pick<ControlLanes, 'ask'>; readonly id: NodeId; readonly contacts: readonly Peer[] },
@@ -113,17 +115,16 @@ export function leaveCluster(
 }
 
 export type AskMembersError =
-  /** The one that was asked runs, and its cluster does not have this node. */
+  /** The seed is running, and this node is not a member of its cluster. */
   | { readonly kind: 'notMember' }
-  /** It runs, and has no majority to ask, or hears another side of a partition. */
+  /** The seed is running, but has no majority or can reach another side of a partition. */
   | { readonly kind: 'unavailable'; readonly text: string }
   | AskError
 
-const ASK_MS = 10_000 // It waits for its leader before it answers.
+const ASK_MS = 10_000 // The seed waits for its leader before it answers.
 
 /**
- * Who the members are, as a member says: asked by a node whose application is stopped, and whose own list may be old.
- * All members, the asking node too.
+ * Asks the seed for all members, including this node, whose application is stopped and whose own list may be outdated.
  */
 export function askMembers(
   options: { readonly lanes: Pick<ControlLanes, 'ask'>; readonly id: NodeId; readonly seed: PeerAddress },
@@ -149,14 +150,14 @@ export type ForgetError = LeaveRefusal | { readonly kind: 'unavailable'; readonl
 
 const FORGET_TIMEOUT_MS = 10_000
 
-/** The operator's way to take out a member that will not come back (forget_cluster_node). */
+/** Removes a member that will not come back (forget_cluster_node). */
 export function forgetMember(
   host: { readonly self: { readonly id: NodeId }; readonly node: RaftNode; readonly requests: PeerRequests },
   id: NodeId,
   done: (forgotten: Result<undefined, ForgetError>) => void,
 ): void {
   const question: LeaveQuestion = { id, isForget: true }
-  // Asked of ourselves: our own desk knows the way to the leader.
+  // The request goes to this node's own coordinator, which forwards it to the leader.
   host.requests.request(
     host.self.id,
     LEAVE,

@@ -147,10 +147,9 @@ export function formationOf(
 const NUMBERED = /^([^@]+@[^.]*-)(\d+)(.*)$/
 
 /**
- * Peer discovery in a Kubernetes StatefulSet without the Kubernetes API, as in RabbitMQ 4.1: the pod with the first
- * ordinal forms the cluster.
- * The peers that a new pod contacts. The first pod contacts the second, so that it rejoins the cluster after losing its
- * disk. Returns undefined if the node name has no ordinal.
+ * The peers that a new pod of a Kubernetes StatefulSet contacts, without the Kubernetes API, as in RabbitMQ 4.1. The
+ * pod with the first ordinal forms the cluster. It contacts the second, so that it rejoins after losing its disk.
+ * Returns undefined if the node name has no ordinal.
  */
 export function statefulSetPeers(self: NodeName, first: number): readonly NodeName[] | undefined {
   const [, head = '', number, tail = ''] = NUMBERED.exec(self) ?? []

@@ -1,13 +1,13 @@
 import { fail, ok } from '@warren/kernel'
 import type { SettingType } from './setting-type.ts'
 
-/** Warren's own version, and the RabbitMQ release that it gives itself out as unless the configuration says otherwise. */
+/** Warren's own version, and the RabbitMQ version that it reports unless the configuration says otherwise. */
 export const VERSION = '0.1.0'
 export const RABBITMQ_VERSION = '3.13.7'
 
 /**
- * What says which names a pattern matches. Members of a cluster need the same one, so its version is exact wherever it is asked for, and
- * written here: what is installed elsewhere has no folder of packages to look into.
+ * The library that matches patterns. All members of a cluster need the same version, so package.json pins it exactly.
+ * It is repeated here because an installed bundle has no package folders to read it from.
  */
 export const PATTERN_LIBRARY = 're2js 2.10.0'
 

@@ -1,6 +1,7 @@
 /**
- * Which queues that nobody consumes wait with their way home. A RabbitMQ that writes to hundreds of queues at once syncs each for a few messages,
- * and its clients wait for seconds behind them; so long backlogs go a few at a time.
+ * Decides which queues without consumers must wait before their backlog is moved. A RabbitMQ that writes to hundreds of
+ * queues at once syncs each for a few messages, which stalls its clients for seconds, so only a few long backlogs move
+ * at a time.
  */
 import { ok, type Result } from '@warren/kernel'
 import { type Place, queueNumbers } from '@warren/operations'
@@ -11,20 +12,23 @@ export interface Backlog {
   readonly key: string
   readonly messages: number
   readonly isConsumed: boolean
-  /** Its shovel points home. */
+  /** Whether its shovel already points to the migration's destination. */
   readonly isGoing: boolean
 }
 
 const AT_ONCE = 4
-/** One that has not become shorter for so long gives up its place: it may be refused there, or fed here. */
+/**
+ * A backlog that has not shrunk for this long loses its slot. The destination may be refusing it, or publishers
+ * refilling it.
+ */
 const STUCK_MS = 15_000
 
 export class BacklogTurns {
   readonly #going = new Map<string, { readonly least: number; readonly sinceMs: number }>()
-  /** Their consumers may be on the other side, and not be seen yet. */
+  /** The consumers of these queues may be on the other side and not be visible yet. */
   readonly #consumed = new Set<string>()
 
-  /** The keys of those that wait. One that goes is never held again. */
+  /** The keys of the queues that must wait. A queue that has started is never held again. */
   waiting(all: readonly Backlog[], nowMs: number): ReadonlySet<string> {
     for (const { key, isConsumed } of all) if (isConsumed) this.#consumed.add(key)
     const long = all.filter(({ key, messages }) => messages > SHORT_MAX && !this.#consumed.has(key))
@@ -44,16 +48,16 @@ export class BacklogTurns {
 /** Messages by `keyOf` vhost and queue. */
 export type Backlogs = ReadonlyMap<string, number>
 
-/** A RabbitMQ on two cores hands them out in a third of a second. */
+/** RabbitMQ on two cores delivers this many messages in a third of a second. */
 const UNDER_WAY_MAX = 4_000
 const PREFETCH_MIN = 20
-/** The prefetch count of any shovel: a queue that holds no more is through at once. */
+/** The default prefetch count of a shovel. A queue with no more messages than this is moved at once. */
 export const SHORT_MAX = 1_000
 
 /**
- * How many messages the shovel of a queue may have under way from the RabbitMQ. Whatever clients ask of the RabbitMQ waits behind all of them, so queues that
- * nobody consumes share a small number, each by what it holds: they are through at about the same time.
- * Of queues that nobody consumes; those that are not named need no share.
+ * How many unacknowledged messages the shovel of each queue without consumers may take from RabbitMQ. Clients' requests
+ * wait behind all of them, so these queues share a small total in proportion to their length, and finish at about the
+ * same time. Queues that are not in the result need no share.
  */
 export function backlogShares(idle: Backlogs): ReadonlyMap<string, number> {
   const long = [...idle].filter(([, messages]) => messages > SHORT_MAX)

@@ -1,4 +1,7 @@
-/** The definitions of a RabbitMQ as they can be here: what has another form gets it, what has no place is left out, and both are told. */
+/**
+ * Adapts RabbitMQ's definitions for Warren. Objects that need another form are translated, unsupported ones are
+ * skipped, and both are reported.
+ */
 
 import { isDeepStrictEqual } from 'node:util'
 import { tableToPlain } from '@warren/codec'
@@ -111,10 +114,13 @@ function noted(
   return policies
 }
 
-/** What this cluster would say to it in a vhost that it has: its own may be yet to come. */
+/**
+ * The error with which this cluster would refuse the object. It is tried in an existing vhost, because its own may not
+ * exist yet.
+ */
 function refusal({ place, metadata }: Adaption, section: Section, item: JsonObject): DomainError | undefined {
   const [trialVhost] = metadata.vhosts()
-  const options = { vhost: trialVhost?.name as VhostName, isCopy: true } // Of a cluster without vhosts all are refused.
+  const options = { vhost: trialVhost?.name as VhostName, isCopy: true } // A cluster without vhosts refuses every object.
   // The comparison that follows reports an object that cannot be read.
   const read = commandsFor(place, section, { ...item, name: TRIAL }, options)
   for (const command of read.ok ? read.value.commands : []) {
@@ -134,13 +140,16 @@ function fitting(adaption: Adaption, kind: 'queue' | 'exchange', items: readonly
   })
 }
 
-/** With its type as the argument by which it is known here; and spelled as the queue here is, if that is the same one. */
+/**
+ * Adds the queue type as an argument. If an equivalent queue exists in Warren, uses that queue's spelling of the
+ * arguments.
+ */
 function withOwnArguments({ metadata, version }: Adaption, queue: JsonObject): JsonObject {
   const type = typeOf(queue)
   const given = type === 'classic' ? argumentsOf(queue) : { ...argumentsOf(queue), 'x-queue-type': type }
   const present = metadata.queue(queue['vhost'] as VhostName, queue['name'] as QueueName) // Looked up.
   const own = present === undefined ? given : (tableToPlain(present.arguments, BigInt) as JsonObject)
-  // RabbitMQ 4 names the type of every queue, and has not been given what it refuses.
+  // RabbitMQ 4 exports the type of every queue, and lacks the arguments that it refuses.
   const essence = (all: JsonObject): JsonObject =>
     Object.fromEntries(
       Object.entries({ 'x-queue-type': 'classic', ...all }).filter((entry) => !isRefusedArgument(version, type, entry)),
@@ -148,12 +157,12 @@ function withOwnArguments({ metadata, version }: Adaption, queue: JsonObject): J
   return { ...queue, arguments: isDeepStrictEqual(essence(own), essence(given)) ? own : given }
 }
 
-/** The export of RabbitMQ 4 has those too that a broker makes itself. */
+/** The export of RabbitMQ 4 also contains the objects that a broker creates itself. */
 function isDeclared({ name }: JsonObject): boolean {
   return name !== '' && !String(name).startsWith('amq.')
 }
 
-/** Such as that of RabbitMQ's log. */
+/** For example the exchange of RabbitMQ's log. */
 function isUnknownBuiltIn(metadata: Metadata, name: string): boolean {
   if (isDeclared({ name })) return false
   return ![...metadata.vhosts()].some((vhost) => metadata.exchange(vhost.name, name as ExchangeName)) // Looked up.

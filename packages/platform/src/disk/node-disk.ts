@@ -11,9 +11,12 @@ import { whenDescriptorFree } from '../resources/file-descriptors.ts'
 import { freeDiskSpace } from '../resources/free-disk-space.ts'
 import { fileError, RoomWaiter, readError } from './disk-trouble.ts'
 
-/** Zeroes go to the disk in pieces of this size, each synced: a sync of messages waits behind one of them, not behind a segment. */
+/**
+ * Zeroes are written and synced in pieces of this size, so that a sync of messages waits behind one piece and not a
+ * whole segment.
+ */
 const ZERO_BYTES = 512 * 1024
-/** What takes longer than this is waited for before long: the rest goes in larger pieces. */
+/** If preallocation takes longer than this, the file will soon be needed, so the rest is written in larger pieces. */
 const ZERO_HURRY_MS = 500
 const ZERO_HURRY_BYTES = 4 * 1024 * 1024
 const TEMPORARY = '.tmp'
@@ -23,14 +26,15 @@ const readWhole = whenDescriptorFree((path: string) => readFile(path))
 const listEntries = whenDescriptorFree((path: string) => readdir(path, { withFileTypes: true }))
 
 export class NodeDisk implements Disk {
-  /** Of it and of all directories below it. */
+  /** Covers this directory and all directories below it. */
   readonly counts: DiskCounts
   readonly #path: string
   readonly #room: RoomWaiter
 
   /**
-   * Makes the directory when it is absent; removes what a crash left of replacements under way. Its names, and its own, are durable
-   * then: the process before may have ended between a rename and its sync. `log` is told when there is no room.
+   * Creates the directory if it is absent, and removes the temporary files that a crash left. Afterwards its entries
+   * and its own name are durable: the previous process may have ended between a rename and its sync. A full disk is
+   * reported to `log`.
    */
   static open(path: string, log?: Log): Promise<NodeDisk> {
     return NodeDisk.#open(path, new RoomWaiter(log), new DiskCounts())
@@ -98,7 +102,7 @@ export class NodeDisk implements Disk {
       }
       await rename(temporary, target)
     } catch (error) {
-      await rm(temporary, { force: true }) // The little that was left is for others.
+      await rm(temporary, { force: true }) // Frees the remaining disk space for other files.
       throw fileError(target, error)
     }
     await this.syncDirectory()
@@ -126,7 +130,7 @@ export class NodeDisk implements Disk {
   }
 }
 
-/** Elsewhere it is not all that `fdatasync` does there: on macOS the drive's cache would not be flushed. */
+/** On other systems O_DSYNC does less than `fdatasync`: on macOS it would not flush the drive's cache. */
 const SYNCED_WRITES = process.platform === 'linux' ? constants.O_DSYNC : 0
 
 interface OpenFile {
@@ -137,8 +141,8 @@ interface OpenFile {
 }
 
 /**
- * Writes go through a second descriptor, with O_DSYNC: each is durable when it is done, by the same steps of the file system as
- * write and fdatasync, for one hop to the thread pool instead of two. Each of ours is synced anyway.
+ * Writes use a second descriptor with O_DSYNC. Each is durable on completion, like a write and an fdatasync, but needs
+ * one trip to the thread pool instead of two. Every write of the logs is synced anyway.
  */
 class NodeDiskFile implements DiskFile {
   readonly name: string
@@ -146,9 +150,12 @@ class NodeDiskFile implements DiskFile {
   readonly #handle: FileHandle
   readonly #writing: FileHandle
   readonly #counts: DiskCounts
-  /** Counts what may have left something that is not durable: at first, what a process before this one wrote. */
+  /**
+   * Counts the operations that may have left data that is not durable, starting with the writes of the previous
+   * process.
+   */
   #soiled = 1
-  /** Up to here of these has been synced. */
+  /** How many of those operations have been synced. */
   #cleaned = 0
   #writesUnderWay = 0
 
@@ -212,7 +219,7 @@ class NodeDiskFile implements DiskFile {
 
   async preallocate(bytes: number): Promise<void> {
     const from = await this.size()
-    // To find out by filling it would take from others the little that is left: this log's last blocks, Raft's.
+    // Finding out by filling the disk would take the remaining space from this log's last blocks and from Raft's log.
     if (bytes - from > ZERO_BYTES && bytes - from > (await freeBytes(this.#path))) {
       throw new DiskFullError(`${this.#path}: no room for ${bytes - from} more bytes`, { cause: NO_SPACE })
     }
@@ -220,7 +227,7 @@ class NodeDiskFile implements DiskFile {
     try {
       await this.#fillWithZeroes(from, bytes)
     } catch (error) {
-      await this.#handle.truncate(from) // The little that was left is for others.
+      await this.#handle.truncate(from) // Frees the remaining disk space for other files.
       throw fileError(this.#path, error)
     }
   }
@@ -250,10 +257,10 @@ class NodeDiskFile implements DiskFile {
   }
 }
 
-/** As the system would say it. */
+/** The error that the operating system would report. */
 const NO_SPACE = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' })
 
-/** What this process may take of the file system. */
+/** The free space that is available to this process. */
 async function freeBytes(path: string): Promise<number> {
   const space = await freeDiskSpace(path)
   if (space === undefined) return Number.POSITIVE_INFINITY
@@ -266,7 +273,7 @@ function lengthOf(buffers: readonly Uint8Array[]): number {
   return bytes
 }
 
-/** With its metadata. */
+/** Syncs the file's data and metadata. */
 async function syncWhole(handle: FileHandle, counts: DiskCounts): Promise<void> {
   const startedMs = performance.now()
   await handle.sync()
@@ -287,7 +294,10 @@ function rest(buffers: readonly Uint8Array[], written: number): Uint8Array[] {
   return remaining
 }
 
-/** Where a directory cannot be read (one above ours), or the file system knows no sync of one (EINVAL), nothing more can be done. */
+/**
+ * Does nothing if the directory cannot be read (a parent of ours), or if the file system cannot sync directories
+ * (EINVAL).
+ */
 async function syncDirectoryAt(path: string, counts: DiskCounts): Promise<void> {
   let handle: FileHandle
   try {

@@ -10,9 +10,9 @@ export interface LogSink {
   write(line: string): void
 }
 
-/** What can be asked of the log and changed while it is written. */
+/** The part of the log that can be read and changed at run time. */
 export class LogControl {
-  /** The least important sort of event that is logged. */
+  /** The lowest level that is logged. */
   level: LogLevel
   readonly recent = new RecentLines()
 
@@ -21,13 +21,13 @@ export class LogControl {
   }
 }
 
-/** The names of the nodes that this process has heard of, by their ids. */
+/** The names of the nodes that this process knows, by id. */
 export class NodeNames {
   readonly #names = new Map<string, string>()
 
   learn(nodes: Iterable<{ readonly id: string; readonly name: string }>): void {
     for (const { id, name } of nodes) {
-      this.#names.delete(id) // So that the first in the map is who was heard of longest ago.
+      this.#names.delete(id) // Keeps the least recently seen node first in the map.
       this.#names.set(id, name)
     }
     for (const id of this.#names.keys()) {
@@ -36,7 +36,7 @@ export class NodeNames {
     }
   }
 
-  /** Node ids in the fields of an event, as names; beside the `node` that it is about, an `id` is meant as such. */
+  /** Replaces node ids in an event's fields with names. An `id` field next to a `node` field stays an id. */
   shown(name: string, value: unknown, fields: LogFields): unknown {
     if (name === 'id' && 'node' in fields) return value
     if (Array.isArray(value)) return value.map((item) => this.#nameOf(item))
@@ -49,21 +49,21 @@ export class NodeNames {
 }
 
 export interface LogOptions {
-  /** Or, where it may change, `control`. */
+  /** A fixed level. Use `control` for one that may change. */
   readonly level?: LogLevel
   readonly control?: LogControl
   readonly format: LogFormat
-  /** Of scopes that have a level of their own. */
+  /** The levels of scopes that have their own. */
   readonly scopeLevels?: Readonly<Record<string, LogLevel>>
   /** Fields that every line carries; the node's name. */
   readonly base?: LogFields
-  /** By which node ids become names: people know no others. */
+  /** Translates node ids into the names that operators know. */
   readonly names?: NodeNames
   /** Standard output when absent. */
   readonly sink?: LogSink
 }
 
-/** Nodes that are no more are forgotten some time. */
+/** Beyond this number, the least recently seen nodes are forgotten. */
 const NAMES_MAX = 1000
 
 /** Fields that hold the line itself: an event's own fields of these names get a trailing underscore. */
@@ -83,7 +83,7 @@ export function openLog(options: LogOptions): Log {
   }
   const logger: Logger = pino(
     {
-      level: LEAST, // PinoLog drops what is not wanted: that can change.
+      level: LEAST, // PinoLog filters, because the level can change.
       base: options.base === undefined ? {} : { ...options.base },
       timestamp: stdTimeFunctions.isoTime,
       messageKey: 'text',
@@ -170,17 +170,17 @@ function showText(text: string): string {
 }
 
 const LINES_MAX = 2_000
-/** Characters of a line that are kept. */
+/** Longer lines are cut to this many characters. */
 const LENGTH_MAX = 4_096
 
-/** The last lines of the log, for operators who ask a node for them: standard output is read by somebody else. */
+/** The last lines of the log, for operators who ask the node for them and cannot read its standard output. */
 export class RecentLines {
   readonly #lines: string[] = []
-  /** Of the next line, once all places are taken. */
+  /** The slot of the next line, once the buffer is full. */
   #at = 0
   readonly #listeners = new Set<(line: string) => void>()
 
-  /** `line` as it is written, with its end. */
+  /** `line` includes its line break. */
   add(line: string): void {
     const kept = line.trimEnd().slice(0, LENGTH_MAX)
     this.#lines[this.#at] = kept
@@ -188,13 +188,13 @@ export class RecentLines {
     for (const listener of this.#listeners) listener(kept)
   }
 
-  /** The newest, oldest first. */
+  /** The most recent lines, oldest first. */
   last(count: number): readonly string[] {
     const inOrder = [...this.#lines.slice(this.#at), ...this.#lines.slice(0, this.#at)]
     return count === 0 ? [] : inOrder.slice(-count)
   }
 
-  /** Returns what ends it. */
+  /** Returns a function that ends the subscription. */
   listen(listener: (line: string) => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)

@@ -1,7 +1,7 @@
 /**
- * Opens a port that may belong to an outgoing connection for now. Where it lies in the range of ports that the system gives to those
- * (Linux: net.ipv4.ip_local_port_range), any connection of the machine can get it, and the system keeps it back for a minute after the
- * connection's end.
+ * Opens and probes TCP ports. A port in the ephemeral range (Linux: net.ipv4.ip_local_port_range) may be in use by any
+ * outgoing connection of the machine, and stays reserved for a minute after that connection ends, so opening it is
+ * retried.
  */
 
 import { lookup } from 'node:dns/promises'
@@ -17,9 +17,9 @@ export interface PortWait {
   readonly host: string | undefined
   readonly port: number
   readonly log: Log
-  /** False: nobody needs the port any more. */
+  /** Returns false when the port is no longer needed. */
   readonly isWanted?: () => boolean
-  /** Whether somebody listens there, as whom waiting does not help against. */
+  /** Whether another process listens on the port, in which case waiting does not help. */
   readonly accepts?: typeof accepts
 }
 
@@ -46,10 +46,7 @@ export async function openWhenFree<T>(wait: PortWait, open: () => Promise<T>): P
 const PROBE_MS = 5000
 const EVERY_INTERFACE: ReadonlySet<string> = new Set(['[::]', '::', '0.0.0.0'])
 
-/**
- * Whether a TCP port of this machine accepts connections.
- * `address` is what a listener is bound to.
- */
+/** Whether a TCP port of this machine accepts connections. `address` is the one that the listener is bound to. */
 export function accepts(port: number, address: string): Promise<boolean> {
   const host = EVERY_INTERFACE.has(address) ? 'localhost' : address.replace(/^\[|\]$/g, '')
   return new Promise((answer) => {
@@ -64,7 +61,7 @@ export function accepts(port: number, address: string): Promise<boolean> {
   })
 }
 
-/** Whether a host name means anything here. */
+/** Whether the host name resolves. */
 export async function resolves(host: string): Promise<boolean> {
   try {
     await lookup(host)

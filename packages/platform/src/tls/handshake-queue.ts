@@ -1,10 +1,14 @@
 /**
- * Waits until a client has begun to speak, and leaves what it said unread. Only then is it known what its handshake costs now: hundreds that
- * were begun while their clients were silent would all be answered in the turn in which those speak up.
+ * Spreads TLS handshakes over several turns of the event loop. A handshake is queued only once the client's hello has
+ * arrived; otherwise hundreds of handshakes with silent clients would all be computed in the turn in which those
+ * clients send it.
  */
 import type { Socket } from 'node:net'
 
-/** `silent`: it has gone, or was sent away after `timeoutMs`, without an octet. */
+/**
+ * Waits for the client's first bytes and leaves them unread. `silent` means that it disconnected or timed out without
+ * sending any.
+ */
 export function awaitHello(
   socket: Socket,
   timeoutMs: number,
@@ -23,8 +27,8 @@ export function awaitHello(
 }
 
 /**
- * A handshake takes up to some milliseconds of the event loop, from the client's hello on. When hundreds of them have come at once, a few are
- * answered in each turn, and everybody else is served between them.
+ * A handshake blocks the event loop for up to a few milliseconds. When hundreds arrive at once, only a few are answered
+ * per turn, and other clients are served in between.
  */
 const BEGUN_PER_TURN = 4
 

@@ -53,8 +53,8 @@ const LABELS: Readonly<Record<CertificateName['type'], string>> = {
 const PLACEHOLDER = /^<(?:unsupported|invalid)[^>]*>$/
 
 /**
- * Extracts the username from a client certificate, for the EXTERNAL mechanism.
- * Returns undefined if the certificate has no name of that kind.
+ * Extracts the username for the EXTERNAL mechanism from a client certificate. Returns undefined if it has no name of
+ * that kind.
  */
 export function certificateUser(
   { subjectAltName = '' }: Pick<X509Certificate, 'subjectAltName'>,

@@ -1,4 +1,7 @@
-/** What every port with TLS does alike: judges clients' certificates, says why a handshake failed, takes a renewed certificate. */
+/**
+ * The behaviour of every TLS port: checks client certificates, logs why a handshake failed, and picks up renewed
+ * certificates.
+ */
 import type { Socket } from 'node:net'
 import type { TLSSocket, TlsOptions, Server as TlsServer } from 'node:tls'
 import type { TlsConfig } from '@warren/config'
@@ -11,21 +14,24 @@ import { intermediateCount } from './trust.ts'
 /** For the constructor of the server that `guardTls` is given. */
 export function guardedOptions({ current, config, hosts }: CertificateKeeper, handshakeMs: number): TlsOptions {
   const { asksCertificate, needsCertificate } = config
-  // With `rejectUnauthorized` a client without a certificate is told so, by the alert of its own.
+  // With `rejectUnauthorized`, a client without a certificate gets the specific TLS alert for that.
   const asked = { requestCert: asksCertificate, rejectUnauthorized: needsCertificate }
   const byHost = hosts.size === 0 ? {} : { SNICallback: hosts.choose }
   return { ...current.options, ...asked, ...byHost, handshakeTimeout: handshakeMs }
 }
 
-/** Of a connection that was accepted. */
+/** The details of an accepted connection. */
 export interface Accepted {
-  /** With its port. */
+  /** Includes the port. */
   readonly address: string
   /** Read before TLS began. */
   readonly headerBytes: number
 }
 
-/** Whoever listens to `secureConnection` after this finds sockets of refused clients destroyed. Returns how to end it. */
+/**
+ * `secureConnection` listeners that are added later see the sockets of refused clients as destroyed. Returns a function
+ * that stops it.
+ */
 export function guardTls(
   server: TlsServer,
   keeper: CertificateKeeper,
@@ -58,7 +64,7 @@ export function guardTls(
       failed(socket, brokenHandshakeText(error, socket))
       return
     }
-    // Nothing was said: a load balancer that looks whether the port is open.
+    // The client sent nothing, like a load balancer's health check.
     log.debug('connection closed before a byte was sent', { address: addressOf(socket) })
     socket.destroy()
   })
@@ -69,7 +75,10 @@ function factsOfSocket({ remoteAddress, remotePort }: Socket): Accepted {
   return { address: `${remoteAddress}:${remotePort}`, headerBytes: 0 }
 }
 
-/** The connection below TLS. By a name of Node's own: the socket above it has forgotten its address by the time that it is closed. */
+/**
+ * The TCP socket below TLS, from an internal field of Node. The TLS socket has lost its address by the time it is
+ * closed.
+ */
 export function acceptedSocket(socket: TLSSocket): Socket | undefined {
   const parent: unknown = Reflect.get(socket, '_parent')
   return typeof parent === 'object' && parent !== null ? (parent as Socket) : undefined

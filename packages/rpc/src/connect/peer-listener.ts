@@ -1,4 +1,7 @@
-/** The inter-node port: takes connections, lets streams prove the cookie, hands the proven ones on by their purpose. */
+/**
+ * The inter-node port: accepts connections, authenticates their streams with the cookie, and dispatches them by
+ * purpose.
+ */
 import { randomBytes } from 'node:crypto'
 import { createServer, type Server as NetServer, type Socket } from 'node:net'
 import { status } from '@grpc/grpc-js'
@@ -24,7 +27,7 @@ export interface OpenedStream {
   readonly stream: ByteStream
   readonly peer: PeerIdentity
   readonly purpose: Purpose
-  /** Named by its dialer; known to both ends. */
+  /** Chosen by the dialer and known to both ends. */
   readonly id: string
 }
 
@@ -34,11 +37,11 @@ export interface PeerListenerOptions {
   /** 0: the system chooses. */
   readonly port: number
   readonly cookie: Cookie
-  /** Absent: plain connections, and no others. */
+  /** Absent: only plain connections are accepted. */
   readonly tls?: TlsIdentity | undefined
   readonly identity: () => PeerIdentity
   readonly log: Log
-  /** Why a proven stream is not welcome (the application is stopped); undefined when it is. */
+  /** Why an authenticated stream is refused (the application is stopped), or undefined to accept it. */
   readonly refusal: (purpose: Purpose) => string | undefined
   /** Of peers; see `keepaliveOf`. */
   readonly keepaliveMs?: number | undefined
@@ -51,16 +54,18 @@ const UNPROVEN_MAX = 64 // Connections, and streams, that have not proven the co
 const STREAMS_PER_CONNECTION_MAX = 16
 const REJECTED_NAMES_MAX = 100
 const TEXT_LENGTH_MAX = 300
-const REJECTED_AGAIN_MS = 600_000 // Somebody who keeps trying is named again, but not at each try.
+const REJECTED_AGAIN_MS = 600_000 // A peer that keeps trying is logged again after this time.
 
 export class PeerListener {
   readonly #options: PeerListenerOptions
   readonly #net: NetServer
   readonly #gate = new ConnectionGate({ unprovenMax: UNPROVEN_MAX, unprovenMs: HANDSHAKE_MS })
   #unprovenStreams = 0
-  /** Who was refused for the cookie and has not come back with the right one: one log line a change, not one a retry. */
+  /**
+   * Peers that were refused for a wrong cookie and have not authenticated since. Each change is logged, not each retry.
+   */
   readonly #rejected = new Set<string>()
-  /** When a connection from an address was last told to be refused for its TLS or the lack of it, by address and reason. */
+  /** When a refusal for a TLS mismatch was last logged, by address and reason. */
   readonly #refusedAtMs = new Map<string, number>()
 
   private constructor(options: PeerListenerOptions) {
@@ -75,7 +80,7 @@ export class PeerListener {
       },
     })
     const take = (socket: Socket) => server.take(socket)
-    // TLS ends before HTTP/2, so that we hear who was refused and why.
+    // TLS is terminated before HTTP/2, so that the log can say who was refused and why.
     const acceptor = options.tls?.acceptor(take, (address, reason) => this.#refused(address, reason))
     const isTls = acceptor !== undefined
     this.#net = createServer({ noDelay: true }, (socket: Socket) => {
@@ -86,7 +91,7 @@ export class PeerListener {
     })
   }
 
-  /** Rejects when the port cannot be had. */
+  /** Rejects when the port cannot be opened. */
   static async open(options: PeerListenerOptions): Promise<PeerListener> {
     const listener = new PeerListener(options)
     const net = listener.#net
@@ -199,7 +204,7 @@ export class PeerListener {
   }
 }
 
-/** A stranger's words in our log: no control characters, no essays. */
+/** Makes text from an unauthenticated peer safe to log: no control characters, and a limited length. */
 function printable(text: string): string {
   return text.replace(/[^\x20-\x7e]/g, '?').slice(0, TEXT_LENGTH_MAX)
 }
@@ -216,8 +221,8 @@ const HTTP2_REFUSAL = Buffer.concat([
 ])
 
 /**
- * A connection that is meant for the other sort of node, plain or TLS, is known by its first byte, and told so.
- * Calls `take` with the socket as if nothing had been read, or `refuse` when it is not for a node like this one.
+ * Tells TLS from plain connections by the first byte. Calls `take` with the socket as if nothing had been read, or
+ * `refuse` if the connection is of the wrong kind, in which case the peer gets a refusal in its own protocol.
  */
 export function lookAtFirstBytes(
   socket: Socket,

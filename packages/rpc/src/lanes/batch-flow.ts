@@ -1,12 +1,12 @@
 /**
- * Our half of one data session: batches out, within a window of bytes that the receiver has not acknowledged. What does not
- * fit waits here as it is, uncopied, and is not copied when it is written either. Bytes are those of whole messages, at both ends.
+ * Flow control of one data session. Batches are sent within a window of unacknowledged bytes. Those that do not fit are
+ * queued, and are copied neither then nor when they are written. Both ends count the bytes of whole messages.
  */
 import { assert, ok, type Result } from '@warren/kernel'
 import { decodeBatch, encodeBatch } from './batch-message.ts'
 
 export const WINDOW_BYTES = 8 * 1024 * 1024
-/** What one peer may leave unread before the session is given up: several of the largest messages. */
+/** How much a peer may leave unread before the session is closed: several of the largest messages. */
 export const UNSENT_BYTES_MAX = 1024 * 1024 * 1024
 const EMPTY = Buffer.alloc(0)
 
@@ -25,14 +25,14 @@ export class BatchSender {
     this.#windowBytes = windowBytes
   }
 
-  /** Bytes that wait or are under way. */
+  /** Bytes that are queued or in flight. */
   get outstandingBytes(): number {
     return this.#unsentBytes + this.#writtenBytes - this.#acknowledgedBytes
   }
 
   /**
-   * `batch` begins with the lane's room. False: more is outstanding than the window holds; `acknowledged` will tell when
-   * there is room again.
+   * `batch` begins with the space reserved for the lane's framing. Returns false if the window is full; `acknowledged`
+   * reports when it no longer is.
    */
   send(batch: Uint8Array): boolean {
     const message = encodeBatch(batch)
@@ -44,9 +44,12 @@ export class BatchSender {
     return false
   }
 
-  /** The receiver has taken `bytes` in all. True: there is room again after a `send` that answered false. */
+  /**
+   * The receiver has taken `bytes` in total. Returns true if the window has space again after a `send` that returned
+   * false.
+   */
   acknowledged(bytes: number): boolean {
-    if (bytes > this.#writtenBytes || bytes < this.#acknowledgedBytes) return false // Not of ours; the session will show.
+    if (bytes > this.#writtenBytes || bytes < this.#acknowledgedBytes) return false // Not a valid acknowledgement for this session.
     this.#acknowledgedBytes = bytes
     this.#pump()
     if (!this.#isCongested || this.outstandingBytes > this.#windowBytes / 2) return false
@@ -79,7 +82,7 @@ export class BatchSender {
 // An eighth of the window: the sender never stalls for want of acknowledgements, and they stay rare.
 export const ACKNOWLEDGE_BYTES = 1024 * 1024
 
-/** The other half: takes batches out of their messages and says how many bytes were taken. */
+/** Unpacks batches from their messages and acknowledges the bytes received. */
 export class BatchReceiver {
   readonly #onBatch: (batch: Buffer) => void
   readonly #acknowledge: (bytes: number) => void

@@ -1,7 +1,7 @@
 /**
- * Samples memory and disk, and has publishers blocked while there is too little of either here, or on another node of the cluster that
- * is heard (RabbitMQ: memory and disk alarms). When the disk is full, no node makes or sets anything new in the metadata either: what is
- * left is for what the cluster cannot do without.
+ * Samples memory and disk, and blocks publishers while either is short on this node or on a reachable member
+ * (RabbitMQ's memory and disk alarms). When the disk is full, no node adds to the metadata either, so the remaining
+ * space is left for essential writes.
  */
 
 import { totalmem } from 'node:os'
@@ -13,26 +13,28 @@ import { cgroupMemoryLimitBytes, collectGarbage, freeDiskSpace, memoryUsage, res
 import { SEGMENT_BYTES } from '@warren/storage'
 
 const SAMPLE_MS = 250
-/** A collection stops the node for some tenths of a second: not more often, and not for less than this. */
+/**
+ * A garbage collection pauses the node for some tenths of a second, so it has a minimum interval and a minimum gain.
+ */
 const COLLECT_AGAIN_MS = 10_000
 const GARBAGE_BYTES_MIN = 16 * 1024 * 1024
-/** For Raft's log and whatever else is written meanwhile: with less the disk is full. */
+/** Reserved for Raft's log and other ongoing writes. With less free space the disk counts as full. */
 const DISK_MARGIN_BYTES = 16 * 1024 * 1024
 
 export type ResourceLimits = Pick<Config, 'memoryRelative' | 'memoryAbsolute' | 'diskFreeBytesMin' | 'dataDirectory'>
 
-/** What this node writes to disk. */
+/** The logs that this node writes to disk. */
 export interface Stores {
-  /** Of the messages in memory. */
+  /** The size of the messages in memory. */
   readonly memoryBytes: number
-  /** Something has to wait for room: a quota may be used up where the disk is not. */
+  /** Whether a write is waiting for disk space. A quota may be exhausted although the disk is not. */
   readonly lacksRoom: boolean
 }
 
 export interface OtherNodes {
-  /** Those that are heard have. */
+  /** The alarms of the reachable members. */
   alarms(): ReadonlySet<Alarm>
-  /** This node's own alarms have changed. */
+  /** Called when this node's own alarms have changed. */
   tell(): void
 }
 
@@ -57,7 +59,7 @@ export class ResourceMonitor {
   readonly #stores: Stores
   readonly #others: OtherNodes
   readonly #log: Log
-  /** With the time, in milliseconds since 1970. */
+  /** The alarms with their start times, in milliseconds since 1970. */
   readonly #raised = new Map<Alarm, number>()
   readonly #blocking = new Set<Alarm>()
   #diskFreeBytes: number | undefined = undefined
@@ -78,27 +80,27 @@ export class ResourceMonitor {
     void this.sample()
   }
 
-  /** Of this node. */
+  /** The alarms of this node. */
   get alarms(): readonly ('memory' | 'disk')[] {
     return KINDS.filter((kind) => this.#raised.has(kind))
   }
 
-  /** Since when each lasts, in milliseconds since 1970. */
+  /** When each alarm began, in milliseconds since 1970. */
   get alarmsSinceMs(): Readonly<Record<string, number>> {
     return Object.fromEntries(this.#raised)
   }
 
-  /** What the other nodes have to know: whether the disk is full, too. */
+  /** The alarms that are reported to the other nodes, including whether the disk is full. */
   get told(): readonly Alarm[] {
     return [...this.#raised.keys()]
   }
 
-  /** When it was last looked at; undefined while it is not known. */
+  /** The free space at the last sample, or undefined if it is unknown. */
   get diskFreeBytes(): number | undefined {
     return this.#diskFreeBytes
   }
 
-  /** The disk may take its time to answer, and is not asked again meanwhile; memory alarms do not wait for it. */
+  /** The disk may be slow to respond. It is not sampled again meanwhile, and memory alarms do not wait for it. */
   sample(): Promise<void> {
     this.#set('memory', this.#isMemoryScarce())
     this.#blockAll()
@@ -111,7 +113,7 @@ export class ResourceMonitor {
     clearInterval(this.#timer)
   }
 
-  /** What has been freed since may stay with the process, which uses it again before it takes more from the system. */
+  /** Freed memory may stay with the process, which reuses it before it takes more from the system. */
   #isMemoryScarce(): boolean {
     const limit = memoryLimitBytes(this.#limits)
     if (residentBytes() <= limit) {
@@ -123,7 +125,10 @@ export class ResourceMonitor {
     return residentBytes() - (this.#usedBytesMax - usedBytes()) > limit
   }
 
-  /** While publishers are blocked little is allocated: V8 by itself would not free for hours what consumed messages took. */
+  /**
+   * Little is allocated while publishers are blocked, so V8 might not collect the memory of consumed messages for
+   * hours.
+   */
   #collectGarbage(): void {
     const nowMs = performance.now()
     if (nowMs - this.#collectedAtMs < COLLECT_AGAIN_MS) return
@@ -180,12 +185,15 @@ function usedBytes(): number {
   return heapTotal + external
 }
 
-/** Resident bytes from which on publishers are blocked. */
+/** The resident size at which publishers are blocked. */
 export function memoryLimitBytes({ memoryAbsolute, memoryRelative }: ResourceLimits): number {
   return memoryAbsolute ?? Math.floor(memoryRelative * memoryBytes())
 }
 
-/** Free bytes below which publishers are blocked: in time for one more segment of the message log, for what consumers acknowledge. */
+/**
+ * The free space below which publishers are blocked. It leaves one more segment of the message log for consumers'
+ * acknowledgements.
+ */
 export function diskFreeLimitBytes({ diskFreeBytesMin }: Pick<ResourceLimits, 'diskFreeBytesMin'>): number {
   return Math.max(diskFreeBytesMin, SEGMENT_BYTES + DISK_MARGIN_BYTES)
 }
@@ -207,12 +215,12 @@ async function diskFreeBytes(directory: string): Promise<number | undefined> {
 
 const NOTHING: OwnVitals = { connections: 0, alarms: [] }
 
-/** The other nodes, as the alarms of this one want them. */
+/** Exchanges alarms with the other nodes. */
 export function otherNodes(service: MetadataService, self: NodeId): OtherNodes {
   return { alarms: () => alarmsOfOthers(service, self), tell: () => service.tellVitals() }
 }
 
-/** Of the members that are heard: one that went down blocks nobody any more. */
+/** Only reachable members count, so that a node that went down blocks no publishers. */
 function alarmsOfOthers(service: MetadataService, self: NodeId): ReadonlySet<Alarm> {
   const alarms = new Set<Alarm>()
   for (const { id } of service.metadata.members()) {
@@ -222,6 +230,7 @@ function alarmsOfOthers(service: MetadataService, self: NodeId): ReadonlySet<Ala
   return alarms
 }
 
+/** What this node reports about itself in each heartbeat. It is empty until the broker has started. */
 export class Vitals {
   #now: () => OwnVitals = () => NOTHING
 

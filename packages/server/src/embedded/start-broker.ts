@@ -1,6 +1,6 @@
 /**
- * A broker in the caller's process, for tests and for applications that bring their own: the same node as the program runs, without what a
- * process has once. It neither takes signals nor is found by `ctl`, and never ends the process.
+ * A broker in the caller's process, for tests and for applications that embed one. It is the same node as the program
+ * runs, without the process-wide parts: it handles no signals, `ctl` does not find it, and it never exits the process.
  */
 import { randomBytes } from 'node:crypto'
 import { join, resolve } from 'node:path'
@@ -17,13 +17,13 @@ import type { Broker, BrokerNode, BrokerOptions } from './api.ts'
 
 const HOST = '127.0.0.1'
 const NODES_MAX = 16
-/** Whoever runs the process reads its output; a broker of its own needs no care for a reader that stops. */
+/** The host application owns standard output, so an embedded broker does not guard against a stalled reader. */
 const OUTPUT: LogSink = { write: (line) => process.stdout.write(line) }
 const RAFT = 'raft'
 
 interface StartedNode extends BrokerNode {
   readonly index: number
-  /** With its inter-node port, as those who join are told it. */
+  /** Includes the inter-node port, which joining nodes need. */
   readonly name: string
   stop(): Promise<void>
 }
@@ -33,9 +33,9 @@ interface Place {
   readonly name: string
   readonly port: number
   readonly httpPort: number | 'none'
-  /** Below the folder that was named, or nowhere. */
+  /** Below `options.directory`. Unused if the data is in memory. */
   readonly directory: string
-  /** Members look for each other where they were. 0: it is new. */
+  /** The previous inter-node port, where the other members expect this node, or 0 for a new node. */
   readonly clusterPort: number
 }
 
@@ -48,11 +48,11 @@ export async function startBroker(options: BrokerOptions = {}): Promise<Broker> 
     nodes.push(await startNode(options, place, cookie, nodes[0]?.name))
   }
   const stop = async (): Promise<void> => {
-    // The last one first: a majority is there for as long as somebody may need it.
+    // Stopping in reverse order keeps a majority for as long as it is needed.
     for (let node = nodes.pop(); node !== undefined; node = nodes.pop()) await node.stop()
   }
   try {
-    // None of those that know each other serves before a majority of them is there.
+    // Existing members start together, because none of them serves before a majority runs.
     await allOf(places.filter(({ clusterPort }) => clusterPort !== 0).map(begin))
     for (const place of places) if (place.clusterPort === 0) await begin(place)
   } catch (error) {
@@ -86,7 +86,10 @@ async function placesOf({
   })
 }
 
-/** By name, as the members have them of each other. Throws when one is missing in `names`: the others may wait for it for ever. */
+/**
+ * The inter-node ports that the members have stored, by name. Throws if a member is not in `names`: the others might
+ * wait for it forever.
+ */
 async function clusterPorts(folder: string, names: readonly string[]): Promise<ReadonlyMap<string, number>> {
   const ports = new Map<string, number>()
   for (const name of names) {
@@ -171,10 +174,10 @@ async function onDisk(directory: string, log: Log): Promise<NodeFiles> {
   return { disk, ...removals(directory, disk) }
 }
 
-/** What `settings` would be written in. */
+/** The file name under which errors in `settings` are reported. */
 const FILE = 'settings'
 
-/** Throws with a sentence for each thing that is wrong. */
+/** Builds the configuration without reading the machine's files or variables. Throws with one sentence per problem. */
 export function embeddedConfig(
   { host = HOST, settings = {}, log = 'silent' }: BrokerOptions,
   { name, port, httpPort, directory, clusterPort }: Place,

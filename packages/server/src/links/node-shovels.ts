@@ -35,7 +35,7 @@ export interface NodeShovels {
   stop(): void
 }
 
-/** For a node that the others know as running: whoever ran its shovels until now has let them go by then. */
+/** Call this once the cluster knows the node as running. By then the nodes that ran its shovels have released them. */
 export function startShovels({ metadata, broker, self, staticShovels, log }: NodeShovelsOptions): NodeShovels {
   const mayRun = (): boolean => !metadata.status().isPaused
   const connect = (client: Parameters<typeof connectInside>[1]) =>
@@ -112,12 +112,15 @@ function isConcerned(event: MetadataEvent): boolean {
   }
 }
 
-/** What federated exchanges and queues there are, and how they are bound. */
+/** Whether the event may change the federated exchanges and queues, or their bindings. */
 function isTopology({ kind }: MetadataEvent): boolean {
   return /^(?:exchange|queue)(?:Declared|Changed|Deleted)$|^(?:un)?bound$/.test(kind)
 }
 
-/** Consumers of its own wait, and there is nothing for them: those of other links have a priority below 0, and do not count. */
+/**
+ * Whether the queue is empty while its own consumers wait. Consumers of other links have a negative priority and do not
+ * count.
+ */
 async function isHungry(broker: Broker, metadata: Metadata, vhost: string, name: string): Promise<boolean> {
   const record = metadata.queue(vhost as VhostName, name as QueueName) // Looked up only.
   if (record === undefined) return false
@@ -130,7 +133,7 @@ async function isHungry(broker: Broker, metadata: Metadata, vhost: string, name:
   return consumers.ok && consumers.value.some(({ priority }) => priority >= 0)
 }
 
-/** A file that cannot be read is told as a connection that failed. */
+/** Reports a TLS file that cannot be read as a failed connection. */
 function dialed(owner: StreamOwner, dial: () => ByteStream): ByteStream {
   try {
     return dial()
@@ -147,7 +150,7 @@ function dialed(owner: StreamOwner, dial: () => ByteStream): ByteStream {
   }
 }
 
-/** Work that many events ask for, and that is done once for all of them. */
+/** Runs a task once for many requests. */
 export class DueTurn {
   readonly #work: () => void
   #timer: NodeJS.Timeout | undefined
@@ -157,7 +160,7 @@ export class DueTurn {
     this.#work = work
   }
 
-  /** In a later turn; sooner, if somebody has asked for that. */
+  /** Schedules the task within `delayMs`, but never in this turn. */
   within(delayMs: number): void {
     const dueMs = performance.now() + delayMs
     if (dueMs >= this.#dueMs) return

@@ -1,4 +1,4 @@
-/** Holds who this node is, in memory and in its file, and changes it: the file first where something else relies on it. */
+/** Holds this node's identity in memory and in its file. A change is written before anything relies on it. */
 import { type PartedMirror, rememberHistory } from '@warren/broker'
 import type { MetadataService, Peer, Superseded } from '@warren/cluster'
 import { type Disk, DiskFullError, type Incarnation, type NodeId, type QueueUid } from '@warren/kernel'
@@ -15,7 +15,7 @@ export interface IdentityFiles {
   readonly forgetRaft: () => Promise<void>
 }
 
-/** As it was at its end. */
+/** The final state of a lineage that the node leaves. */
 export interface LeftHistory {
   readonly metadata: Metadata
   readonly partedOf: (uid: QueueUid) => readonly PartedMirror[]
@@ -35,7 +35,10 @@ export class IdentityKeeper {
     return this.#now
   }
 
-  /** What was asked to be kept is in the file. On a full disk it is what was there before, as after a crash. */
+  /**
+   * Resolves when pending changes are in the file. On a full disk the file keeps its previous contents, as after a
+   * crash.
+   */
   written(): Promise<void> {
     return this.#write.catch((error: unknown) => {
       if (!(error instanceof DiskFullError)) throw error
@@ -44,18 +47,20 @@ export class IdentityKeeper {
 
   keep(identity: Identity): Promise<void> {
     this.#now = identity
-    // All of it is written each time: one that failed is made good by the next.
+    // The whole file is written each time, so the next write makes up for a failed one.
     this.#write = this.#write.catch(() => undefined).then(() => writeIdentity(this.#files.disk, identity))
     return this.#write
   }
 
-  /** Blank data under a new identity. A crash in between leaves the new one, and word of what has still to go. */
+  /**
+   * Takes a new identity and wipes the data. After a crash in between, `mustWipe` makes the next start finish the job.
+   */
   async become(identity: Identity): Promise<void> {
     await this.keep({ ...identity, mustWipe: true })
     await this.#wipe()
   }
 
-  /** One more start. Raft state that may not be used any more goes before: a crash may have come between. */
+  /** Counts a new incarnation, after finishing any removal that a crash interrupted. */
   async boot(): Promise<Identity> {
     await this.#wipe()
     await this.#forgetRaft()
@@ -63,7 +68,7 @@ export class IdentityKeeper {
     return this.#now
   }
 
-  /** Leaves the history that it followed, with all that it promised there, for the one that has won. */
+  /** Leaves the current lineage, with its Raft state, for the one that won. */
   async follow({ lineage, members }: Superseded, left: LeftHistory): Promise<void> {
     const { id: self, lineage: lost, incarnation } = this.#now
     await rememberHistory(this.#files.disk, { ...left, self, incarnation, lineage: lost ?? FOUNDING_LINEAGE })
@@ -74,7 +79,7 @@ export class IdentityKeeper {
     await this.#forgetRaft()
   }
 
-  /** What the next start, and a reset while the others are away, have to know without the metadata. */
+  /** Stores what the next start, or a reset while the other nodes are down, must know without the metadata. */
   watch(service: MetadataService, onFailure: (error: unknown) => void): void {
     service.onMembers((members) => {
       const contacts = members.filter(({ id }) => id !== this.#now.id)

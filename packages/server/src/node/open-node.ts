@@ -1,6 +1,6 @@
 /**
- * One node as a part of a process: its inter-node port, its runtime, its ports for HTTP. Locks, signals, exit codes and everything else
- * that a process has once are the caller's: a program has one node, a test may have three.
+ * Opens one node: its inter-node port, its runtime and its HTTP ports. Locks, signals, exit codes and other
+ * process-wide concerns are left to the caller, because a test may run several nodes in one process.
  */
 
 import { type Config, describeConfig, PATTERN_LIBRARY } from '@warren/config'
@@ -32,7 +32,7 @@ export interface NodeDependencies extends Pick<IdentityFiles, 'wipe' | 'forgetRa
   readonly logControl: LogControl
   readonly names: NodeNames
   readonly loopMonitor: LoopMonitor
-  /** The node has ended for good: it was told to, or its disk has failed (then not with 0). */
+  /** Called when the node has stopped for good: on request (exit code 0), or because its disk failed. */
   readonly onEnd: (exitCode: number) => void
 }
 
@@ -45,7 +45,7 @@ export interface OpenNode {
   close(): Promise<void>
 }
 
-/** Throws a StartError when a port cannot be had. */
+/** Throws a StartError when a port cannot be opened. */
 export async function openNode(dependencies: NodeDependencies): Promise<OpenNode> {
   const { config, disk, tls, log, names, loopMonitor, wipe, forgetRaft, onEnd } = dependencies
   const cookie = new Cookie(dependencies.cookie)
@@ -162,8 +162,8 @@ type Wishes = Pick<Config, 'nodeName' | 'backends' | 'defaultPassword' | 'defini
 const GUEST_PASSWORD = 'guest'
 
 /**
- * Tells whoever reads the log of a cluster's first start how an administrator is made from elsewhere.
- * Undefined where the configuration has said who is administrator, or nobody could follow the link.
+ * At a cluster's first start, logs a link that creates an administrator from another machine. Returns undefined if the
+ * configuration already defines the users, or if there is no HTTP port.
  */
 export function invite(
   node: NodeControl,

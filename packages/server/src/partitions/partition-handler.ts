@@ -1,4 +1,6 @@
-/** Does for the clients what a partition asks: turns them away, lets them in again, confirms nothing that may be forgotten. */
+/**
+ * Applies partition handling to clients: refuses them, accepts them again, and withholds confirms that could be lost.
+ */
 import type { Broker } from '@warren/amqp'
 import type { LocalMember, MetadataService, PartitionEvent } from '@warren/cluster'
 import type { Config } from '@warren/config'
@@ -26,7 +28,7 @@ export class PartitionHandler {
     this.#options = options
     const { metadata } = options
     this.#unsubscribe = metadata.onPartition((event) => this.#on(event))
-    if (metadata.status().isPaused) this.#pause() // Since before the listeners were open.
+    if (metadata.status().isPaused) this.#pause() // The pause began before the listeners were opened.
   }
 
   stop(): void {
@@ -39,7 +41,7 @@ export class PartitionHandler {
     const { broker, metadata } = this.#options
     if (event.kind === 'paused') this.#pause()
     else if (event.kind === 'resumed') void this.#resume()
-    // Where no disc node would remember the queues, nothing that is to be durable may be confirmed.
+    // Durable messages must not be confirmed while no disc node would remember their queues.
     else if (event.kind === 'refusing') broker.refuseConfirms(event.isRefusing && !metadata.reachesDisc)
   }
 
@@ -65,7 +67,7 @@ export class PartitionHandler {
   }
 }
 
-/** After a freeze the others are dialled again, and heard, within this time. */
+/** After a freeze, the other nodes are reconnected within this time. */
 const HEARD_MS = 3_000
 
 export interface FenceOptions {
@@ -75,8 +77,8 @@ export interface FenceOptions {
 }
 
 /**
- * The fence of an application: what it asks the cluster when the process did not run for a while.
- * Half of the time after which the others declare a silent node down.
+ * Creates the fence that checks with the cluster after the process was frozen. It triggers at half the time after which
+ * the other nodes declare an unreachable node down.
  */
 export function openFence(metadata: MetadataService, { self, config, log }: FenceOptions): Fence {
   return new Fence({
@@ -89,7 +91,7 @@ export function openFence(metadata: MetadataService, { self, config, log }: Fenc
           const record = metadata.metadata.member(self.id)
           const isWhoItWas = record?.running === true && record.incarnation === self.incarnation
           if (error === undefined) resolve(isWhoItWas)
-          else setTimeout(() => resolve(isWhoItWas && metadata.status().servesAlone), HEARD_MS) // Where nobody can be asked.
+          else setTimeout(() => resolve(isWhoItWas && metadata.status().servesAlone), HEARD_MS) // There is no majority to ask.
         })
       }),
     log: log.scope('cluster'),

@@ -1,4 +1,4 @@
-/** From a configuration to a running node, and from a signal to exit 0. */
+/** Runs one node as a process: from the configuration to a running node, and from a signal to the exit. */
 
 import { execFile } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
@@ -37,7 +37,7 @@ import { EXIT_CONFIG, EXIT_UNAVAILABLE, StartError, startRefusalText } from '../
 import { reportReachable } from './detach.ts'
 import { writePidFile } from './pid-file.ts'
 
-/** A stop that takes longer is broken off: everything confirmed is on disk already. */
+/** A stop that takes longer is aborted. Everything confirmed is on disk already. */
 const STOP_MS = 60_000
 const READY_POLL_MS = 60_000
 const EXPIRES_SOON_MS = 30 * 24 * 3_600_000
@@ -53,7 +53,7 @@ export async function runNode(config: Config): Promise<void> {
     scopeLevels: config.scopeLevels,
     base: { node: config.nodeName },
   })
-  // Node itself would write it to standard error, and wait for whoever reads that.
+  // Node would write warnings to standard error, which blocks if its reader stalls.
   process
     .removeAllListeners('warning')
     .on('warning', ({ message }) => log.warn('the runtime warns', { reason: message }))
@@ -69,7 +69,8 @@ export async function runNode(config: Config): Promise<void> {
 async function start(config: Config, log: Log, names: NodeNames, logControl: LogControl): Promise<void> {
   keepYoungGenerationSmall()
   inlineMore()
-  // For the first names Node compiles patterns, and for the second ones better, for 10 ms: now rather than among others' heartbeats.
+  // Node compiles patterns in the first call and optimises them in the second, for 10 ms. Later that would delay
+  // heartbeats.
   for (let i = 0; i < 2; i += 1) isIP(nodeHost(config.nodeName))
   const cookie = cookieOf(config, log)
   if (!cookie.ok) throw new StartError(cookie.error, EXIT_CONFIG)
@@ -180,7 +181,7 @@ function readTls({ interNodeTls, nodeName }: Config, log: Log): TlsIdentity | un
   return read.value
 }
 
-/** So that ctl finds the node, and no other one gets its name. */
+/** Registers the node, so that ctl finds it and no other node takes its name. */
 async function register(config: Config, clusterPort: number, log: Log): Promise<Registration> {
   const { nodeName: name, dataDirectory, cookieFile, interNodeTls } = config
   const started = await startOf(process.pid)
@@ -209,7 +210,7 @@ function loopbackHost(config: Config): string {
   return host === undefined || host === '::' || host === '0.0.0.0' ? '127.0.0.1' : host
 }
 
-/** A bug: what the process holds in memory can no longer be trusted, what it confirmed is on disk. */
+/** Handles a bug. The state in memory can no longer be trusted, and everything confirmed is on disk. */
 function crash(log: Log, reason: unknown): void {
   log.error('the node crashed', { reason: reason instanceof Error ? (reason.stack ?? reason.message) : String(reason) })
   process.exit(70)
@@ -218,8 +219,8 @@ function crash(log: Log, reason: unknown): void {
 const NOTIFY_TIMEOUT_MS = 30_000
 
 /**
- * Readiness notification for a systemd unit with `Type=notify`.
- * Node.js has no Unix datagram sockets, so systemd's own tool sends the message. The unit needs `NotifyAccess=all`.
+ * Reports readiness to a systemd unit with `Type=notify`. Node.js has no Unix datagram sockets, so systemd's own tool
+ * sends the message, and the unit needs `NotifyAccess=all`.
  */
 export function notifySystemdReady(log: Log): void {
   if (!process.env['NOTIFY_SOCKET']) return

@@ -1,11 +1,14 @@
-/** Some of the messages that were carried, ever fewer of the earlier ones: by size and content, with the time when they were sent on. */
+/**
+ * Counts the messages that a shovel has moved, and samples some by size, hash and time, so that their arrival can be
+ * verified.
+ */
 import { FRAME_HEAD_BYTES, FRAME_OVERHEAD_BYTES, readU32 } from '@warren/codec'
 
-/** JSON: it is sought on the node that leads its queue. */
+/** JSON, because the message is searched for on the node that leads its queue. */
 export type BodySample = { readonly atMs: number; readonly bytes: number; readonly hash: number }
 
 const KEPT = 16
-/** Of a large body. */
+/** Only this much of a large body is hashed. */
 const HASHED_BYTES_MAX = 65_536
 const FNV_START = 0x811c9dc5
 const FNV_FACTOR = 0x01000193
@@ -14,10 +17,10 @@ export class BodySamples {
   #seen = 0
   #next = 1
   #taken = 0
-  /** Empty until there is one: most links are never asked. */
+  /** Empty until the first sample, because most links never take one. */
   readonly #kept: BodySample[] = []
 
-  /** Whether the message that comes is to be looked at; with growing gaps, so that it costs nothing in the end. */
+  /** Whether to sample the next message. The gaps grow, so that the cost becomes negligible. */
   isDue(): boolean {
     this.#seen += 1
     return this.#seen === this.#next
@@ -41,7 +44,7 @@ export class BodySamples {
   }
 }
 
-/** Of a body in its frames, however it is cut. */
+/** Hashes a body, regardless of how it is split into frames. */
 export function fingerprint(
   source: Buffer,
   start: number,
@@ -60,18 +63,15 @@ export function fingerprint(
   return { bytes, hash: hash >>> 0 }
 }
 
-/**
- * What a link has carried one way, over all of its runs on this node: counts that never go back, and the last of some messages by their content,
- * so that it can be proven that they have arrived.
- */
+/** The totals of one direction of a link, over all of its runs on this node. */
 export class Tally {
-  /** The other broker has confirmed them; where confirms are not waited for, they were sent. */
+  /** Confirmed by the destination, or merely sent if the acknowledgement mode uses no confirms. */
   confirmed = 0
-  /** They were handed out before, to whomever. */
+  /** Delivered by the source with `redelivered` set. */
   again = 0
-  /** On their way when a run broke off: they are carried again, and may have arrived. */
+  /** In flight when a run was interrupted. These messages are sent again, and may have arrived already. */
   uncertain = 0
-  /** On their way now. */
+  /** In flight now. */
   open = 0
   readonly samples = new BodySamples()
 }

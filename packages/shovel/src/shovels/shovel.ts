@@ -1,20 +1,20 @@
-/** A shovel on the node that runs it: works, and after each failure again when its pause is over. */
+/** A shovel on the node that runs it. After a failure it restarts once its reconnect delay has passed. */
 import type { Tally } from '../carrying/tally.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 import type { LinkParts } from './link-parts.ts'
 import { RecurringRun } from './recurring-run.ts'
 import { type Past, type ShovelIdentity, ShovelRun } from './shovel-run.ts'
 
-/** Addresses of those that it runs between. */
+/** The addresses of the source and the destination. */
 interface Ends {
   readonly source: string
   readonly destination: string
 }
 
 export interface ShovelOwner {
-  /** Counts on. */
+  /** Keeps counting across runs. */
   readonly tally: Tally
-  /** It has carried what it was to carry. */
+  /** Called when the shovel has moved all the messages that it was meant to. */
   done(): void
 }
 
@@ -92,7 +92,7 @@ export class Shovel {
   }
 }
 
-/** What a node tells of a shovel that it runs; JSON, for other nodes ask for it. */
+/** The status of a shovel on this node. It is JSON, because other nodes ask for it. */
 export type ShovelStatus = {
   readonly vhost: string
   readonly name: string
@@ -101,9 +101,9 @@ export type ShovelStatus = {
   readonly sinceMs: number
   /** Why it does not run. */
   readonly reason: string | null
-  /** The destination takes no messages for now. */
+  /** Whether the destination has blocked the connection. */
   readonly isBlocked: boolean
-  /** Addresses without credentials, of one that runs. */
+  /** The addresses without credentials, while the shovel runs. */
   readonly source: string | null
   readonly destination: string | null
   readonly sourceQueue: string | null

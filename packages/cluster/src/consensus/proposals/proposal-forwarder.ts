@@ -1,10 +1,10 @@
 /**
- * Brings this node's proposals into the leader's log: its own when it leads, else in batches by request. A proposal is
- * sent once per term; it is sent again when the leader changed (the new one may not have it), when the leader took fewer
- * than it was sent, or when no answer came. The replicated state drops what arrives twice.
+ * Gets this node's proposals into the leader's log: directly if this node leads, otherwise in batched requests. A
+ * proposal is sent once per term. It is sent again when the leader changes, when the leader appended only part of the
+ * batch, or when no response arrives. The state machine ignores duplicates.
  *
- * A leader that took all of a batch says so only when they are not committed soon: else the sender hears of it as it applies
- * them, and forgets the request.
+ * A leader that appended a whole batch responds only if the batch is not committed soon. Otherwise the sender learns
+ * the outcome by applying the entries, and drops the request.
  */
 import { assert, type Clock, fail, type NodeId, ok, type Result } from '@warren/kernel'
 import { decodeProposal, encodeProposal } from '@warren/model'
@@ -17,13 +17,13 @@ export interface ProposalForwarderOptions {
   readonly book: ProposalBook
   readonly requests: PeerRequests
   readonly clock: Clock
-  /** Follows the same history: another's proposals are decided there. */
+  /** Whether the node follows the same lineage. Proposals of another lineage are decided there. */
   readonly isOfOurs: (node: NodeId) => boolean
   /** Feature flags of this node's software; undefined: all. */
   readonly supported: readonly string[] | undefined
   /** The node has new entries. */
   readonly wake: () => void
-  /** As `wake`, and somebody waits. Outside of any other call. */
+  /** Like `wake`, but urgent because a client is waiting. Must not be called from inside another call. */
   readonly hurry: () => void
   readonly retryMs: number
 }
@@ -44,7 +44,7 @@ export class ProposalForwarder {
       const { appended, isAll } = options.isOfOurs(from) ? this.#append(payload) : NOTHING_APPENDED
       const tell = () => answer({ ok: true, value: encodeBatchAnswer(appended) })
       if (isAll) this.#unanswered.push({ lastIndex: options.node.lastIndex, takenAtMs: options.clock.nowMs(), tell })
-      else tell() // The rest is to come again.
+      else tell() // The sender must send the rest again.
     })
   }
 
@@ -57,7 +57,7 @@ export class ProposalForwarder {
     else this.#sendDue(node.leader as NodeId, node.term, nowMs)
   }
 
-  /** As `flush`, now and then. */
+  /** The periodic `flush`. */
   tick(nowMs: number): void {
     const { commitIndex } = this.#options.node
     const uncommitted = this.#unanswered.filter(({ lastIndex }) => lastIndex > commitIndex)
@@ -66,7 +66,7 @@ export class ProposalForwarder {
     this.flush()
   }
 
-  /** Applied. Where that is so of all that went with it, no answer is waited for. */
+  /** Called when a proposal has been applied. Once its whole batch has, the leader's response is no longer awaited. */
   settled({ batch }: PendingProposal): void {
     if (batch === undefined) return
     batch.unsettled -= 1
@@ -132,7 +132,7 @@ export class ProposalForwarder {
     for (const pending of batch) pending.batch = sent
   }
 
-  /** On the leader: another member's batch. What is not appended here, its sender brings again. */
+  /** Handles another member's batch on the leader. The sender retries the proposals that are not appended. */
   #append(payload: Uint8Array): Appended {
     const { node, supported, hurry } = this.#options
     const batch = decodeBatch(payload)
@@ -148,14 +148,14 @@ export class ProposalForwarder {
   }
 }
 
-/** Of a batch: so many of its proposals, from the first on. */
+/** How many proposals of a batch were appended, counted from the first. */
 type Appended = { readonly appended: number; readonly isAll: boolean }
 
 type Unanswered = { readonly lastIndex: number; readonly takenAtMs: number; readonly tell: () => void }
 
 const NOTHING_APPENDED: Appended = { appended: 0, isAll: false }
 
-/** Proposals on their way to the leader: u32 length and bytes each. The answer: u32, how many of them were appended. */
+/** A batch is a u32 length and the bytes of each proposal. The response is a u32: the number of proposals appended. */
 export function encodeBatch(proposals: readonly Uint8Array[]): Uint8Array {
   let bytes = 0
   for (const proposal of proposals) bytes += 4 + proposal.length

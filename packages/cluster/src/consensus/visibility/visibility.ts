@@ -1,20 +1,24 @@
 /**
- * Sees to it that a change that was answered holds for every client on every node. Who proposed it is told only when all members that
- * may serve clients have applied it, and a member may serve only while it has a lease from the leader.
+ * Ensures that an acknowledged change is visible to every client on every node. The proposer gets its response only
+ * when all members that may serve clients have applied the change, and a member may serve only while it holds a lease
+ * from the leader.
  *
- * V1 An answer to a change at index i leaves when every node that holds a lease, or may hold one, has applied i.
- * V2 A lease begins with what the member said (a stamp of its clock), and ends `leaseMs` later by that clock. It is given only when a
- *    majority has confirmed since that the leader leads, so none reaches further than `leaseMs` beyond the election of the next leader.
- * V3 A new leader takes it that every member has a lease from the one before, until `leaseMs` and a margin have passed.
- * V4 Whoever has no lease and gets one has applied all that was answered without it.
- * V5 A member is declared down for its silence only when its lease has ended (LeaderDuties).
+ * V1 The response to a change at index i is sent when every node that holds a lease, or may hold one, has applied i.
+ * V2 A lease starts at the timestamp in the member's report and ends `leaseMs` later by the member's clock. It is
+ *    granted only after a majority has confirmed the leadership since that report, so no lease lasts more than
+ *    `leaseMs` beyond the election of the next leader.
+ * V3 A new leader assumes that every member holds a lease from its predecessor, until `leaseMs` and a margin have
+ *    passed.
+ * V4 A member without a lease gets one only after it has applied every change that was acknowledged without it.
+ * V5 An unreachable member is declared down only when its lease has ended (LeaderDuties).
  *
- * Flow: a member that has applied changes of clients says so to the leader, once for all that it applied in a turn; the leader tells
- * those whose clients wait. Reports are repeated while somebody waits, and a few times in the length of a lease, which they renew.
+ * Flow: a member reports the client changes that it has applied to the leader, once per turn. The leader notifies the
+ * members whose clients are waiting. Reports are repeated while a client waits, and several times per lease period,
+ * which renews the lease.
  *
- * A member that is frozen, cut off or slow holds answers up until its lease has ended, and cannot serve when it is back before it has
- * caught up. A leader that is deposed gets no majority, and so no lease for itself or others. What a leader said was seen stays seen,
- * whoever leads: a new leader is told by all who wait, and by all who have applied.
+ * A frozen, partitioned or slow member delays responses until its lease has ended, and must catch up before it serves
+ * again. A deposed leader gets no majority, and so no lease for itself or others. A change that one leader declared
+ * visible stays visible: all members that wait or have applied it report to the new leader.
  */
 import type { Clock, Incarnation, Lineage, NodeId, Timers } from '@warren/kernel'
 import { type Command, type Metadata, SEEN_CHANGES_FLAG } from '@warren/model'
@@ -40,21 +44,21 @@ export interface VisibilityOptions {
   readonly clock: Clock
   readonly timers: Timers
   readonly tell: (node: NodeId, message: AppliedMessage | SeenMessage) => void
-  /** How long a member may serve clients without word from the leader. */
+  /** How long a member may serve clients without a message from the leader. */
   readonly leaseMs: number
   /** How long `whenSeen` tries. */
   readonly deadlineMs: number
 }
 
-/** To whoever proposed a change here. */
+/** The response to the local proposer of a change. */
 export interface Answer {
   readonly deadlineMs: number
   readonly done: SeenDone
 }
 
-/** So often a lease is renewed while it lasts. */
+/** How many times a lease is renewed within its duration. */
 const RENEWALS = 8
-/** What the cluster notes about itself: no client was promised anything, and some of it must not wait for a node that is silent. */
+/** The cluster's own bookkeeping commands. No client waits for them, and some must not wait for an unreachable node. */
 const OWN_NOTES: ReadonlySet<Command['kind']> = new Set([
   'nodeUp',
   'nodeDown',
@@ -87,7 +91,7 @@ export class Visibility {
     this.#replica = options.replica
   }
 
-  /** The command at `index` was applied just now. `answer`: to whoever proposed it here. */
+  /** Called when the command at `index` has been applied. `answer` responds to its proposer, if that is this node. */
   applied(index: number, kind: Command['kind'], answer: Answer | undefined): void {
     const isOwnNote = OWN_NOTES.has(kind)
     if (!isOwnNote) this.#isReportDue = true
@@ -96,7 +100,7 @@ export class Visibility {
     else this.#held.add(index, answer.deadlineMs, answer.done)
   }
 
-  /** `done` without an error: what this node shows now is shown everywhere. */
+  /** Calls `done` without an error once the current state of the local replica is visible on every node. */
   whenSeen(done: SeenDone): void {
     const { clock, timers, deadlineMs } = this.#options
     timers.soon(() => {
@@ -112,13 +116,13 @@ export class Visibility {
     })
   }
 
-  /** A snapshot has taken the replica's place. */
+  /** Called when a snapshot has replaced the replica. */
   restored(): void {
     this.#isReportDue = true
     this.turned()
   }
 
-  /** What could be applied by now was. */
+  /** Called when all committed entries have been applied. */
   turned(): void {
     if (!this.#isReportDue) return
     this.#isReportDue = false
@@ -126,12 +130,12 @@ export class Visibility {
     else this.#advance()
   }
 
-  /** Whether all that was answered to any client is in the local replica, and will be when the next is answered. */
+  /** Whether every change acknowledged to any client is in the local replica, and the next one will be too. */
   isCurrent(nowMs: number): boolean {
     return nowMs < this.#leaseUntilMs || !this.#isOn || this.#isIndispensable()
   }
 
-  /** Whether the leader has to take it that `node` serves clients, heard or not. */
+  /** Whether the leader must assume that `node` serves clients, reachable or not. */
   isLeased(node: NodeId): boolean {
     return this.#leading?.isLeased(node, this.#options.clock.nowMs()) ?? true
   }
@@ -154,13 +158,13 @@ export class Visibility {
     if (mayServe && !book.isLeased(from, this.#options.clock.nowMs())) this.#prove()
   }
 
-  /** Another leader, or none. */
+  /** Called when the leader changes or is lost. */
   leaderChanged(): void {
     if (this.#leading === undefined) this.#report()
     else this.#prove()
   }
 
-  /** This node alone decides from now on, in a new history: nobody else has a lease in it. */
+  /** Called when this node starts a new lineage alone. No other node has a lease in it. */
   beganAlone(): void {
     this.#begin(false)
     this.#leaseUntilMs = Number.NEGATIVE_INFINITY
@@ -178,14 +182,14 @@ export class Visibility {
     this.#lateIndex = this.#tickIndex
     this.#tickIndex = this.#replica.node.commitIndex
     if (nowMs - this.#provedAtMs >= renewalMs) this.#prove()
-    this.#advance() // Without those whose lease has ended.
+    this.#advance() // Skips the members whose lease has ended.
   }
 
   failAll(text: string): void {
     this.#held.failAll(text)
   }
 
-  /** Whoever comes from now on is told as well. */
+  /** Later callers fail too. */
   stop(text: string): void {
     this.#stopText = text
     this.failAll(text)
@@ -195,7 +199,7 @@ export class Visibility {
     return this.#replica.metadata.featureFlags.has(SEEN_CHANGES_FLAG)
   }
 
-  /** The book of this term; undefined where another one leads. */
+  /** The leases of this term, or undefined if this node is not the leader. */
   get #leading(): LeaseBook | undefined {
     const { node } = this.#replica
     if (node.role !== 'leader') this.#book = undefined
@@ -221,7 +225,7 @@ export class Visibility {
     tell(leader, { kind: 'applied', lineage, incarnation, index, awaitedFrom, awaitedTo, stampMs })
   }
 
-  /** V2: a majority is asked whether this node leads; then leases can be given for what was said before. */
+  /** V2: asks a majority to confirm the leadership. Leases can then be granted for the reports received before. */
   #prove(): void {
     const book = this.#leading
     if (book === undefined || this.#isProving) return
@@ -273,30 +277,30 @@ export class Visibility {
   }
 
   /**
-   * Nothing can be committed without this node, and it has applied all that there is: it needs no lease to know that it is up to date.
-   * So each of two disc nodes serves on when the link between them is cut.
+   * Whether nothing can be committed without this node and it has applied everything. It then needs no lease to know
+   * that it is current, so each of two disc nodes keeps serving when the link between them is cut.
    */
   #isIndispensable(): boolean {
     const { node, appliedIndex, metadata, isWhole } = this.#replica
     const { voters, learners } = node.configuration
     if (!isWhole || voters.length > 2 || !voters.includes(this.#options.self.id)) return false
     if (this.#leading !== undefined) return this.#leading.hasCaughtUp
-    // The other one could make a third voter of a disc node, and go on with that.
+    // The other node could make a third disc node a voter, and commit with that one.
     const mayGrow = learners.some((id) => metadata.member(id as NodeId)?.role !== 'ram')
     return !mayGrow && appliedIndex === node.lastIndex
   }
 }
 
-/** Called once: without an error when the change is seen. */
+/** Called once, without an error if the change is visible everywhere. */
 export type SeenDone = (error?: Unavailable) => void
 
 type Held = { readonly index: number; readonly deadlineMs: number; readonly done: SeenDone }
 
-/** Answers that wait until the change they are about is seen everywhere, in the order of the changes. */
+/** Responses that wait until their change is visible on every node, in log order. */
 export class HeldAnswers {
   #held: Held[] = []
 
-  /** The lowest index that is waited for, and the highest; 0 without any. */
+  /** The lowest and the highest index that is awaited, or 0 if there is none. */
   get from(): number {
     return this.#held[0]?.index ?? 0
   }
@@ -315,7 +319,7 @@ export class HeldAnswers {
     const first = this.#held.findIndex((held) => held.index > index)
     const seen = this.#held
     this.#held = first < 0 ? [] : seen.splice(first)
-    for (const { done } of seen) done() // Whoever is told may come right back.
+    for (const { done } of seen) done() // A callback may add another response.
   }
 
   tick(nowMs: number): void {

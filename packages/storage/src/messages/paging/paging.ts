@@ -1,10 +1,11 @@
 /**
- * Contents leave memory beyond a budget, and come back when they are wanted. Positions stay as they are; heads (`readHead`) can be read all
- * the while.
+ * Pages message contents out when memory exceeds its budget, and reads them back on demand. Positions do not change,
+ * and heads (`readHead`) stay readable.
  *
- * P1 What leaves is on disk as it was in memory: in its segment, synced, or in a file that nobody recovers.
- * P2 A chunk that somebody waits for stays until he has looked at it.
- * P3 Nothing is handed on that was not compared with its checksum when it came back.
+ * P1 Paged-out contents are on disk exactly as they were in memory: synced in their segment, or in a file that is not
+ *    recovered.
+ * P2 A page that a reader waits for stays in memory until that reader has accessed it.
+ * P3 Contents that are read back are verified against their checksum before they are used.
  */
 import type { Log, Position } from '@warren/kernel'
 import type { DamagedMessages } from '../damage/damaged-messages.ts'
@@ -16,14 +17,14 @@ import { MemoryBudget } from './memory-budget.ts'
 import { PageReader } from './page-reader.ts'
 import { SpotReader } from './spot-reader.ts'
 
-/** Of the budget, for what is read ahead of consumers. */
+/** The share of the budget for reading ahead of consumers. */
 const AHEAD_SHARE = 0.25
 /** For all queues together. */
 const READ_AHEAD_PAGES_MAX = 16
 const STEPS_PER_PAGE = 8
-/** Looked for among so many numbers, for each chunk that may be read ahead: others are in memory, or gone. */
+/** How many page numbers are searched per page that may be read ahead. The others are in memory or freed. */
 const NUMBERS_PER_PAGE = 4
-/** What a message takes beside its body, at least. */
+/** The minimum size of a message without its body. */
 const ENTRY_BYTES = 96
 
 export interface PagingOptions {
@@ -44,7 +45,7 @@ export class Paging {
   readonly #budget: MemoryBudget
   readonly #aheadMax: number
   readonly #passages = new Passages()
-  /** Who reads ahead; forgotten each second or so. */
+  /** The readers that read ahead. Cleared about once a second. */
   #readers = new Set<object>()
   #readersBefore = 0
 
@@ -105,17 +106,17 @@ export class Paging {
     return this.#memory.placeOnDisk(position)
   }
 
-  /** For the log itself; asked again while it is under way, it says nothing more. */
+  /** Fetches a page for the log itself. A repeated request during the read gets no second callback. */
   bringBack(away: EvictedPage, arrived: () => void): void {
     if (away.awaited === undefined) this.#reader.await(away, arrived)
   }
 
   /**
-   * `reader` goes on through messages of so many octets that lie where `positionAhead` says: the next chunks are read now, as many as its
-   * share of what may be read ahead. Returns after how many messages it is to call again.
+   * Reads the next pages for `reader`, up to its share of the read-ahead budget. `positionAhead` locates its coming
+   * messages. Returns the number of messages after which the reader should call again.
    */
   fetchAhead(reader: object, bodyBytes: number, positionAhead: (places: number) => Position | undefined): number {
-    // Some to a chunk, so that none is left out where other queues' messages lie between.
+    // Several probes per page, so that no page is missed when other queues' messages lie in between.
     const pageMessages = this.#memory.pages.pageBytes / (bodyBytes + ENTRY_BYTES)
     const step = Math.max(1, Math.floor(pageMessages / STEPS_PER_PAGE))
     const pagesMax = this.#share(reader)
@@ -167,26 +168,26 @@ export class Paging {
   }
 }
 
-/** Chunks of other queues may lie between. */
+/** Pages of other queues may lie between those of one scan. */
 const STRIDE_MAX = 64
-/** Remembered. */
+/** How many scans are tracked. */
 const PASSAGES_MAX = 32
 
-/** One of them. */
+/** One sequential scan. */
 export interface Passage {
   /** Number of the chunk that was asked for last. */
   latest: number
 }
 
 /**
- * Who goes through the log from chunk to chunk, found out by what is asked for: a mirror that is filled, an operator who looks at a queue or
- * carries it elsewhere, dead letters of all that has expired at once. Each will soon want the chunks that come next.
+ * Detects sequential scans of the log from the pages that are requested: a mirror being synchronised, an operator
+ * browsing or moving a queue, or many messages expiring at once. Each scan will soon need the following pages.
  */
 export class Passages {
-  /** Those that went on last are at the end. */
+  /** The most recently continued scans are last. */
   readonly #passages: Passage[] = []
 
-  /** The passage that goes on with this chunk; undefined where none does: it may begin here. */
+  /** The scan that this page continues. Undefined if there is none, in which case a new one may start here. */
   asked(page: number): Passage | undefined {
     const passages = this.#passages
     const at = passages.findLastIndex(({ latest }) => page >= latest && page - latest <= STRIDE_MAX)

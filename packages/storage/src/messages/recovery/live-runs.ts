@@ -1,18 +1,18 @@
 /**
- * The live messages of all queues, and in which segments they lie: as runs of neighbours in a queue that lie in one segment. So the second pass
- * of recovery takes a segment at a time, and needs no list of all messages beside those of the queues.
+ * The live messages of all queues by segment, as runs of consecutive messages of one queue in one segment. The second
+ * pass of recovery can thus handle one segment at a time, without a separate list of all messages.
  */
 import { headBodyBytes, headTtlMs, NO_TTL, type NumberMap, type QueueUid } from '@warren/kernel'
 import type { Pause } from '../../pause.ts'
 import type { RecoveredQueue, RecoveredQueues } from './recovered-queues.ts'
 import { locationSegment, type RecoveryScan } from './recovery-scan.ts'
 
-/** Between two pauses: some milliseconds. */
+/** The work between two pauses: a few milliseconds. */
 const STEP_MESSAGES = 100_000
 /** What a queue without messages costs, in messages. */
 const QUEUE_MESSAGES = 10
 
-/** Of one segment; run `i` has the messages of `queues[i]` from `froms[i]` up to `tos[i]`. */
+/** The runs of one segment. Run `i` has the messages of `queues[i]` from `froms[i]` up to `tos[i]`. */
 interface Runs {
   readonly queues: RecoveredQueue[]
   readonly froms: number[]
@@ -24,7 +24,7 @@ export class LiveRuns {
   /** With locations in place of positions, until `place` has been called for the segment. */
   readonly recovered: RecoveredQueues = new Map()
   readonly #bySegment = new Map<number, Runs>()
-  /** What parts are cut from: pages that were never touched cost more than all that is done with them. */
+  /** Reused for every part, because touching new memory pages costs more than the work done in them. */
   #room: LoadedPart = roomFor(0)
   #messagesAtPause = 0
 
@@ -60,7 +60,9 @@ export class LiveRuns {
     }
   }
 
-  /** Puts what has become known of the segment's messages in place of their locations, and counts references beyond the first. */
+  /**
+   * Replaces the locations of the segment's messages with their positions, and adds the references beyond the first.
+   */
   place(segment: number, { locations, positions, bodies }: LoadedPart, extraReferences: NumberMap): void {
     const { queues, froms, tos, messages } = this.#runsOf(segment)
     const isReferenced = messages > locations.length ? new Uint8Array(locations.length) : undefined
@@ -141,7 +143,7 @@ function roomFor(messages: number): LoadedPart {
   }
 }
 
-/** Each above the one before. */
+/** Whether the values are strictly ascending. */
 function isAscending(numbers: Float64Array): boolean {
   for (let i = 1; i < numbers.length; i += 1) if ((numbers[i] as number) <= (numbers[i - 1] as number)) return false
   return true
@@ -170,14 +172,14 @@ function indexOf(sorted: Float64Array, value: number): number {
   return low
 }
 
-/** Of one segment: where its live messages lie, ascending, and what becomes known of each. */
+/** The ascending locations of one segment's live messages, and the position and body size found for each. */
 export interface LoadedPart {
   readonly locations: Float64Array
   readonly positions: Float64Array
   readonly bodies: Int32Array
 }
 
-/** As `RecoveredQueue.bodies` has it; `head`: where it lies in `buffer`. */
+/** The body size as encoded in `RecoveredQueue.bodies`. `head` is the offset of the message head in `buffer`. */
 export function bodyOf(buffer: Buffer, head: number): number {
   const bodyBytes = headBodyBytes(buffer, head)
   return headTtlMs(buffer, head) === NO_TTL ? bodyBytes : -1 - bodyBytes

@@ -1,8 +1,7 @@
 /**
- * The bytes of one segment's file at a time, in memory that is used again for the next. A page that was never touched costs
- * 5 microseconds on some machines, so that to fill 64 MiB with zeroes took a sixth of a second: of a segment that is not full yet,
- * only what has been written is taken into memory. And V8 marks its whole heap when it hears of 64 MiB more, touched or not: of a
- * segment that has hardly been used there is no more than the beginning.
+ * Reads segment files one at a time into a reused buffer. Touching a new memory page costs 5 microseconds on some
+ * machines, a sixth of a second for 64 MiB, so only the written part of a segment is read. V8 marks its whole heap when
+ * another 64 MiB are allocated, touched or not, so a nearly empty segment gets a buffer for its beginning only.
  */
 import { assert, type DiskFile, type Log } from '@warren/kernel'
 import { isCutOff } from '../../block.ts'
@@ -16,14 +15,14 @@ const STEP_BYTES = 1024 * 1024
 
 export class SegmentReader {
   readonly #log: Log
-  /** What the disk has not given back: file and offset. */
+  /** The file and offset of each part that could not be read. */
   readonly #gaps = new Set<string>()
   #isScanned = false
   readonly #step = Buffer.alloc(STEP_BYTES)
   readonly #zeroes = Buffer.alloc(STEP_BYTES)
-  /** Of the largest file so far. */
+  /** The size of the largest file so far. */
   #buffer: Buffer = Buffer.alloc(0)
-  /** Behind these the buffer is as it was made. */
+  /** The buffer is untouched beyond this offset. */
   #touchedBytes = 0
   #segment: Segment | undefined = undefined
   #loadedBytes = 0
@@ -33,7 +32,10 @@ export class SegmentReader {
     this.#log = log
   }
 
-  /** What cannot be read from now on has been read before: places in it are relied on, and another start finds out what is left. */
+  /**
+   * From now on a read error is fatal: the data was read before and its locations are in use. The next start finds out
+   * what is left.
+   */
   scanned(): void {
     this.#isScanned = true
   }
@@ -52,7 +54,7 @@ export class SegmentReader {
     return { fileName: file.name, bytes, usedBytes: this.#usedBytes, owner, layout: segment.layout }
   }
 
-  /** Nothing is behind the first step, and no block in it reaches there. */
+  /** Whether the file is empty after the first step, and no block reaches beyond it. */
   async #isBrief(file: DiskFile, fileBytes: number): Promise<boolean> {
     for (let at = 0; at < fileBytes; at += STEP_BYTES) {
       const step = this.#step.subarray(0, await this.#fill(file, this.#step, at))
@@ -67,7 +69,7 @@ export class SegmentReader {
       this.#touchedBytes = 0
     }
     this.#usedBytes = 0
-    let isUsed = true // They are filled from the beginning on.
+    let isUsed = true // Segments are filled from the beginning.
     for (let at = 0; at < fileBytes; at += STEP_BYTES) {
       const target = this.#buffer.subarray(at, Math.min(at + STEP_BYTES, fileBytes))
       if (!isUsed) {
@@ -101,8 +103,8 @@ export class SegmentReader {
 }
 
 /**
- * The summaries of segments, one after the other: the next one is on its way from the disk while one is looked at. They take turns in two
- * buffers, for pages that were never touched cost more than to read into them.
+ * Reads the summaries of segments in order, and prefetches the next while one is processed. It alternates between two
+ * buffers, because touching new memory pages costs more than reading into them.
  */
 export class SummaryReader {
   readonly #files: SegmentFiles
@@ -113,12 +115,15 @@ export class SummaryReader {
     this.#files = files
   }
 
-  /** Undefined when there is none; valid until the next call. `next`: whose will be asked for then. */
+  /**
+   * Undefined if the segment has no summary. The result is valid until the next call, which is expected to be for
+   * `next`.
+   */
   async read(segment: Segment, next: Segment | undefined): Promise<ReadSummary | undefined> {
     const ahead = await this.#ahead?.summary
     const summary = this.#ahead?.segment === segment ? ahead : await this.#read(segment)
     this.#ahead = next === undefined ? undefined : { segment: next, summary: this.#read(next) }
-    // The next call tells of a failure; if there is none, the start has failed for another reason.
+    // The next call reports the failure. If there is no next call, the start has failed for another reason.
     this.#ahead?.summary.catch(() => undefined)
     return summary
   }

@@ -1,6 +1,6 @@
 /**
- * What the log does without being asked: it moves messages from among dead ones, lets contents leave memory, sums up segments and gives
- * back what nobody needs. All of it in small steps, some after each block and some each second.
+ * The log's background work: compaction, paging out, writing segment summaries and freeing unused memory. It runs in
+ * small steps, some after each block and some once a second.
  */
 
 import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
@@ -28,9 +28,9 @@ export interface UpkeepOptions {
   readonly damage: DamagedMessages
   isSettled(): IsSettled | undefined
   durableSequence(): number
-  /** So many octets were appended for the disk. */
+  /** Called with the number of bytes that were appended for the disk. */
   appended(bytes: number): void
-  /** More of a chunk that had to be read back can be moved now. */
+  /** Called when a page has been read back, so that compaction can continue. */
   movable(): void
 }
 
@@ -66,7 +66,7 @@ export class Upkeep {
     this.#lastBlock = new LastBlock(blocks, entries, opened.blockSequence === 0)
   }
 
-  /** To be called after each sync, of a block of so many octets. */
+  /** To be called after each sync, with the size of the block. */
   step(blockBytes: number): void {
     this.#compaction.step(blockBytes)
     this.#options.paging.step()
@@ -95,15 +95,15 @@ export class Upkeep {
 const NOTHING = new Float64Array(0)
 
 /**
- * The last block of a log may be torn, and is cut then. So something goes behind it once nothing has been appended for a while: who finds
- * it damaged later knows that it was whole, and what was confirmed is not taken for what never was.
+ * Appends an empty entry once the log has been idle for a while. Recovery treats a damaged last block as torn and cuts
+ * it. With another block behind it, damage to confirmed messages is recognised as damage.
  */
 export class LastBlock {
   readonly #blocks: BlockQueue
   readonly #entries: QueueEntries
-  /** What had been appended at the last call. */
+  /** The append sequence at the previous call. */
   #appended = 0
-  /** Of the last entry that says nothing. */
+  /** The append sequence of the last empty entry. */
   #ended: number
 
   /** `isEmpty`: the log has no block yet. */
