@@ -20,7 +20,7 @@ function draining() {
   const carrier = new Carrier({
     source: connection(),
     destination: connection(),
-    publisher: { publish: nothing } as unknown as Publisher,
+    publisher: { publish: () => true } as unknown as Publisher,
     ackMode: 'on-confirm',
     limit: undefined,
     prefetch: 1,
@@ -28,6 +28,7 @@ function draining() {
     timers: time,
     clock: time,
     tally,
+    skipped: nothing,
     ended: nothing,
   })
   const [destination, source] = owners

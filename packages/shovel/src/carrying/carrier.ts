@@ -10,6 +10,8 @@
  * C5 Nor is a message given back again and again over which the destination closes the channel. After that has happened once, the next carrier
  *    is wary: it is handed one message at a time, so that it is known which one it is, and the source has nothing to get rid of meanwhile.
  *    That one stays with it, and its copy is published on new connections until one takes it.
+ * C6 A message whose properties exceed the destination's frame_max can never be published. It stays unacknowledged at the source, and
+ *    the messages behind it move on.
  */
 import { NACK_REQUEUE, SETTLEMENT_FRAME_BYTES, SETTLEMENT_MULTIPLE, writeAck, writeNack } from '@warren/codec'
 import type { Clock, Timer, Timers } from '@warren/kernel'
@@ -44,6 +46,8 @@ export interface CarrierOptions {
   readonly tally: Tally | undefined
   /** Undefined: the end of the destination is that of the carrier. */
   readonly wary: WaryOwner | undefined
+  /** A message stays at the source (C6). */
+  skipped(): void
   /** Once: the reason, or undefined when the limit has been reached. Both connections are still to be closed. */
   ended(reason: string | undefined): void
 }
@@ -59,6 +63,8 @@ const REFUSED_MS = 100
 const DRAIN_STEPS = 20
 const DRAIN_STEP_MS = 50
 
+export const SKIPPED_TEXT = "message not moved: its properties exceed the destination's frame_max"
+
 export class Carrier {
   readonly #options: CarrierOptions
   #destination: ClientConnection
@@ -71,6 +77,8 @@ export class Carrier {
   #open = new OpenTags()
   readonly #repeats = new Repeats()
   #wasRefused = false
+  /** Delivery tags that must never be acknowledged (C6). */
+  readonly #skipped = new Set<number>()
   readonly #tally: Tally
   /** A sample counts only once its message is confirmed: until then the message is not moved yet, rather than lost. */
   #unconfirmedSamples: { readonly tag: number; readonly sample: BodySample }[] = []
@@ -152,15 +160,20 @@ export class Carrier {
         if (this.#isOver || this.#drained !== undefined || tag > (this.#options.limit ?? tag)) return
         const { publisher, source } = this.#options
         const destination = this.#destination
+        const { out, frameBytesMax } = destination
         const tally = this.#tally
-        const start = destination.out.length
-        publisher.publish(destination.out, destination.frameBytesMax, buffer, addressStart, addressEnd, header, end)
+        const start = out.length
+        const fits = publisher.publish(out, frameBytesMax, buffer, addressStart, addressEnd, header, end)
+        if (!fits) {
+          this.#skipped.add(tag)
+          this.#options.skipped()
+        }
         this.#lastTag = tag
         this.#open.open()
         tally.open += 1
         if (source.isRedelivered) tally.again += 1
         if (this.#needsCopy()) this.#repeats.keep(tag, Buffer.from(destination.out.view().subarray(start)))
-        if (tally.samples.isDue())
+        if (fits && tally.samples.isDue())
           this.#unconfirmedSamples.push({
             tag,
             sample: tally.samples.take(buffer, header, end, this.#options.clock.wallMs()),
@@ -225,7 +238,9 @@ export class Carrier {
 
   /** What was given back is at the head of its queue. */
   #checkPassed(wary: WaryOwner): void {
-    if (this.#isOver || this.#lastTag === 0 || this.#unsettled > 0 || this.#options.source.isRedelivered) return
+    if (this.#isOver || this.#lastTag === 0 || this.#unsettled > 0) return
+    // A skipped message uses up the prefetch count of 1, so no other one would follow.
+    if (this.#options.source.isRedelivered && this.#skipped.size === 0) return
     this.#wary = undefined
     wary.passed()
   }
@@ -239,7 +254,8 @@ export class Carrier {
 
   #settle(number: number, multiple: boolean, positive: boolean): void {
     const repeats = this.#repeats
-    if (repeats.isIdle) this.#answer(number, number - repeats.count, multiple, positive)
+    if (number > this.#lastTag + repeats.count) return // The destination confirms a message that was never published.
+    if (repeats.isIdle && this.#skipped.size === 0) this.#answer(number, number - repeats.count, multiple, positive)
     else {
       const first = multiple ? this.#open.low + 1 : number
       for (let one = first; one <= number; one += 1) this.#settleOne(one, positive)
@@ -264,6 +280,10 @@ export class Carrier {
     const { source } = this.#options
     const settled = this.#open.settle(number, multiple)
     if (settled === 0) return
+    if (this.#skipped.size > 0 && this.#skipped.has(tag)) {
+      this.#count(settled, false)
+      return
+    }
     const at = source.out.reserve(SETTLEMENT_FRAME_BYTES)
     if (positive) writeAck(source.out.buffer, at, CARRYING, tag, multiple)
     else writeNack(source.out.buffer, at, CARRYING, tag, NACK_REQUEUE | (multiple ? SETTLEMENT_MULTIPLE : 0))
@@ -283,7 +303,10 @@ export class Carrier {
   #settleSent(): void {
     const { source, ackMode } = this.#options
     if (this.#isOver || this.#open.size === 0) return
-    if (ackMode === 'on-publish') {
+    if (ackMode === 'on-publish' && this.#skipped.size > 0) {
+      this.#settle(this.#lastTag, true, true)
+      source.flush()
+    } else if (ackMode === 'on-publish') {
       writeAck(source.out.buffer, source.out.reserve(SETTLEMENT_FRAME_BYTES), CARRYING, this.#lastTag, true)
       source.flush()
     }

@@ -47,7 +47,10 @@ export class Publisher {
     this.#routingKey = shortText(rules.routingKey)
   }
 
-  /** The parts are those that `FrameReader` tells. One publish in any case: confirms are counted. */
+  /**
+   * Takes the positions that `FrameReader` reports, and always writes one publish, because confirms are counted. Returns
+   * false if the properties do not fit into a frame of the destination; the publish then reaches no queue.
+   */
   publish(
     writer: ByteWriter,
     frameBytesMax: number,
@@ -56,14 +59,15 @@ export class Publisher {
     addressEnd: number,
     header: number,
     end: number,
-  ): void {
+  ): boolean {
     const { rewrite } = this.#rules
     const body = header + FRAME_OVERHEAD_BYTES + readU32(source, header + 3)
     if (rewrite === undefined) {
+      if (body - header - FRAME_OVERHEAD_BYTES > frameBytesMax) return skip(writer, writer.length)
       this.#address(writer, source, addressStart, addressEnd)
       copyFrames(writer, source, header, body)
       copyBody(writer, frameBytesMax, source, body, end)
-      return
+      return true
     }
     const payload = header + FRAME_HEAD_BYTES
     const properties = decodeProperties(source, payload + FLAGS_OFFSET, body - 1, readAcceptedHeaders)
@@ -73,12 +77,16 @@ export class Publisher {
     const changed = rewrite(properties.ok ? properties.value : {}, exchange, routingKey)
     if (changed === null) {
       writer.range(TO_NOBODY, 0, TO_NOBODY.length)
-      return
+      return true
     }
+    const start = writer.length
     this.#address(writer, source, addressStart, addressEnd)
+    const changedHeader = writer.length
     // Sizes beyond 32 bits do not occur: a message has 512 MiB at most.
     encodeContentHeader(changed, readU32(source, payload + BODY_SIZE_OFFSET + 4), CARRYING, writer)
+    if (readU32(writer.buffer, changedHeader + 3) > frameBytesMax) return skip(writer, start)
     copyBody(writer, frameBytesMax, source, body, end)
+    return true
   }
 
   #address(writer: ByteWriter, source: Buffer, start: number, end: number): void {
@@ -102,6 +110,13 @@ export class Publisher {
     writer.u8(this.#rules.isMandatory ? PUBLISH_MANDATORY : 0)
     writer.u8(FRAME_END)
   }
+}
+
+/** Replaces everything from `start` with a publish that reaches no queue. */
+function skip(writer: ByteWriter, start: number): false {
+  writer.length = start
+  writer.range(TO_NOBODY, 0, TO_NOBODY.length)
+  return false
 }
 
 function emptyPublish(): Buffer {

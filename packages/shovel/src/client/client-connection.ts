@@ -6,6 +6,7 @@ import {
   ByteWriter,
   encodeMethodFrame,
   FRAME_BYTES_DEFAULT,
+  FRAME_BYTES_MIN,
   HEARTBEAT_FRAME,
   type Method,
   type MethodKind,
@@ -60,6 +61,8 @@ export class ClientConnection {
   readonly address: BrokerAddress
   /** As the broker says it at the login, if it does. */
   clusterName: string | undefined
+  /** The negotiated limit of the frames that are sent. */
+  frameBytesMax: number = FRAME_BYTES_DEFAULT
   readonly #name: string
   readonly #timers: Timers
   readonly #stream: ByteStream
@@ -103,11 +106,6 @@ export class ClientConnection {
     return this.#stream.unsentBytes + this.#out.length
   }
 
-  /** Negotiated; the largest frame to be sent. */
-  get frameBytesMax(): number {
-    return this.#reader.frameBytesMax
-  }
-
   /** Frames go here, and leave with `flush`. */
   get out(): ByteWriter {
     return this.#out
@@ -133,7 +131,10 @@ export class ClientConnection {
     const tune = await this.call({ kind: 'connection.start-ok', ...startOk, locale: 'en_US' }, 'connection.tune', 0)
     if (tune.kind !== 'connection.tune') throw new ConnectionLost('unexpected response from the broker')
     const frameMax = tune.frameMax === 0 ? FRAME_BYTES_DEFAULT : Math.min(tune.frameMax, FRAME_BYTES_DEFAULT)
-    this.#reader.frameBytesMax = frameMax
+    if (frameMax < FRAME_BYTES_MIN) {
+      throw new ConnectionLost(`the broker's frame_max of ${frameMax} is below the minimum of ${FRAME_BYTES_MIN}`)
+    }
+    this.frameBytesMax = frameMax
     const heartbeat = this.#negotiated(tune.heartbeat)
     this.#send({ kind: 'connection.tune-ok', channelMax: tune.channelMax, frameMax, heartbeat }, 0)
     await this.call({ kind: 'connection.open', virtualHost: vhost }, 'connection.open-ok', 0)
@@ -211,6 +212,8 @@ export class ClientConnection {
   }
 
   #read(buffer: Buffer, bytes: number): void {
+    // The stream is destroyed in the next turn, and after an error the reader is in the middle of a frame.
+    if (this.#failure !== undefined) return
     this.#silentBeats = 0
     const problem = this.#reader.receive(buffer, bytes)
     if (problem !== undefined) this.#fail(new ConnectionLost(problem))

@@ -12,7 +12,6 @@ import {
   contentHeaderOffset,
   decodeMethod,
   FRAME_BODY,
-  FRAME_BYTES_DEFAULT,
   FRAME_HEADER,
   FRAME_METHOD,
   FrameScanner,
@@ -27,12 +26,19 @@ import type { ConnectionOwner } from './client-connection.ts'
 
 /** Behind the consumer tag: the delivery tag, and whether it comes again. */
 const TAG_BYTES = 9
+/**
+ * A header frame cannot be split, so brokers send it whole even if it exceeds the negotiated frame_max: after dead-lettering
+ * has added headers, or when the publisher negotiated a larger limit.
+ */
+const FRAME_BYTES_MAX = 16 * 1024 ** 2
+/** The largest `max_message_size` that RabbitMQ and Warren accept. */
+const BODY_BYTES_MAX = 512 * 1024 ** 2
 
 export class FrameReader {
   owner: ConnectionOwner | undefined = undefined
   /** Of the delivery that is being told. */
   isRedelivered = false
-  readonly #scanner = new FrameScanner(FRAME_BYTES_DEFAULT)
+  readonly #scanner = new FrameScanner(FRAME_BYTES_MAX)
   readonly #onMethod: (channel: number, method: Method) => void
   /** Of a message that came in pieces. */
   readonly #assembler = new ContentAssembler()
@@ -42,14 +48,6 @@ export class FrameReader {
 
   constructor(onMethod: (channel: number, method: Method) => void) {
     this.#onMethod = onMethod
-  }
-
-  get frameBytesMax(): number {
-    return this.#scanner.frameBytesMax
-  }
-
-  set frameBytesMax(bytes: number) {
-    this.#scanner.frameBytesMax = bytes
   }
 
   /** What is wrong with it, or undefined. */
@@ -68,10 +66,7 @@ export class FrameReader {
   #method(): string | undefined {
     const { buffer, payloadStart, payloadEnd, channel } = this.#scanner
     const id = readMethodId(buffer, payloadStart, payloadEnd)
-    if (id === BASIC_DELIVER) {
-      this.#deliver(buffer, payloadStart, payloadEnd)
-      return undefined
-    }
+    if (id === BASIC_DELIVER) return this.#deliver(buffer, payloadStart, payloadEnd)
     if (id === BASIC_ACK || id === BASIC_NACK) {
       const multiple = (settlementBits(buffer, payloadStart) & SETTLEMENT_MULTIPLE) !== 0
       this.owner?.settled(settlementTag(buffer, payloadStart), multiple, id === BASIC_ACK)
@@ -86,20 +81,22 @@ export class FrameReader {
     return undefined
   }
 
-  #deliver(buffer: Buffer, payloadStart: number, payloadEnd: number): void {
+  #deliver(buffer: Buffer, payloadStart: number, payloadEnd: number): string | undefined {
     const tagStart = payloadStart + 5 + (buffer[payloadStart + 4] as number) // Within the payload of a method.
     const tag = readU64(buffer, tagStart)
     const address = tagStart + TAG_BYTES
+    if (contentBitsOffset(buffer, address) !== payloadEnd) return 'malformed basic.deliver'
     const scanner = this.#scanner
     this.#isReturn = false
     this.isRedelivered = buffer[address - 1] === 1
     if (scanner.takeContent()) {
       this.owner?.delivered(tag, buffer, address, payloadEnd, scanner.contentStart, scanner.contentEnd)
-      return
+      return undefined
     }
     this.#tag = tag
     // In the place of the publish bits it takes the end of the frame: nobody reads them.
     this.#assembler.begin(buffer, address, payloadEnd)
+    return undefined
   }
 
   #content(type: typeof FRAME_HEADER | typeof FRAME_BODY): string | undefined {
@@ -111,6 +108,7 @@ export class FrameReader {
         ? assembler.header(buffer, payloadStart, payloadEnd)
         : assembler.body(buffer, payloadStart, payloadEnd)
     if (problem !== undefined) return problem.text
+    if (assembler.bodyBytes > BODY_BYTES_MAX) return `a message is larger than ${BODY_BYTES_MAX} bytes`
     if (!assembler.isComplete) return undefined
     const { buffer: whole, length } = assembler
     this.owner?.delivered(this.#tag, whole, 0, contentBitsOffset(whole, 0), contentHeaderOffset(whole, 0), length)

@@ -1,7 +1,7 @@
 /** What a run of a federation link is, of an exchange or of a queue: its connections, what carries between them, and its end. */
 import type { BasicProperties } from '@warren/codec'
 import { errorMessage, type Timer } from '@warren/kernel'
-import { Carrier } from '../carrying/carrier.ts'
+import { Carrier, SKIPPED_TEXT } from '../carrying/carrier.ts'
 import { Publisher, type PublishRules } from '../carrying/publisher.ts'
 import { askForConfirms } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
@@ -67,6 +67,7 @@ export class LinkRun {
         ...rules,
         rewrite: (properties, exchange, routingKey) => rules.rewrite(trusted(properties), exchange, routingKey),
       }),
+      skipped: () => this.#parts.log.warn(SKIPPED_TEXT, { vhost: this.#subject.vhost, name: this.#subject.name }),
       ended: (reason) => this.#end(reason ?? ''),
     })
   }

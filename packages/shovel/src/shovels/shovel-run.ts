@@ -1,7 +1,7 @@
 /** One time that a shovel works: from the first connection to the first thing that goes wrong, or until it has done what it was to do. */
 import { plainToTable } from '@warren/codec'
 import { errorMessage, type Timer } from '@warren/kernel'
-import { Carrier, type CarrierOptions, type WaryOwner } from '../carrying/carrier.ts'
+import { Carrier, type CarrierOptions, SKIPPED_TEXT, type WaryOwner } from '../carrying/carrier.ts'
 import { Publisher } from '../carrying/publisher.ts'
 import type { Tally } from '../carrying/tally.ts'
 import {
@@ -227,6 +227,7 @@ export class ShovelRun {
         isMandatory: to.queue !== undefined,
         rewrite: propertiesRewriter(this.#settings, station, () => clock.wallMs()),
       }),
+      skipped: () => this.#parts.log.warn(SKIPPED_TEXT, { ...this.#identity }),
       ended: (reason) => this.#end(reason),
     })
   }
