@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fail, ok, type Result } from '@warren/kernel'
 import type { Place } from '@warren/operations'
-import { type ImportOptions, importDefinitions, type JsonObject, SECTIONS, sectionOf } from '@warren/operations'
+import { checkDefinitions, type ImportOptions, importDefinitions, type JsonObject, SECTIONS, sectionOf } from '@warren/operations'
 import { carriedQueues } from './carrying/carried-queue.ts'
 import { clearWays } from './carrying/clear-ways.ts'
 import { tryLogin } from './carrying/login-trial.ts'
@@ -23,7 +23,7 @@ import {
 } from './state/migration-record.ts'
 import { amqpAddressProblem, exclusionBy, type MigrationRequest, queueRules } from './state/migration-request.ts'
 import { wayDefinitions } from './state/way-exchanges.ts'
-import { verifyMigration } from './verify-migration.ts'
+import { DELAYED_MESSAGES, verifyMigration } from './verify-migration.ts'
 
 export type { MigrationRequest } from './state/migration-request.ts'
 
@@ -92,6 +92,11 @@ export async function startMigration(
   const { plan, document, returned, record, old, carried, isKnown } = prepared.value
   if (plan.obstacles.length > 0) return ok({ plan, goal, queues: 0 })
   const { app } = place
+  // A repeated step adds new definitions only, so that it does not undo changes made on Warren since.
+  const isFirst = !isKnown && goal === 'here'
+  const definitions = isFirst ? document : newDefinitions(document, ownDefinitions(app.metadata))
+  const invalid = await checkDefinitions(place, definitions, { isCopy: true, refusalOf: request.refusalOf })
+  if (invalid !== undefined) return fail(`${invalid.text}; nothing was changed`)
   const ways = wayDefinitions(carried)
   // RabbitMQ comes first: if it refuses a definition, Warren is unchanged and messages keep their direction.
   const sections = SECTIONS.map((section) => [section, [...sectionOf(returned, section), ...sectionOf(ways, section)]])
@@ -99,9 +104,6 @@ export async function startMigration(
   if (!there.ok) return fail(`${there.error}\nWarren was not changed; RabbitMQ may have created some definitions`)
   // Once the record is stored, the migration can be resumed or finished whatever fails below.
   if (!(await storeMigration(app, record)).ok) return fail(`${NO_QUORUM}; run the command again`)
-  // A repeated step adds new definitions only, so that it does not undo changes made on Warren since.
-  const isFirst = !isKnown && goal === 'here'
-  const definitions = isFirst ? document : newDefinitions(document, ownDefinitions(app.metadata))
   const imported = await define(place, definitions, { refusalOf: request.refusalOf })
   if (!imported.ok) return imported
   const here = await define(place, ways)
@@ -150,6 +152,9 @@ export async function finishMigration(place: Place, isForced: boolean): Promise<
   // Verifying can take 30 seconds, in which messages or clients may have reached the source broker.
   const { missing = [], left = [], unknown = [] } = proof?.value ?? {}
   if (missing.length + left.length > 0) return fail([...missing, ...left, FORCE_HINT].join('\n'))
+  // Once the shovels are gone, a delayed message that becomes due stays on RabbitMQ.
+  const uncounted = unknown.filter((text) => text.startsWith(DELAYED_MESSAGES))
+  if (uncounted.length > 0) return fail([...uncounted.map((text) => `could not verify ${text}`), FORCE_HINT].join('\n'))
   const queues = carriedQueues(app.metadata).length
   const warnings = await clearWays(place, record)
   if (!warnings.ok) return warnings

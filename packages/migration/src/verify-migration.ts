@@ -54,6 +54,8 @@ export type MigrationProof = Pick<MigrationStatus, 'from' | 'goal' | 'left'> & {
   readonly unknown: readonly string[]
 }
 
+/** Begins each entry of `unknown` that is about the delayed-message plugin. */
+export const DELAYED_MESSAGES = 'messages in delayed-message exchanges'
 const NO_SAMPLES: SoughtSamples = { sought: 0, found: 0, missing: 0 }
 const SIDES: Readonly<Record<Side, string>> = { here: 'Warren', there: 'RabbitMQ' }
 
@@ -127,10 +129,10 @@ async function uncountedDelays(old: OldBroker): Promise<readonly string[]> {
   const exchanges = await old.delayedExchanges()
   if (exchanges.ok && exchanges.value.length === 0) return []
   const nodes = exchanges.ok ? await old.nodeCount() : exchanges
-  if (!nodes.ok) return [`messages in delayed-message exchanges: ${nodes.error}`]
+  if (!nodes.ok) return [`${DELAYED_MESSAGES}: ${nodes.error}`]
   if (nodes.value <= 1) return []
   return [
-    `messages in delayed-message exchanges on the other nodes of RabbitMQ: check messages_delayed in /api/exchanges on each of its ${nodes.value} nodes`,
+    `${DELAYED_MESSAGES} on the other nodes of RabbitMQ: check messages_delayed in /api/exchanges on each of its ${nodes.value} nodes`,
   ]
 }
 

@@ -60,6 +60,15 @@ export async function importDefinitions(
   return ok({ warnings: abridged(warnings) })
 }
 
+/** Returns the error with which `importDefinitions` would refuse the document before its first change. */
+export function checkDefinitions(
+  place: Place,
+  document: JsonObject,
+  given: ImportOptions,
+): Promise<ImportError | undefined> {
+  return firstInvalid(place, prepareImport(place.app.metadata, document, given))
+}
+
 export function abridged(warnings: readonly string[]): readonly string[] {
   const omitted = warnings.length - WARNINGS_MAX
   return omitted <= 0 ? warnings : [...warnings.slice(0, WARNINGS_MAX), `${omitted} more warnings are not shown`]

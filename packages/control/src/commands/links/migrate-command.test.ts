@@ -1,6 +1,7 @@
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { UserName } from '@warren/kernel'
+import { startMigration } from '@warren/migration'
 import type { Command } from '@warren/model'
 import { afterEach, expect, test, vi } from 'vitest'
 import { declareQueue, foundCluster } from '../../../test-support/fake-cluster.ts'
@@ -404,4 +405,27 @@ test('what was carried and has not come is missing, and the exit code tells; wha
   })
   clearInterval(hurry)
   vi.useRealTimers()
+})
+
+test('finish refuses while other nodes of RabbitMQ may hold delayed messages', async () => {
+  const node = cluster()
+  const answers = {
+    '/api/exchanges': [{ vhost: '/', name: 'later', type: 'x-delayed-message', messages_delayed: 0 }],
+    '/api/nodes': [{ name: 'rabbit@1' }, { name: 'rabbit@2' }],
+  }
+  await run(node, 'migrate', ['start', await rabbitmq({}, answers)])
+  const finished = await run(node, 'migrate', ['finish'])
+  expect(JSON.stringify(finished.reply)).toMatch(/on the other nodes of RabbitMQ.*--force/)
+  expect((await run(node, 'migrate', ['status'])).reply.kind).toBe('ok')
+}, 60_000)
+
+test('a start that may not change a user is refused before either broker is changed', async () => {
+  const node = cluster()
+  node.running.do({ kind: 'addUser', name: 'mover' as UserName, passwordHash: 'other', tags: ['protected'] })
+  const told: string[] = []
+  const refusalOf = ({ kind }: Command) => (kind === 'changePassword' ? 'the user is protected' : undefined)
+  const request = { api: await rabbitmq({}, {}, told), amqp: [], goal: 'here', refusalOf } as const
+  const started = await startMigration({ node, app: node.running }, request)
+  expect(started).toEqual({ ok: false, error: expect.stringContaining('the user is protected') })
+  expect([told, [...node.running.metadata.parameters()]]).toEqual([[], []])
 })
