@@ -48,6 +48,8 @@ test.each([
   ['a line with a wrong port', 'PROXY TCP4 1.1.1.1 2.2.2.2 70000 2\r\n'],
   ['a line of another family', 'PROXY UDP4 1.1.1.1 2.2.2.2 1 2\r\n'],
   ['a line with a host name', 'PROXY TCP4 localhost 2.2.2.2 1 2\r\n'],
+  ['an unknown command', Buffer.from(`${SIGNATURE}2211000cc0000207c63364010fa01628`, 'hex').toString('latin1')],
+  ['an unknown address family', Buffer.from(`${SIGNATURE}21410000`, 'hex').toString('latin1')],
   ['version 3', Buffer.from(`${SIGNATURE}31110000`, 'hex').toString('latin1')],
   ['addresses that are missing', Buffer.from(`${SIGNATURE}21110004c0000207`, 'hex').toString('latin1')],
   ['a header of 60 KB', Buffer.from(`${SIGNATURE}2111f000`, 'hex').toString('latin1')],

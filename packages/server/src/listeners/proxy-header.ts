@@ -66,8 +66,11 @@ function readBinary(bytes: Buffer): Result<ProxyHeader, string> | undefined {
   const versionAndCommand = bytes[12] ?? 0
   if (versionAndCommand >>> 4 !== 2) return fail('PROXY protocol: unsupported version')
   const family = (bytes[13] ?? 0) >>> 4
+  const command = versionAndCommand & 15
+  const isLocal = command === 0
+  // §2.2: other values must be refused. Accepting them would give the client the address of the load balancer.
+  if (command > 1 || (!isLocal && family > 3)) return fail('PROXY protocol: unknown command or address family')
   const addressBytes = family === 1 ? 4 : family === 2 ? 16 : 0
-  const isLocal = (versionAndCommand & 15) === 0
   if (isLocal || addressBytes === 0) return ok({ endpoints: undefined, length })
   const ports = HEAD_BYTES + 2 * addressBytes
   if (length < ports + 4) return fail('PROXY protocol: the header is too short for its addresses')
