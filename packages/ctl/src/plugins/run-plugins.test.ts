@@ -1,12 +1,16 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { fail, ok } from '@warren/kernel'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { captureRun } from '../../test-support/captured-run.ts'
 
 const NODE = { plugins: ['rabbitmq_management', 'rabbitmq_management_agent'], version: '3.13.7' }
 
-async function plugins(argv: readonly string[], isRunning = true) {
+async function plugins(argv: readonly string[], isRunning = true, environment = {}) {
   const { exitCode, out, err } = await captureRun({
     program: 'rabbitmq-plugins',
+    environment,
     argv: [...argv, ...(argv.includes('--offline') ? [] : ['--erlang-cookie', 'SECRET'])],
     executeControl: async () =>
       isRunning ? ok(NODE) : fail({ kind: 'unreachable', reason: 'refused', text: 'nobody there' } as never),
@@ -61,4 +65,24 @@ test('enabling the event exchange fails if no node can apply it', async () => {
   expect(await plugins([...argv, '--offline'])).toEqual([69, expect.stringContaining('against a running node')])
   // NODE answers like an older release, which ignores the request.
   expect(await plugins(argv)).toEqual([70, expect.stringContaining('plugins_not_found')])
+})
+
+test('without a node the event exchange is enabled and disabled in the enabled_plugins file', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'warren-plugins-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const file = join(folder, 'enabled_plugins')
+  const offline = (command: string, environment: object = { RABBITMQ_CONFIG_FILE: join(folder, 'rabbitmq.conf') }) =>
+    plugins(['-q', command, '--offline', 'rabbitmq_event_exchange'], false, environment)
+
+  expect(await offline('enable')).toEqual([0, expect.stringContaining(file)])
+  expect(readFileSync(file, 'utf8')).toBe('[rabbitmq_event_exchange].\n')
+  expect((await offline('is_enabled'))[0]).toBe(0)
+
+  writeFileSync(file, "% ours\r\n[rabbitmq_management,\r\n 'rabbitmq_event_exchange'].\r\n")
+  expect((await offline('disable', { RABBITMQ_ENABLED_PLUGINS_FILE: file }))[0]).toBe(0)
+  expect(readFileSync(file, 'utf8')).toBe('[rabbitmq_management].\n')
+
+  writeFileSync(file, 'rabbitmq_management')
+  expect(await offline('enable')).toEqual([69, expect.stringContaining('not a list of plugins')])
+  expect(readFileSync(file, 'utf8')).toBe('rabbitmq_management')
 })

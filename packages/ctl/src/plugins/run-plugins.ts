@@ -6,9 +6,11 @@ import type { ControlFailure, Json } from '@warren/rpc/client'
 import { factList, factText, isFacts } from '../output/facts.ts'
 import type { Output } from '../run/result-writer.ts'
 import type { Invocation } from '../spec/command-spec.ts'
+import { findPluginsFile, readPluginsFile, setInPluginsFile } from './plugins-file.ts'
 
 export interface PluginRun {
   readonly output: Output
+  readonly environment: Readonly<Record<string, string | undefined>>
   readonly version: string
   /** Sends the `plugins` command, which returns the enabled plugins and the version of the node. */
   readonly ask: (options: { readonly 'event-exchange'?: boolean }) => Promise<Result<Json | undefined, ControlFailure>>
@@ -41,7 +43,7 @@ export async function runPlugins(
   if (answer?.ok === false && (options['online'] === true || answer.error.kind !== 'unreachable')) {
     return { failure: answer.error }
   }
-  const installed = installedBy(answer?.ok === true ? answer.value : undefined, run.version)
+  const installed = installedBy(answer?.ok === true ? answer.value : undefined, run)
   const known = new Set(installed.plugins.map(({ name }) => name))
   const unknown = names.filter((name) => !known.has(name))
   switch (spec.name) {
@@ -71,22 +73,42 @@ async function setEventExchange(
   const isWanted = spec.name !== 'disable'
   const isMeant = names.includes(name) || (options['all'] === true && installed.isRunning)
   if (!isMeant) return said(unchanged(invocation, installed))
-  if (!installed.isRunning) {
-    const text = `${name} is a setting of the whole cluster. Run this command against a running node, or add the plugin to the enabled_plugins file.`
-    return refused(`Error:\n${text}`, EXIT_UNAVAILABLE)
-  }
+  if (!installed.isRunning) return setEventExchangeOffline(isWanted, run) ?? said(unchanged(invocation, installed))
   const answer = await run.ask({ 'event-exchange': isWanted })
   if (!answer.ok) return { failure: answer.error }
   const hasEvents = ({ plugins }: Installed): boolean => plugins.includes(EVENT_EXCHANGE_PLUGIN)
   // An older node ignores the option.
-  if (hasEvents(installedBy(answer.value, run.version)) !== isWanted) return notFound([name])
+  if (hasEvents(installedBy(answer.value, run)) !== isWanted) return notFound([name])
   if (hasEvents(installed) === isWanted) return said(unchanged(invocation, installed))
   const verb = isWanted ? 'enabled' : 'disabled'
   return said(`Applying plugin configuration to ${node}...\nThe following plugins have been ${verb}:\n  ${name}`)
 }
 
-function installedBy(value: Json | undefined, version: string): Installed {
-  if (!isFacts(value)) return { plugins: BUILT_IN_PLUGINS, version, isRunning: false }
+/** Returns undefined if the `enabled_plugins` file needs no change. */
+function setEventExchangeOffline(isWanted: boolean, { environment }: PluginRun): PluginOutcome | undefined {
+  const { name } = EVENT_EXCHANGE_PLUGIN
+  const file = findPluginsFile(environment)
+  if (file === undefined) {
+    const text = `Cannot change ${name}: no enabled_plugins file is in use. Run this command against a running node, or set RABBITMQ_ENABLED_PLUGINS_FILE (and not RABBITMQ_ENABLED_PLUGINS) for this command and for the node.`
+    return refused(`Error:\n${text}`, EXIT_UNAVAILABLE)
+  }
+  const changed = setInPluginsFile(file, name, isWanted)
+  if (!changed.ok) return refused(`Error:\n${changed.error}`, EXIT_UNAVAILABLE)
+  if (!changed.value) return undefined
+  return said(
+    isWanted
+      ? `The following plugins have been enabled in ${file}:\n  ${name}\nOffline change; changes will take effect at broker restart.`
+      : `The following plugins have been disabled in ${file}:\n  ${name}\nA cluster that already has the event exchange keeps it until this command is run against a running node.`,
+  )
+}
+
+function installedBy(value: Json | undefined, { version, environment }: PluginRun): Installed {
+  if (!isFacts(value)) {
+    const file = findPluginsFile(environment)
+    const listed = file === undefined ? undefined : readPluginsFile(file)
+    const hasEvents = listed?.ok === true && listed.value.includes(EVENT_EXCHANGE_PLUGIN.name)
+    return { plugins: hasEvents ? ALL_PLUGINS : BUILT_IN_PLUGINS, version, isRunning: false }
+  }
   const names = factList(value, 'plugins')
   const plugins = ALL_PLUGINS.filter(({ name }) => names.includes(name))
   return { plugins, version: factText(value, 'version'), isRunning: true }
