@@ -3,8 +3,10 @@
 import type { OutgoingTls } from '../tls/outgoing-tls.ts'
 import { family, optional, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, text } from '../values/setting-type.ts'
-import { ADDRESS, DISCOVERY_PATH, discoveryUrl, type Oauth2Config } from './oauth2-settings.ts'
+import { KeyGroup } from './key-group.ts'
+import { ADDRESS, ANY, DISCOVERY_PATH, discoveryUrl, type Oauth2Config } from './oauth2-settings.ts'
 
+const RESOURCES = 'management.oauth_resource_servers'
 const PARAMETER = text('a text', 'rabbitmq')
 
 export function singleSignOnSettings() {
@@ -70,6 +72,13 @@ export function singleSignOnSettings() {
       defaultText: 'none',
       text: 'Additional parameters of the token request.',
     }),
+    signOnResources: family({
+      key: RESOURCES,
+      memberName: 'name.option',
+      type: ANY,
+      defaultText: 'none',
+      text: 'Options for one resource server: `id`, `disabled`, and `oauth_client_id`, `oauth_client_secret`, `oauth_provider_url`, `oauth_metadata_url`, `oauth_scopes` and `oauth_*_endpoint_params`, which override the top-level keys. The console signs in to the first of these that is not disabled.',
+    }),
   }
 }
 
@@ -87,19 +96,27 @@ export interface SingleSignOnConfig {
   readonly tls: OutgoingTls
 }
 
-/** Returns undefined if single sign-on is off. `takesTokens`: the `oauth2` backend is used. */
+interface Dependencies {
+  readonly oauth2: Oauth2Config
+  /** The `oauth2` backend is used. */
+  readonly takesTokens: boolean
+  readonly problems: string[]
+  readonly warnings: string[]
+}
+
+/** Returns undefined if single sign-on is off. */
 export function singleSignOnOf(
   values: ValuesOf<typeof singleSignOnSettings> & { readonly refusesHttpPasswords: boolean },
-  {
-    oauth2,
-    takesTokens,
-    warnings,
-  }: { readonly oauth2: Oauth2Config; readonly takesTokens: boolean; readonly warnings: string[] },
+  dependencies: Dependencies,
 ): SingleSignOnConfig | undefined {
-  const [server] = oauth2.resourceServers
+  const { oauth2, takesTokens, warnings } = dependencies
+  const resource = values.isSingleSignOn ? chosenResource(values, dependencies) : undefined
+  if (resource === undefined) return undefined
+  const { id, options } = resource
+  const server = oauth2.resourceServers.find((one) => one.id === id)
   const { issuer, discoveryUrl: issuerMetadata, endpoints, tls } = server?.provider ?? oauth2.defaultProvider
-  const { isSingleSignOn, signOnClientId: clientId, signOnProvider: provider = issuer } = values
-  if (!isSingleSignOn) return undefined
+  const clientId = options.get('oauth_client_id', ANY) ?? values.signOnClientId
+  const provider = options.get('oauth_provider_url', ADDRESS) ?? values.signOnProvider ?? issuer
   const providerMetadata = provider === issuer ? issuerMetadata : discoveryUrl(provider, DISCOVERY_PATH)
   if (clientId === undefined || provider === undefined || providerMetadata === undefined) {
     const missing = clientId === undefined ? 'management.oauth_client_id' : 'management.oauth_provider_url'
@@ -108,17 +125,34 @@ export function singleSignOnOf(
   }
   if (!takesTokens) warnings.push('management.oauth_enabled: tokens are refused unless auth_backends includes oauth2')
   // Without an audience Auth0 issues an opaque token, which no backend can verify.
-  const audience = server === undefined ? [] : [['audience', server.id] as const]
+  const audience = id === undefined ? [] : [['audience', id] as const]
+  const parameters = options.family('oauth_authorization_endpoint_params') ?? values.signOnParameters ?? []
   return Object.freeze({
     clientId,
-    clientSecret: values.signOnClientSecret,
+    clientSecret: options.get('oauth_client_secret', ANY) ?? values.signOnClientSecret,
     provider,
-    metadata: values.signOnMetadata ?? providerMetadata,
-    scopes: values.signOnScopes,
+    metadata: options.get('oauth_metadata_url', ADDRESS) ?? values.signOnMetadata ?? providerMetadata,
+    scopes: options.get('oauth_scopes', ANY) ?? values.signOnScopes,
     hidesPasswordForm: values.hidesPasswordForm || values.refusesHttpPasswords,
-    parameters: new Map([...audience, ...(values.signOnParameters ?? [])]),
-    tokenParameters: values.signOnTokenParameters ?? new Map<string, string>(),
+    parameters: new Map([...audience, ...parameters]),
+    tokenParameters: options.family('oauth_token_endpoint_params') ?? values.signOnTokenParameters ?? new Map<string, string>(),
     endpoints,
     tls,
   })
+}
+
+/** The resource server that the console signs in to. Undefined if all are disabled. */
+function chosenResource(
+  values: ValuesOf<typeof singleSignOnSettings>,
+  { oauth2, problems, warnings }: Dependencies,
+): { readonly id: string | undefined; readonly options: KeyGroup } | undefined {
+  const groups = KeyGroup.byName(RESOURCES, values.signOnResources, problems)
+  const resources = new Map([...groups].map(([name, options]) => [options.get('id', ANY) ?? name, options]))
+  for (const { id } of oauth2.resourceServers) if (!resources.has(id)) resources.set(id, KeyGroup.EMPTY)
+  if (resources.size === 0) return { id: undefined, options: KeyGroup.EMPTY }
+  const [first, ...others] = [...resources].filter(([, options]) => options.get('disabled', BOOLEAN) !== true)
+  if (first === undefined) return undefined
+  const [id, options] = first
+  if (groups.size > 0 && others.length > 0) warnings.push(`${RESOURCES}: the console signs in only to "${id}"`)
+  return { id, options }
 }
