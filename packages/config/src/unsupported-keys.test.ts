@@ -21,6 +21,9 @@ test.each<[string, Given | string]>([
     'http_dispatch.auth_backends.1',
     'http_dispatch.auth_backends.1 = internal\nauth_backends.1 = ldap\nauth_ldap.servers.1 = localhost',
   ],
+  ['amqp_client.ssl_options.cacertfile', 'amqp_client.ssl_options.cacertfile = /ca.pem'],
+  ['amqp_client.ssl_options.versions.1', 'amqp_client.ssl_options.versions.1 = tlsv1.3'],
+  ['ssl_options.peer_verification', `${TLS_LINES}\nssl_options.peer_verification = verify_peer`],
   ['-proto_dist', flags('-pa /ssl -proto_dist inet_tls')],
   ['-config', flags('-config /etc/other')],
   ['prevent_startup_if_node_was_reset', 'prevent_startup_if_node_was_reset = true'],
@@ -32,6 +35,7 @@ test.each<[string, Given | string]>([
 test.each<Given | string>([
   'definitions.import_backend = local_filesystem',
   'trust_store.directory = /trusted',
+  'amqp_client.ssl_options.verify = verify_none',
   'http_dispatch.auth_backends.1 = internal',
   'prevent_startup_if_node_was_reset = false',
   'deprecated_features.permit.global_qos = true',

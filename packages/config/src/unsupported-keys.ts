@@ -38,6 +38,19 @@ export const HAZARDS: readonly Hazard[] = [
     consequence: 'accept certificates that it rejects',
   },
   {
+    key: /^(?:ssl_options|(?:management|prometheus)\.ssl)\.peer_verification$/,
+    harmless: /^verify_none$/,
+    applies: isInUse,
+    settings: '`peer_verification` of a listener',
+    consequence: 'accept clients without checking their certificates. Set verify instead',
+  },
+  {
+    key: /^amqp_client\.ssl_options\.(?:cacertfile|cacerts|crl_check|versions|ciphers)(?:\.|$)/,
+    harmless: OFF,
+    settings: '`cacertfile`, `crl_check`, `versions` and `ciphers` in `amqp_client.ssl_options`',
+    consequence: 'let shovels and federation links connect to brokers that it rejects. Give cacertfile in their URIs',
+  },
+  {
     key: /^trust_store\./,
     applies: ({ clientTls }) => clientTls !== undefined,
     settings: '`trust_store.*`',
