@@ -99,6 +99,18 @@ test('a queue takes the name that another one has given up, whichever was change
   expect([queue('orders')?.uid, queue('old')?.uid]).toEqual(uids)
 })
 
+test('two queues swap their names, each with its own bindings', () => {
+  const uids = [queue('other')?.uid, queue('orders')?.uid]
+  commit(binding('bind', 'orders', 'key'))
+  commit(changing('orders', 'spare', { forgets: true }))
+  commit(changing('other', 'orders', { forgets: true }))
+  commit(changing('spare', 'other', { forgets: true }))
+  heal()
+  expect(names()).toEqual(['orders', 'other'])
+  expect([queue('orders')?.uid, queue('other')?.uid]).toEqual(uids)
+  expect([...winner.service.metadata.bindings(vhost)]).toMatchObject([{ destination: { name: 'other' } }])
+})
+
 test('a queue that was renamed and then deleted is gone', () => {
   commit(changing('orders', 'second'))
   commit({ kind: 'deleteQueue', vhost, name: 'second', force: false })

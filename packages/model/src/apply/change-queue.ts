@@ -4,7 +4,7 @@
  */
 
 import { type FieldTable, tableLookup } from '@warren/codec'
-import type { QueueName } from '@warren/kernel'
+import type { QueueName, QueueUid } from '@warren/kernel'
 import { droppedQueueArguments } from '../arguments/dropped-queue.ts'
 import { equalFieldValues } from '../arguments/field-equality.ts'
 import { formerOf } from '../arguments/former-queue.ts'
@@ -17,7 +17,8 @@ import { droppedQueueName, isReservedName } from '../schema/names.ts'
 import { needsMajority } from '../schema/queue-types.ts'
 import type { FormerQueue, QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
-import { change, type Decision, homeNodeDown, keep, refuse } from '../state/decision.ts'
+import { change, changeTo, type Decision, homeNodeDown, keep, refuse } from '../state/decision.ts'
+import { keyOf } from '../state/partition-rules.ts'
 import { place, placeGroup, withoutMirrors } from '../state/placement.ts'
 import type { MetadataState } from '../state/state.ts'
 
@@ -43,12 +44,68 @@ export function decideMergeChange(state: MetadataState, before: QueueRecord, res
   const command: ChangeQueue = { kind: 'changeQueue', uid, name, arguments: result.arguments, forgets: false }
   const error = objection(state, { ...before, state: 'running' }, command)
   if (error !== undefined) return refuse(error)
+  const isBlocked = name !== result.name
+  const renames = isBlocked ? renamesThatFree(state, before, result.name) : undefined
+  if (renames !== undefined) return change((target) => performRenames(target, before, result, renames))
   const { names = [], declarations = [] } = result.former ?? {}
   const known = { names: names.filter((former) => former !== name && isFree(former)), declarations }
   const isSame = name === before.name && areSameTables(before.arguments, result.arguments)
   const hasSameNames = JSON.stringify(before.former?.names ?? []) === JSON.stringify(known.names)
-  if (isSame && hasSameNames && (before.former?.declarations.length ?? 0) === declarations.length) return keep()
+  if (isSame && hasSameNames && (before.former?.declarations.length ?? 0) === declarations.length) {
+    // Only a change is remembered, and a later merge needs to know that this rename is waiting.
+    const isNews = isBlocked && waitingRename(state, before) === undefined
+    return isNews ? changeTo(() => ({ kind: 'done', changed: false })) : keep()
+  }
   return change((target) => performChange(target, before, command, known))
+}
+
+interface Rename {
+  readonly queue: QueueRecord
+  readonly result: DeclareQueue
+}
+
+/** The merged change of `queue` that could not rename it, because another queue had the name. */
+function waitingRename(state: MetadataState, queue: QueueRecord): DeclareQueue | undefined {
+  const last = state.recent.get(keyOf('queue change', String(queue.uid)))?.command
+  return last?.kind === 'changeQueue' && last.result?.name !== queue.name ? last.result : undefined
+}
+
+/**
+ * The waiting renames that free `name` for `queue`, in the order in which they are possible once `queue` has given up its
+ * own name. Undefined if the name stays taken.
+ */
+function renamesThatFree(state: MetadataState, queue: QueueRecord, name: QueueName): readonly Rename[] | undefined {
+  if (state.queue(queue.vhost, spareName(queue)) !== undefined) return undefined
+  const renames = new Map<QueueUid, Rename>()
+  let holder = state.queue(queue.vhost, name)
+  while (holder !== undefined && holder.uid !== queue.uid) {
+    const result = waitingRename(state, holder)
+    if (result === undefined || renames.has(holder.uid)) return undefined
+    const command = { ...result, kind: 'changeQueue', uid: holder.uid, name: holder.name, forgets: false } as const
+    if (objection(state, { ...holder, state: 'running' }, command) !== undefined) return undefined
+    renames.set(holder.uid, { queue: holder, result })
+    holder = state.queue(queue.vhost, result.name)
+  }
+  return [...renames.values()].reverse()
+}
+
+/** Queues may have swapped their names, so `queue` has a spare name meanwhile. No policy is applied to that name. */
+function performRenames(target: Change, queue: QueueRecord, result: DeclareQueue, renames: readonly Rename[]): void {
+  const { state, index } = target
+  const name = spareName(queue)
+  const kept = state.queue(queue.vhost, droppedQueueName(queue.name))
+  const renamed = { ...queue, name, former: queue.former && { ...queue.former, names: [] } }
+  target.changeQueue(queue, renamed)
+  if (kept !== undefined) target.changeQueue(kept, { ...kept, name: droppedQueueName(name) })
+  state.recent.renameDestination(queue.vhost, queue.name, name, index)
+  for (const rename of [...renames, { queue: renamed, result }]) {
+    const decision = decideMergeChange(state, rename.queue, rename.result)
+    if (decision.ok && decision.kind === 'change') decision.perform(target)
+  }
+}
+
+function spareName({ uid }: QueueRecord): QueueName {
+  return `renaming ${uid}` as QueueName // Far shorter than the limit of a name.
 }
 
 /** `known` replaces the former names and declarations that the change would leave. */
