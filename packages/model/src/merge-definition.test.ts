@@ -1,4 +1,4 @@
-import type { Incarnation, Lineage, NodeId, PolicyName, QueueName, UserName, VhostName } from '@warren/kernel'
+import { type Incarnation, type Lineage, type NodeId, type PolicyName, present, type QueueName, type UserName, type VhostName } from '@warren/kernel'
 import fc from 'fast-check'
 import { beforeEach, expect, test } from 'vitest'
 import {
@@ -296,4 +296,39 @@ test('names are parts of keys, whatever is in them', () => {
   expect(definitionKey(one)).not.toBe(definitionKey(other))
   expect(definitionKey({ kind: 'nodeDown', node: hare, incarnation: 1 as never })).toBeUndefined()
   expect(definitionKey({ kind: 'deleteQueue', vhost, name: 'q' as QueueName, force: true })).toBeDefined()
+})
+
+test('queues that rotate their names are merged in any order, and only once', () => {
+  const whole = founded()
+  for (const name of ['a', 'b', 'c']) whole.declareQueue(name, { leader: mole })
+  part(whole)
+  for (const [from, to] of [['a', 'spare'], ['b', 'a'], ['c', 'b'], ['spare', 'c']] as const) {
+    const { uid } = present(lost.queue(from))
+    lost.do({ kind: 'changeQueue', uid, name: queueName(to), arguments: [], forgets: true })
+  }
+  const changes = [...lost.metadata.recentDefinitions()].filter(({ command }) => command.kind === 'changeQueue')
+  const uids = (side: Replica) => ['a', 'b', 'c'].map((name) => side.queue(name)?.uid)
+  for (const order of [changes.toReversed(), changes]) {
+    merge(order)
+    expect(uids(won)).toEqual(uids(lost))
+  }
+})
+
+test('replica changes of a majority that loses are merged', () => {
+  const whole = founded()
+  const vole = 'vole' as NodeId
+  const quorum = [{ name: 'x-queue-type', value: { type: 'longstr', value: 'quorum' } } as const]
+  whole.declareQueue('grown', { leader: mole, arguments: quorum })
+  whole.do({ ...addMember(vole), featureFlags: FEATURE_FLAG_NAMES } as Command)
+  whole.do(up(vole, 1, [hare, mole]))
+  whole.declareQueue('shrunk', { leader: mole, arguments: quorum })
+  part(whole)
+  // The sides change roles: mole's wins, and the majority does not know that it runs alone.
+  won = lost
+  lost = whole
+  lost.do(up(mole, 2, [hare, vole]))
+  lost.do({ kind: 'addReplica', uid: present(lost.queue('grown')).uid, node: vole })
+  lost.do({ kind: 'removeReplica', uid: present(lost.queue('shrunk')).uid, node: vole })
+  merge()
+  expect([won.queue('grown')?.mirrors, won.queue('shrunk')?.mirrors]).toEqual([[hare, vole], [hare]])
 })

@@ -22,6 +22,7 @@ import { change, changeTo, type Decision, keep } from './state/decision.ts'
 import { definitionKey, keyOf } from './state/partition-rules.ts'
 import { takesAway } from './state/recent-definitions.ts'
 import { type MetadataState, parameterKey } from './state/state.ts'
+import { decideAddReplica, decideRemoveReplica } from './apply/mirroring.ts'
 
 type Decide = (state: MetadataState, command: Command) => Decision
 
@@ -88,6 +89,10 @@ function decideMerged(state: MetadataState, command: Command, decide: Decide): D
     }
     case 'bind':
       return decideBind(state, command, true)
+    case 'addReplica':
+      return decideAddReplica(state, command, true)
+    case 'removeReplica':
+      return decideRemoveReplica(state, command)
     case 'addUser': {
       const { name, passwordHash, tags } = command
       const known = state.users.get(name)
@@ -144,6 +149,9 @@ function isLasting(state: MetadataState, command: Command): boolean {
       return command.durable
     case 'changeQueue':
       return state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name) && state.queueByUid(command.uid)?.durable !== false
+    case 'addReplica':
+    case 'removeReplica':
+      return state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name)
     case 'deleteQueue':
       return state.queue(command.vhost, command.name)?.durable !== false
     case 'deleteExchange':
@@ -232,6 +240,9 @@ function isHere(state: MetadataState, command: Command): boolean {
       const target = state.vhosts.get(command.vhost)?.target(command.destination)
       return target?.inbound.has(bindingIdentity(command)) === true
     }
+    case 'addReplica':
+    case 'removeReplica':
+      return state.queueByUid(command.uid) !== undefined
     case 'deleteVhost':
       return state.vhosts.has(command.name)
     case 'deleteUser':

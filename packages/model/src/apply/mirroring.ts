@@ -87,12 +87,14 @@ function objection(
   return { kind: 'notMirror', node: state.nodeName(command.node), queue: name, vhost }
 }
 
-export function decideAddReplica(state: MetadataState, { uid, node }: AddReplica): Decision {
+/** `isMerged`: the command comes from the losing side of a partition, whose nodes are not running yet. */
+export function decideAddReplica(state: MetadataState, { uid, node }: AddReplica, isMerged = false): Decision {
   const queue = quorumQueue(state, uid)
   if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })
   if (queue.leader === node || queue.mirrors.includes(node)) return keep()
-  if (!state.isRunning(node)) return refuse({ kind: 'nodeNotRunning', node: state.nodeName(node) })
-  if (queue.state === 'down') return refuse(homeNodeDown(state, queue))
+  const isAvailable = isMerged ? state.members.has(node) : state.isRunning(node)
+  if (!isAvailable) return refuse({ kind: 'nodeNotRunning', node: state.nodeName(node) })
+  if (queue.state === 'down' && !isMerged) return refuse(homeNodeDown(state, queue))
   return change((target) => {
     target.replaceQueue({ ...queue, mirrors: [...queue.mirrors, state.sharedId(node)], mirrorsChangedAt: target.index })
   })

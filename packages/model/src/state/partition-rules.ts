@@ -45,8 +45,9 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   addMember: ({ id }) => ['member', id],
   removeMember: ({ id }) => ['member', id],
 
-  addReplica: 'refused',
-  removeReplica: 'refused',
+  // A side that knows that it runs alone refuses these two. A majority does not know, and can still lose.
+  addReplica: ({ uid, node }) => ['replica', String(uid), node],
+  removeReplica: ({ uid, node }) => ['replica', String(uid), node],
   enableFeatureFlag: 'refused',
 
   bootstrap: 'transient',
@@ -76,7 +77,8 @@ export function definitionKey(command: Command): string | undefined {
  */
 export function partitionRefusal(state: MetadataState, { kind }: Command): DomainError | undefined {
   const isUnmerged = kind === 'changeQueue' && !state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name)
-  const apart = RULES[kind] === 'refused' || isUnmerged ? state.apart() : []
+  const changesReplicas = kind === 'addReplica' || kind === 'removeReplica'
+  const apart = RULES[kind] === 'refused' || changesReplicas || isUnmerged ? state.apart() : []
   return apart.length === 0 ? undefined : { kind: 'partitioned', nodes: apart.map((id) => state.nodeName(id)) }
 }
 
