@@ -137,7 +137,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
   const fromVariables = { clients: dependencies.tlsPort, http: dependencies.httpsPort }
   const tlsPorts = tlsPortsOf(values, { absolute, fromVariables, problems, warnings })
   const backends = backendsOf(values, problems)
-  const oauth2 = oauth2Of(values, { absolute, isUsed: uses(backends, 'oauth2'), problems })
+  const oauth2 = oauth2Of(values, { absolute, isUsed: uses(backends, 'oauth2'), problems, warnings })
   checkPasswordRules(values, problems)
   const authMechanisms = mechanismsOf(values, findings)
   if (authMechanisms.includes('EXTERNAL') && tlsPorts.clientTls?.asksCertificate !== true) {
@@ -161,10 +161,10 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     loopbackUsers: Object.freeze(namesOf(values.loopbackUsers) ?? [GUEST]),
     preLoginLimits: Object.freeze({ inAll: values.strangersMax, perAddress: values.strangersPerAddressMax }),
     backends,
-    httpBackend: httpBackendOf(values, absolute),
-    ldap: ldapOf(values, { absolute, isUsed: uses(backends, 'ldap'), problems }),
+    httpBackend: httpBackendOf(values, { absolute, problems, warnings }),
+    ldap: ldapOf(values, { absolute, isUsed: uses(backends, 'ldap'), problems, warnings }),
     oauth2,
-    singleSignOn: singleSignOnOf(values, { oauth2, takesTokens: uses(backends, 'oauth2'), warnings }),
+    singleSignOn: singleSignOnOf(values, { oauth2, takesTokens: uses(backends, 'oauth2'), problems, warnings }),
     authMechanisms,
     certificateName: certificateNameOf(values),
     pidFile: values.pidFile === undefined ? undefined : absolute(values.pidFile),
@@ -179,7 +179,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     httpLogDirectory: values.httpLogDirectory === undefined ? undefined : absolute(values.httpLogDirectory),
     partitionHandling: partitionHandlingOf(values, problems),
     scopeLevels: Object.freeze(scopeLevelsOf(values)),
-    tracing: tracingOf(values, { absolute, warnings }),
+    tracing: tracingOf(values, { absolute, problems, warnings }),
     vhostDefaults: vhostDefaultsOf(values, findings),
     hasEventExchange: dependencies.plugins.includes('rabbitmq_event_exchange'),
     staticShovels: dependencies.staticShovels,

@@ -2,7 +2,14 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fail, ok, type Result } from '@warren/kernel'
 import type { Place } from '@warren/operations'
-import { checkDefinitions, type ImportOptions, importDefinitions, type JsonObject, SECTIONS, sectionOf } from '@warren/operations'
+import {
+  checkDefinitions,
+  type ImportOptions,
+  importDefinitions,
+  type JsonObject,
+  SECTIONS,
+  sectionOf,
+} from '@warren/operations'
 import { carriedQueues } from './carrying/carried-queue.ts'
 import { clearWays } from './carrying/clear-ways.ts'
 import { tryLogin } from './carrying/login-trial.ts'

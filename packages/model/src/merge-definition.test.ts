@@ -1,4 +1,13 @@
-import { type Incarnation, type Lineage, type NodeId, type PolicyName, present, type QueueName, type UserName, type VhostName } from '@warren/kernel'
+import {
+  type Incarnation,
+  type Lineage,
+  type NodeId,
+  type PolicyName,
+  present,
+  type QueueName,
+  type UserName,
+  type VhostName,
+} from '@warren/kernel'
 import fc from 'fast-check'
 import { beforeEach, expect, test } from 'vitest'
 import {
@@ -302,7 +311,12 @@ test('queues that rotate their names are merged in any order, and only once', ()
   const whole = founded()
   for (const name of ['a', 'b', 'c']) whole.declareQueue(name, { leader: mole })
   part(whole)
-  for (const [from, to] of [['a', 'spare'], ['b', 'a'], ['c', 'b'], ['spare', 'c']] as const) {
+  for (const [from, to] of [
+    ['a', 'spare'],
+    ['b', 'a'],
+    ['c', 'b'],
+    ['spare', 'c'],
+  ] as const) {
     const { uid } = present(lost.queue(from))
     lost.do({ kind: 'changeQueue', uid, name: queueName(to), arguments: [], forgets: true })
   }

@@ -5,6 +5,7 @@
 
 import { decideBind } from './apply/binding.ts'
 import { decideMergeChange } from './apply/change-queue.ts'
+import { decideAddReplica, decideRemoveReplica } from './apply/mirroring.ts'
 import { decideMergeQueue } from './apply/queue.ts'
 import { includes, placeOfQueue } from './history/lineage.ts'
 import { bindingIdentity } from './routing/graph/binding-identity.ts'
@@ -22,7 +23,6 @@ import { change, changeTo, type Decision, keep } from './state/decision.ts'
 import { definitionKey, keyOf } from './state/partition-rules.ts'
 import { takesAway } from './state/recent-definitions.ts'
 import { type MetadataState, parameterKey } from './state/state.ts'
-import { decideAddReplica, decideRemoveReplica } from './apply/mirroring.ts'
 
 type Decide = (state: MetadataState, command: Command) => Decision
 

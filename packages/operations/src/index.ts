@@ -7,7 +7,12 @@ export { commandsFor } from './definitions/commands-for.ts'
 export * from './definitions/compare-definitions.ts'
 export * from './definitions/definition-document.ts'
 export { definitionDocument, definitionSections } from './definitions/export-definitions.ts'
-export { checkDefinitions, type ImportError, type ImportOptions, importDefinitions } from './definitions/import-definitions.ts'
+export {
+  checkDefinitions,
+  type ImportError,
+  type ImportOptions,
+  importDefinitions,
+} from './definitions/import-definitions.ts'
 export { definitionOf, type TranslatedPolicy, translatePolicy } from './definitions/rabbitmq-policy.ts'
 export { clusterAttention, diagnoseQueue } from './findings/diagnosis.ts'
 export type { Finding } from './findings/finding.ts'

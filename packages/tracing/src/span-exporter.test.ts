@@ -13,6 +13,9 @@ const TLS = {
   password: undefined,
   verifies: true,
   serverName: undefined,
+  minVersion: 'TLSv1.2' as const,
+  maxVersion: 'TLSv1.3' as const,
+  ciphers: undefined,
   depth: 10,
 }
 const SENDER = { name: 'warren', version: '1', attributes: { 'service.name': 'broker' } }

@@ -1,6 +1,7 @@
 /** The `http` backend: RabbitMQ's keys `auth_http.*`. */
 
 import { type OutgoingTls, outgoingTlsOf, outgoingTlsSettings } from '../tls/outgoing-tls.ts'
+import type { TlsDependencies } from '../tls/tls-options.ts'
 import { duration } from '../values/amount.ts'
 import { single, type ValuesOf } from '../values/setting.ts'
 import { oneOf } from '../values/setting-type.ts'
@@ -55,13 +56,13 @@ export interface HttpBackendConfig {
 
 export function httpBackendOf(
   values: ValuesOf<typeof httpBackendSettings>,
-  absolute: (file: string) => string,
+  dependencies: TlsDependencies,
 ): HttpBackendConfig {
   const { authHttpUser: user, authHttpVhost: vhost, authHttpResource: resource, authHttpTopic: topic } = values
   return Object.freeze({
     method: values.authHttpMethod,
     timeoutMs: values.authHttpTimeoutMs,
     paths: Object.freeze({ user, vhost, resource, topic }),
-    tls: outgoingTlsOf('authHttpTls', values, absolute),
+    tls: outgoingTlsOf('authHttpTls', 'auth_http.ssl_options', values, dependencies),
   })
 }

@@ -1,8 +1,10 @@
 /** The options below a name of the operator's choice, such as `auth_oauth2.oauth_providers.keycloak.*`. */
-import type { Setting } from '../values/setting.ts'
+import type { Family, FamilyValue, Setting } from '../values/setting.ts'
 import type { SettingType } from '../values/setting-type.ts'
 
-type ValuesOf<Settings> = { [Field in keyof Settings]: Settings[Field] extends Setting<infer Value> ? Value : never }
+type ValueOf<One> =
+  One extends Setting<infer Value> ? Value : One extends Family<infer Member> ? FamilyValue<Member> : never
+type ValuesOf<Settings> = { [Field in keyof Settings]: ValueOf<Settings[Field]> }
 
 export class KeyGroup {
   static readonly EMPTY = new KeyGroup('', [])
@@ -50,10 +52,18 @@ export class KeyGroup {
   }
 
   /** Reads settings whose keys begin with this group's key. */
-  values<Settings extends Readonly<Record<string, Setting<unknown>>>>(settings: Settings): ValuesOf<Settings> {
-    const entries = Object.entries(settings).map(([field, { key = '', aliases = [], type, default: preset }]) => {
-      const given = [key, ...aliases].map((each) => this.get(each.slice(this.key.length + 1), type))
-      return [field, given.find((value) => value !== undefined) ?? preset]
+  values<Settings extends Readonly<Record<string, Setting<unknown> | Family<unknown>>>>(
+    settings: Settings,
+  ): ValuesOf<Settings> {
+    const entries = Object.entries(settings).map(([field, setting]) => {
+      const { key = '', aliases = [], type } = setting
+      const [option = '', ...others] = [key, ...aliases].map((each) => each.slice(this.key.length + 1))
+      if (setting.kind === 'family') {
+        const names = [...(this.family(option)?.keys() ?? [])]
+        return [field, new Map(names.map((name) => [name, this.get(`${option}.${name}`, type)]))]
+      }
+      const given = [option, ...others].map((each) => this.get(each, type))
+      return [field, given.find((value) => value !== undefined) ?? setting.default]
     })
     return Object.fromEntries(entries) as ValuesOf<Settings> // Each value was parsed by the type of its own setting.
   }

@@ -2,6 +2,7 @@
 import { fail, ok } from '@warren/kernel'
 import { type ErlangTerm, parseErlangTerm } from '../erlang/erlang-terms.ts'
 import { type OutgoingTls, outgoingTlsOf, outgoingTlsSettings } from '../tls/outgoing-tls.ts'
+import type { TlsDependencies } from '../tls/tls-options.ts'
 import { HOST } from '../values/address.ts'
 import { duration } from '../values/amount.ts'
 import { family, optional, single, type ValuesOf } from '../values/setting.ts'
@@ -189,8 +190,9 @@ export interface LdapConfig {
 /** Missing keys are a problem only if the backend is used. */
 export function ldapOf(
   values: ValuesOf<typeof ldapSettings>,
-  { absolute, isUsed, problems }: { absolute: (file: string) => string; isUsed: boolean; problems: string[] },
+  dependencies: TlsDependencies & { readonly isUsed: boolean },
 ): LdapConfig {
+  const { isUsed, problems } = dependencies
   const servers = [...(values.ldapServers?.values() ?? [])]
   if (isUsed && servers.length === 0) problems.push('auth_backends: ldap needs auth_ldap.servers.1')
   const [attribute, base, groupBase] = [values.ldapLookupAttribute, values.ldapLookupBase, values.ldapGroupBase].map(
@@ -219,6 +221,6 @@ export function ldapOf(
       resource: values.ldapResourceQuery,
       topic: values.ldapTopicQuery,
     }),
-    tls: outgoingTlsOf('ldapTls', values, absolute),
+    tls: outgoingTlsOf('ldapTls', 'auth_ldap.ssl_options', values, dependencies),
   })
 }

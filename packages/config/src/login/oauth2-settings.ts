@@ -2,6 +2,7 @@
 import { fail, ok } from '@warren/kernel'
 import { isKnownKey } from '../rabbitmq/known-keys.ts'
 import { type OutgoingTls, outgoingTlsOf, outgoingTlsSettings } from '../tls/outgoing-tls.ts'
+import type { TlsDependencies } from '../tls/tls-options.ts'
 import { family, optional, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, oneOf, type SettingType, text } from '../values/setting-type.ts'
 import { KeyGroup } from './key-group.ts'
@@ -17,7 +18,7 @@ const PREFIX: SettingType<string> = {
   example: 'rabbitmq.',
   parse: (value) => ok(value === "''" ? '' : value),
 }
-const ANY: SettingType<string> = { right: 'any text', example: 'rabbitmq', parse: ok }
+export const ANY: SettingType<string> = { right: 'any text', example: 'rabbitmq', parse: ok }
 const PATTERN_SYNTAX = oneOf({ wildcard: 'wildcard' }, 'wildcard')
 /** `advanced.config` holds keys inline, as PEM or as a JSON Web Key. */
 export const INLINE_KEY = /^\s*(?:-----BEGIN|\{)/
@@ -226,11 +227,9 @@ export interface Oauth2Config {
   readonly defaultProvider: TokenProvider
 }
 
-interface Dependencies {
-  readonly absolute: (file: string) => string
+interface Dependencies extends TlsDependencies {
   /** Missing keys are a problem only if the backend is used. */
   readonly isUsed: boolean
-  readonly problems: string[]
 }
 
 export function oauth2Of(values: Oauth2Values, dependencies: Dependencies): Oauth2Config {
@@ -285,21 +284,22 @@ function resourceServer(name: string, group: KeyGroup, values: Oauth2Values, pro
   }
 }
 
-function rootProvider(values: Oauth2Values, { absolute }: Dependencies): TokenProvider {
+function rootProvider(values: Oauth2Values, dependencies: Dependencies): TokenProvider {
   return {
     issuer: values.issuer,
     verifiesIssuer: values.verifiesIssuer,
     discoveryUrl: discoveryUrl(values.issuer, values.discoveryPath, values.discoveryParameters),
     keysUrl: values.keysUrl,
-    signingKeys: signingKeysOf(values.signingKeys, absolute),
+    signingKeys: signingKeysOf(values.signingKeys, dependencies.absolute),
     defaultKey: values.defaultKey,
     algorithms: inOrder(values.algorithms),
     endpoints: endpointsOf([values.authorizationEndpoint, values.tokenEndpoint, values.endSessionEndpoint]),
-    tls: outgoingTlsOf('oauth2Tls', values, absolute),
+    tls: outgoingTlsOf('oauth2Tls', 'auth_oauth2.https', values, dependencies),
   }
 }
 
-function namedProvider(group: KeyGroup, values: Oauth2Values, { absolute }: Dependencies): TokenProvider {
+function namedProvider(group: KeyGroup, values: Oauth2Values, dependencies: Dependencies): TokenProvider {
+  const tlsKey = `${group.key}.https`
   const issuer = group.get('issuer', ADDRESS)
   const path = group.get('discovery_endpoint_path', ANY) ?? DISCOVERY_PATH
   return {
@@ -307,11 +307,11 @@ function namedProvider(group: KeyGroup, values: Oauth2Values, { absolute }: Depe
     verifiesIssuer: values.verifiesIssuer,
     discoveryUrl: discoveryUrl(issuer, path, group.family('discovery_endpoint_params')),
     keysUrl: group.get('jwks_uri', ADDRESS),
-    signingKeys: signingKeysOf(group.family('signing_keys'), absolute),
+    signingKeys: signingKeysOf(group.family('signing_keys'), dependencies.absolute),
     defaultKey: group.get('default_key', ANY),
     algorithms: inOrder(group.family('algorithms')),
     endpoints: endpointsOf(ENDPOINTS.map((name) => group.get(name, ADDRESS))),
-    tls: outgoingTlsOf('tls', group.values(outgoingTlsSettings('tls', `${group.key}.https`)), absolute),
+    tls: outgoingTlsOf('tls', tlsKey, group.values(outgoingTlsSettings('tls', tlsKey)), dependencies),
   }
 }
 

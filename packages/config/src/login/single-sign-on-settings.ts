@@ -135,7 +135,8 @@ export function singleSignOnOf(
     scopes: options.get('oauth_scopes', ANY) ?? values.signOnScopes,
     hidesPasswordForm: values.hidesPasswordForm || values.refusesHttpPasswords,
     parameters: new Map([...audience, ...parameters]),
-    tokenParameters: options.family('oauth_token_endpoint_params') ?? values.signOnTokenParameters ?? new Map<string, string>(),
+    tokenParameters:
+      options.family('oauth_token_endpoint_params') ?? values.signOnTokenParameters ?? new Map<string, string>(),
     endpoints,
     tls,
   })

@@ -4,6 +4,7 @@
  */
 
 import { type OutgoingTls, outgoingTlsOf, outgoingTlsSettings } from '../tls/outgoing-tls.ts'
+import type { TlsDependencies } from '../tls/tls-options.ts'
 import { optional, single, type ValuesOf } from '../values/setting.ts'
 import { text } from '../values/setting-type.ts'
 
@@ -91,8 +92,9 @@ export interface TracingConfig {
 /** Returns undefined if no valid collector address is configured. */
 export function tracingOf(
   values: ValuesOf<typeof tracingSettings>,
-  { absolute, warnings }: { readonly absolute: (file: string) => string; readonly warnings: string[] },
+  dependencies: TlsDependencies,
 ): TracingConfig | undefined {
+  const { warnings } = dependencies
   const { otlpTracesEndpoint: own, otlpEndpoint: common, otlpProtocol: protocol, otlpTimeout: timeout } = values
   const address = own ?? (common && `${common.replace(/\/$/, '')}/v1/traces`)
   if (address === undefined || values.otlpDisabled.toLowerCase() === 'true') return undefined
@@ -116,7 +118,7 @@ export function tracingOf(
     headers: pairsOf('headers', values.otlpHeaders, warnings),
     timeoutMs: (DIGITS.test(timeout) && Number(timeout)) || TIMEOUT_MS,
     attributes: { 'service.name': 'warren', ...attributes, ...named(values.otlpServiceName) },
-    tls: outgoingTlsOf('otlpTls', values, absolute),
+    tls: outgoingTlsOf('otlpTls', 'otlp.ssl_options', values, dependencies),
   })
 }
 

@@ -1,22 +1,22 @@
 /** TLS for connections from the node to another service: the trusted CAs and the node's client certificate. */
-import { fail, ok } from '@warren/kernel'
-import { optional, single } from '../values/setting.ts'
-import { oneOf, type SettingType, text, wholeNumber } from '../values/setting-type.ts'
+import { type FamilyValue, family, optional, single } from '../values/setting.ts'
+import { oneOf, text, wholeNumber } from '../values/setting-type.ts'
+import {
+  ciphersOf,
+  REVOCATION,
+  revocationListsOf,
+  type TlsConfig,
+  type TlsDependencies,
+  type TlsVersion,
+  VERSIONS,
+  versionsOf,
+} from './tls-options.ts'
 
 const VERIFY = { verify_peer: 'verifyPeer', verify_none: 'verifyNone' } as const
 /** Erlang's default. */
 const DEPTH = 10
-/** `best_effort` accepts a certificate whose revocation list is unavailable, which is always the case here. */
-const NO_REVOCATION_CHECK: SettingType<false> = {
-  right: 'false or best_effort',
-  example: 'false',
-  parse: (value) =>
-    value === 'false' || value === 'best_effort'
-      ? ok(false)
-      : fail('revocation lists are not supported for outgoing connections'),
-}
 
-export interface OutgoingTls {
+export interface OutgoingTls extends Pick<TlsConfig, 'minVersion' | 'maxVersion' | 'ciphers' | 'revocationLists'> {
   readonly caCertFile: string | undefined
   readonly certFile: string | undefined
   readonly keyFile: string | undefined
@@ -90,41 +90,74 @@ function verificationSettings(key: string) {
       default: DEPTH,
       text: "The maximum number of intermediate CAs in the server's certificate chain.",
     }),
+    Versions: family({
+      key: `${key}.versions`,
+      memberName: 'number',
+      type: oneOf(VERSIONS, 'TLSv1.2'),
+      defaultText: 'tlsv1.3 and tlsv1.2',
+      text: 'The enabled TLS versions. Versions before 1.2 are ignored with a warning.',
+    }),
+    Ciphers: family({
+      key: `${key}.ciphers`,
+      memberName: 'number',
+      type: text('the name of a cipher suite, as `ctl cipher_suites` lists them', 'ECDHE-RSA-AES256-GCM-SHA384'),
+      defaultText: 'the defaults of Node.js',
+      text: 'The enabled cipher suites. An unsupported one is ignored with a warning.',
+    }),
     Revocation: single({
       key: `${key}.crl_check`,
-      type: NO_REVOCATION_CHECK,
-      default: false as const,
-      text: "The server's certificate is not checked for revocation. A value that requires the check prevents the start.",
+      type: oneOf(REVOCATION, 'all' as never),
+      default: 'none' as const,
+      defaultText: '`false`',
+      text: "With verify_peer: whether a revoked server certificate is rejected. `true` and `peer` need a revocation list from every CA in the server's chain.",
+    }),
+    RevocationLists: family({
+      key: `${key}.crl_sources`,
+      memberName: 'number.path',
+      type: text('a file or a directory', '/etc/warren/crl'),
+      defaultText: 'none',
+      text: 'The revocation lists (PEM). They are read again for each new connection.',
     }),
   }
 }
 
-type Values<Name extends string> = Readonly<
-  Record<`${Name}${'CaCertFile' | 'CertFile' | 'KeyFile' | 'Password' | 'ServerName'}`, string | undefined> &
-    Record<`${Name}Verify`, 'verifyPeer' | 'verifyNone'> &
-    Record<`${Name}Depth`, number>
->
+interface Options
+  extends Record<'CaCertFile' | 'CertFile' | 'KeyFile' | 'Password' | 'ServerName', string | undefined> {
+  readonly Verify: 'verifyPeer' | 'verifyNone'
+  readonly Depth: number
+  readonly Versions: FamilyValue<TlsVersion | 'old'>
+  readonly Ciphers: FamilyValue<string>
+  readonly Revocation: (typeof REVOCATION)[keyof typeof REVOCATION]
+  readonly RevocationLists: FamilyValue<string>
+}
 
-/** `absolute` resolves a relative file name. */
+/** `name` and `key` are those that `outgoingTlsSettings` was given. */
 export function outgoingTlsOf<Name extends string>(
   name: Name,
-  values: Values<Name>,
-  absolute: (file: string) => string,
+  key: string,
+  values: Prefixed<Name, Options>,
+  dependencies: TlsDependencies,
 ): OutgoingTls {
-  const all: Readonly<Record<string, string | number | undefined>> = values
-  const option = (field: string): string | undefined => all[`${name}${field}`]?.toString()
-  const file = (field: string): string | undefined => {
+  const option = <Field extends keyof Options>(field: Field): Options[Field] =>
+    Reflect.get<object, string>(values, `${name}${field}`)
+  const file = (field: 'CaCertFile' | 'CertFile' | 'KeyFile'): string | undefined => {
     const given = option(field)
-    return given === undefined ? undefined : absolute(given)
+    return given === undefined ? undefined : dependencies.absolute(given)
   }
   const certFile = file('CertFile')
+  const verifies = option('Verify') !== 'verifyNone'
   return Object.freeze({
     caCertFile: file('CaCertFile'),
     certFile,
     keyFile: file('KeyFile') ?? certFile,
     password: option('Password'),
-    verifies: option('Verify') !== 'verifyNone',
+    verifies,
     serverName: option('ServerName'),
-    depth: Number(option('Depth')),
+    depth: option('Depth'),
+    ...versionsOf(key, [...(option('Versions')?.values() ?? [])], dependencies),
+    ciphers: ciphersOf(key, [...(option('Ciphers')?.values() ?? [])], dependencies),
+    revocationLists: verifies
+      ? revocationListsOf(key, option('Revocation'), option('RevocationLists'), dependencies)
+      : [],
   })
 }

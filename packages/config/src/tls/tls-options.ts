@@ -1,6 +1,6 @@
 /** How a port speaks TLS: the same options of RabbitMQ in several groups of keys, `ssl_options.*` and `management.ssl.*` among them. */
 import { getCiphers } from 'node:tls'
-import { family, optional, type Setting, single, type ValuesOf } from '../values/setting.ts'
+import { type FamilyValue, family, optional, type Setting, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, oneOf, text, wholeNumber } from '../values/setting-type.ts'
 
 /** The groups by the names that their fields begin with. */
@@ -13,8 +13,8 @@ export type TlsGroup = keyof typeof GROUPS
 
 const VERIFY = { verify_none: 'verifyNone', verify_peer: 'verifyPeer' } as const
 /** OpenSSL looks at the whole chain or at nothing. */
-const REVOCATION = { false: 'none', true: 'all', peer: 'all', best_effort: 'whereKnown' } as const
-const VERSIONS = {
+export const REVOCATION = { false: 'none', true: 'all', peer: 'all', best_effort: 'whereKnown' } as const
+export const VERSIONS = {
   'tlsv1.3': 'TLSv1.3',
   'tlsv1.2': 'TLSv1.2',
   'tlsv1.1': 'old',
@@ -63,6 +63,7 @@ export interface TlsConfig {
   /** Names as OpenSSL has them, the best first; undefined: Node's own choice. */
   readonly ciphers: readonly string[] | undefined
   readonly honorsCipherOrder: boolean
+  readonly refusesRenegotiation?: boolean
   /** Files and folders; absent or empty: nobody is asked whether a certificate has been taken back. */
   readonly revocationLists?: readonly string[] | undefined
   /** Of hosts that have certificates of their own, in small letters. */
@@ -169,6 +170,12 @@ function ruleSettings(named: (option: string) => Named) {
       default: true,
       text: "Whether the server's order of cipher suites takes precedence over the client's.",
     }),
+    Renegotiation: single({
+      ...named('client_renegotiation'),
+      type: BOOLEAN,
+      default: true,
+      text: 'Whether a TLS 1.2 client may renegotiate. Node.js allows at most three times in ten minutes.',
+    }),
     Revocation: single({
       ...named('crl_check'),
       type: oneOf(REVOCATION, 'all' as never),
@@ -193,7 +200,7 @@ function ruleSettings(named: (option: string) => Named) {
   }
 }
 
-interface Around {
+export interface TlsDependencies {
   /** Completes a file name. */
   readonly absolute: (file: string) => string
   readonly problems: string[]
@@ -201,7 +208,7 @@ interface Around {
 }
 
 /** Of a port that is to be opened. Undefined, with a problem, when it cannot be. */
-export function tlsOf(group: TlsGroup, values: TlsValues, dependencies: Around): TlsConfig | undefined {
+export function tlsOf(group: TlsGroup, values: TlsValues, dependencies: TlsDependencies): TlsConfig | undefined {
   const { absolute, problems } = dependencies
   const { key, asked } = GROUPS[group]
   const certFile = values[`${group}CertFile`]
@@ -226,20 +233,22 @@ export function tlsOf(group: TlsGroup, values: TlsValues, dependencies: Around):
     ...versionsOf(key, [...(values[`${group}Versions`]?.values() ?? [])], dependencies),
     ciphers: ciphersOf(key, [...(values[`${group}Ciphers`]?.values() ?? [])], dependencies),
     honorsCipherOrder: values[`${group}HonorsCipherOrder`],
-    revocationLists: revocationListsOf(group, values, dependencies),
+    refusesRenegotiation: !values[`${group}Renegotiation`],
+    revocationLists: asksCertificate
+      ? revocationListsOf(key, values[`${group}Revocation`], values[`${group}RevocationLists`], dependencies)
+      : [],
     hosts: hostsOf(key, values[`${group}Hosts`] ?? new Map(), dependencies),
   })
 }
 
-function revocationListsOf(
-  group: TlsGroup,
-  values: TlsValues,
-  { absolute, problems, warnings }: Around,
+export function revocationListsOf(
+  key: string,
+  check: (typeof REVOCATION)[keyof typeof REVOCATION],
+  members: FamilyValue<string>,
+  { absolute, problems, warnings }: TlsDependencies,
 ): readonly string[] {
-  const { key } = GROUPS[group]
-  const check = values[`${group}Revocation`]
-  if (check === 'none' || values[`${group}Verify`] !== 'verifyPeer') return []
-  const sources = [...(values[`${group}RevocationLists`] ?? [])]
+  if (check === 'none') return []
+  const sources = [...(members ?? [])]
   const given = sources.filter(([name]) => name.endsWith('path'))
   // Ignoring such a source would admit the certificates that only its lists revoke.
   if (sources.some(([name, value]) => !name.endsWith('path') && value === 'http')) {
@@ -251,7 +260,7 @@ function revocationListsOf(
     problems.push(`${key}.crl_check needs ${key}.crl_sources.1.path: a file or a directory with revocation lists`)
   if (given.length > 0 && check === 'whereKnown')
     warnings.push(
-      `${key}.crl_check = best_effort: clients whose CA has no revocation list in crl_sources are also rejected`,
+      `${key}.crl_check = best_effort: peers whose CA has no revocation list in crl_sources are also rejected`,
     )
   return given.map(([, path]) => absolute(path))
 }
@@ -260,7 +269,7 @@ function revocationListsOf(
 function hostsOf(
   key: string,
   given: ReadonlyMap<string, string>,
-  { absolute, problems }: Around,
+  { absolute, problems }: TlsDependencies,
 ): ReadonlyMap<string, HostFiles> {
   const hosts = new Map<string, HostFiles>()
   for (const [name, file] of given) {
@@ -276,24 +285,24 @@ function hostsOf(
   return hosts
 }
 
-function versionsOf(
+export function versionsOf(
   key: string,
   asked: readonly (TlsVersion | 'old')[],
-  { problems, warnings }: Around,
+  { problems, warnings }: TlsDependencies,
 ): Pick<TlsConfig, 'minVersion' | 'maxVersion'> {
   const spoken = asked.filter((version) => version !== 'old').toSorted()
   if (asked.length > 0 && spoken.length === 0) {
     problems.push(`${key}.versions: none of these versions is supported. Use tlsv1.3, tlsv1.2 or both`)
   } else if (spoken.length < asked.length) {
-    warnings.push(`${key}.versions: TLS versions before 1.2 are not supported; clients that need them cannot connect`)
+    warnings.push(`${key}.versions: TLS versions before 1.2 are not supported; peers that need them cannot connect`)
   }
   return { minVersion: spoken[0] ?? 'TLSv1.2', maxVersion: spoken.at(-1) ?? 'TLSv1.3' }
 }
 
-function ciphersOf(
+export function ciphersOf(
   key: string,
   asked: readonly string[],
-  { problems, warnings }: Around,
+  { problems, warnings }: TlsDependencies,
 ): readonly string[] | undefined {
   if (asked.length === 0) return undefined
   const all = new Set(getCiphers())

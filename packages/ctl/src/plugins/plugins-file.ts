@@ -8,7 +8,9 @@ export function findPluginsFile(environment: Readonly<Record<string, string | un
   if (environment['RABBITMQ_ENABLED_PLUGINS'] !== undefined) return undefined // It overrides the file.
   const main = environment['WARREN_CONFIG'] || environment['RABBITMQ_CONFIG_FILE'] || ''
   const isStandard = /(?:^|\/)rabbitmq(?:\.conf|\.config)?$/.test(main)
-  return environment['RABBITMQ_ENABLED_PLUGINS_FILE'] || (isStandard ? join(dirname(main), 'enabled_plugins') : undefined)
+  return (
+    environment['RABBITMQ_ENABLED_PLUGINS_FILE'] || (isStandard ? join(dirname(main), 'enabled_plugins') : undefined)
+  )
 }
 
 /** A missing file lists no plugins. */
@@ -16,7 +18,9 @@ export function readPluginsFile(file: string): Result<readonly string[], string>
   try {
     const text = existsSync(file) ? readFileSync(file, 'utf8').replaceAll(/%.*/g, '').trim() : ''
     const isList = text === '' || /^\[[\w\s,']*\]\s*\.$/.test(text)
-    return isList ? ok(text.match(/\w+/g) ?? []) : fail(`${file} is not a list of plugins such as [rabbitmq_management].`)
+    return isList
+      ? ok(text.match(/\w+/g) ?? [])
+      : fail(`${file} is not a list of plugins such as [rabbitmq_management].`)
   } catch (error) {
     return fail(`${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`)
   }

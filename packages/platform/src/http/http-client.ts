@@ -3,7 +3,7 @@ import { Agent as HttpAgent, request as httpRequest, type IncomingHttpHeaders, t
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
 import type { OutgoingTls } from '@warren/config'
 import { errorMessage } from '@warren/kernel'
-import { clientContext, outgoingContext } from '../tls/outgoing-context.ts'
+import { clientContext, outgoingAgent } from '../tls/outgoing-context.ts'
 
 const SOCKETS_MAX = 64
 const REDIRECTS_MAX = 5
@@ -77,7 +77,7 @@ export class HttpClient {
   constructor(tls: OutgoingTls | undefined, options: HttpOptions) {
     this.#options = options
     this.#plain = new HttpAgent(this.#agentOptions)
-    this.#secure = tls && new HttpsAgent({ ...this.#agentOptions, ...outgoingContext(tls) })
+    this.#secure = tls && outgoingAgent(tls, this.#agentOptions)
   }
 
   /** Rejects with an HttpError. Its message never contains the URL, which may hold credentials. */

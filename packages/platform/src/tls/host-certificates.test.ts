@@ -48,6 +48,7 @@ beforeAll(async () => {
       needsCertificate: false,
       depth: 10,
       honorsCipherOrder: true,
+      refusesRenegotiation: true,
       ciphers: undefined,
       minVersion: 'TLSv1.2',
       maxVersion: 'TLSv1.3',
@@ -111,4 +112,21 @@ test('a new list counts without a restart', async () => {
   keeper.look()
   expect((await visit('late')).said).toBe('')
   expect((await visit('good')).said).toBe('welcome')
+})
+
+test('with client_renegotiation = false a TLS 1.2 client cannot renegotiate', async () => {
+  const listener = createServer(guardedOptions(keeper, 5_000), (socket) => socket.on('error', () => undefined).resume())
+  await new Promise<void>((listening) => listener.listen(0, '127.0.0.1', listening))
+  const outcome = await new Promise((done) => {
+    const address = { host: '127.0.0.1', port: (listener.address() as AddressInfo).port }
+    const socket = connect({ ...address, rejectUnauthorized: false, maxVersion: 'TLSv1.2' }, () => {
+      socket.renegotiate({}, (error) => {
+        done(error?.message ?? 'renegotiated')
+        socket.destroy()
+      })
+    })
+    socket.on('error', (error) => done(error.message)).resume()
+  })
+  listener.close()
+  expect(outcome).toContain('no renegotiation')
 })

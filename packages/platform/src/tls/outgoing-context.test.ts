@@ -1,7 +1,8 @@
 import { execFile } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Authority } from '@warren/testkit/certificates'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -15,9 +16,15 @@ authority.issue('between', { isAuthority: true })
 authority.issue('server', { issuer: 'between', alternativeNames: 'DNS:auth.example.org,IP:127.0.0.1' })
 const read = (name: string): string => readFileSync(authority.file(name), 'utf8')
 const server = createServer(
-  { cert: read('server') + read('between'), key: read('server-key') },
+  {
+    cert: read('server') + read('between'),
+    key: read('server-key'),
+    maxVersion: 'TLSv1.2',
+    ciphers: 'ECDHE-ECDSA-AES128-GCM-SHA256',
+  },
   (request, response) => {
     if (request.url === '/down') response.writeHead(307, { location: url.replace('https:', 'http:') })
+    response.shouldKeepAlive = false
     response.end('allow')
   },
 )
@@ -40,10 +47,32 @@ test.each([
   ['depth = 0', '/', '1 intermediate CAs, but depth is 0'],
   ['sni = auth.example.org', '/', 'allow'],
   ['sni = other.example.org', '/', 'does not match'],
+  ['versions.1 = tlsv1.2', '/', 'allow'],
+  ['versions.1 = tlsv1.3', '/', 'protocol version'],
+  ['ciphers.1 = ECDHE-ECDSA-AES128-GCM-SHA256', '/', 'allow'],
+  ['ciphers.1 = ECDHE-ECDSA-AES256-GCM-SHA384', '/', 'handshake failure'],
   ['verify = verify_peer', '/down', 'from HTTPS to HTTP'],
 ])('with %s a request for %s ends with: %s', async (line, path, expected) => {
   const client = new HttpClient(tlsOf(`cacertfile = ${authority.file('ca')}`, line), LIMITS)
   expect(await client.request(url + path).then(({ text }) => text, String)).toContain(expected)
+  client.close()
+})
+
+test('with crl_check a server is refused as soon as the lists revoke its certificate', async () => {
+  const settings = '[ca]\ndefault_ca = own\n[own]\ndatabase = index.txt\ndefault_md = sha256\ndefault_crl_days = 30\n'
+  writeFileSync(join(authority.folder, 'authority.conf'), settings)
+  writeFileSync(join(authority.folder, 'index.txt'), '')
+  const act = (ca: string, ...action: string[]) =>
+    authority.openssl('ca', '-config', 'authority.conf', '-cert', `${ca}.pem`, '-keyfile', `${ca}-key.pem`, ...action)
+  for (const ca of ['ca', 'between']) act(ca, '-gencrl', '-out', `${ca}-list.pem`)
+  const sources = ['ca', 'between'].map((ca, at) => `crl_sources.${at + 1}.path = ${authority.file(`${ca}-list`)}`)
+  const client = new HttpClient(tlsOf(`cacertfile = ${authority.file('ca')}`, 'crl_check = true', ...sources), LIMITS)
+  expect((await client.request(url)).text).toBe('allow')
+  act('between', '-revoke', 'server.pem')
+  act('between', '-gencrl', '-out', 'between-list.pem')
+  await expect(client.request(url)).rejects.toThrow('revoked')
+  writeFileSync(authority.file('between-list'), 'damaged')
+  await expect(client.request(url)).rejects.toThrow('no revocation list')
   client.close()
 })
 

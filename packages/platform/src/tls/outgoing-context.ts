@@ -1,4 +1,5 @@
 /** Builds Node's TLS client options for a connection to another service from the configured files. */
+import { Agent, type AgentOptions } from 'node:https'
 import {
   type ConnectionOptions,
   checkServerIdentity,
@@ -10,6 +11,7 @@ import type { OutgoingTls } from '@warren/config'
 import type { Result } from '@warren/kernel'
 import { readCertificates, readPrivateKey } from '@warren/rpc'
 import { LRUCache } from 'lru-cache'
+import { readRevocationLists } from './revocation-lists.ts'
 import { intermediateCount, systemAuthorities } from './trust.ts'
 
 export type OutgoingContext = Pick<
@@ -17,24 +19,30 @@ export type OutgoingContext = Pick<
   'secureContext' | 'rejectUnauthorized' | 'servername' | 'checkServerIdentity'
 >
 
-type TlsFiles = Pick<OutgoingTls, 'caCertFile' | 'certFile' | 'keyFile' | 'password' | 'verifies'>
+type TlsFiles = Pick<OutgoingTls, 'caCertFile' | 'certFile' | 'keyFile' | 'password' | 'verifies'> &
+  Partial<Pick<OutgoingTls, 'minVersion' | 'maxVersion' | 'ciphers' | 'revocationLists'>>
 
 /** Parsing the system's CAs blocks for about 30 ms, too long to repeat for every connection. Keyed by the files' contents. */
 const SYSTEM_CONTEXTS = new LRUCache<string, SecureContext>({ max: 16 })
 
 /** Reads the files, which may have been renewed. Throws an error for the operator when one cannot be used. */
-export function clientContext({ caCertFile, certFile, keyFile, password, verifies }: TlsFiles): SecureContext {
+export function clientContext(tls: TlsFiles): SecureContext {
+  const { caCertFile, certFile, keyFile, password, verifies, minVersion, maxVersion } = tls
   const certificates = (file: string, what: string): string[] => orThrow(readCertificates(file, what)).map(String)
   const key = keyFile === undefined ? undefined : orThrow(readPrivateKey(keyFile, password))
-  const identity = {
+  const options = {
     cert: certFile === undefined ? undefined : certificates(certFile, 'a client certificate').join(''),
     key: key?.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    minVersion,
+    maxVersion,
+    ciphers: tls.ciphers?.join(':'),
+    crl: [...orThrow(readRevocationLists(tls.revocationLists ?? []))],
   }
   if (caCertFile !== undefined)
-    return createSecureContext({ ...identity, ca: certificates(caCertFile, 'CA certificates') })
-  if (!verifies) return createSecureContext(identity)
-  const contents = JSON.stringify(identity)
-  const context = SYSTEM_CONTEXTS.get(contents) ?? createSecureContext({ ...identity, ca: [...systemAuthorities()] })
+    return createSecureContext({ ...options, ca: certificates(caCertFile, 'CA certificates') })
+  if (!verifies) return createSecureContext(options)
+  const contents = JSON.stringify(options)
+  const context = SYSTEM_CONTEXTS.get(contents) ?? createSecureContext({ ...options, ca: [...systemAuthorities()] })
   SYSTEM_CONTEXTS.set(contents, context)
   return context
 }
@@ -54,6 +62,27 @@ export function outgoingContext(tls: OutgoingTls): OutgoingContext {
       return new Error(`the certificate chain has ${count} intermediate CAs, but depth is ${depth}`)
     },
   }
+}
+
+/**
+ * Throws an error for the operator when a file cannot be used. Revocation lists expire and are replaced, so they are read
+ * again for each connection, and no session is resumed, which would skip the check.
+ */
+export function outgoingAgent(tls: OutgoingTls, options: AgentOptions): Agent {
+  const checksRevocation = (tls.revocationLists ?? []).length > 0
+  const agent = new Agent({ ...options, ...outgoingContext(tls), ...(checksRevocation && { maxCachedSessions: 0 }) })
+  if (!checksRevocation) return agent
+  const connect = agent.createConnection.bind(agent)
+  agent.createConnection = (given, done) => {
+    try {
+      return connect({ ...given, secureContext: clientContext(tls) } as typeof given, done) // Passed on to `tls.connect`.
+    } catch (error) {
+      // The agent also connects when a socket closes, where nothing would catch an exception.
+      done?.(error as Error, undefined as never) // With an error, the agent expects no socket.
+      return undefined
+    }
+  }
+  return agent
 }
 
 function orThrow<Value>(result: Result<Value, string>): Value {

@@ -1,5 +1,5 @@
 /** Reads and validates the certificate, key, CAs and revocation lists of a TLS listener. */
-import type { KeyObject, X509Certificate } from 'node:crypto'
+import { constants, type KeyObject, type X509Certificate } from 'node:crypto'
 import { createSecureContext, type TlsOptions } from 'node:tls'
 import type { TlsConfig } from '@warren/config'
 import { errorMessage, fail, ok, type Result } from '@warren/kernel'
@@ -54,6 +54,7 @@ function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string
       minVersion: config.minVersion,
       maxVersion: config.maxVersion,
       honorCipherOrder: config.honorsCipherOrder,
+      ...(config.refusesRenegotiation === true ? { secureOptions: constants.SSL_OP_NO_RENEGOTIATION } : {}),
       ...(revoked.value.length === 0 ? {} : { crl: [...revoked.value] }),
       ...(config.ciphers === undefined ? {} : { ciphers: config.ciphers.join(':') }),
     },

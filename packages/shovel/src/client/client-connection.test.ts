@@ -70,15 +70,18 @@ test.each<[CarrierOptions['ackMode'], number, PublishRules['rewrite']]>([
   ['on-confirm', 200_000, undefined],
   ['on-publish', 200_000, undefined],
   ['on-confirm', 10, ({ headers }) => (headers === undefined ? {} : headersOf(200_000))],
-])('%s: a message whose properties exceed frame_max stays at the source, and the others move (%#)', (ackMode, bytes, rewrite) => {
-  const { source, destination, tally, events } = shovel({ ackMode }, rewrite)
-  source.send(Buffer.concat([delivery(1), delivery(2, headersOf(bytes)), delivery(3)]))
-  destination.send(ack(3, true))
-  expect(events).toEqual(['skipped'])
-  expect(Buffer.concat(source.written)).toEqual(Buffer.concat([ack(1), ack(3)]))
-  expect(tally).toMatchObject({ confirmed: 2, open: 0 })
-  expect(Buffer.concat(destination.written).length).toBeLessThan(4_096)
-})
+])(
+  '%s: a message whose properties exceed frame_max stays at the source, and the others move (%#)',
+  (ackMode, bytes, rewrite) => {
+    const { source, destination, tally, events } = shovel({ ackMode }, rewrite)
+    source.send(Buffer.concat([delivery(1), delivery(2, headersOf(bytes)), delivery(3)]))
+    destination.send(ack(3, true))
+    expect(events).toEqual(['skipped'])
+    expect(Buffer.concat(source.written)).toEqual(Buffer.concat([ack(1), ack(3)]))
+    expect(tally).toMatchObject({ confirmed: 2, open: 0 })
+    expect(Buffer.concat(destination.written).length).toBeLessThan(4_096)
+  },
+)
 
 test('data that follows a protocol error is ignored', () => {
   const { source, events } = shovel()
