@@ -15,6 +15,7 @@ import type { ExchangeName, QueueName, RoutingKey } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { type LetterFacts, writeDeadLetter } from './dead-letter.ts'
 import { type DeathHistory, isCycle } from './death-record.ts'
+import { writeDueMessage } from './due-message.ts'
 
 /** As measured on RabbitMQ 3.10.8, where nothing else is said. */
 function die(facts: Partial<LetterFacts> = {}, properties: BasicProperties = {}, routingKey = 'key') {
@@ -155,4 +156,34 @@ test('only deaths since the last publish count towards a cycle', () => {
   expect(isBack('b', 'a expired', 'b expired', 'published', 'a expired')).toBe(false)
   expect(isBack('a', 'a expired', 'b expired', 'published', 'a expired', 'b expired')).toBe(true)
   expect(isBack('c', 'c expired', 'published', 'a expired', 'b expired', 'a expired')).toBe(false)
+})
+
+test.each<BasicProperties>([{ correlationId: '~'.repeat(200) }, { headers: plainToTable({ ['~'.repeat(200)]: 1 }) }])(
+  'a message with a long property or header name that is not UTF-8 is dead-lettered (%#)',
+  (properties) => {
+    const content = new ByteWriter()
+    encodeContent({ exchange: 'x', routingKey: 'key', properties, body: Buffer.from('body') }, content)
+    const start = content.buffer.indexOf('~')
+    content.buffer.fill(0xff, start, start + 200)
+    const death = {
+      queue: 'q' as QueueName,
+      ending: 'expired',
+      timeSeconds: 1,
+      hiddenKeys: [],
+      recentDeaths: 0,
+    } as const
+    const writer = new ByteWriter()
+    const facts = { ...death, exchange: 'dlx' as ExchangeName, routingKey: undefined }
+    expect(counts(writeDeadLetter(content.buffer, 0, content.length, facts, writer).headers)).toEqual(['q expired 1'])
+    expect(copyBody(writer.buffer, 0, writer.length).toString()).toBe('body')
+    expect(writer.view().includes(Buffer.alloc(200, 0xff))).toBe(properties.correlationId !== undefined)
+  },
+)
+
+test('a delayed message whose x-delay has hundreds of digits can be released', () => {
+  const content = new ByteWriter()
+  const properties = { headers: plainToTable({ 'x-delay': '9'.repeat(400) }) }
+  encodeContent({ exchange: 'x', routingKey: 'key', properties, body: Buffer.from('body') }, content)
+  const due = writeDueMessage(content.buffer, 0, content.length, { hiddenKeys: [], recentDeaths: 0 }, new ByteWriter())
+  expect(tableToPlain(due.headers)).toEqual({ 'x-delay': -Number.MAX_SAFE_INTEGER })
 })

@@ -109,7 +109,14 @@ export class ByteReader {
     return text
   }
 
-  /** The same, but wrong octets fail: what names things must not become the name of another. */
+  /** Like `lenientShortstr`, but never fails over the text: for a message that was accepted without being decoded. */
+  acceptedShortstr(): string {
+    const bytes = this.u8()
+    const at = this.take(bytes)
+    return at < 0 ? '' : this.buffer.toString('utf8', at, at + bytes)
+  }
+
+  /** Like `lenientShortstr`, but wrong octets fail: what names things must not become the name of another. */
   shortstr(): string {
     const start = this.position + 1
     const text = this.lenientShortstr()

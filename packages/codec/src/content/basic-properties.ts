@@ -54,7 +54,8 @@ export function decodeProperties(
   const flags = reader.u16()
   let more = flags
   while ((more & FLAG_MORE) !== 0 && reader.error === undefined) more = reader.u16() // No further property is defined.
-  const text = (flag: number): string | undefined => ((flags & flag) === 0 ? undefined : reader.lenientShortstr())
+  // A publish does not check the text of its properties, which may be binary.
+  const text = (flag: number): string | undefined => ((flags & flag) === 0 ? undefined : reader.acceptedShortstr())
   const byte = (flag: number): number | undefined => ((flags & flag) === 0 ? undefined : reader.u8())
   // A literal's fields are evaluated in order, which is the order of the wire.
   const properties: BasicProperties = {

@@ -67,7 +67,7 @@ export function readAcceptedHeaders(reader: ByteReader): FieldTable {
   const end = readEnd(reader, 1)
   const entries: FieldEntry[] = []
   while (reader.error === undefined && reader.position < end) {
-    const name = reader.lenientShortstr()
+    const name = reader.acceptedShortstr()
     const trial = new ByteReader(reader.buffer, reader.position, end)
     const value = readValue(trial, 1)
     const isReadable = trial.error === undefined

@@ -57,7 +57,7 @@ export function routedHeaders(kept: FieldTable): FieldTable {
 
 function negative(value: FieldValue): FieldValue {
   const ms = numberOf(value) ?? 0
-  return { type: 'long', value: -Math.abs(Math.trunc(ms)) }
+  return { type: 'long', value: -Math.min(Math.abs(Math.trunc(ms)), Number.MAX_SAFE_INTEGER) }
 }
 
 function numberOf(value: FieldValue): number | undefined {
