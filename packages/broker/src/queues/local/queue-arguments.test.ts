@@ -297,6 +297,26 @@ test('priorities and counts of deliveries outlive a restart', async () => {
   expect([await death(), await drain()]).toMatchObject([[{ reason: 'delivery_limit' }], ['3', '1']])
 })
 
+test('a message past its delivery limit that waits for its dead-letter queue is not delivered after a restart', async () => {
+  const { cluster, uid, publish, drain } = await open({
+    'x-delivery-limit': 0,
+    ...TO_D,
+    'x-dead-letter-routing-key': 'full',
+  })
+  const full = await cluster.declare('full', 'a', { arguments: { 'x-max-length': 1, 'x-overflow': 'reject-publish' } })
+  cluster.publish('a', [cluster.handle('a', full)], 'filler', { properties: { deliveryMode: 2 } })
+  publish('poison')
+  const queue = cluster.handle('a', uid)
+  queue.settle((await cluster.take(queue)).index, 'requeue')
+  await after5(cluster)
+  await restarted(cluster, 0)
+  expect(await drain()).toEqual([])
+  expect((await cluster.take(cluster.handle('a', full))).text).toBe('filler')
+  cluster.time.advance(1_000)
+  await cluster.quiet()
+  expect(await drain(full)).toEqual(['poison'])
+})
+
 test('a dead letter goes by keys that nobody is shown, after a restart too', async () => {
   const { cluster, uid, publish, letters, drain, death } = await open({ 'x-dead-letter-exchange': '' })
   const hiddenKeys = ['d']

@@ -83,8 +83,13 @@ export function recallReturns(machine: QueueMachine<LocalRequest>, notes: QueueN
       notes.set(key, '')
       continue
     }
-    const [returns, untilMs = 0, group = 0] = text.split(' ').map(Number)
-    machine.returns.recall(index, returns as number) // There is one word at least.
+    const [returns = 0, untilMs = 0, group = 0] = text.split(' ').map(Number)
+    machine.returns.recall(index, returns)
+    // It was waiting to be dead-lettered. Without a target it stays, because a policy may only now have lowered the limit.
+    if (returns > (machine.returns.max ?? returns) && machine.endings.isDeadLettering && machine.pull(index)) {
+      machine.settle(index, 'requeue', nowMs)
+      continue
+    }
     const restMs = Math.min(untilMs - wallMs, machine.returns.longestMs)
     if (restMs > 0) machine.restOn(index, nowMs + restMs, group)
   }
