@@ -19,7 +19,7 @@ const MOCKING = [
 const EXHAUSTIVE = [
   'packages/amqp/src/channel/delivering/failover.property.test.ts',
   'packages/broker/src/queues/lane-break.test.ts',
-  'packages/broker/src/queues/peers/batches/record-layout.property.test.ts',
+  'packages/broker/src/queues/wire/record-layout.property.test.ts',
   'packages/sim/src/**/*-crash.test.ts',
   'test/sim/**/*.test.ts',
 ]

@@ -25,7 +25,7 @@ import {
 import { FEATURE_FLAG_NAMES as featureFlags, type QueueRecord } from '@warren/model'
 import { MessageLog } from '@warren/storage'
 import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
-import type { ConfirmParts } from '../src/queues/confirm-parts.ts'
+import type { ConfirmParts } from '../src/confirm-parts.ts'
 import type { QueueHandle } from '../src/queues/message-dispatcher.ts'
 import { QueueDirectory } from '../src/queues/queue-directory.ts'
 import type {
@@ -34,7 +34,7 @@ import type {
   ConsumerSink,
   GotMessage,
   QueueError,
-} from '../src/queues/queue-handle.ts'
+} from '../src/queue-operations.ts'
 import { Turn } from '../src/turn.ts'
 import { LaneNetwork, type LanePort } from './lane-network.ts'
 import { type NodeMetadata, SharedMetadata } from './shared-metadata.ts'

@@ -1,7 +1,7 @@
 /** What must hold when the trouble is over and everybody has acknowledged what came, whatever has happened before. */
 import type { Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { QueueError, QueueStatistics } from '../../../broker/src/queues/queue-handle.ts'
+import type { QueueError, QueueStatistics } from '../../../broker/src/queue-operations.ts'
 import { consumeOf, type TestClient } from '../test-client.ts'
 import type { RandomClient } from './random-client.ts'
 import { QUEUE, type Scene } from './scene.ts'

@@ -4,7 +4,7 @@
  * as long as it asks for.
  */
 import type { Clock, Timers } from '@warren/kernel'
-import { FlowGate } from '../queues/flow-gate.ts'
+import { FlowGate } from '../flow-gate.ts'
 
 /** So much of a second may go at once. */
 const BURST_SECONDS = 0.1

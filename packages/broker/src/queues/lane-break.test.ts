@@ -2,7 +2,7 @@ import type { Lineage, NodeId } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES as featureFlags } from '@warren/model'
 import { expect, test } from 'vitest'
 import { answer, consume, get, QueueCluster, TestSink, TestTracker } from '../../test-support/queue-cluster.ts'
-import type { QueueStatistics } from './queue-handle.ts'
+import type { QueueStatistics } from '../queue-operations.ts'
 
 const A = 'a' as NodeId
 const B = 'b' as NodeId

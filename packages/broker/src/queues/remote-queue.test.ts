@@ -1,7 +1,7 @@
 import type { NodeId, QueueUid } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { answer, consume, get, QueueCluster, TestSink, TestTracker, VHOST } from '../../test-support/queue-cluster.ts'
-import type { QueueStatistics } from './queue-handle.ts'
+import type { QueueStatistics } from '../queue-operations.ts'
 
 const A = 'a' as NodeId
 const B = 'b' as NodeId

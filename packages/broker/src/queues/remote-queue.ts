@@ -6,8 +6,8 @@
 import type { ByteReader } from '@warren/codec'
 import { fail, type LogIndex, ok, type QueueUid, type Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { OutgoingSettles } from './peers/outgoing-settles.ts'
-import type { PeerClient } from './peers/peer-client.ts'
+import type { OutgoingSettles } from './wire/outgoing-settles.ts'
+import type { PeerClient } from './peers/client/peer-client.ts'
 import {
   DELETE_IF_EMPTY,
   DELETE_IF_UNUSED,
@@ -19,7 +19,7 @@ import {
   KIND_STATISTICS,
   readConsumerFacts,
   readStatistics,
-} from './peers/peer-codec.ts'
+} from './wire/peer-codec.ts'
 import type { PeerConnections } from './peers/peer-connections.ts'
 import {
   AnsweredRequest,
@@ -27,7 +27,7 @@ import {
   GetRequest,
   type PendingRequest,
   REQUEST_TIMEOUT_MS,
-} from './peers/requests/peer-requests.ts'
+} from './peers/client/peer-requests.ts'
 import type {
   ConsumeOptions,
   ConsumerFacts,
@@ -38,7 +38,7 @@ import type {
   QueueOperations,
   QueueStatistics,
   SettleOutcome,
-} from './queue-handle.ts'
+} from '../queue-operations.ts'
 import type { ResendBuffer } from './resend/resend-buffer.ts'
 import type { ResendBuffers } from './resend/resend-buffers.ts'
 

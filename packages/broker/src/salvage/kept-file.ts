@@ -8,7 +8,7 @@
  */
 import { type DiskFile, isRecord, MessageRef } from '@warren/kernel'
 import type { Crc32 } from '@warren/storage'
-import { takeContent } from '../message/take-content.ts'
+import { takeContent } from '../take-content.ts'
 
 export type KeptFileFormat = 1 | 2
 const HEADER_BYTES = 16

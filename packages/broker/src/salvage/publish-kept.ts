@@ -2,7 +2,7 @@
 import type { Clock, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
-import type { FlowGate, GateWaiter } from '../queues/flow-gate.ts'
+import type { FlowGate, GateWaiter } from '../flow-gate.ts'
 import { KeptFileReader, type KeptMessage } from './kept-file.ts'
 import type { KeptEntry, KeptStore } from './kept-store.ts'
 import type { SalvagePort } from './salvage-port.ts'

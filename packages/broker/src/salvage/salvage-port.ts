@@ -2,8 +2,8 @@
 
 import type { LogIndex, MessageRef, NodeId, QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { ConfirmParts } from '../queues/confirm-parts.ts'
-import type { FlowGate } from '../queues/flow-gate.ts'
+import type { ConfirmParts } from '../confirm-parts.ts'
+import type { FlowGate } from '../flow-gate.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 

@@ -2,7 +2,7 @@
  * Pure: how far one file of kept messages has been published again. Records are sent in order; each is told of once, in any order;
  * everything before `offset` is where it must be, so that a crash goes on from there.
  */
-import type { ConfirmParts } from '../queues/confirm-parts.ts'
+import type { ConfirmParts } from '../confirm-parts.ts'
 
 interface Sent {
   readonly nextOffset: number

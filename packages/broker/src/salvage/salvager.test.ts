@@ -14,7 +14,7 @@ import {
 import type { QueueRecord } from '@warren/model'
 import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import type { ConfirmParts } from '../queues/confirm-parts.ts'
+import type { ConfirmParts } from '../confirm-parts.ts'
 import type { KeptFacts } from './kept-facts.ts'
 import { KeptFileWriter } from './kept-file.ts'
 import { KeptStore } from './kept-store.ts'

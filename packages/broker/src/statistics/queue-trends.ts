@@ -3,7 +3,7 @@
  * ten seconds. A queue that nobody uses has no entry.
  */
 import type { QueueUid } from '@warren/kernel'
-import type { ConsumerFacts, QueueStatistics } from '../queues/queue-handle.ts'
+import type { ConsumerFacts, QueueStatistics } from '../queue-operations.ts'
 
 /** A second, but for `Ms`. */
 export interface QueueTrend {

@@ -4,7 +4,7 @@
  */
 
 import type { FieldTable } from '@warren/codec'
-import type { ConfirmParts } from '../queues/confirm-parts.ts'
+import type { ConfirmParts } from '../confirm-parts.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import { messageAttributes, publishName } from './message-facts.ts'
 import type { Attributes } from './span.ts'

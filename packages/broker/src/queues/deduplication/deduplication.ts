@@ -5,7 +5,7 @@
 import { contentExchange, readContentHeaders } from '@warren/codec'
 import type { LogIndex, MessageRef } from '@warren/kernel'
 import type { DeduplicationSettings, QueueRecord } from '@warren/model'
-import type { TurnTime } from '../../message/turn-time.ts'
+import type { TurnTime } from '../../turn-time.ts'
 import type { DeduplicatingExchanges, ExchangesOnTheWay } from './deduplicating-exchanges.ts'
 import type { IdBudget } from './id-budget.ts'
 import { idTtlMs, isDeadLetteredOrMoved, isForeignDeadLetter, messageId } from './message-id.ts'

@@ -11,7 +11,7 @@
  * S4 After a purge an id stands for a message that is still there, and for nothing else: one note says up to which index.
  */
 import { type LogIndex, NumberRing } from '@warren/kernel'
-import type { Note } from '../queue-notes.ts'
+import type { Note } from '../notes/queue-notes.ts'
 
 const PREFIX = 'id '
 /** S4. */

@@ -4,7 +4,7 @@
  * message, and would confirm and discard the publisher's retry (S1 in seen-ids.ts).
  */
 import type { IndexRuns } from '@warren/queue'
-import type { Note, QueueNotes } from '../queue-notes.ts'
+import type { Note, QueueNotes } from '../notes/queue-notes.ts'
 import { seenIdOf } from './seen-ids.ts'
 
 export class WithheldIds {

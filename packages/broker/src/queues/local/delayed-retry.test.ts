@@ -3,7 +3,7 @@ import type { NodeId, PolicyName, QueueUid } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { QueueCluster, VHOST } from '../../../test-support/queue-cluster.ts'
 import type { QueueHandle } from '../message-dispatcher.ts'
-import type { SettleOutcome } from '../queue-handle.ts'
+import type { SettleOutcome } from '../../queue-operations.ts'
 
 const GROWING = { 'x-delayed-retry-type': 'all', 'x-delayed-retry-min': 1000, 'x-delayed-retry-max': 60_000 }
 

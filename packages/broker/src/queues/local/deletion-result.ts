@@ -1,7 +1,7 @@
 import type { ProposeOutcome } from '@warren/cluster'
 import { fail, ok, type Result } from '@warren/kernel'
 import type { DeleteQueue, QueueRecord } from '@warren/model'
-import type { QueueError } from '../queue-handle.ts'
+import type { QueueError } from '../../queue-operations.ts'
 import type { DeletionCause } from './queue-deletion.ts'
 
 /** What the proposal to delete a queue came to. `isGone`: the queue is not here any more. Only what is `unavailable` may still take effect. */

@@ -5,13 +5,13 @@
 import type { Clock, LogIndex, MessageRef, NodeId } from '@warren/kernel'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, type Producer } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import { TurnTime } from '../../message/turn-time.ts'
+import { TurnTime } from '../../turn-time.ts'
 import type { Turn } from '../../turn.ts'
-import type { ConfirmParts } from '../confirm-parts.ts'
+import type { ConfirmParts } from '../../confirm-parts.ts'
 import { RepeatedPublish } from '../deduplication/repeated-publish.ts'
-import { FlowGate, type GateWaiter } from '../flow-gate.ts'
+import { FlowGate, type GateWaiter } from '../../flow-gate.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
-import { PendingParts } from '../pending-parts.ts'
+import { PendingParts } from '../../pending-parts.ts'
 import type { LocalQueue } from './local-queue.ts'
 
 export class LocalPublisher {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { answer, consume, get, QueueCluster, TestSink, TestTracker } from '../../../test-support/queue-cluster.ts'
-import type { QueueStatistics } from '../queue-handle.ts'
-import { IDLE_STATISTICS } from './consumers/local-consumer.ts'
+import type { QueueStatistics } from '../../queue-operations.ts'
+import { IDLE_STATISTICS } from './queue-statistics.ts'
 
 async function open(facts: { durable?: boolean; autoDelete?: boolean } = {}) {
   const cluster = await QueueCluster.open('a')

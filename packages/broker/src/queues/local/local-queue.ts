@@ -37,21 +37,21 @@ import type {
   QueueError,
   QueueOperations,
   QueueStatistics,
-} from '../queue-handle.ts'
-import { noteOf, QueueNotes } from '../queue-notes.ts'
+} from '../../queue-operations.ts'
+import { noteOf, QueueNotes } from '../notes/queue-notes.ts'
 import { Admission, type AdmissionDependencies, type Admittance } from './admission.ts'
-import { ConsumerRegistry } from './consumers/consumer-registry.ts'
+import { ConsumerRegistry } from './consumer-registry.ts'
 import {
   consumerFacts,
   contentsOf,
   type LocalConsumer,
   type QueueContents,
   statisticsOf,
-} from './consumers/local-consumer.ts'
-import { PRIORITIES_NOTE } from './contents/message-order.ts'
-import { hasLedSince, Inheritance } from './inherited/inheritance.ts'
+} from './queue-statistics.ts'
+import { PRIORITIES_NOTE } from './pump/message-order.ts'
+import { hasLedSince, Inheritance } from './inheritance.ts'
 import { type DeletionDependencies, obstacleTo, QueueDeletion } from './queue-deletion.ts'
-import { type LocalRequest, type PumpDependencies, QueuePump } from './queue-pump.ts'
+import { type LocalRequest, type PumpDependencies, QueuePump } from './pump/queue-pump.ts'
 
 type GetDone = (result: Result<GotMessage | undefined, QueueError>) => void
 

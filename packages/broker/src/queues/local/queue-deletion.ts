@@ -8,7 +8,7 @@
  */
 import { fail, type Log, type Result, type Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { DeleteOptions, QueueError } from '../queue-handle.ts'
+import type { DeleteOptions, QueueError } from '../../queue-operations.ts'
 
 const RETRY_MS = 5_000
 /** The proposal itself has waited long for a majority. */

@@ -2,7 +2,7 @@ import type { PlainTable } from '@warren/codec'
 import type { NodeId, PolicyName } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { answer, consume, get, QueueCluster, TestSink, VHOST } from '../../../test-support/queue-cluster.ts'
-import type { GotMessage, QueueStatistics } from '../queue-handle.ts'
+import type { GotMessage, QueueStatistics } from '../../queue-operations.ts'
 
 async function expiring(names: readonly string[], declared: PlainTable = { 'x-expires': 1000 }) {
   const cluster = await QueueCluster.open(...names)

@@ -8,8 +8,8 @@ import type { LogIndex, Position } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { MirrorProgress } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { BatchWriter } from '../peers/batches/batch-writer.ts'
-import { MIRROR_FILL, type MirrorHeader, writeMirrorFilled, writeMirrorMessage } from './mirror-codec.ts'
+import type { BatchWriter } from '../wire/batch-writer.ts'
+import { MIRROR_FILL, type MirrorHeader, writeMirrorFilled, writeMirrorMessage } from '../wire/mirror-codec.ts'
 
 /** To who is waited for: about a millisecond of either thread. */
 const SLICE_BYTES = 262_144

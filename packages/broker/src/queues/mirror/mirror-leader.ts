@@ -12,8 +12,8 @@
 import type { LogIndex, NodeId } from '@warren/kernel'
 import { isBelowMinimum, needsMajority } from '@warren/model'
 import { type IndexRuns, MirrorProgress, type Producer, SettleRanges } from '@warren/queue'
-import type { ConfirmParts } from '../confirm-parts.ts'
-import type { Note } from '../queue-notes.ts'
+import type { ConfirmParts } from '../../confirm-parts.ts'
+import type { Note } from '../notes/queue-notes.ts'
 import { ackTimeoutMs } from './ack-timeout.ts'
 import {
   KIND_MIRROR_SETTLE,
@@ -22,7 +22,7 @@ import {
   writeMirrorOpen,
   writeMirrorRuns,
   writeNumberedMessage,
-} from './mirror-codec.ts'
+} from '../wire/mirror-codec.ts'
 import { fillSlice, isSyncedByItself } from './mirror-fill.ts'
 import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
 import { SafeIndex } from './safe-index.ts'

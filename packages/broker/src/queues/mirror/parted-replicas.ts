@@ -5,7 +5,7 @@
  */
 import type { Epoch, NodeId, QueueUid } from '@warren/kernel'
 import type { Command, Metadata, QueueRecord } from '@warren/model'
-import { KIND_MIRROR_LEAVE, KIND_MIRROR_MAY_LEAVE, writeMirrorNumbers } from './mirror-codec.ts'
+import { KIND_MIRROR_LEAVE, KIND_MIRROR_MAY_LEAVE, writeMirrorNumbers } from '../wire/mirror-codec.ts'
 import type { MirrorLane } from './mirrored-queue.ts'
 
 export interface PartedReplicasOptions {

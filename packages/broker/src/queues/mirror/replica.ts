@@ -29,11 +29,11 @@ import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
 import { transientIdKeys } from '../deduplication/seen-ids.ts'
 import { WithheldIds } from '../deduplication/withheld-ids.ts'
-import { DROPPED_MAX } from '../local/contents/sliced-work.ts'
+import { DROPPED_MAX } from '../local/pump/sliced-work.ts'
 import { inMirrorTime } from '../local/inherited/adopt-messages.ts'
-import { DELIVERED_NOTE, type Note, QueueNotes, takeProducer } from '../queue-notes.ts'
-import { metaOf, recoveredBatches } from '../resend/recover-messages.ts'
-import type { MirrorOpen } from './mirror-codec.ts'
+import { DELIVERED_NOTE, type Note, QueueNotes, takeProducer } from '../notes/queue-notes.ts'
+import { metaOf, recoveredBatches } from './recover-messages.ts'
+import type { MirrorOpen } from '../wire/mirror-codec.ts'
 
 export interface ReplicaHost {
   readonly nodeId: NodeId

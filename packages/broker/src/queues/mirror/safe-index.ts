@@ -1,6 +1,6 @@
 /** Up to which index certain replicas have everything, and who waits for more. */
-import type { ConfirmParts } from '../confirm-parts.ts'
-import { PendingParts } from '../pending-parts.ts'
+import type { ConfirmParts } from '../../confirm-parts.ts'
+import { PendingParts } from '../../pending-parts.ts'
 
 export class SafeIndex {
   readonly #pending = new PendingParts()

@@ -1,9 +1,9 @@
 /** Settlements of a peer, as `OutgoingSettles` has written them. What the peer does not hold is ignored. */
 import { readU32, readU64 } from '@warren/codec'
 import type { LogIndex } from '@warren/kernel'
-import { RETURNED_MAX } from '../local/contents/sliced-work.ts'
-import type { HeldMessages } from './held-messages.ts'
-import { outcomeOf, RANGE_BYTES, RANGES_HEADER_BYTES } from './peer-codec.ts'
+import { RETURNED_MAX } from '../local/pump/sliced-work.ts'
+import type { HeldMessages } from './server/held-messages.ts'
+import { outcomeOf, RANGE_BYTES, RANGES_HEADER_BYTES } from '../wire/peer-codec.ts'
 
 /** Indexes in one range; more is nonsense, since nobody holds so many. */
 const RANGE_LENGTH_MAX = 16_777_216

@@ -1,7 +1,7 @@
 /** The links to all peers, by node; hears the data lanes. */
 import type { DataLaneListener, DataLanes } from '@warren/cluster'
 import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
-import { BatchSlabs } from './batches/batch-slabs.ts'
+import { BatchSlabs } from '../wire/batch-slabs.ts'
 import { PeerConnection, type PeerConnectionOptions } from './peer-connection.ts'
 
 export type PeerConnectionsOptions = Omit<PeerConnectionOptions, 'peer' | 'slabs'>

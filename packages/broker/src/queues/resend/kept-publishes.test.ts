@@ -1,7 +1,7 @@
 import { MessageRef, NO_TTL } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { ConfirmParts } from '../confirm-parts.ts'
+import type { ConfirmParts } from '../../confirm-parts.ts'
 import { KeptPublishes } from './kept-publishes.ts'
 import { SlabPool } from './slab-pool.ts'
 

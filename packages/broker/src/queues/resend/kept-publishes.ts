@@ -3,7 +3,7 @@
  * the ring's head moves over what has settled. Records lie in slabs, which go back to the pool when all in them has settled.
  */
 import { MessageRef } from '@warren/kernel'
-import type { ConfirmParts } from '../confirm-parts.ts'
+import type { ConfirmParts } from '../../confirm-parts.ts'
 import { Slab, type SlabPool } from './slab-pool.ts'
 
 const SLOTS_INITIAL = 16

@@ -2,12 +2,12 @@
 import { readU32, readU64 } from '@warren/codec'
 import type { Log, NodeId, QueueUid, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { TurnTime } from '../../message/turn-time.ts'
+import type { TurnTime } from '../../turn-time.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
 import { ResendBuffer } from './resend-buffer.ts'
-import { readProduced } from './resend-codec.ts'
+import { readProduced } from '../wire/resend-codec.ts'
 import { SlabPool } from './slab-pool.ts'
 
 /** Kept by all streams; from here on publishers wait. */

@@ -1,8 +1,8 @@
 /** The claimed messages of one queue (`DeliveryClaims`) whose consumers have yet to subscribe again. */
 import { grouped, type LogIndex } from '@warren/kernel'
 import type { QueueMachine } from '@warren/queue'
-import type { ConsumeOptions } from '../../queue-handle.ts'
-import type { LocalRequest } from '../queue-pump.ts'
+import type { ConsumeOptions } from '../../../queue-operations.ts'
+import type { LocalRequest } from '../pump/queue-pump.ts'
 
 /** Identifies a consumer in the cluster, across its subscriptions at different leaders. */
 export type ConsumerIdentity = Pick<ConsumeOptions, 'connectionId' | 'channelName' | 'consumerTag'>

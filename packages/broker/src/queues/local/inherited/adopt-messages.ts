@@ -2,10 +2,10 @@
 import { type LogIndex, NO_TTL, type Position, type PositionBatch } from '@warren/kernel'
 import { MESSAGE_REDELIVERED, MESSAGE_TIMED, type QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { TurnTime } from '../../../message/turn-time.ts'
-import type { Note, QueueNotes } from '../../queue-notes.ts'
-import type { LocalRequest } from '../queue-pump.ts'
-import type { TtlEras } from './ttl-eras.ts'
+import type { TurnTime } from '../../../turn-time.ts'
+import type { Note, QueueNotes } from '../../notes/queue-notes.ts'
+import type { LocalRequest } from '../pump/queue-pump.ts'
+import type { TtlEras } from '../../notes/ttl-eras.ts'
 
 const RETURNS_NOTE = 'returns '
 

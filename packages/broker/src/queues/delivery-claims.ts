@@ -1,0 +1,174 @@
+/**
+ * Keeps unacknowledged messages with the clients that hold them when the queue's leader changes or a lane breaks. Only
+ * the node of a client knows what it holds, so the leader asks. This applies where a second delivery would break a
+ * promise: message groups, a single active consumer, and (after a leader change) delayed retry.
+ *
+ * C1 A new leader delivers nothing until every running node has answered. Claimed messages are unacknowledged again.
+ * C2 When a session ends, the peer's messages stay unacknowledged until it has answered. The unclaimed ones are requeued.
+ * C3 A node answers once it knows the leader's epoch, and from then on settles the claimed messages with that leader.
+ *    The answer and those settlements share a lane, so the leader knows every claim before its settlement.
+ * C4 The leader stops waiting for a node that is down, and for any node after `CLAIM_WAIT_MS`. A node that was not
+ *    asked closes the channels that hold messages of a group before that (`closeIfUnclaimed` in amqp).
+ * C5 A holder that subscribes again continues with its groups, or as the single active consumer, at once.
+ *
+ * Claims live in memory only. An older node answers with an error, which counts as no claims.
+ */
+
+import type { MetadataAccess } from '@warren/cluster'
+import type { Clock, Log, LogIndex, NodeId, QueueUid, Timers } from '@warren/kernel'
+import type { QueueRecord, QueueSettings } from '@warren/model'
+import type { QueueHandle } from './message-dispatcher.ts'
+import { readClaims } from './wire/peer-codec.ts'
+import type { PeerConnection } from './peers/peer-connection.ts'
+import { AnsweredRequest } from './peers/client/peer-requests.ts'
+import type { LocalQueue } from './local/local-queue.ts'
+import type { Claim } from './local/consumers/claimed-messages.ts'
+
+/** Longer than it takes to declare a dead node down, so it only ends the wait for a running node that is cut off. */
+const CLAIM_WAIT_MS = 20_000
+/** How often a waiting leader checks whether the node is down, or its lane has opened. */
+const POLL_MS = 50
+
+/** A channel of this node. */
+export interface DeliveryHolder {
+  /** Adds its unacknowledged deliveries from that queue to `claims`, and settles them through `queue` from now on. */
+  claim(queue: QueueHandle, claims: Claim[]): void
+}
+
+export interface DeliveryClaimsOptions {
+  readonly nodeId: NodeId
+  readonly metadata: MetadataAccess
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly log: Log
+  readonly handleOf: (queue: QueueRecord) => QueueHandle
+  readonly openLane: (node: NodeId) => PeerConnection | undefined
+}
+
+export class DeliveryClaims {
+  /** Channels add themselves while they are open. */
+  readonly holders = new Set<DeliveryHolder>()
+  readonly #options: DeliveryClaimsOptions
+  #isStopped = false
+
+  constructor(options: DeliveryClaimsOptions) {
+    this.#options = options
+  }
+
+  /** C1. The queue was opened here with the messages of an earlier leader. */
+  collect(queue: LocalQueue): void {
+    const { settings } = queue.record
+    if (!hasExclusiveHolders(settings) && settings.retry === undefined) return
+    const { nodeId, metadata, timers } = this.#options
+    const { pump } = queue
+    const peers = [...metadata.metadata.members()].filter(({ id, running }) => running && id !== nodeId)
+    let waitingFor = peers.length + 1
+    const answered = (): void => {
+      waitingFor -= 1
+      if (waitingFor > 0) return
+      pump.resumeHolders()
+      pump.sliced.goOn()
+      pump.mark()
+    }
+    pump.sliced.holdUp()
+    pump.machine.awaitHolders()
+    // The caller has yet to finish opening the queue.
+    timers.soon(() => {
+      if (queue.isClosed || this.#isStopped) return
+      for (const claim of this.#claim(queue)) {
+        queue.pump.noteClaim({ ...claim, indexes: claim.indexes.filter((index) => pump.machine.pull(index)) })
+      }
+      for (const { id } of peers) this.#ask(queue, id, (index) => pump.machine.pull(index), answered)
+      answered()
+    })
+  }
+
+  /** C2. The session with `node` has ended while it held these messages. */
+  sessionEnded(queue: LocalQueue, node: NodeId, indexes: Float64Array): void {
+    if (this.#isStopped || indexes.length === 0 || !hasExclusiveHolders(queue.record.settings)) {
+      queue.takeBack(indexes)
+      return
+    }
+    const unclaimed = new Set(indexes)
+    queue.pump.machine.awaitHolders()
+    this.#ask(
+      queue,
+      node,
+      (index) => unclaimed.delete(index),
+      () => {
+        queue.takeBack(Float64Array.from(unclaimed))
+        queue.pump.resumeHolders()
+      },
+    )
+  }
+
+  /** C3. Undefined until this node has applied the epoch. */
+  answer(uid: QueueUid, epoch: number): readonly Claim[] | undefined {
+    const { metadata } = this.#options.metadata
+    const record = metadata.queueByUid(uid)
+    if (record === undefined) return metadata.mayComeYet(uid) ? undefined : []
+    if (record.epoch !== epoch) return record.epoch < epoch ? undefined : []
+    const queue = this.#options.handleOf(record)
+    return queue.record.epoch < epoch ? undefined : this.#claim(queue)
+  }
+
+  /** The application stops. */
+  stop(): void {
+    this.#isStopped = true
+  }
+
+  #claim(queue: QueueHandle): readonly Claim[] {
+    const claims: Claim[] = []
+    for (const holder of this.holders) holder.claim(queue, claims)
+    return claims
+  }
+
+  /** `accept`: whether the node gets a message that it claims. `done` is called once, unless the queue closes first. */
+  #ask(queue: LocalQueue, node: NodeId, accept: (index: LogIndex) => boolean, done: () => void): void {
+    const { metadata, clock, timers, log, openLane } = this.#options
+    const deadlineMs = clock.nowMs() + CLAIM_WAIT_MS
+    let state: 'idle' | 'asking' | 'done' = 'idle'
+    const isOver = (): boolean => state === 'done' || queue.isClosed || this.#isStopped
+    const finish = (claims: readonly Claim[]): void => {
+      if (isOver()) return
+      state = 'done'
+      for (const claim of claims) {
+        const indexes = claim.indexes.filter((index) => accept(index))
+        for (const index of indexes) openLane(node)?.handler?.hold(queue, index)
+        queue.pump.noteClaim({ ...claim, indexes })
+      }
+      done()
+    }
+    const request = new AnsweredRequest(
+      (reader) => finish(readClaims(reader)),
+      ({ kind }) => {
+        // With the lane open, the error is the answer of an older node.
+        if (kind !== 'timeout' && openLane(node) !== undefined) finish([])
+        else if (state === 'asking') state = 'idle'
+      },
+    )
+    const poll = (): void => {
+      if (isOver()) return
+      const member = metadata.metadata.member(node)
+      const isLate = member?.running === true && clock.nowMs() >= deadlineMs
+      if (isLate) {
+        const fields = { vhost: queue.record.vhost, queue: queue.record.name, node: member.name }
+        log.warn('node did not report its unacknowledged messages: redelivering them', fields)
+      }
+      if (isLate || member?.running !== true) {
+        finish([])
+        return
+      }
+      const lane = state === 'idle' ? openLane(node) : undefined
+      if (lane !== undefined) state = 'asking'
+      lane?.link.askClaims(queue.uid, queue.epoch, request)
+      timers.after(POLL_MS, poll)
+    }
+    poll()
+  }
+}
+
+/** While a consumer holds a message, no other consumer may get the messages that are ordered behind it. */
+function hasExclusiveHolders({ groupKey, singleActiveConsumer }: QueueSettings): boolean {
+  return groupKey !== undefined || singleActiveConsumer
+}

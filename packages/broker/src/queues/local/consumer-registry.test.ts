@@ -1,0 +1,28 @@
+import { present } from '@warren/kernel'
+import { expect, test, vi } from 'vitest'
+import { get, QueueCluster } from '../../../test-support/queue-cluster.ts'
+
+test('a basic.get that waited for a paged-out message is not answered while the queue changes its order', async () => {
+  const cluster = await QueueCluster.open('a')
+  const queue = present(cluster.node('a').directory.localQueue(await cluster.declare('q', 'a')))
+  const { pump } = queue
+  cluster.publish('a', [queue], 'm1')
+  queue.settle((await cluster.take(queue)).index, 'requeue')
+  await cluster.quiet()
+
+  vi.spyOn(pump.machine, 'get').mockReturnValueOnce(false)
+  vi.spyOn(pump.machine, 'isFirstAway', 'get').mockReturnValue(true)
+  const whenHere = vi.spyOn(pump.contents, 'whenHere').mockImplementation(() => {})
+  const got = get(queue)
+  const [finishRead] = present(whenHere.mock.lastCall)
+  vi.restoreAllMocks()
+
+  pump.sliced.holdUp()
+  finishRead()
+  await cluster.quiet()
+  expect(got.text).toBeUndefined()
+  pump.sliced.goOn()
+  pump.mark()
+  await cluster.quiet()
+  expect(got.text).toBe('m1*')
+})

@@ -1,0 +1,78 @@
+/** What a queue takes over when it is opened on its leader, from the log or from the replica that it was here, and what it leaves to the next one. */
+import type { LogIndex } from '@warren/kernel'
+import { type QueueRecord, queueSettings } from '@warren/model'
+import type { QueueMachine } from '@warren/queue'
+import type { MessageLog, RecoveredQueue } from '@warren/storage'
+import type { TurnTime } from '../../turn-time.ts'
+import type { Replica } from '../mirror/replica.ts'
+import { DELIVERED_NOTE, type QueueNotes } from '../notes/queue-notes.ts'
+import { recoveredBatches } from '../mirror/recover-messages.ts'
+import { PRIORITIES_NOTE } from './pump/message-order.ts'
+import type { LocalRequest } from './pump/queue-pump.ts'
+import { adoptWith, recallReturns, seenOf } from './inherited/adopt-messages.ts'
+import { ofThisOrder } from './inherited/order-word.ts'
+import { TTL_NOTE, TtlEras } from '../notes/ttl-eras.ts'
+
+export interface InheritingQueue {
+  readonly record: QueueRecord
+  readonly nextIndex: LogIndex
+  readonly notes: QueueNotes
+  note(key: string, text: string): void
+}
+
+export class Inheritance {
+  readonly #queue: InheritingQueue
+  readonly #eras: TtlEras
+
+  constructor(queue: InheritingQueue) {
+    this.#queue = queue
+    const { arguments: declared, former } = queue.record
+    const declaredMs =
+      queueSettings(former?.original ?? declared, undefined, false).messageTtlMs ?? Number.POSITIVE_INFINITY
+    this.#eras = new TtlEras(declaredMs, queue.notes.get(TTL_NOTE))
+  }
+
+  /**
+   * What the log has recovered, or the replica that the queue was here until now. How far deliveries had come, as `DeliveryReach` reads it;
+   * undefined when nobody can tell: then all of it may have been seen.
+   */
+  adopt(
+    machine: QueueMachine<LocalRequest>,
+    dependencies: { readonly messageLog: MessageLog; readonly time: TurnTime },
+    recovered: RecoveredQueue | undefined,
+    replica: Replica | undefined,
+  ): string | undefined {
+    const { messageLog, time } = dependencies
+    const { record, notes } = this.#queue
+    const hasPriorities = record.settings.priorityMax !== undefined || notes.get(PRIORITIES_NOTE) !== undefined
+    const told = recovered === undefined ? replica?.deliveredWord : ownWord(notes.get(DELIVERED_NOTE), record)
+    const word = ofThisOrder(told, record)
+    if (word !== undefined) machine.reach.read(word)
+    const seen = word === undefined ? undefined : seenOf(notes)
+    const take = adoptWith({ machine, eras: this.#eras, hasPriorities, messageLog, time, seen })
+    if (recovered !== undefined) for (const batch of recoveredBatches(recovered)) take(batch)
+    const last = recovered?.lastIndex ?? replica?.handOver(take)
+    if (last !== undefined) machine.skipTo(last)
+    recallReturns(machine, notes, time)
+    if (word === undefined) machine.reach.coverAll(machine.lastIndex)
+    return word
+  }
+
+  /** What comes from now on lives as long as the queue says now. */
+  beginEra(): void {
+    const { record, nextIndex } = this.#queue
+    const news = this.#eras.begin(nextIndex, record.settings.messageTtlMs ?? Number.POSITIVE_INFINITY)
+    if (news !== undefined) this.#queue.note(TTL_NOTE, news)
+  }
+}
+
+/** Of the note in this node's log, which says what its leader knew: of no use if another one has led since, or perhaps has. */
+function ownWord(text: string | undefined, record: QueueRecord): string | undefined {
+  return text !== undefined && hasLedSince(Number.parseInt(text, 10), record) ? text : undefined
+}
+
+/** Whether the node that leads the queue now has led it in all epochs after `since`, as far as anybody can tell. */
+export function hasLedSince(since: number, { epoch, epochs, leader }: QueueRecord): boolean {
+  const later = epochs.filter((each) => each.epoch > since)
+  return later.length === epoch - since && later.every((each) => each.leader === leader)
+}

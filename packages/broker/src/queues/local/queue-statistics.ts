@@ -1,0 +1,130 @@
+/** A consumer of a queue that lives here, and what is told of it and of its queue. */
+import { readContentProperties } from '@warren/codec'
+import type { QueueConsumer, QueueMachine } from '@warren/queue'
+import type { MessageLog } from '@warren/storage'
+import type { ConsumeOptions, ConsumerFacts, ConsumerHandle, QueueStatistics } from '../../queue-operations.ts'
+import type { QueueWaits } from './pump/message-waits.ts'
+import type { LocalQueue } from './local-queue.ts'
+import type { LocalRequest, QueuePump } from './pump/queue-pump.ts'
+
+export class LocalConsumer implements ConsumerHandle {
+  readonly #queue: LocalQueue
+  readonly #consumer: QueueConsumer<LocalRequest>
+
+  constructor(queue: LocalQueue, consumer: QueueConsumer<LocalRequest>) {
+    this.#queue = queue
+    this.#consumer = consumer
+  }
+
+  cancel(done: () => void, delaysHandOver = false): void {
+    this.#consumer.delaysHandOver ||= delaysHandOver
+    this.#queue.removeConsumer(this.#consumer, done)
+  }
+
+  handOver(): void {
+    this.#queue.handOver(this.#consumer)
+  }
+
+  /** Its node is out of reach; it may come back as a new one. */
+  lost(): void {
+    this.handOver()
+    this.#queue.removeConsumer(this.#consumer, undefined)
+  }
+
+  deliverNow(): void {
+    this.#queue.deliverNow()
+  }
+
+  creditAvailable(): void {
+    this.#queue.creditAvailable(this.#consumer)
+  }
+
+  /** Nothing is sent ahead here: the sink is asked before each delivery. */
+  widen(): void {}
+}
+
+export function statisticsOf({ machine, contents, blockedLetterCount }: QueuePump): QueueStatistics {
+  return {
+    messagesReady: machine.readyCount,
+    messagesUnacknowledged: machine.unackedCount,
+    messagesDelayed: machine.resting.size,
+    ...(blockedLetterCount === 0 ? {} : { messagesDeadLettered: blockedLetterCount }),
+    ...(machine.groups === undefined ? {} : { messageGroups: machine.groups.groupCount }),
+    messageBytesReady: machine.readyBytes + machine.resting.bytes,
+    messageBytesUnacknowledged: machine.unackedBytes,
+    consumers: machine.consumerCount,
+    published: machine.counts.published,
+    delivered: machine.counts.delivered,
+    acknowledged: machine.counts.acknowledged,
+    redelivered: machine.counts.redelivered,
+    got: machine.counts.got,
+    deliveredNoAck: machine.counts.deliveredNoAck,
+    gotNoAck: machine.counts.gotNoAck,
+    getsEmpty: machine.counts.getsEmpty,
+    diskReads: contents.diskReads,
+  }
+}
+
+/** What only a look at the messages tells, for operators who ask. */
+export interface QueueContents {
+  /** In the log under the queue's name, and their body bytes. */
+  readonly messagesPersistent: number
+  readonly messageBytesPersistent: number
+  /** Messages written to the log since the queue was opened. */
+  readonly diskWrites: number
+  /** Property of the first message, in seconds since 1970, if its contents are in memory (as in RabbitMQ). */
+  readonly headTimestamp?: number
+}
+
+/** What a queue that is idle on its leader (`QueueDirectory.isIdle`) would say, were it opened for that. */
+export const IDLE_STATISTICS: QueueStatistics & QueueContents & QueueWaits = {
+  messagesReady: 0,
+  messagesUnacknowledged: 0,
+  messagesDelayed: 0,
+  consumers: 0,
+  messageBytesReady: 0,
+  messageBytesUnacknowledged: 0,
+  published: 0,
+  delivered: 0,
+  acknowledged: 0,
+  redelivered: 0,
+  got: 0,
+  messagesPersistent: 0,
+  messageBytesPersistent: 0,
+  diskWrites: 0,
+  waitedCount: 0,
+  waitedMs: 0,
+  deliveredNoAck: 0,
+  gotNoAck: 0,
+  getsEmpty: 0,
+  diskReads: 0,
+}
+
+/** Costs what `inLog` does. */
+export function contentsOf(machine: QueueMachine<LocalRequest>, messageLog: MessageLog): QueueContents {
+  const { messages, bytes } = machine.held.inLog()
+  const counts = { messagesPersistent: messages, messageBytesPersistent: bytes, diskWrites: machine.counts.logged }
+  const first = machine.held.first()
+  if (first === undefined || !machine.held.find(first)) return counts
+  if (!messageLog.isHere(machine.held.foundPosition)) return counts
+  messageLog.locate(machine.held.foundPosition)
+  const { buffer, contentStart } = messageLog.located
+  const properties = readContentProperties(buffer, contentStart)
+  const timestamp = properties.ok ? properties.value.timestamp : undefined
+  return timestamp === undefined ? counts : { ...counts, headTimestamp: Number(timestamp) }
+}
+
+export function consumerFacts(options: ConsumeOptions, active: boolean): ConsumerFacts {
+  return {
+    consumerTag: options.consumerTag,
+    channelName: options.channelName,
+    connectionId: options.connectionId,
+    user: options.user,
+    noAck: options.noAck,
+    exclusive: options.exclusive,
+    priority: options.priority,
+    prefetch: options.prefetch,
+    arguments: options.arguments,
+    active,
+  }
+}

@@ -1,0 +1,37 @@
+/** The order between a new leader's stream and the demotion of the former leader. */
+import type { NodeId, PolicyName } from '@warren/kernel'
+import { expect, test, vi } from 'vitest'
+import { QueueCluster, VHOST } from '../../test-support/queue-cluster.ts'
+
+const [A, B] = ['a', 'b'] as [NodeId, NodeId]
+
+test('a stream that opens before the former leader is demoted leaves no extra message in its replica', async () => {
+  const cluster = await QueueCluster.open(A, B)
+  const uid = await cluster.declare('q', A)
+  const policy = { vhost: VHOST, name: 'ha' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 } as const
+  cluster.shared.commit({ kind: 'setPolicy', ...policy, definition: '{"ha-mode":"all","ha-sync-mode":"automatic"}' })
+  await cluster.quiet()
+  const former = cluster.node(A)
+  former.metadata.isLagging = true
+  cluster.network.port(B).hold(A)
+  cluster.shared.commit({ kind: 'transferLeader', uid, to: B })
+  await cluster.quiet()
+  cluster.publish(A, [cluster.handle(A, uid)], 'late')
+  await cluster.quiet()
+
+  // Deliver the stream after the metadata has changed, but before the queue receives its event.
+  const { metadata } = former.metadata
+  const apply = metadata.apply.bind(metadata)
+  vi.spyOn(metadata, 'apply').mockImplementationOnce((index, proposal) => {
+    const applied = apply(index, proposal)
+    cluster.network.port(B).release(A)
+    expect(cluster.network.port(B).deliverOne()).toBe(true)
+    return applied
+  })
+  former.metadata.isLagging = false
+  await cluster.quiet()
+
+  expect(cluster.record(B, uid).syncSet).toEqual([B, A])
+  expect(cluster.node(B).directory.localQueue(uid)?.heldRuns().total).toBe(1)
+  expect(former.directory.replica(uid)?.size).toBe(1)
+})

@@ -1,0 +1,78 @@
+/** What this node answers to the requests that a peer makes of its queues: one answer each, none once the session is over. */
+import { ByteWriter, writeU32, writeU64 } from '@warren/codec'
+import type { QueueUid, Result } from '@warren/kernel'
+import type { GotMessage, QueueError } from '../../../queue-operations.ts'
+import { writeRecord } from '../../wire/outgoing-settles.ts'
+import {
+  GOT_MESSAGE,
+  GOT_REDELIVERED,
+  GOT_REPLY_HEADER_BYTES,
+  KIND_GOT_REPLY,
+  KIND_REPLY,
+  STATUS_OK,
+  writeStatus,
+} from '../../wire/peer-codec.ts'
+import type { PeerLane } from '../../wire/peer-lane.ts'
+
+export class PeerReplies {
+  readonly #lane: PeerLane
+  readonly #mark: () => void
+  readonly #body = new ByteWriter()
+  #isClosed = false
+
+  /** `mark`: there is something to write at the end of the turn. */
+  constructor(lane: PeerLane, mark: () => void) {
+    this.#lane = lane
+    this.#mark = mark
+  }
+
+  result<Value>(id: number, result: Result<Value, QueueError>, write: (value: Value, body: ByteWriter) => void): void {
+    if (result.ok) this.status(id, undefined, (body) => write(result.value, body))
+    else this.status(id, result.error)
+  }
+
+  /** `undefined` for done. */
+  status(id: number, error: QueueError | undefined, writeResult?: (body: ByteWriter) => void): void {
+    if (this.#isClosed) return
+    const body = this.#body
+    body.reset()
+    body.u32(id)
+    writeStatus(error, body)
+    writeResult?.(body)
+    writeRecord(KIND_REPLY, body, this.#lane.writer)
+    this.#mark()
+  }
+
+  /** Of a basic.get: no message when `got` is undefined. */
+  got(id: number, uid: QueueUid, error: QueueError | undefined, got: GotMessage | undefined): void {
+    if (this.#isClosed) return
+    if (error !== undefined || got === undefined) {
+      const body = this.#body
+      body.reset()
+      body.u32(id)
+      body.u64(uid)
+      writeStatus(error, body)
+      body.u8(0)
+      writeRecord(KIND_GOT_REPLY, body, this.#lane.writer)
+      this.#mark()
+      return
+    }
+    const writer = this.#lane.writer
+    writer.begin(KIND_GOT_REPLY, GOT_REPLY_HEADER_BYTES + got.contentEnd - got.contentStart)
+    const { buffer, offset: at } = writer
+    writeU32(buffer, at, id)
+    writeU64(buffer, at + 4, uid)
+    buffer[at + 12] = STATUS_OK
+    buffer[at + 13] = GOT_MESSAGE | (got.redelivered ? GOT_REDELIVERED : 0)
+    writeU64(buffer, at + 14, got.index)
+    writeU32(buffer, at + 22, got.remaining)
+    got.source.copy(buffer, at + GOT_REPLY_HEADER_BYTES, got.contentStart, got.contentEnd)
+    writer.end()
+    this.#mark()
+  }
+
+  /** The session is over. */
+  close(): void {
+    this.#isClosed = true
+  }
+}

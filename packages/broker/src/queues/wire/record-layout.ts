@@ -1,0 +1,137 @@
+/**
+ * Checks that a record from a peer has the layout of its kind, before any handler reads it. The handlers read fixed offsets and
+ * loop over counts without checks of their own. The layouts are in link-codec.ts, mirror-codec.ts and resend-codec.ts.
+ *
+ * A later version may append fields and add kinds, so lengths are minimums and an unknown kind passes. Message properties are
+ * not parsed again: the node that accepted the publish has validated them.
+ */
+import {
+  contentBodyBytes,
+  contentBodyOffset,
+  contentHeaderOffset,
+  FRAME_OVERHEAD_BYTES,
+  readU16,
+  readU32,
+  readU64,
+} from '@warren/codec'
+import { contentStartOf, headBodyBytes, isRecord } from '@warren/kernel'
+import * as mirror from './mirror-codec.ts'
+import * as resend from './resend-codec.ts'
+import * as link from './peer-codec.ts'
+
+/** A request starts with its id (u32) and the queue's uid (u64). */
+const REQUEST_HEADER_BYTES = 12
+/** An AMQP frame starts with its type (u8) and channel (u16). */
+const FRAME_SIZE_OFFSET = 3
+/** A settlement is applied index by index. No node holds this many unacknowledged messages of one queue. */
+const SETTLED_INDEXES_MAX = 16_777_216
+
+/** Hot. For a message it reads a few lengths, and one more for each body frame. */
+export function isWellFormed(kind: number, buffer: Buffer, start: number, end: number): boolean {
+  const body = start + mirror.MIRROR_HEADER_BYTES
+  switch (kind) {
+    case link.KIND_PUBLISH:
+      return isMessage(buffer, start + link.PUBLISH_HEADER_BYTES + readU16(buffer, start + 8) * link.UID_BYTES, end)
+    case link.KIND_DELIVER: {
+      const content = start + link.DELIVER_HEADER_BYTES
+      return hasFlag(buffer, content - 1, link.DELIVER_FROM_REPLICA)
+        ? content + 4 <= end
+        : isContent(buffer, content, end)
+    }
+    case mirror.KIND_MIRROR_MESSAGE: {
+      const numberBytes = hasFlag(buffer, body + 8, mirror.MIRROR_NUMBERED) ? mirror.MIRROR_NUMBER_BYTES : 0
+      return isIndex(buffer, body) && isMessage(buffer, start + mirror.MIRROR_MESSAGE_HEADER_BYTES + numberBytes, end)
+    }
+    case resend.KIND_PRODUCE: {
+      const header = start + resend.PRODUCE_HEADER_BYTES
+      const originBytes = hasFlag(buffer, header - 1, resend.PRODUCE_HAD) ? resend.PRODUCE_ORIGIN_BYTES : 0
+      return isIndex(buffer, start + 16) && isMessage(buffer, header + originBytes, end)
+    }
+    case link.KIND_GOT_REPLY: {
+      const status = start + REQUEST_HEADER_BYTES
+      const hasMessage = buffer[status] === link.STATUS_OK && hasFlag(buffer, status + 1, link.GOT_MESSAGE)
+      return hasMessage ? isContent(buffer, start + link.GOT_REPLY_HEADER_BYTES, end) : status < end
+    }
+    case link.KIND_SETTLE:
+      return countIndexes(buffer, start + link.UID_BYTES + 1, end) <= SETTLED_INDEXES_MAX
+    case link.KIND_SETTLED:
+      return hasRanges(buffer, start + 1, end)
+    case resend.KIND_PRODUCED:
+      return hasRanges(buffer, body + 1, end)
+    case mirror.KIND_MIRROR_SETTLE:
+      return hasRanges(buffer, body, end)
+    case mirror.KIND_MIRROR_HAVE:
+      return hasRanges(buffer, body + 8, end)
+    case mirror.KIND_MIRROR_OPEN:
+      return hasRanges(buffer, body + 24, end)
+    default:
+      return end - start >= fixedBytes(kind)
+  }
+}
+
+function fixedBytes(kind: number): number {
+  switch (kind) {
+    case link.KIND_FLOW:
+      return 1
+    case link.KIND_CANCELLED:
+      return 4
+    case link.KIND_REPLY:
+      return 5
+    case link.KIND_CREDIT:
+      return 12
+    case mirror.KIND_MIRROR_FILLED:
+      return mirror.MIRROR_HEADER_BYTES + 1
+    case mirror.KIND_MIRROR_FILL_ACK:
+      return mirror.MIRROR_HEADER_BYTES + 8
+    case mirror.KIND_MIRROR_ACK:
+    case mirror.KIND_MIRROR_NOTE:
+      return mirror.MIRROR_HEADER_BYTES + 16
+    default:
+      return kind >= link.KIND_CONSUME && kind <= mirror.KIND_MIRROR_MAY_LEAVE ? REQUEST_HEADER_BYTES : 0
+  }
+}
+
+function hasFlag(buffer: Buffer, at: number, flag: number): boolean {
+  return ((buffer[at] ?? 0) & flag) !== 0
+}
+
+/** Above 2^53, adding 1 to a number has no effect, and a loop over indexes would never end. */
+function isIndex(buffer: Buffer, at: number): boolean {
+  return readU64(buffer, at) < Number.MAX_SAFE_INTEGER
+}
+
+/** A head followed by content. */
+function isMessage(buffer: Buffer, start: number, end: number): boolean {
+  if (!isRecord(buffer, start, end)) return false
+  return headBodyBytes(buffer, start) <= end - start && isContent(buffer, contentStartOf(buffer, start), end)
+}
+
+/** The frames lie within the record and hold the announced body. An offset read from beyond the buffer is NaN, which fails too. */
+function isContent(buffer: Buffer, start: number, end: number): boolean {
+  let frame = contentBodyOffset(buffer, contentHeaderOffset(buffer, start))
+  let missingBytes = contentBodyBytes(buffer, start)
+  while (missingBytes > 0 && frame < end) {
+    const payloadBytes = readU32(buffer, frame + FRAME_SIZE_OFFSET)
+    missingBytes -= payloadBytes
+    frame += FRAME_OVERHEAD_BYTES + payloadBytes
+  }
+  return missingBytes === 0 && frame <= end
+}
+
+function hasRanges(buffer: Buffer, start: number, end: number): boolean {
+  return Number.isFinite(countIndexes(buffer, start, end))
+}
+
+/** Of `u32 count | count x (u64 first, u32 length)`. Infinity if the ranges are malformed. */
+function countIndexes(buffer: Buffer, start: number, end: number): number {
+  const first = start + link.RANGES_HEADER_BYTES
+  const last = first + readU32(buffer, start) * link.RANGE_BYTES
+  if (last > end) return Number.POSITIVE_INFINITY
+  let total = 0
+  for (let at = first; at < last; at += link.RANGE_BYTES) {
+    const length = readU32(buffer, at + 8)
+    if (readU64(buffer, at) + length >= Number.MAX_SAFE_INTEGER) return Number.POSITIVE_INFINITY
+    total += length
+  }
+  return total
+}
