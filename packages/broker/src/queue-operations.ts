@@ -12,8 +12,16 @@ export interface ConsumerSink {
   /**
    * Takes one message. `source` holds its content (wire form) from `contentStart` to `contentEnd` during this call only:
    * the sink copies what it needs. Unless the consumer is no_ack, `index` is to be settled exactly once.
+   * `isAsStored` is true if the queue has not changed the content, so that a mirror's copy is the same.
    */
-  deliver(index: LogIndex, redelivered: boolean, source: Buffer, contentStart: number, contentEnd: number): void
+  deliver(
+    index: LogIndex,
+    redelivered: boolean,
+    source: Buffer,
+    contentStart: number,
+    contentEnd: number,
+    isAsStored?: boolean,
+  ): void
   /** The consumer is gone without having asked; what it holds unsettled stays with it (settling it is harmless). */
   cancelled(reason: CancelReason): void
 }
@@ -171,3 +179,20 @@ export interface QueueOperations {
 
 /** `return`: back, and no client has had it. `release`: a client gives it back without having failed (basic.nack, as RabbitMQ 4.3 sees it). */
 export type SettleOutcome = 'ack' | 'requeue' | 'release' | 'return' | 'discard'
+
+/** A consumer as the machine knows it. */
+export interface LocalRequest {
+  readonly sink: ConsumerSink
+  readonly noAck: boolean
+  readonly exclusive: boolean
+  readonly priority: number
+  readonly options: ConsumeOptions
+}
+
+/** Identifies a consumer in the cluster, across its subscriptions at different leaders. */
+export type ConsumerIdentity = Pick<ConsumeOptions, 'connectionId' | 'channelName' | 'consumerTag'>
+
+/** What one consumer holds of a queue. The consumer tag is empty for `basic.get`. */
+export interface Claim extends ConsumerIdentity {
+  readonly indexes: readonly LogIndex[]
+}

@@ -1,6 +1,15 @@
 /** What a message's head says, from its properties: for contents that came without a head. */
-import { contentBodyOffset, contentHeaderOffset, FRAME_HEAD_BYTES, PropertyScan } from '@warren/codec'
+import {
+  contentBodyOffset,
+  contentHeaderOffset,
+  EMPTY_TABLE,
+  type FieldTable,
+  FRAME_HEAD_BYTES,
+  PropertyScan,
+  readContentProperties,
+} from '@warren/codec'
 import { type MessageRef, NO_TTL } from '@warren/kernel'
+import { type HeadersSource, routingProperties } from '@warren/model'
 
 const INTEGER = /^[+-]?\d+$/
 
@@ -18,4 +27,15 @@ export function expirationAt(buffer: Buffer, at: number): number {
   if (at < 0) return NO_TTL
   const text = buffer.toString('latin1', at + 1, at + 1 + (buffer[at] as number)) // The scan found it within the buffer.
   return INTEGER.test(text) ? Math.abs(Number(text)) : NO_TTL // Publishes with less than -0 are refused.
+}
+
+/** Of the content that begins at `start` of `source`. */
+export function routingPart(
+  source: Buffer,
+  start: number,
+  part: NonNullable<Parameters<HeadersSource>[0]>,
+): FieldTable {
+  if (part === 'nothing') return EMPTY_TABLE
+  const properties = readContentProperties(source, start)
+  return properties.ok ? routingProperties(properties.value) : EMPTY_TABLE // Malformed ones are found when the headers are read.
 }

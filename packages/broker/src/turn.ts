@@ -5,6 +5,9 @@
  */
 import type { Timers } from '@warren/kernel'
 
+/** Messages that a queue or a replica drops in one turn, which takes a few milliseconds. */
+export const DROPPED_MAX = 65_536
+
 /**
  * What nobody waits for goes with what somebody does wait for, or when it has waited twice so long. On its own the acknowledgement of
  * one message would cost each node a second sync, and each mirror a second batch.

@@ -26,15 +26,9 @@ import { FEATURE_FLAG_NAMES as featureFlags, type QueueRecord } from '@warren/mo
 import { MessageLog } from '@warren/storage'
 import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import type { ConfirmParts } from '../src/confirm-parts.ts'
+import type { ConsumeOptions, ConsumerHandle, ConsumerSink, GotMessage, QueueError } from '../src/queue-operations.ts'
 import type { QueueHandle } from '../src/queues/message-dispatcher.ts'
 import { QueueDirectory } from '../src/queues/queue-directory.ts'
-import type {
-  ConsumeOptions,
-  ConsumerHandle,
-  ConsumerSink,
-  GotMessage,
-  QueueError,
-} from '../src/queue-operations.ts'
 import { Turn } from '../src/turn.ts'
 import { LaneNetwork, type LanePort } from './lane-network.ts'
 import { type NodeMetadata, SharedMetadata } from './shared-metadata.ts'

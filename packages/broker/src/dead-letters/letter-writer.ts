@@ -9,24 +9,20 @@
  */
 import { ByteWriter, contentBodyBytes } from '@warren/codec'
 import {
-  type Clock,
   type ExchangeName,
   headHiddenKeys,
   headRecentDeaths,
-  type Log,
   type LogIndex,
   type Position,
   type QueueName,
   type QueueUid,
-  type Timers,
 } from '@warren/kernel'
 import { droppedQueueName, isDelayQueue, type QueueRecord, type QueueSettings } from '@warren/model'
 import type { DeadEnding, Endings } from '@warren/queue'
-import type { MessageLog } from '@warren/storage'
 import {
   InternalPublisher,
-  type InternalPublisherOptions,
   type OutgoingMessage,
+  type PublishingDependencies,
 } from '../publishing/internal-publisher.ts'
 import { type Letter, writeDeadLetter } from './dead-letter.ts'
 import { isCycle } from './death-record.ts'
@@ -48,13 +44,6 @@ export interface LetterSource {
   mark(): void
 }
 
-export interface DeadLetterDependencies extends Omit<InternalPublisherOptions, 'onRoom'> {
-  readonly messageLog: MessageLog
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly log: Log
-}
-
 /** Where a letter goes, whatever its content says. */
 type LetterWay = Pick<OutgoingMessage, 'exchange' | 'routingKey' | 'extraKeys' | 'ttlMs'>
 
@@ -68,7 +57,7 @@ interface DeadMessage {
 export class LetterWriter {
   readonly #source: LetterSource
   readonly #endings: Endings
-  readonly #dependencies: DeadLetterDependencies
+  readonly #dependencies: PublishingDependencies
   readonly #publisher: InternalPublisher
   readonly #content = new ByteWriter()
   readonly #keepDropped: DroppedStore
@@ -88,7 +77,7 @@ export class LetterWriter {
   /** What has been logged: once is enough. */
   readonly #told = new Set<string>()
 
-  constructor(source: LetterSource, endings: Endings, dependencies: DeadLetterDependencies) {
+  constructor(source: LetterSource, endings: Endings, dependencies: PublishingDependencies) {
     this.#source = source
     this.#endings = endings
     this.#dependencies = dependencies

@@ -1,19 +1,24 @@
 /** What is bound to an exchange of type `x-recent-history` gets the messages first that the exchange has kept: from whoever leads their queue. */
 import { contentRoutingKey, readContentHeaders } from '@warren/codec'
 import type { ExchangeName, Position, QueueUid, VhostName } from '@warren/kernel'
-import { type BindingRecord, historyQueueName } from '@warren/model'
-import type { DeadLetterDependencies } from '../dead-letters/letter-writer.ts'
-import type { LocalQueue } from '../queues/local/local-queue.ts'
-import { InternalPublisher } from './internal-publisher.ts'
+import { type BindingRecord, historyQueueName, type QueueRecord } from '@warren/model'
+import { InternalPublisher, type PublishingDependencies } from './internal-publisher.ts'
 
 const DEFAULT_EXCHANGE = '' as ExchangeName
 
+/** The internal queue in which an exchange keeps its history. */
+interface HistoryQueue {
+  readonly record: QueueRecord
+  deliverNow(): void
+  forEachHeld(after: number, take: (index: number, position: Position) => void): void
+}
+
 export class BindingHistory {
-  readonly #dependencies: DeadLetterDependencies
-  readonly #localQueue: (uid: QueueUid) => LocalQueue | undefined
+  readonly #dependencies: PublishingDependencies
+  readonly #localQueue: (uid: QueueUid) => HistoryQueue | undefined
   readonly #publisher: InternalPublisher
 
-  constructor(dependencies: DeadLetterDependencies, localQueue: (uid: QueueUid) => LocalQueue | undefined) {
+  constructor(dependencies: PublishingDependencies, localQueue: (uid: QueueUid) => HistoryQueue | undefined) {
     this.#dependencies = dependencies
     this.#localQueue = localQueue
     this.#publisher = new InternalPublisher({ ...dependencies, onRoom: () => {} })

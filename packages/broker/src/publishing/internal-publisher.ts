@@ -4,13 +4,20 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { FieldTable } from '@warren/codec'
-import { type Clock, type ExchangeName, MessageRef, type QueueUid, type VhostName } from '@warren/kernel'
+import {
+  type Clock,
+  type ExchangeName,
+  type Log,
+  MessageRef,
+  type QueueUid,
+  type Timers,
+  type VhostName,
+} from '@warren/kernel'
 import { type HeadersSource, isDelayQueue, type QueueRecord } from '@warren/model'
-import { takeContent } from '../take-content.ts'
+import type { MessageLog } from '@warren/storage'
 import type { ConfirmParts } from '../confirm-parts.ts'
 import type { FlowGate, GateWaiter } from '../flow-gate.ts'
-import type { MessageDispatcher, QueueHandle } from '../queues/message-dispatcher.ts'
-import { routingPart } from '../routing/routing-part.ts'
+import { routingPart, takeContent } from '../take-content.ts'
 
 /** Where a message goes, and who wants to know what became of it. */
 export interface OutgoingMessage {
@@ -36,12 +43,23 @@ export interface OutgoingMessage {
   ended(isSafe: boolean): void
 }
 
-export interface InternalPublisherOptions {
+/** What every part of the broker needs that publishes messages of its own. */
+export interface PublishingDependencies {
   readonly metadata: MetadataAccess
-  readonly dispatcher: MessageDispatcher
+  readonly messageLog: MessageLog
   readonly clock: Clock
-  readonly handleOf: (queue: QueueRecord) => QueueHandle
-  /** `hasRoom` again. */
+  readonly timers: Timers
+  readonly log: Log
+  /** `MessageDispatcher.publish` for this one queue. */
+  readonly publisherTo: (
+    queue: QueueRecord,
+  ) => (message: MessageRef, tracker: ConfirmParts, seqNo: number) => FlowGate | undefined
+  /** As `MessageDispatcher.delayFor`. */
+  readonly delayFor: (headers: FieldTable) => number
+}
+
+interface InternalPublisherOptions extends PublishingDependencies {
+  /** Called when `hasRoom` is true again. */
   readonly onRoom: () => void
 }
 
@@ -69,8 +87,7 @@ interface Part {
 
 export class InternalPublisher implements ConfirmParts, GateWaiter {
   readonly #options: InternalPublisherOptions
-  readonly #inHand = new MessageRef()
-  readonly #targets: QueueHandle[] = []
+  readonly #message = new MessageRef()
   readonly #parts = new Map<number, Part>()
   /** The number of `#parts` by queue; no entry for none. */
   readonly #partCounts = new Map<QueueUid, number>()
@@ -147,14 +164,14 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
     const unconfirmed = this.#partCounts.get(record.uid) ?? 0
     this.#partCounts.set(record.uid, unconfirmed + 1)
     this.#pendingBytes += bytes
-    this.#targets[0] = this.#options.handleOf(record)
-    takeContent(this.#inHand, source, start, end)
-    if (isDelayQueue(record.name)) this.#inHand.limitTo(this.#options.dispatcher.delayFor(publish.message.headers))
-    if (publish.message.ttlMs !== undefined) this.#inHand.limitTo(publish.message.ttlMs)
-    if (publish.message.isLetter) this.#inHand.markAsLetter(publish.message.recentDeaths)
-    if (publish.message.isLetter && unconfirmed > 0) this.#inHand.markAsPipelined()
-    if (publish.message.hiddenKeys.length > 0) this.#inHand.hideKeys(publish.message.hiddenKeys)
-    const gate = this.#options.dispatcher.publish(this.#targets, 1, this.#inHand, this, seqNo)
+    const send = this.#options.publisherTo(record)
+    takeContent(this.#message, source, start, end)
+    if (isDelayQueue(record.name)) this.#message.limitTo(this.#options.delayFor(publish.message.headers))
+    if (publish.message.ttlMs !== undefined) this.#message.limitTo(publish.message.ttlMs)
+    if (publish.message.isLetter) this.#message.markAsLetter(publish.message.recentDeaths)
+    if (publish.message.isLetter && unconfirmed > 0) this.#message.markAsPipelined()
+    if (publish.message.hiddenKeys.length > 0) this.#message.hideKeys(publish.message.hiddenKeys)
+    const gate = send(this.#message, this, seqNo)
     if (gate?.isShut !== true) return
     this.#gate = gate
     gate.wait(this)

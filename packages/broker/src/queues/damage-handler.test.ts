@@ -101,7 +101,7 @@ test('what somebody has is his, and looked at when it comes back', async () => {
   consume(queue, sink)
   await pass(cluster, 5)
   for (const i of [3, 4]) damage(cluster, 'a', i)
-  const look = cluster.node('a').directory.localQueue(uid)?.pump.look()
+  const look = cluster.node('a').directory.localQueue(uid)?.peek()
   const seen: boolean[] = []
   for (const index of sink.indexes) look?.read(index, (message) => seen.push(message !== undefined))
   await pass(cluster, 3)
@@ -163,7 +163,8 @@ test('each message waits for a mirror as long as any other, however long ago one
     positionOf: (index: number) => index,
     note: () => {},
     mirrors: { holdersOf: () => holder },
-    pump: { machine: { held: { look: () => undefined } }, lose: (index: number) => lost.push(index) > 0 },
+    machine: { held: { look: () => undefined } },
+    lose: (index: number) => lost.push(index) > 0,
   }
   const messageLog = { damage: { onFound: (_: readonly unknown[], _occasion: string) => {} } }
   new DamageHandler({

@@ -80,7 +80,7 @@ export class DamageHandler {
   #search(unknown: ReadonlyMap<number, DamagedMessage>, queues: Map<LocalQueue, Found[]>): void {
     const positions = new Set(unknown.keys())
     for (const queue of positions.size === 0 ? [] : this.#options.localQueues()) {
-      for (const index of queue.pump.machine.held.indexesAt(positions)) {
+      for (const index of queue.machine.held.indexesAt(positions)) {
         const message = unknown.get(queue.positionOf(index) ?? 0)
         if (message !== undefined) add(queues, queue, { index, message })
       }
@@ -88,7 +88,7 @@ export class DamageHandler {
   }
 
   #lose(queue: LocalQueue, found: readonly Found[]): void {
-    const lost = found.filter(({ index }) => !this.#mayCome(queue, index) && queue.pump.lose(index))
+    const lost = found.filter(({ index }) => !this.#mayCome(queue, index) && queue.lose(index))
     lost.sort((a, b) => a.index - b.index)
     const { clock, log, metadata, nodeId } = this.#options
     const { vhost, name } = queue.record
@@ -107,7 +107,7 @@ export class DamageHandler {
   /** Whether the message may be had from a mirror: then that one is to lead. */
   #mayCome(queue: LocalQueue, index: LogIndex): boolean {
     const { uid, epoch, mirrors } = queue
-    if (mirrors === undefined || queue.pump.machine.held.look(index)?.state === 'unacked') return false
+    if (mirrors === undefined || queue.machine.held.look(index)?.state === 'unacked') return false
     const holders = mirrors.holdersOf(index)
     if (holders === 'untold') return this.#waitedMs(uid, epoch, index) < PATIENCE_MS
     const { metadata } = this.#options.metadata

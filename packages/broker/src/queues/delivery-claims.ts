@@ -17,12 +17,12 @@
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, NodeId, QueueUid, Timers } from '@warren/kernel'
 import type { QueueRecord, QueueSettings } from '@warren/model'
-import type { QueueHandle } from './message-dispatcher.ts'
-import { readClaims } from './wire/peer-codec.ts'
-import type { PeerConnection } from './peers/peer-connection.ts'
-import { AnsweredRequest } from './peers/client/peer-requests.ts'
+import type { Claim } from '../queue-operations.ts'
 import type { LocalQueue } from './local/local-queue.ts'
-import type { Claim } from './local/consumers/claimed-messages.ts'
+import type { QueueHandle } from './message-dispatcher.ts'
+import { AnsweredRequest } from './peers/client/peer-requests.ts'
+import type { PeerConnection } from './peers/peer-connection.ts'
+import { readClaims } from './wire/peer-codec.ts'
 
 /** Longer than it takes to declare a dead node down, so it only ends the wait for a running node that is cut off. */
 const CLAIM_WAIT_MS = 20_000
@@ -60,25 +60,25 @@ export class DeliveryClaims {
     const { settings } = queue.record
     if (!hasExclusiveHolders(settings) && settings.retry === undefined) return
     const { nodeId, metadata, timers } = this.#options
-    const { pump } = queue
+    const { pump, machine, consumerRegistry } = queue
     const peers = [...metadata.metadata.members()].filter(({ id, running }) => running && id !== nodeId)
     let waitingFor = peers.length + 1
     const answered = (): void => {
       waitingFor -= 1
       if (waitingFor > 0) return
-      pump.resumeHolders()
+      consumerRegistry.resumeHolders()
       pump.sliced.goOn()
       pump.mark()
     }
     pump.sliced.holdUp()
-    pump.machine.awaitHolders()
+    machine.awaitHolders()
     // The caller has yet to finish opening the queue.
     timers.soon(() => {
       if (queue.isClosed || this.#isStopped) return
       for (const claim of this.#claim(queue)) {
-        queue.pump.noteClaim({ ...claim, indexes: claim.indexes.filter((index) => pump.machine.pull(index)) })
+        consumerRegistry.noteClaim({ ...claim, indexes: claim.indexes.filter((index) => machine.pull(index)) })
       }
-      for (const { id } of peers) this.#ask(queue, id, (index) => pump.machine.pull(index), answered)
+      for (const { id } of peers) this.#ask(queue, id, (index) => machine.pull(index), answered)
       answered()
     })
   }
@@ -90,14 +90,14 @@ export class DeliveryClaims {
       return
     }
     const unclaimed = new Set(indexes)
-    queue.pump.machine.awaitHolders()
+    queue.machine.awaitHolders()
     this.#ask(
       queue,
       node,
       (index) => unclaimed.delete(index),
       () => {
         queue.takeBack(Float64Array.from(unclaimed))
-        queue.pump.resumeHolders()
+        queue.consumerRegistry.resumeHolders()
       },
     )
   }
@@ -135,7 +135,7 @@ export class DeliveryClaims {
       for (const claim of claims) {
         const indexes = claim.indexes.filter((index) => accept(index))
         for (const index of indexes) openLane(node)?.handler?.hold(queue, index)
-        queue.pump.noteClaim({ ...claim, indexes })
+        queue.consumerRegistry.noteClaim({ ...claim, indexes })
       }
       done()
     }

@@ -105,22 +105,14 @@ export class MessageDispatcher {
       return refuse(tracker, seqNo)
     }
     const publisher = this.#publisher
-    let sequence = 0
-    publisher.mirroredCount = 0
-    if (localCount > 0) {
-      sequence = publisher.publish(this.#localQueues, localCount, message)
-    }
-    if (hadCount > 0) sequence = publisher.join(this.#had, hadCount, message.isPersistent, sequence)
+    let parts = publisher.publish(this.#localQueues, localCount, message)
+    if (hadCount > 0) parts = publisher.join(this.#had, hadCount, message.isPersistent)
     if (tracker !== undefined) {
-      tracker.expect(
-        seqNo,
-        (sequence > 0 ? 1 : 0) + publisher.mirroredCount + linkCount + streamCount + (isAnyRefused ? 1 : 0),
-      )
-      if (sequence > 0) publisher.awaitDurable(sequence, tracker, seqNo)
-      if (publisher.mirroredCount > 0) publisher.awaitMirrors(tracker, seqNo)
+      tracker.expect(seqNo, parts + linkCount + streamCount + (isAnyRefused ? 1 : 0))
+      if (parts > 0) publisher.awaitParts(tracker, seqNo)
       if (isAnyRefused) tracker.partFailed(seqNo)
     }
-    let gate = sequence > 0 || publisher.mirroredCount > 0 ? publisher.shutGate : undefined
+    let gate = parts > 0 ? publisher.shutGate : undefined
     for (let i = 0; i < linkCount; i += 1) {
       const link = this.#links[i] as PeerClient // i < linkCount.
       link.publish(message, tracker, seqNo)

@@ -9,6 +9,10 @@ import type { LocatedMessage, MessageLog, RecoveredQueue } from '@warren/storage
 import type { Turn } from '../turn.ts'
 import type { LocalPublisher } from './local/local-publisher.ts'
 import type { LocalQueue } from './local/local-queue.ts'
+import { MirrorLeader } from './mirror/mirror-leader.ts'
+import type { MirrorLane } from './mirror/mirrored-queue.ts'
+import { isCountedOn, PartedReplicas } from './mirror/parted-replicas.ts'
+import { Replica, type ReplicaHost } from './mirror/replica.ts'
 import type { MirrorRecords, PeerConnection } from './peers/peer-connection.ts'
 import {
   KIND_MIRROR_ACK,
@@ -32,10 +36,6 @@ import {
   writeMirrorNumbers,
   writeMirrorRuns,
 } from './wire/mirror-codec.ts'
-import { MirrorLeader } from './mirror/mirror-leader.ts'
-import type { MirrorLane } from './mirror/mirrored-queue.ts'
-import { isCountedOn, PartedReplicas } from './mirror/parted-replicas.ts'
-import { Replica, type ReplicaHost } from './mirror/replica.ts'
 
 /** What a leader delivers here until it knows that this node mirrors its queue no more, or that it is deleted, refers to the replica. */
 const LEAVE_MS = 5_000

@@ -6,11 +6,13 @@
  * It is also where the queues are put together: it owns the links to the peers, hears the message log's syncs, and gives
  * recovered messages to their queues.
  */
+
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, NodeId, QueueUid, Random, Timer, Timers } from '@warren/kernel'
 import type { MetadataEvent, QueueRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
 import { LimitTable } from '../limits/limit-table.ts'
+import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
 import type { NodeCounts } from '../statistics/node-counts.ts'
 import type { Tracer } from '../tracing/tracer.ts'
 import type { Turn } from '../turn.ts'
@@ -19,16 +21,16 @@ import { DeliveryClaims } from './delivery-claims.ts'
 import { LocalPublisher } from './local/local-publisher.ts'
 import type { LocalQueue } from './local/local-queue.ts'
 import { LocalQueues } from './local/local-queues.ts'
-import { OwnLeadership } from './own-leadership.ts'
-import type { WatchEndings } from './local/pump/queue-pump.ts'
+import type { WatchEndings } from './local/pump/machine-host.ts'
 import { MessageDispatcher, type QueueHandle } from './message-dispatcher.ts'
-import { MirrorRegistry } from './mirror-registry.ts'
 import type { Replica } from './mirror/replica.ts'
+import { MirrorRegistry } from './mirror-registry.ts'
+import { OwnLeadership } from './own-leadership.ts'
 import { PeerConnections } from './peers/peer-connections.ts'
 import type { OwnedQueues } from './peers/server/peer-server.ts'
+import type { LedQueues } from './peers/server/produced-queues.ts'
 import { QueueRoles } from './queue-roles.ts'
 import { RemoteQueues } from './remote-queue.ts'
-import type { LedQueues } from './peers/server/produced-queues.ts'
 import { ResendBuffers } from './resend/resend-buffers.ts'
 import { UnclaimedMessages } from './unclaimed-messages.ts'
 
@@ -98,7 +100,6 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
       limits: options.limits ?? new LimitTable(metadata),
       leadership: this.#leadership,
       publisher: this.#publisher,
-      dispatcher: this.dispatcher,
       handleOf: (queue: QueueRecord) => this.get(queue),
       openLane: (node: NodeId) => this.#links.openLane(node),
       openQueue: (uid: QueueUid) => this.localQueue(uid),
@@ -108,28 +109,32 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
       changed: () => this.changed(),
     }
     const isConnected = (node: NodeId) => shared.openLane(node) !== undefined
-    const unclaimed = new UnclaimedMessages(recovered, messageLog, metadata, isConnected)
-    const claims = new DeliveryClaims(shared)
-    const local = new LocalQueues({ ...shared, claims, letters: shared, lead: (queue) => this.#mirrors.lead(queue) })
-    const mirrors = new MirrorRegistry({
+    this.#unclaimed = new UnclaimedMessages(recovered, messageLog, metadata, isConnected)
+    this.claims = new DeliveryClaims(shared)
+    this.#local = new LocalQueues({
+      ...shared,
+      publishing: {
+        ...shared,
+        publisherTo: (queue) => this.#publisherTo(queue),
+        delayFor: (headers) => this.dispatcher.delayFor(headers),
+      },
+      collectClaims: (queue) => this.claims.collect(queue),
+      lead: (queue) => this.#mirrors.lead(queue),
+    })
+    this.#mirrors = new MirrorRegistry({
       ...shared,
       leads: (queue) => this.#leadership.covers(queue),
-      claimRecovered: (uid) => unclaimed.claim(uid),
+      claimRecovered: (uid) => this.#unclaimed.claim(uid),
     })
     const incarnation = options.incarnation ?? metadata.metadata.member(nodeId)?.incarnation ?? 0
-    const streams = new ResendBuffers({ ...shared, incarnation })
+    this.#streams = new ResendBuffers({ ...shared, incarnation })
     const lineage = () => metadata.metadata.lineage
-    const links = new PeerConnections({ ...shared, owned: this, lineage, mirrors, streams })
-    const remote = new RemoteQueues(links, streams)
-    this.#roles = new QueueRoles({ ...shared, links, mirrors, streams, local, remote, unclaimed })
+    const replication = { ...shared, mirrors: this.#mirrors, streams: this.#streams }
+    this.#links = new PeerConnections({ ...replication, owned: this, lineage })
+    this.#remote = new RemoteQueues(this.#links, this.#streams)
+    const queues = { local: this.#local, remote: this.#remote, unclaimed: this.#unclaimed }
+    this.#roles = new QueueRoles({ ...replication, ...queues, links: this.#links })
     new DamageHandler(shared)
-    this.claims = claims
-    this.#unclaimed = unclaimed
-    this.#local = local
-    this.#mirrors = mirrors
-    this.#streams = streams
-    this.#links = links
-    this.#remote = remote
   }
 
   /** Grows when a handle that was given out may be outdated, or its `isDown` may have changed: for those who keep handles. */
@@ -240,6 +245,11 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
     this.#streams.close()
     this.#links.close()
+  }
+
+  #publisherTo(queue: QueueRecord): ReturnType<PublishingDependencies['publisherTo']> {
+    const targets = [this.get(queue)]
+    return (message, tracker, seqNo) => this.dispatcher.publish(targets, 1, message, tracker, seqNo)
   }
 
   /** For the log's compaction: true only when the queue certainly does not hold the message any more. */

@@ -6,8 +6,29 @@
 import type { ByteReader } from '@warren/codec'
 import { fail, type LogIndex, ok, type QueueUid, type Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { OutgoingSettles } from './wire/outgoing-settles.ts'
+import type {
+  ConsumeOptions,
+  ConsumerFacts,
+  ConsumerHandle,
+  DeleteOptions,
+  GotMessage,
+  QueueError,
+  QueueOperations,
+  QueueStatistics,
+  SettleOutcome,
+} from '../queue-operations.ts'
 import type { PeerClient } from './peers/client/peer-client.ts'
+import {
+  AnsweredRequest,
+  DELETE_TIMEOUT_MS,
+  GetRequest,
+  type PendingRequest,
+  REQUEST_TIMEOUT_MS,
+} from './peers/client/peer-requests.ts'
+import type { PeerConnections } from './peers/peer-connections.ts'
+import type { ResendBuffer } from './resend/resend-buffer.ts'
+import type { ResendBuffers } from './resend/resend-buffers.ts'
+import type { OutgoingSettles } from './wire/outgoing-settles.ts'
 import {
   DELETE_IF_EMPTY,
   DELETE_IF_UNUSED,
@@ -20,27 +41,6 @@ import {
   readConsumerFacts,
   readStatistics,
 } from './wire/peer-codec.ts'
-import type { PeerConnections } from './peers/peer-connections.ts'
-import {
-  AnsweredRequest,
-  DELETE_TIMEOUT_MS,
-  GetRequest,
-  type PendingRequest,
-  REQUEST_TIMEOUT_MS,
-} from './peers/client/peer-requests.ts'
-import type {
-  ConsumeOptions,
-  ConsumerFacts,
-  ConsumerHandle,
-  DeleteOptions,
-  GotMessage,
-  QueueError,
-  QueueOperations,
-  QueueStatistics,
-  SettleOutcome,
-} from '../queue-operations.ts'
-import type { ResendBuffer } from './resend/resend-buffer.ts'
-import type { ResendBuffers } from './resend/resend-buffers.ts'
 
 /** Shared by all handles of one queue. */
 export interface RemoteQueueFacts {

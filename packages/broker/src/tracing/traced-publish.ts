@@ -5,7 +5,7 @@
 
 import type { FieldTable } from '@warren/codec'
 import type { ConfirmParts } from '../confirm-parts.ts'
-import type { QueueHandle } from '../queues/message-dispatcher.ts'
+import type { QueueOperations } from '../queue-operations.ts'
 import { messageAttributes, publishName } from './message-facts.ts'
 import type { Attributes } from './span.ts'
 import type { SampledMessage, Tracer } from './tracer.ts'
@@ -17,7 +17,7 @@ export interface PublishFacts {
   /** Content in wire form, during the call only. */
   readonly source: Buffer
   readonly start: number
-  readonly targets: readonly QueueHandle[]
+  readonly targets: readonly QueueOperations[]
   readonly connection: string
 }
 
@@ -110,13 +110,13 @@ export class TracedPublish implements ConfirmParts {
 }
 
 /** Hot for messages whose headers choose their queues. */
-export function isAnyTraced(targets: readonly QueueHandle[]): boolean {
+export function isAnyTraced(targets: readonly QueueOperations[]): boolean {
   for (let i = 0; i < targets.length; i += 1) {
     if (targets[i]?.record.settings.traceSamplingRate !== undefined) return true
   }
   return false
 }
 
-function highestTraceRate(targets: readonly QueueHandle[]): number {
+function highestTraceRate(targets: readonly QueueOperations[]): number {
   return targets.reduce((highest, { record }) => Math.max(highest, record.settings.traceSamplingRate ?? 0), 0)
 }

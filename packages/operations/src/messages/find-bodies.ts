@@ -1,6 +1,6 @@
 /** Looks for messages by their content where they lie, on the node that leads their queue. They stay as they are. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { MessageLook, SeenMessage } from '@warren/broker'
+import type { MessagePeek, PeekedMessage } from '@warren/broker'
 import { contentBodyBytes, contentBodyOffset, contentHeaderOffset } from '@warren/codec'
 import type { QueueUid } from '@warren/kernel'
 import { type BodySample, fingerprint } from '@warren/shovel'
@@ -30,7 +30,7 @@ export async function answerBodies(app: AppControl, query: BodiesQuery): Promise
   return look === undefined ? null : ledBodies(look, query)
 }
 
-async function ledBodies(look: MessageLook, { samples, isThorough }: BodiesQuery): Promise<FoundBodies> {
+async function ledBodies(look: MessagePeek, { samples, isThorough }: BodiesQuery): Promise<FoundBodies> {
   if (isThorough) return findAll(look, samples)
   const found: boolean[] = []
   for (const sample of samples) {
@@ -45,7 +45,7 @@ async function ledBodies(look: MessageLook, { samples, isThorough }: BodiesQuery
   return found
 }
 
-async function findAll(look: MessageLook, samples: readonly BodySample[]): Promise<FoundBodies> {
+async function findAll(look: MessagePeek, samples: readonly BodySample[]): Promise<FoundBodies> {
   const left = new Set(samples)
   const endMs = performance.now() + THOROUGH_MS
   const isWhole = await walk(look, 0, Number.POSITIVE_INFINITY, (message) => {
@@ -57,10 +57,10 @@ async function findAll(look: MessageLook, samples: readonly BodySample[]): Promi
 
 /** Until `isNext` says no; true when there is nothing more. */
 async function walk(
-  look: MessageLook,
+  look: MessagePeek,
   start: number,
   max: number,
-  isNext: (message: SeenMessage) => boolean,
+  isNext: (message: PeekedMessage) => boolean,
 ): Promise<boolean> {
   let pauseMs = performance.now() + SLICE_MS
   let scanned = 0
@@ -79,7 +79,7 @@ async function walk(
   }
 }
 
-function isLike({ source, contentStart, contentEnd }: SeenMessage, { bytes, hash }: BodySample): boolean {
+function isLike({ source, contentStart, contentEnd }: PeekedMessage, { bytes, hash }: BodySample): boolean {
   if (contentBodyBytes(source, contentStart) !== bytes) return false
   const body = contentBodyOffset(source, contentHeaderOffset(source, contentStart))
   return fingerprint(source, body, contentEnd).hash === hash

@@ -1,6 +1,6 @@
 /** Looks at the messages of a queue on its leader, in slices: clients and heartbeats come in between. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { MessageLook, SeenMessage } from '@warren/broker'
+import type { MessagePeek, PeekedMessage } from '@warren/broker'
 import { contentBodyBytes, copyBodyPart } from '@warren/codec'
 import type { LogIndex } from '@warren/kernel'
 import type { BodyPart, BodyQuery, MessagesPage, MessagesQuery } from './message-query.ts'
@@ -13,7 +13,7 @@ const INDEXES_AT_ONCE = 256
 /** Payloads in one answer. */
 const PAGE_BYTES_MAX = 1024 ** 2
 
-export async function ledMessages(look: MessageLook, query: MessagesQuery): Promise<MessagesPage> {
+export async function ledMessages(look: MessagePeek, query: MessagesQuery): Promise<MessagesPage> {
   const { isBackwards, count } = query
   const endMs = performance.now() + SEARCH_MS
   let pauseMs = performance.now() + SLICE_MS
@@ -45,7 +45,7 @@ export async function ledMessages(look: MessageLook, query: MessagesQuery): Prom
 }
 
 /** Undefined when the message is not there. */
-export function ledBodyPart(look: MessageLook, query: BodyQuery): Promise<BodyPart | undefined> {
+export function ledBodyPart(look: MessagePeek, query: BodyQuery): Promise<BodyPart | undefined> {
   return seen(look, query.index as LogIndex, ({ source, contentStart, contentEnd }) => ({
     bodyBytes: contentBodyBytes(source, contentStart),
     base64: copyBodyPart(source, contentStart, contentEnd, query).toString('base64'),
@@ -54,9 +54,9 @@ export function ledBodyPart(look: MessageLook, query: BodyQuery): Promise<BodyPa
 
 /** What `take` makes of the message during the look; undefined for one that is not there. */
 export function seen<Found>(
-  look: MessageLook,
+  look: MessagePeek,
   index: LogIndex,
-  take: (message: SeenMessage) => Found,
+  take: (message: PeekedMessage) => Found,
 ): Promise<Found | undefined> {
   return new Promise((resolve, reject) => {
     look.read(index, (message) => {
@@ -69,13 +69,13 @@ export function seen<Found>(
   })
 }
 
-async function firstIndex(look: MessageLook, { from, fromMs, isBackwards }: MessagesQuery): Promise<number> {
+async function firstIndex(look: MessagePeek, { from, fromMs, isBackwards }: MessagesQuery): Promise<number> {
   if (fromMs === undefined) return from ?? (isBackwards ? Number.POSITIVE_INFINITY : 0)
   return isBackwards ? (await firstArrivedFrom(look, fromMs + 1)) - 1 : firstArrivedFrom(look, fromMs)
 }
 
 /** Of the messages that arrived then or later, the lowest index; beyond the last one when there is none. Messages arrive in their order. */
-export async function firstArrivedFrom(look: MessageLook, timeMs: number): Promise<number> {
+export async function firstArrivedFrom(look: MessagePeek, timeMs: number): Promise<number> {
   let low = look.near(0, false, 1)[0] ?? 0
   let high = (look.near(Number.POSITIVE_INFINITY, true, 1)[0] ?? 0) + 1
   while (low < high) {

@@ -1,5 +1,5 @@
 /** A message as operators see it where it lies, and whether it is one that they look for. */
-import type { SeenMessage } from '@warren/broker'
+import type { PeekedMessage } from '@warren/broker'
 import {
   contentBodyBytes,
   contentBodyOffset,
@@ -32,7 +32,7 @@ export type MessageView = {
   /** Names the message in its queue for ever. */
   readonly index: number
   /** `scheduled`: a delayed-message exchange holds the message until `due`. */
-  readonly state: SeenMessage['state'] | 'scheduled'
+  readonly state: PeekedMessage['state'] | 'scheduled'
   readonly arrived: number
   readonly redelivered: boolean
   /** How often it has come back; null where that is not counted. */
@@ -68,7 +68,7 @@ export type PayloadForm = {
 /** Octets of one body that are looked through. */
 const SEARCHED_BYTES_MAX = 4 * 1024 ** 2
 
-export function messageView(message: SeenMessage, { bytesMax, isBase64 }: PayloadForm): MessageView {
+export function messageView(message: PeekedMessage, { bytesMax, isBase64 }: PayloadForm): MessageView {
   const { source, contentStart: start, contentEnd: end } = message
   const properties = readContentProperties(source, start)
   return {
@@ -98,7 +98,7 @@ export function payloadJson(body: Buffer, isBase64: boolean): Pick<MessageView, 
   return { payload: body.toString('base64'), payload_encoding: 'base64' }
 }
 
-export function isWanted({ source, contentStart, contentEnd }: SeenMessage, filter: MessageFilter): boolean {
+export function isWanted({ source, contentStart, contentEnd }: PeekedMessage, filter: MessageFilter): boolean {
   const { contains, routingKey, headers } = filter
   if (routingKey !== undefined && contentRoutingKey(source, contentStart) !== routingKey) return false
   if (headers !== undefined && !hasHeaders(source, contentStart, headers)) return false

@@ -1,6 +1,6 @@
 /** Moves messages of one queue, on its leader, until all that were there at the beginning have had their turn. */
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
-import type { MessageLook, MessageMover, MoveOutcome, SeenMessage } from '@warren/broker'
+import type { MessageMover, MessagePeek, MoveOutcome, PeekedMessage } from '@warren/broker'
 import type { LogIndex } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
 import { isWanted } from '../messages/message-view.ts'
@@ -167,7 +167,7 @@ function planOf(
   metadata: Metadata,
   record: QueueRecord,
   order: MoveOrder,
-  message: SeenMessage,
+  message: PeekedMessage,
 ): MovePlan | MoveObstacle | 'not_matched' {
   const filter = 'filter' in order.select ? order.select.filter : undefined
   if (filter !== undefined && !isWanted(message, filter)) return 'not_matched'
@@ -176,7 +176,7 @@ function planOf(
 
 /** Ascending; up to the message that was the last at the beginning: what is moved in circles comes by once. */
 async function* selectedIndexes(app: AppControl, record: QueueRecord, { select }: MoveOrder): AsyncGenerator<LogIndex> {
-  const look = (): MessageLook | undefined => app.messages(record.uid)
+  const look = (): MessagePeek | undefined => app.messages(record.uid)
   if (select.kind === 'indexes') {
     for (const index of select.indexes) yield index as LogIndex // Only looked up.
     return

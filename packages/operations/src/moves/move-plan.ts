@@ -1,5 +1,5 @@
 /** Where one message goes, and what it tells of its move. */
-import { type MoveTarget, mayAccess, publishRefusal, type SeenMessage } from '@warren/broker'
+import { type MoveTarget, mayAccess, type PeekedMessage, publishRefusal } from '@warren/broker'
 import {
   contentRoutingKey,
   type FieldTable,
@@ -36,7 +36,7 @@ export function planMove(
   metadata: Metadata,
   from: QueueRecord,
   order: Pick<MoveOrder, 'to' | 'user' | 'isLimited'>,
-  message: SeenMessage,
+  message: PeekedMessage,
   nowMs: number,
 ): MovePlan | MoveObstacle {
   if (order.to.kind === 'nowhere') return { target: 'nowhere', queues: [] }

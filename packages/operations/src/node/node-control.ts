@@ -12,8 +12,8 @@ import type {
   ExchangeCount,
   HeldDelivery,
   LoginError,
-  MessageLook,
   MessageMover,
+  MessagePeek,
   OwnerUsage,
   Principal,
   QueueConsumerFacts,
@@ -249,7 +249,7 @@ export interface AppControl {
   /** Carries messages of a queue that is led here elsewhere. */
   mover(uid: QueueUid): MessageMover | undefined
   /** For a look at the messages of a queue that is led here. */
-  messages(uid: QueueUid): MessageLook | undefined
+  messages(uid: QueueUid): MessagePeek | undefined
   /** What the clients of this node hold of a queue, wherever it lives. O(unacknowledged). */
   tellHeld(uid: QueueUid, take: (delivery: HeldDelivery) => void): void
 

@@ -10,8 +10,8 @@ import {
   IDLE_STATISTICS,
   type LocalQueue,
   type LoginError,
-  type MessageLook,
   type MessageMover,
+  type MessagePeek,
   type OwnerUsage,
   type Principal,
   type QueueConsumerFacts,
@@ -248,7 +248,7 @@ export class RunningApp implements AppControl {
     const recent = directory.counts.trends.recent(uid)
     // Of ten thousand queues for one list: a spread costs several times as much.
     return Object.assign(
-      Object.assign({}, statistics.value, queue?.pump.waits.facts(), queue?.admission.seen),
+      Object.assign({}, statistics.value, queue?.waits.facts(), queue?.admission.seen),
       contents ? queue?.contents() : undefined,
       syncing === undefined ? undefined : { syncing },
       recent === undefined ? undefined : { recent },
@@ -267,13 +267,13 @@ export class RunningApp implements AppControl {
   }
 
   mover(uid: QueueUid): MessageMover | undefined {
-    return this.#ledHere(uid) && this.#application.broker.directory.localQueue(uid)?.pump.mover
+    return this.#ledHere(uid) && this.#application.broker.directory.localQueue(uid)?.mover
   }
 
-  messages(uid: QueueUid): MessageLook | undefined {
+  messages(uid: QueueUid): MessagePeek | undefined {
     const record = this.#ledHere(uid)
     const { directory } = this.#application.broker
-    return record === undefined || directory.isIdle(record) ? undefined : directory.localQueue(uid)?.pump.look()
+    return record === undefined || directory.isIdle(record) ? undefined : directory.localQueue(uid)?.peek()
   }
 
   tellHeld(uid: QueueUid, take: (delivery: HeldDelivery) => void): void {
@@ -286,12 +286,7 @@ export class RunningApp implements AppControl {
   }
 
   endPauses(uid: QueueUid): number {
-    const pump = this.#ledHere(uid) && this.#application.broker.directory.localQueue(uid)?.pump
-    if (pump === undefined) return 0
-    const ended = pump.machine.resting.endPauses()
-    pump.deliverNow()
-    pump.mark()
-    return ended
+    return (this.#ledHere(uid) && this.#application.broker.directory.localQueue(uid))?.endRetryDelays() ?? 0
   }
 
   forgetDamaged(uid: QueueUid): number {

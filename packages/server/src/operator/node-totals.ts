@@ -37,12 +37,11 @@ function queueSums(broker: Broker) {
     diskWrites,
   }
   // Of ten thousand queues: no object for each.
-  for (const { pump } of broker.directory.localQueues()) {
-    const { machine } = pump
+  for (const { machine, blockedDeadLetterCount } of broker.directory.localQueues()) {
     sums.messagesReady += machine.readyCount
     sums.messagesUnacknowledged += machine.unackedCount
     sums.messagesDelayed += machine.resting.size
-    sums.messagesDeadLettered += pump.blockedLetterCount
+    sums.messagesDeadLettered += blockedDeadLetterCount
     sums.messageBytesReady += machine.readyBytes + machine.resting.bytes
     sums.messageBytesUnacknowledged += machine.unackedBytes
     sums.queueConsumers += machine.consumerCount

@@ -7,7 +7,7 @@ export function sightOf(queue: LocalQueue, { directory }: Broker): QueueSight {
   const { record } = queue
   const numbers = queue.numbers()
   const trend = directory.counts.trends.of(queue.uid)
-  const isHeldUp = numbers.messagesReady > 0 && !queue.pump.machine.canPump
+  const isHeldUp = numbers.messagesReady > 0 && !queue.machine.canPump
   return {
     record,
     numbers,

@@ -39,7 +39,7 @@ async function oldestWaitMs(broker: Broker): Promise<number> {
   for (const queue of [...broker.directory.localQueues()]) {
     count += 1
     if (count % QUEUES_AT_ONCE === 0) await nextTurn()
-    if (!queue.isClosed) oldest = Math.max(oldest, queue.pump.waits.oldestMs() ?? 0)
+    if (!queue.isClosed) oldest = Math.max(oldest, queue.waits.oldestMs() ?? 0)
   }
   return oldest
 }

@@ -5,8 +5,8 @@ import {
   type MessageMover,
   type MoveOutcome,
   type MoveTarget,
+  type PeekedMessage,
   publishDelayed,
-  type SeenMessage,
   takeContent,
 } from '@warren/broker'
 import { ByteWriter, copyBody, EMPTY_TABLE, encodeContent, plainToTable } from '@warren/codec'
@@ -127,13 +127,13 @@ export class CarriedClients implements ConfirmParts {
   #operate(): void {
     const { world, isEnding } = this.#dependencies
     const record = this.#queue(isEnding || world.chance(0.7) ? PARKED : delayQueueName(LATER))
-    const pump = record === undefined ? undefined : this.#application.directory.localQueue(record.uid)?.pump
-    if (pump === undefined) return
-    const waiting = pump.look().near(0, false, 200)
+    const local = record === undefined ? undefined : this.#application.directory.localQueue(record.uid)
+    if (local === undefined) return
+    const waiting = local.peek().near(0, false, 200)
     const first = isEnding ? 0 : world.random.below(waiting.length + 1)
     const to = isEnding ? DUE : world.pick([DUE, DUE, DUE, FULL, 'nowhere', undefined] as const)
     for (const index of isEnding ? waiting : waiting.slice(first, first + MOVED_AT_ONCE)) {
-      if (pump.mover.hasRoom()) pump.mover.move(this.#request(index, to))
+      if (local.mover.hasRoom()) local.mover.move(this.#request(index, to))
     }
   }
 
@@ -142,7 +142,7 @@ export class CarriedClients implements ConfirmParts {
     const { world, ledger } = this.#dependencies
     let id = ''
     const way = { exchange: DEFAULT_EXCHANGE, extraKeys: [], headers: EMPTY_TABLE }
-    const targetOf = ({ source, contentStart, contentEnd }: SeenMessage): MoveTarget | 'nowhere' | undefined => {
+    const targetOf = ({ source, contentStart, contentEnd }: PeekedMessage): MoveTarget | 'nowhere' | undefined => {
       id = idOf(copyBody(source, contentStart, contentEnd))
       if (to === DUE) ledger.moving(id)
       return to === undefined || to === 'nowhere' ? (to as 'nowhere' | undefined) : { ...way, routingKey: to }

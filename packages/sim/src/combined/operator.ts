@@ -1,5 +1,5 @@
 /** Declares the queues of a combined run, then moves leaders, drains nodes, changes queues in place and moves messages. */
-import type { SeenMessage } from '@warren/broker'
+import type { PeekedMessage } from '@warren/broker'
 import { copyBody, EMPTY_TABLE, plainToTable, readContentHeaders } from '@warren/codec'
 import { assert, type ExchangeName, type NodeId, type PolicyName, type RoutingKey } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
@@ -117,9 +117,9 @@ export class Operator {
   #moveBack(plan: QueuePlan, { uid, leader }: QueueRecord): void {
     const { world, ledger } = this.#context
     const node = this.#cluster.nodes.get(leader)
-    const pump = node?.isHealthy === true ? node.application?.directory.localQueue(uid)?.pump : undefined
-    if (pump === undefined) return
-    const targetOf = ({ source, contentStart, contentEnd }: SeenMessage) => {
+    const local = node?.isHealthy === true ? node.application?.directory.localQueue(uid) : undefined
+    if (local === undefined) return
+    const targetOf = ({ source, contentStart, contentEnd }: PeekedMessage) => {
       const publish = ledger.find(idOf(copyBody(source, contentStart, contentEnd)))
       const headers = readContentHeaders(source, contentStart)
       const { queue } = publish.message
@@ -131,8 +131,8 @@ export class Operator {
       const moved = plainToTable({ 'x-moved': [{ queue: plan.name }] })
       return { exchange: '' as ExchangeName, routingKey: queue.name, extraKeys: [], headers: [...kept, ...moved] }
     }
-    for (const index of pump.look().near(0, false, MOVED_AT_ONCE)) {
-      if (pump.mover.hasRoom()) pump.mover.move({ index, isCopy: false, targetOf, done: () => {} })
+    for (const index of local.peek().near(0, false, MOVED_AT_ONCE)) {
+      if (local.mover.hasRoom()) local.mover.move({ index, isCopy: false, targetOf, done: () => {} })
     }
   }
 

@@ -207,9 +207,7 @@ export class MirrorWorkload {
     if (queue === undefined || queue.isClosed) return
     this.#world.note('end pauses', name)
     this.#dependencies.rests.ended(queue)
-    queue.pump.machine.resting.endPauses()
-    queue.pump.deliverNow()
-    queue.pump.mark()
+    queue.endRetryDelays()
   }
 
   #operatorLater(): void {

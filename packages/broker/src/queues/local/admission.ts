@@ -1,7 +1,6 @@
 /** Whether a queue takes a message: asked in this one place by channels, other nodes and resends alike, before anything is written. */
 import type { MessageRef } from '@warren/kernel'
-import { isBelowMinimum, isRetaining, QUEUE_TYPES, type QueueRecord, type QueueSettings } from '@warren/model'
-import type { QueueRules } from '@warren/queue'
+import { isBelowMinimum, type QueueRecord } from '@warren/model'
 import { RefusedSources } from '../../dead-letters/refused-sources.ts'
 import {
   type DeduplicatingQueue,
@@ -38,7 +37,7 @@ export interface SeenFacts {
 }
 
 export interface AdmittingQueue extends DeduplicatingQueue {
-  isFullFor(bodyBytes: number): boolean
+  readonly machine: { isFullFor(bodyBytes: number): boolean }
   /** Hands out what somebody can take: then it may be full no more. */
   deliverNow(): void
 }
@@ -132,27 +131,9 @@ export class Admission {
 
   #findRoom(bodyBytes: number): Admittance {
     if (this.#room.isOn && !this.#room.takes(this.#vhost, this.#declaredBy, bodyBytes)) return 'refused'
-    if (!this.#isLimited || !this.#queue.isFullFor(bodyBytes)) return 'taken'
+    if (!this.#isLimited || !this.#queue.machine.isFullFor(bodyBytes)) return 'taken'
     this.#queue.deliverNow()
-    if (!this.#queue.isFullFor(bodyBytes)) return 'taken'
+    if (!this.#queue.machine.isFullFor(bodyBytes)) return 'taken'
     return this.#hasLetters ? 'refusedWithLetter' : 'refused'
   }
-}
-
-/** What the queue machine is to do. */
-export function rulesOf(record: QueueRecord): QueueRules {
-  const { settings } = record
-  return {
-    ttlMs: settings.messageTtlMs ?? Number.POSITIVE_INFINITY,
-    messagesMax: settings.messagesMax ?? Number.POSITIVE_INFINITY,
-    bytesMax: settings.messageBytesMax ?? Number.POSITIVE_INFINITY,
-    isRefusing: settings.overflow !== 'drop-head',
-    isDeadLettering: settings.deadLetterExchange !== undefined || isRetaining(record),
-    returnsMax: settings.deliveryLimit ?? (isCounting(settings) ? Number.POSITIVE_INFINITY : undefined),
-    pauses: settings.retry,
-  }
-}
-
-function isCounting({ type, retry }: QueueSettings): boolean {
-  return QUEUE_TYPES[type].countsDeliveries || retry !== undefined
 }

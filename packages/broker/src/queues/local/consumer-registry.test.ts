@@ -10,8 +10,8 @@ test('a basic.get that waited for a paged-out message is not answered while the 
   queue.settle((await cluster.take(queue)).index, 'requeue')
   await cluster.quiet()
 
-  vi.spyOn(pump.machine, 'get').mockReturnValueOnce(false)
-  vi.spyOn(pump.machine, 'isFirstAway', 'get').mockReturnValue(true)
+  vi.spyOn(queue.machine, 'get').mockReturnValueOnce(false)
+  vi.spyOn(queue.machine, 'isFirstAway', 'get').mockReturnValue(true)
   const whenHere = vi.spyOn(pump.contents, 'whenHere').mockImplementation(() => {})
   const got = get(queue)
   const [finishRead] = present(whenHere.mock.lastCall)

@@ -1,95 +1,211 @@
-/** Who takes messages from a queue that lives here: its consumers as they come and go, and clients that fetch one message at a time. */
-import { fail, ok, type Result } from '@warren/kernel'
+/** The consuming side of a local queue: its consumers, `basic.get`, and the settlement of what they have received. */
+import { type Clock, fail, grouped, type LogIndex, ok, type Result } from '@warren/kernel'
 import { QUEUE_TYPES, type QueueRecord } from '@warren/model'
-import type { QueueConsumer } from '@warren/queue'
-import type { ConsumeOptions, GotMessage, QueueError } from '../../queue-operations.ts'
-import type { LocalQueue } from './local-queue.ts'
+import type { MachineOutcome, QueueConsumer, QueueMachine } from '@warren/queue'
+import type {
+  Claim,
+  ConsumeOptions,
+  ConsumerFacts,
+  ConsumerHandle,
+  ConsumerIdentity,
+  GotMessage,
+  LocalRequest,
+  QueueError,
+} from '../../queue-operations.ts'
+import type { MachineHost } from './pump/machine-host.ts'
+import type { QueuePump } from './pump/queue-pump.ts'
+import { RETURNED_MAX } from './pump/sliced-work.ts'
 import type { QueueDeletion } from './queue-deletion.ts'
-import type { LocalRequest, QueuePump } from './pump/queue-pump.ts'
-import { LocalConsumer } from './queue-statistics.ts'
 
-type GetDone = (result: Result<GotMessage | undefined, QueueError>) => void
+export type GetDone = (result: Result<GotMessage | undefined, QueueError>) => void
 
-export interface ConsumerRegistryOptions {
-  readonly queue: LocalQueue
+export interface LocalConsumer extends ConsumerHandle {
+  /** The consumer's node is unreachable. The consumer may subscribe again as a new one. */
+  lost(): void
+}
+
+interface ConsumedQueue {
+  readonly record: QueueRecord
+  /** The answer to every request once the queue is closed; undefined while it is open. */
+  readonly closedWith: QueueError | undefined
   readonly pump: QueuePump
-  readonly deletion: QueueDeletion
-  /** As `LocalQueueDependencies` has it. */
-  readonly renew: (record: QueueRecord) => void
+}
+
+export interface ConsumerDependencies {
+  readonly clock: Clock
+  /** The queue is in use, so its `x-expires` period starts again. */
+  renew(record: QueueRecord): void
 }
 
 export class ConsumerRegistry {
-  readonly #queue: LocalQueue
+  readonly #queue: ConsumedQueue
+  readonly #host: MachineHost
+  readonly #machine: QueueMachine<LocalRequest>
   readonly #pump: QueuePump
   readonly #deletion: QueueDeletion
-  readonly #renew: (record: QueueRecord) => void
+  readonly #dependencies: ConsumerDependencies
+  /** The holders of claimed messages (`DeliveryClaims`) that have not subscribed again yet. Undefined if there are none. */
+  #claimed: Map<LogIndex, string> | undefined = undefined
 
-  constructor({ queue, pump, deletion, renew }: ConsumerRegistryOptions) {
+  constructor(queue: ConsumedQueue, host: MachineHost, deletion: QueueDeletion, dependencies: ConsumerDependencies) {
     this.#queue = queue
-    this.#pump = pump
+    this.#host = host
+    this.#machine = host.machine
+    this.#pump = queue.pump
     this.#deletion = deletion
-    this.#renew = renew
+    this.#dependencies = dependencies
   }
 
-  /** As `LocalQueue.addConsumer`. */
+  /** `noAck` may differ from the option: deliveries to another node stay unacknowledged until that node has taken them. */
   add(options: ConsumeOptions, noAck: boolean): Result<LocalConsumer, QueueError> {
-    if (this.#queue.isClosed || this.#deletion.isUnderWay) return fail({ kind: 'notFound' })
+    if (this.#queue.closedWith !== undefined || this.#deletion.isUnderWay) return fail({ kind: 'notFound' })
     this.#pump.deliverNow()
     const { sink, exclusive, priority } = options
-    const added = this.#pump.machine.addConsumer({ sink, noAck, exclusive, priority, options })
+    const added = this.#machine.addConsumer({ sink, noAck, exclusive, priority, options })
     if (!added.ok) return fail({ kind: added.error })
-    this.#pump.resumeHolders()
-    return ok(new LocalConsumer(this.#queue, added.value))
+    this.resumeHolders()
+    return ok(this.#handleOf(added.value))
   }
 
-  /** As `LocalQueue.removeConsumer`. */
-  remove(consumer: QueueConsumer<LocalRequest>, done: (() => void) | undefined): void {
-    if (done === undefined) this.#removeNow(consumer, done)
-    else this.#pump.afterDeliveries(() => this.#removeNow(consumer, done))
+  facts(): readonly ConsumerFacts[] {
+    return this.#machine.consumers().map(({ request, isActive: active }) => {
+      const { consumerTag, channelName, connectionId, user, noAck, exclusive, priority, prefetch } = request.options
+      const { arguments: table } = request.options
+      return {
+        consumerTag,
+        channelName,
+        connectionId,
+        user,
+        noAck,
+        exclusive,
+        priority,
+        prefetch,
+        arguments: table,
+        active,
+      }
+    })
   }
 
-  #removeNow(consumer: QueueConsumer<LocalRequest>, done: (() => void) | undefined): void {
-    const { machine } = this.#pump
-    const { record } = this.#queue
-    const wasThere = machine.removeConsumer(consumer)
-    this.#pump.markIfBusy()
-    if (wasThere && machine.consumerCount === 0) this.#renew(record)
-    if (wasThere && record.autoDelete && machine.isAbandoned) this.#deletion.abandoned(done)
-    else done?.()
-  }
-
-  /** As `LocalQueue.get`. */
+  /** `isWanted`: whether the client is still there when the queue is able to answer. */
   get(noAck: boolean, done: GetDone, isWanted: () => boolean): void {
     if (this.#deletion.delays(() => this.get(noAck, done, isWanted), done)) return
     this.#pump.afterDeliveries(() => {
-      this.#renew(this.#queue.record)
+      this.#dependencies.renew(this.#queue.record)
       this.#take(noAck, done, isWanted)
     })
   }
 
-  #take(noAck: boolean, done: GetDone, isWanted: () => boolean): void {
-    const queue = this.#queue
-    const pump = this.#pump
-    if (pump.sliced.isUnderWay) {
-      pump.sliced.whenDone(() => this.#take(noAck, done, isWanted)) // That has begun while it waited.
-      return
-    }
-    const { machine } = pump
-    const nowMs = pump.nowMs()
-    if (queue.isClosed || !isWanted() || !machine.get(nowMs)) {
-      if (queue.isClosed) done(fail(queue.gone))
-      else if (isWanted() && machine.isFirstAway) pump.contents.whenHere(() => this.#take(noAck, done, isWanted))
-      else if (!isWanted() || !machine.isFirstWithheld) {
-        machine.counts.getsEmpty += 1
-        done(ok(undefined))
-      } else pump.notes.whenAllowed(() => this.#take(noAck, done, isWanted))
-      return
-    }
-    pump.mark()
-    const { gotIndex: index, gotRedelivered: redelivered } = machine
-    const message = pump.locateGot(QUEUE_TYPES[queue.record.settings.type].countsDeliveries)
-    const { buffer: source, contentStart, contentEnd } = message
-    done(ok({ index, redelivered, source, contentStart, contentEnd, remaining: machine.readyCount }))
-    if (noAck) queue.settle(index, 'ack')
+  /** Hot. Returns false, and does nothing, for a message that is not unacknowledged. The caller marks the pump. */
+  settle(index: LogIndex, outcome: MachineOutcome): boolean {
+    this.#claimed?.delete(index)
+    if (outcome === 'ack') return this.#machine.settle(index, outcome, 0)
+    this.#host.traces?.settled(index, outcome)
+    return this.#machine.settle(index, outcome, this.#dependencies.clock.nowMs())
   }
+
+  /** As `QueueOperations.takeBack`. */
+  takeBack(indexes: Float64Array): void {
+    if (this.#host.end !== undefined) return
+    const { sliced } = this.#pump
+    sliced.beginReturn(indexes, (index) => this.settle(index, 'requeue'))
+    if (indexes.length <= RETURNED_MAX) sliced.step()
+    this.#pump.mark()
+  }
+
+  /** Records which consumer holds these unacknowledged messages. `resumeHolders` must follow. */
+  noteClaim(claim: Claim): void {
+    const key = keyOf(claim)
+    this.#claimed ??= new Map()
+    for (const index of claim.indexes) this.#claimed.set(index, key)
+  }
+
+  /** Holders that have subscribed again continue where they were. O(claimed + consumers). */
+  resumeHolders(): void {
+    const claimed = this.#claimed
+    if (claimed !== undefined) {
+      const held = grouped(claimed.keys(), (index) => claimed.get(index))
+      for (const consumer of this.#machine.consumers()) {
+        const indexes = held.get(keyOf(consumer.request.options))
+        if (indexes === undefined) continue
+        this.#machine.resume(consumer, indexes)
+        for (const index of indexes) claimed.delete(index)
+      }
+      if (claimed.size === 0) this.#claimed = undefined
+    }
+    this.#pump.markIfBusy()
+  }
+
+  #handleOf(consumer: QueueConsumer<LocalRequest>): LocalConsumer {
+    const machine = this.#machine
+    const pump = this.#pump
+    const handOver = (): void => {
+      machine.handOver(consumer)
+      pump.markIfBusy()
+    }
+    return {
+      cancel: (done, delaysHandOver = false) => {
+        consumer.delaysHandOver ||= delaysHandOver
+        pump.afterDeliveries(() => this.#remove(consumer, done))
+      },
+      handOver,
+      lost: () => {
+        handOver()
+        this.#remove(consumer, undefined)
+      },
+      deliverNow: () => pump.deliverNow(),
+      creditAvailable: () => {
+        machine.creditAvailable(consumer)
+        pump.markIfBusy()
+      },
+      widen: () => {}, // A local queue sends nothing ahead: it asks the sink before each delivery.
+    }
+  }
+
+  /** `done` is undefined for a consumer that was lost. */
+  #remove(consumer: QueueConsumer<LocalRequest>, done: (() => void) | undefined): void {
+    const machine = this.#machine
+    const { record } = this.#queue
+    const wasThere = machine.removeConsumer(consumer)
+    this.#pump.markIfBusy()
+    if (wasThere && machine.consumerCount === 0) this.#dependencies.renew(record)
+    if (wasThere && record.autoDelete && machine.isAbandoned) this.#deletion.abandoned(done)
+    else done?.()
+  }
+
+  #take(noAck: boolean, done: GetDone, isWanted: () => boolean): void {
+    const machine = this.#machine
+    const pump = this.#pump
+    const { closedWith } = this.#queue
+    const again = () => this.#take(noAck, done, isWanted)
+    if (pump.sliced.isUnderWay) {
+      pump.sliced.whenDone(again) // Bulk work began while this request waited.
+      return
+    }
+    if (closedWith !== undefined) done(fail(closedWith))
+    else if (isWanted() && machine.get(this.#dependencies.clock.nowMs())) this.#answerGet(noAck, done)
+    else if (isWanted() && machine.isFirstAway) pump.contents.whenHere(again)
+    else if (isWanted() && machine.isFirstWithheld) pump.notes.whenAllowed(again)
+    else {
+      machine.counts.getsEmpty += 1
+      done(ok(undefined))
+    }
+  }
+
+  #answerGet(noAck: boolean, done: GetDone): void {
+    const { gotIndex: index, gotPosition: position, gotRedelivered: redelivered, readyCount: remaining } = this.#machine
+    const { countsDeliveries } = QUEUE_TYPES[this.#queue.record.settings.type]
+    this.#pump.mark()
+    this.#host.traces?.handedOut(index, position, redelivered, {})
+    const {
+      buffer: source,
+      contentStart,
+      contentEnd,
+    } = this.#host.locate(index, position, redelivered, countsDeliveries)
+    done(ok({ index, redelivered, source, contentStart, contentEnd, remaining }))
+    if (noAck && this.settle(index, 'ack')) this.#pump.markIfBusy()
+  }
+}
+
+function keyOf({ connectionId, channelName, consumerTag }: ConsumerIdentity): string {
+  return JSON.stringify([connectionId, channelName, consumerTag])
 }

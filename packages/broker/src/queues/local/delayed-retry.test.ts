@@ -2,8 +2,8 @@ import type { PlainTable } from '@warren/codec'
 import type { NodeId, PolicyName, QueueUid } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { QueueCluster, VHOST } from '../../../test-support/queue-cluster.ts'
-import type { QueueHandle } from '../message-dispatcher.ts'
 import type { SettleOutcome } from '../../queue-operations.ts'
+import type { QueueHandle } from '../message-dispatcher.ts'
 
 const GROWING = { 'x-delayed-retry-type': 'all', 'x-delayed-retry-min': 1000, 'x-delayed-retry-max': 60_000 }
 
@@ -150,9 +150,9 @@ test('pauses that an operator ends are over, for the next leader too', async () 
   for (const text of ['one', 'two']) cluster.publish('a', [cluster.handle('a', uid)], text)
   await cluster.quiet()
   for (const _ of ['one', 'two']) await back(cluster.handle('a', uid))
-  const pump = cluster.node('a').directory.localQueue(uid)?.pump
-  expect(pump?.machine.resting.endPauses()).toBe(2)
-  pump?.mark()
+  const local = cluster.node('a').directory.localQueue(uid)
+  expect(local?.machine.resting.endPauses()).toBe(2)
+  local?.pump.mark()
   await cluster.quiet()
   expect(await counts(cluster, 'a', uid)).toEqual([2, 0])
   cluster.shared.commit({ kind: 'transferLeader', uid, to: 'b' as NodeId })

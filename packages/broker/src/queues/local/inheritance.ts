@@ -1,17 +1,19 @@
 /** What a queue takes over when it is opened on its leader, from the log or from the replica that it was here, and what it leaves to the next one. */
 import type { LogIndex } from '@warren/kernel'
+import { NO_TTL, type Position, type PositionBatch } from '@warren/kernel'
 import { type QueueRecord, queueSettings } from '@warren/model'
 import type { QueueMachine } from '@warren/queue'
+import { MESSAGE_REDELIVERED, MESSAGE_TIMED } from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
+import type { LocalRequest } from '../../queue-operations.ts'
 import type { TurnTime } from '../../turn-time.ts'
+import { recoveredBatches } from '../mirror/recover-messages.ts'
 import type { Replica } from '../mirror/replica.ts'
 import { DELIVERED_NOTE, type QueueNotes } from '../notes/queue-notes.ts'
-import { recoveredBatches } from '../mirror/recover-messages.ts'
-import { PRIORITIES_NOTE } from './pump/message-order.ts'
-import type { LocalRequest } from './pump/queue-pump.ts'
-import { adoptWith, recallReturns, seenOf } from './inherited/adopt-messages.ts'
-import { ofThisOrder } from './inherited/order-word.ts'
+import { recallReturns, seenOf } from '../notes/return-notes.ts'
 import { TTL_NOTE, TtlEras } from '../notes/ttl-eras.ts'
+import { ofThisOrder } from './pump/delivery-notes.ts'
+import { PRIORITIES_NOTE } from './pump/message-order.ts'
 
 export interface InheritingQueue {
   readonly record: QueueRecord
@@ -75,4 +77,43 @@ function ownWord(text: string | undefined, record: QueueRecord): string | undefi
 export function hasLedSince(since: number, { epoch, epochs, leader }: QueueRecord): boolean {
   const later = epochs.filter((each) => each.epoch > since)
   return later.length === epoch - since && later.every((each) => each.leader === leader)
+}
+
+interface AdoptionOptions {
+  readonly machine: QueueMachine<LocalRequest>
+  readonly eras: TtlEras
+  readonly hasPriorities: boolean
+  readonly messageLog: MessageLog
+  readonly time: TurnTime
+  /** Those that count as seen, although they lie above what the queue's reach covers; undefined when all do. */
+  readonly seen: ReadonlySet<number> | undefined
+}
+
+/**
+ * Hands one message after the other to the machine, ascending; `meta` as in message-meta.ts. Heads are looked at only where they matter. A
+ * time to live goes on by the clocks of those who had the message: what a clock is behind that comes later.
+ */
+function adoptWith(options: AdoptionOptions): (batch: PositionBatch) => void {
+  const { machine, eras, hasPriorities, messageLog, time, seen } = options
+  const { nowMs, wallMs } = time
+  const marked = (index: LogIndex, meta: number, priority: number): number => {
+    const isMarked = seen === undefined || machine.reach.covers(index, priority) || (seen.size > 0 && seen.has(index))
+    return isMarked ? (meta | MESSAGE_REDELIVERED) >>> 0 : meta
+  }
+  const adoptByHead = (index: LogIndex, position: Position, meta: number): void => {
+    messageLog.readHead(position)
+    const { ttlMs: ownTtlMs, arrivalMs, priority } = messageLog.head
+    const ttlMs = ownTtlMs === NO_TTL ? eras.ttlOf(index) : Math.min(ownTtlMs, eras.ttlOf(index))
+    const ageMs = Math.max(0, wallMs - arrivalMs)
+    machine.adopt(index, position, marked(index, meta, priority), priority, nowMs - ageMs + ttlMs)
+  }
+  const needsHeads = hasPriorities || eras.hasAny
+  return ({ indexes, positions, metas }) => {
+    for (let i = 0; i < indexes.length; i += 1) {
+      const index = indexes[i] as LogIndex // i < length, as below.
+      const meta = metas[i] as number
+      if (needsHeads || (meta & MESSAGE_TIMED) !== 0) adoptByHead(index, positions[i] as Position, meta)
+      else machine.adopt(index, positions[i] as Position, marked(index, meta, 0))
+    }
+  }
 }

@@ -1,17 +1,20 @@
 /**
- * Puts a message into queues of this node: one record in the log however many queues there are, one reference each.
- * Serves channels (through the dispatcher) and other nodes (through their link handlers) alike.
+ * Writes a message to queues that this node leads: one log record however many queues there are, and one reference for
+ * each. Local channels (through the dispatcher) and other nodes (through `PeerServer`) both publish here.
+ *
+ * A publish is safe when all its parts are: the log's sync, if it is needed, and the mirrors of each mirrored queue.
+ * Each method that publishes returns the number of parts. A caller that confirms then calls `awaitParts` before the next
+ * publish. The parts are kept here between the two calls, so that a publish allocates nothing.
  */
 import type { Clock, LogIndex, MessageRef, NodeId } from '@warren/kernel'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, type Producer } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import { TurnTime } from '../../turn-time.ts'
-import type { Turn } from '../../turn.ts'
 import type { ConfirmParts } from '../../confirm-parts.ts'
-import { RepeatedPublish } from '../deduplication/repeated-publish.ts'
+import { RepeatedPublish } from '../../confirm-parts.ts'
 import { FlowGate, type GateWaiter } from '../../flow-gate.ts'
-import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import { PendingParts } from '../../pending-parts.ts'
+import type { Turn } from '../../turn.ts'
+import { TurnTime } from '../../turn-time.ts'
 import type { LocalQueue } from './local-queue.ts'
 
 export class LocalPublisher {
@@ -24,17 +27,15 @@ export class LocalPublisher {
   readonly #unsyncedBytesMax: number
   readonly time: TurnTime
   readonly #pending = new PendingParts()
-  /** Of the publish just made: the queues whose mirrors have to be awaited. */
-  readonly mirrored: LocalQueue[] = []
-  mirroredCount = 0
-  /** Those from here on have had the message before. */
+  /** Of the last publish: the log sequence that must be synced, or 0. */
+  #logSequence = 0
+  /** Of the last publish: the queues whose mirrors must be awaited. */
+  readonly #mirrored: LocalQueue[] = []
+  #mirroredCount = 0
+  /** The queues from this position in `#mirrored` on already had the message. */
   #joinedFrom = Number.POSITIVE_INFINITY
   #fullMirror: FlowGate | undefined = undefined
-  /** Of the publish under way, if its producer numbers it. */
-  #producer: Producer | undefined = undefined
-  #sequence = 0
-  #redelivered = 0
-  /** A queue that has admitted the message has its id to note. */
+  /** Set by a queue that admitted the message and must record its deduplication id first. */
   hasId = false
   readonly #only: LocalQueue[] = []
 
@@ -46,10 +47,20 @@ export class LocalPublisher {
   }
 
   /**
-   * Enqueues the message in the first `count` (at least one) of `queues`. The log sequence that must be durable before
-   * the publisher may be told, or 0 when nothing has to be waited for: a transient message, or no durable queue.
+   * Hot. Enqueues the message in the first `count` of `queues`, and returns the number of parts. `producer` and
+   * `sequence` identify a publish that may be sent again; `flags` are those of message-meta.ts.
    */
-  publish(queues: readonly LocalQueue[], count: number, message: MessageRef): number {
+  publish(
+    queues: readonly LocalQueue[],
+    count: number,
+    message: MessageRef,
+    producer?: Producer,
+    sequence = 0,
+    flags = 0,
+  ): number {
+    this.#logSequence = 0
+    this.#mirroredCount = 0
+    if (count === 0) return 0
     const { recordBytes, isPersistent: persistent } = message
     if (this.hasId) this.#noteIds(queues, count)
     let durableCount = 0
@@ -57,8 +68,7 @@ export class LocalPublisher {
       for (let i = 0; i < count; i += 1) if ((queues[i] as LocalQueue).isDurable) durableCount += 1 // i < count.
     }
     const messageLog = this.#messageLog
-    const isNumbered = this.#producer !== undefined
-    const position = messageLog.beginMessage(durableCount > 0, durableCount, recordBytes, isNumbered)
+    const position = messageLog.beginMessage(durableCount > 0, durableCount, recordBytes, producer !== undefined)
     const { recordBuffer, recordOffset } = messageLog
     message.writeArrived(recordBuffer, recordOffset, this.time.wallMs)
     if (durableCount > 0) {
@@ -70,74 +80,74 @@ export class LocalPublisher {
         target += 1
       }
     }
-    const sequence = messageLog.endMessage()
+    const logSequence = messageLog.endMessage()
     if (count > 1) messageLog.retain(position, count - 1)
-    this.mirroredCount = 0
     this.#joinedFrom = Number.POSITIVE_INFINITY
     this.#fullMirror = undefined
     for (let i = 0; i < count; i += 1) {
       const queue = queues[i] as LocalQueue // i < count.
-      queue.enqueue(position, message, (persistent && queue.isDurable ? MESSAGE_LOGGED : 0) | this.#redelivered)
-      if (queue.mirrors !== undefined) this.#mirror(queue, queue.mirrors, recordBuffer, recordOffset, recordBytes)
+      queue.enqueue(position, message, (persistent && queue.isDurable ? MESSAGE_LOGGED : 0) | flags)
+      const { mirrors } = queue
+      if (mirrors === undefined) continue
+      this.#mirrored[this.#mirroredCount++] = queue
+      const full = mirrors.append(
+        queue.lastIndex,
+        recordBuffer,
+        recordOffset,
+        recordOffset + recordBytes,
+        producer,
+        sequence,
+      )
+      if (full !== undefined) this.#shut(full)
     }
-    if (durableCount === 0) return 0
+    if (durableCount === 0) return this.#mirroredCount
+    this.#logSequence = logSequence
     this.#turn.logDirty()
     if (messageLog.unsyncedBytes > this.#unsyncedBytesMax) this.#logGate.shut()
-    return sequence
+    return this.#mirroredCount + (logSequence > 0 ? 1 : 0)
   }
 
   /**
-   * As `publish`, to one queue, of what its producer numbers: the queue and its mirrors remember that they have it. `redelivered`: the
-   * leader before has handed it out.
+   * Publishes a numbered message to one queue, which then remembers the number, as its mirrors do. `redelivered`: the
+   * previous leader may have delivered it.
    */
   produce(queue: LocalQueue, producer: Producer, sequence: number, message: MessageRef, redelivered: boolean): number {
     producer.take(sequence, message.isPersistent && queue.isDurable)
-    this.#producer = producer
-    this.#sequence = sequence
-    this.#redelivered = redelivered ? MESSAGE_REDELIVERED : 0
     this.#only[0] = queue
-    if (redelivered) queue.pump.nextIsRedelivered()
-    const logSequence = this.publish(this.#only, 1, message)
-    this.#producer = undefined
-    this.#redelivered = 0
+    if (redelivered) queue.markNextRedelivered()
+    const parts = this.publish(this.#only, 1, message, producer, sequence, redelivered ? MESSAGE_REDELIVERED : 0)
     queue.notes.mark()
-    return logSequence
+    return parts
   }
 
-  /**
-   * As if what the queue has already had been published to it just now: the log sequence that must be durable, or 0, and how many
-   * mirrored queues there are to await.
-   */
-  standing(queue: LocalQueue, persistent: boolean): readonly [number, number] {
-    this.mirroredCount = 0
+  /** A publish of a message that the queue already has. It is safe when everything in the queue is. */
+  repeat(queue: LocalQueue, persistent: boolean): number {
+    this.#logSequence = 0
+    this.#mirroredCount = 0
     this.#only[0] = queue
-    const sequence = this.join(this.#only, 1, persistent, 0)
-    return [sequence, this.mirroredCount]
+    return this.join(this.#only, 1, persistent)
   }
 
-  /**
-   * Likewise of the first `count` of `queues`, beside those that the message has just been published to, of which `sequence` has to be
-   * durable. The sequence of all.
-   */
-  join(queues: readonly LocalQueue[], count: number, persistent: boolean, sequence: number): number {
+  /** Adds the first `count` of `queues`, which already have the message, to the last publish. Returns all its parts. */
+  join(queues: readonly LocalQueue[], count: number, persistent: boolean): number {
     const { appendedSequence, durableSequence } = this.#messageLog
-    let last = sequence
-    this.#joinedFrom = this.mirroredCount
+    let last = this.#logSequence
+    this.#joinedFrom = this.#mirroredCount
     for (let i = 0; i < count; i += 1) {
       const queue = queues[i] as LocalQueue // i < count.
       if (persistent && queue.isDurable && appendedSequence > durableSequence) last = appendedSequence
-      if (queue.mirrors === undefined) continue
-      this.mirrored[this.mirroredCount] = queue
-      this.mirroredCount += 1
+      if (queue.mirrors !== undefined) this.#mirrored[this.#mirroredCount++] = queue
     }
-    if (last > sequence) this.#turn.logDirty()
-    return last
+    if (last > this.#logSequence) this.#turn.logDirty()
+    this.#logSequence = last
+    return this.#mirroredCount + (last > 0 ? 1 : 0)
   }
 
-  /** Tells `tracker`, of the publish just made, once for each of its mirrored queues, when all that are in step have it. */
-  awaitMirrors(tracker: ConfirmParts, seqNo: number): void {
-    for (let i = 0; i < this.mirroredCount; i += 1) {
-      const queue = this.mirrored[i] as LocalQueue // i < mirroredCount.
+  /** Hot. Reports each part of the last publish to `tracker` once that part is safe. */
+  awaitParts(tracker: ConfirmParts, seqNo: number): void {
+    if (this.#logSequence > 0) this.#pending.add(this.#logSequence, tracker, seqNo)
+    for (let i = 0; i < this.#mirroredCount; i += 1) {
+      const queue = this.#mirrored[i] as LocalQueue // i < #mirroredCount.
       queue.mirrors?.await(queue.lastIndex, i < this.#joinedFrom ? tracker : new RepeatedPublish(tracker), seqNo)
     }
   }
@@ -145,14 +155,6 @@ export class LocalPublisher {
   #noteIds(queues: readonly LocalQueue[], count: number): void {
     this.hasId = false
     for (let i = 0; i < count; i += 1) (queues[i] as LocalQueue).admission.noteId() // i < count.
-  }
-
-  #mirror(queue: LocalQueue, mirrors: MirrorLeader, buffer: Buffer, start: number, bytes: number): void {
-    this.mirrored[this.mirroredCount] = queue
-    this.mirroredCount += 1
-    const index = queue.lastIndex
-    const full = mirrors.append(index, buffer, start, start + bytes, this.#producer, this.#sequence)
-    if (full !== undefined) this.#shut(full)
   }
 
   /** Tells `tracker` once the log has synced `sequence`. */

@@ -250,7 +250,7 @@ test('a queue that nobody has used is idle, and says when it is opened what is s
   expect(directory.isIdle(cluster.record('a', uid))).toBe(false)
   queue.statistics((statistics) => {
     const opened = directory.localQueue(uid)
-    expect({ ...(statistics.ok && statistics.value), ...opened?.contents(), ...opened?.pump.waits.facts() }).toEqual(
+    expect({ ...(statistics.ok && statistics.value), ...opened?.contents(), ...opened?.waits.facts() }).toEqual(
       IDLE_STATISTICS,
     )
   })

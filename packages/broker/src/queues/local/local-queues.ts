@@ -3,28 +3,27 @@ import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, fail, type Log, type NodeId, type QueueUid, type Result, type Timers } from '@warren/kernel'
 import { FENCED_DELETIONS, type QueueRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
-import type { DeadLetterDependencies } from '../../dead-letters/letter-writer.ts'
-import { LengthLimits } from '../../limits/length-limits.ts'
+import type { ConfirmParts } from '../../confirm-parts.ts'
 import type { LimitTable } from '../../limits/limit-table.ts'
-import type { TurnTime } from '../../turn-time.ts'
+import { LengthLimits } from '../../limits/owner-lengths.ts'
 import { BindingHistory } from '../../publishing/binding-history.ts'
+import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
+import type { CancelReason, QueueError } from '../../queue-operations.ts'
 import { NodeCounts } from '../../statistics/node-counts.ts'
 import type { Tracer } from '../../tracing/tracer.ts'
 import type { Turn } from '../../turn.ts'
-import type { ConfirmParts } from '../../confirm-parts.ts'
+import type { TurnTime } from '../../turn-time.ts'
 import { DeduplicatingExchanges } from '../deduplication/deduplicating-exchanges.ts'
 import { IdBudget } from '../deduplication/id-budget.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { Replica } from '../mirror/replica.ts'
-import type { CancelReason, QueueError } from '../../queue-operations.ts'
 import type { Room } from './admission.ts'
-import type { DeliveryClaims } from '../delivery-claims.ts'
-import { conditionsOf, deletionResult } from './deletion-result.ts'
 import type { LocalPublisher } from './local-publisher.ts'
 import { LocalQueue, type LocalQueueDependencies } from './local-queue.ts'
-import type { DeletionCause } from './queue-deletion.ts'
-import type { WatchEndings } from './pump/queue-pump.ts'
+import type { WatchEndings } from './pump/machine-host.ts'
 import { QueueTimes, type TimedQueues } from './pump/queue-times.ts'
+import type { DeletionCause } from './queue-deletion.ts'
+import { conditionsOf, deletionResult } from './queue-deletion.ts'
 
 const TREND_MS = 1_000
 
@@ -39,9 +38,10 @@ export interface LocalQueuesOptions {
   readonly log: Log
   /** The mirrors of a queue that has some. */
   readonly lead: (queue: LocalQueue) => MirrorLeader
-  readonly letters: DeadLetterDependencies
+  readonly publishing: PublishingDependencies
   readonly publisher: LocalPublisher
-  readonly claims: DeliveryClaims
+  /** Called for a queue that opens with the messages of an earlier leader. */
+  readonly collectClaims: (queue: LocalQueue) => void
   /** Opens the queue, if it leads here. */
   readonly openQueue: (uid: QueueUid) => LocalQueue | undefined
   readonly watchEndings?: WatchEndings
@@ -55,7 +55,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   readonly timers: Timers
   readonly log: Log
   readonly lead: (queue: LocalQueue) => MirrorLeader
-  readonly letters: DeadLetterDependencies
+  readonly publishing: PublishingDependencies
   readonly times: QueueTimes
   readonly time: TurnTime
   readonly watchEndings: WatchEndings | undefined
@@ -65,7 +65,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   readonly idBudget: IdBudget
   readonly history: BindingHistory
   readonly #publisher: LocalPublisher
-  readonly #claims: DeliveryClaims
+  readonly #collectClaims: (queue: LocalQueue) => void
   readonly #metadata: MetadataAccess
   readonly #opened: (uid: QueueUid) => LocalQueue | undefined
   readonly #queues = new Map<QueueUid, LocalQueue>()
@@ -79,12 +79,12 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
     this.timers = options.timers
     this.log = options.log
     this.lead = options.lead
-    this.letters = options.letters
+    this.publishing = options.publishing
     this.watchEndings = options.watchEndings
     this.tracer = options.tracer
     this.time = options.publisher.time
     this.#publisher = options.publisher
-    this.#claims = options.claims
+    this.#collectClaims = options.collectClaims
     this.times = new QueueTimes(options.clock, options.timers, this)
     this.room = new LengthLimits({ ...options, queues: () => this.all() })
     this.deduplicating = new DeduplicatingExchanges(options.metadata, () => {
@@ -93,7 +93,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
     this.idBudget = new IdBudget(() => this.#idCount(), options.log)
     this.#metadata = options.metadata
     this.#opened = options.openQueue
-    this.history = new BindingHistory(options.letters, options.openQueue)
+    this.history = new BindingHistory(options.publishing, options.openQueue)
     this.#watch()
   }
 
@@ -113,7 +113,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   open(record: QueueRecord, recovered: RecoveredQueue | undefined, replica: Replica | undefined): LocalQueue {
     const queue = new LocalQueue(record, this, recovered, replica)
     this.#queues.set(record.uid, queue)
-    if (recovered !== undefined || replica !== undefined) this.#claims.collect(queue)
+    if (recovered !== undefined || replica !== undefined) this.#collectClaims(queue)
     return queue
   }
 
@@ -195,6 +195,6 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   stop(): void {
     this.#isStopped = true
     this.times.stop()
-    for (const queue of this.#queues.values()) queue.pump.rest()
+    for (const queue of this.#queues.values()) queue.stop()
   }
 }

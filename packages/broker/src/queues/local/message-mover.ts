@@ -5,9 +5,8 @@
 import { ByteWriter, type FieldTable, rewriteContent } from '@warren/codec'
 import type { ExchangeName, LogIndex } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { DeadLetterDependencies } from '../../dead-letters/letter-writer.ts'
-import { InternalPublisher } from '../../publishing/internal-publisher.ts'
-import type { MessageLook, SeenMessage } from './message-peek.ts'
+import { InternalPublisher, type PublishingDependencies } from '../../publishing/internal-publisher.ts'
+import type { MessagePeek, PeekedMessage } from './message-peek.ts'
 
 /** Where one message goes, as a publish would name it. */
 export interface MoveTarget {
@@ -23,15 +22,14 @@ export interface MoveTarget {
 /** `absent`: it neither waits nor rests in the queue; `skipped`: there was no target for it; `refused`: no queue has taken it, or not each one. */
 export type MoveOutcome = 'moved' | 'absent' | 'skipped' | 'refused'
 
-/** As its pump has it. */
 export interface MovingQueue {
   readonly record: QueueRecord
   readonly machine: {
     pull(index: LogIndex): boolean
     settle(index: LogIndex, outcome: 'ack' | 'return', nowMs: number): boolean
   }
-  markIfBusy(): void
-  look(): MessageLook
+  readonly pump: { markIfBusy(): void }
+  peek(): MessagePeek
 }
 
 export interface MoveRequest {
@@ -39,7 +37,7 @@ export interface MoveRequest {
   /** It stays where it is, too. */
   readonly isCopy: boolean
   /** Undefined when it is to stay; `nowhere`: it is dropped. The message may be looked at during the call. */
-  readonly targetOf: (message: SeenMessage) => MoveTarget | 'nowhere' | undefined
+  readonly targetOf: (message: PeekedMessage) => MoveTarget | 'nowhere' | undefined
   /** Once. */
   readonly done: (outcome: MoveOutcome) => void
 }
@@ -54,9 +52,9 @@ export class MessageMover {
   #waiting: MoveRequest[] = []
   #isReading = false
 
-  constructor(queue: MovingQueue, letters: DeadLetterDependencies) {
+  constructor(queue: MovingQueue, publishing: PublishingDependencies) {
     this.#queue = queue
-    this.#publisher = new InternalPublisher({ ...letters, onRoom: () => this.#moveNext() })
+    this.#publisher = new InternalPublisher({ ...publishing, onRoom: () => this.#moveNext() })
   }
 
   /** Whether one more may be asked for now. */
@@ -91,18 +89,18 @@ export class MessageMover {
     const queue = this.#queue
     let isLate = false
     this.#isReading = true
-    queue.look().read(index, (message) => {
+    queue.peek().read(index, (message) => {
       this.#isReading = false
       const target = message === undefined ? undefined : targetOf(message)
       if (message === undefined) done('absent')
       else if (target === undefined) done('skipped')
       else if (!isCopy && !queue.machine.pull(index)) done('absent')
       else if (target === 'nowhere') {
-        if (queue.machine.settle(index, 'ack', 0)) queue.markIfBusy()
+        if (queue.machine.settle(index, 'ack', 0)) queue.pump.markIfBusy()
         done('moved')
       } else
         this.#publish(message, target, (outcome) => {
-          if (!isCopy && queue.machine.settle(index, outcome === 'moved' ? 'ack' : 'return', 0)) queue.markIfBusy()
+          if (!isCopy && queue.machine.settle(index, outcome === 'moved' ? 'ack' : 'return', 0)) queue.pump.markIfBusy()
           done(outcome)
         })
       if (isLate) this.#moveNext()
@@ -111,7 +109,7 @@ export class MessageMover {
   }
 
   #publish(
-    { source, contentStart, contentEnd }: SeenMessage,
+    { source, contentStart, contentEnd }: PeekedMessage,
     target: MoveTarget,
     end: (outcome: MoveOutcome) => void,
   ): void {

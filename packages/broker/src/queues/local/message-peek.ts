@@ -2,10 +2,10 @@
 import { type Clock, headArrival, type LogIndex } from '@warren/kernel'
 import type { HeldMessage, QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { LocalRequest } from './pump/queue-pump.ts'
+import type { LocalRequest } from '../../queue-operations.ts'
 
 /** A message where it lies. `source` holds its content (wire form) during the call that it is given to, no longer. */
-export interface SeenMessage extends Omit<HeldMessage, 'position' | 'deadlineMs' | 'restsUntilMs'> {
+export interface PeekedMessage extends Omit<HeldMessage, 'position' | 'deadlineMs' | 'restsUntilMs'> {
   readonly index: LogIndex
   /** Milliseconds since 1970; so is `expiresMs`, which is undefined for one that does not expire now. */
   readonly arrivedMs: number
@@ -19,7 +19,7 @@ export interface SeenMessage extends Omit<HeldMessage, 'position' | 'deadlineMs'
   readonly contentEnd: number
 }
 
-export class MessageLook {
+export class MessagePeek {
   readonly #machine: QueueMachine<LocalRequest>
   readonly #messageLog: MessageLog
   readonly #clock: Clock
@@ -36,7 +36,7 @@ export class MessageLook {
   }
 
   /** The one way to a message's content for who only looks. `take` is called once, perhaps later; with undefined for one that is not here. */
-  read(index: LogIndex, take: (message: SeenMessage | undefined) => void): void {
+  read(index: LogIndex, take: (message: PeekedMessage | undefined) => void): void {
     const { held, returns } = this.#machine
     const found = held.look(index)
     if (found === undefined || this.#messageLog.damage.has(found.position)) {

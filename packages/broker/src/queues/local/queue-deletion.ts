@@ -6,8 +6,10 @@
  * D2 A proposal without an answer may take effect at any time, and whatever was done with the queue until then would be lost. So it is
  *    repeated until the outcome is known, and nobody uses the queue before. Only who wants it gone whatever is in it is told, and left to it.
  */
-import { fail, type Log, type Result, type Timers } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+
+import type { ProposeOutcome } from '@warren/cluster'
+import { fail, type Log, ok, type Result, type Timers } from '@warren/kernel'
+import type { DeleteQueue, QueueRecord } from '@warren/model'
 import type { DeleteOptions, QueueError } from '../../queue-operations.ts'
 
 const RETRY_MS = 5_000
@@ -24,8 +26,8 @@ type Done = (result: Result<void, QueueError>) => void
 export interface DeletableQueue {
   readonly record: QueueRecord
   readonly isClosed: boolean
-  /** It had consumers, and has none now. */
-  readonly isAbandoned: boolean
+  /** `isAbandoned`: the queue had consumers, and has none now. */
+  readonly machine: { readonly isAbandoned: boolean }
 }
 
 export interface DeletionDependencies {
@@ -114,7 +116,7 @@ export class QueueDeletion {
   /** One that is refused is repeated for as long as nobody consumes. */
   #beginAbandoned(done: () => void): void {
     const queue = this.#queue
-    if (this.isUnderWay || queue.isClosed || !queue.isAbandoned) {
+    if (this.isUnderWay || queue.isClosed || !queue.machine.isAbandoned) {
       done()
       return
     }
@@ -126,4 +128,27 @@ export class QueueDeletion {
     }
     this.begin('unused', () => done(), ended)
   }
+}
+
+/** What the proposal to delete a queue came to. `isGone`: the queue is not here any more. Only what is `unavailable` may still take effect. */
+export function deletionResult(outcome: ProposeOutcome, isGone: boolean): Result<void, QueueError> {
+  if (outcome.ok) {
+    const isDeleted = outcome.value.kind === 'queueDeleted' && outcome.value.changed
+    return isDeleted ? ok(undefined) : fail({ kind: 'notFound' })
+  }
+  const { error } = outcome
+  if (error.kind === 'notFound' || error.kind === 'noSuchVhost') return fail({ kind: 'notFound' })
+  // The proposal was applied before, and its answer was lost: gone is gone.
+  if (error.kind === 'outcomeUnknown' && isGone) return ok(undefined)
+  return fail(error.kind === 'unavailable' ? error : { kind: 'ownerDown' }) // Else it leads elsewhere by now, or is about to.
+}
+
+/** What has to hold still when the deletion takes effect: for what this leader has seen of the queue speaks for its own epoch only. */
+export function conditionsOf(
+  { epoch, settings }: QueueRecord,
+  cause: DeletionCause,
+): Pick<DeleteQueue, 'epoch' | 'unusedMs'> {
+  if (cause === 'wanted') return {}
+  const { expiresMs } = settings
+  return cause === 'expired' && expiresMs !== undefined ? { epoch, unusedMs: expiresMs } : { epoch }
 }

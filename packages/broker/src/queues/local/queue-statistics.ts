@@ -1,54 +1,20 @@
-/** A consumer of a queue that lives here, and what is told of it and of its queue. */
+/** The figures that a local queue reports to clients and operators. */
 import { readContentProperties } from '@warren/codec'
-import type { QueueConsumer, QueueMachine } from '@warren/queue'
+import type { QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { ConsumeOptions, ConsumerFacts, ConsumerHandle, QueueStatistics } from '../../queue-operations.ts'
+import type { LocalRequest, QueueStatistics } from '../../queue-operations.ts'
 import type { QueueWaits } from './pump/message-waits.ts'
-import type { LocalQueue } from './local-queue.ts'
-import type { LocalRequest, QueuePump } from './pump/queue-pump.ts'
+import type { QueuePump } from './pump/queue-pump.ts'
 
-export class LocalConsumer implements ConsumerHandle {
-  readonly #queue: LocalQueue
-  readonly #consumer: QueueConsumer<LocalRequest>
-
-  constructor(queue: LocalQueue, consumer: QueueConsumer<LocalRequest>) {
-    this.#queue = queue
-    this.#consumer = consumer
-  }
-
-  cancel(done: () => void, delaysHandOver = false): void {
-    this.#consumer.delaysHandOver ||= delaysHandOver
-    this.#queue.removeConsumer(this.#consumer, done)
-  }
-
-  handOver(): void {
-    this.#queue.handOver(this.#consumer)
-  }
-
-  /** Its node is out of reach; it may come back as a new one. */
-  lost(): void {
-    this.handOver()
-    this.#queue.removeConsumer(this.#consumer, undefined)
-  }
-
-  deliverNow(): void {
-    this.#queue.deliverNow()
-  }
-
-  creditAvailable(): void {
-    this.#queue.creditAvailable(this.#consumer)
-  }
-
-  /** Nothing is sent ahead here: the sink is asked before each delivery. */
-  widen(): void {}
-}
-
-export function statisticsOf({ machine, contents, blockedLetterCount }: QueuePump): QueueStatistics {
+export function statisticsOf(
+  machine: QueueMachine<LocalRequest>,
+  { contents, blockedDeadLetterCount: blocked }: QueuePump,
+): QueueStatistics {
   return {
     messagesReady: machine.readyCount,
     messagesUnacknowledged: machine.unackedCount,
     messagesDelayed: machine.resting.size,
-    ...(blockedLetterCount === 0 ? {} : { messagesDeadLettered: blockedLetterCount }),
+    ...(blocked === 0 ? {} : { messagesDeadLettered: blocked }),
     ...(machine.groups === undefined ? {} : { messageGroups: machine.groups.groupCount }),
     messageBytesReady: machine.readyBytes + machine.resting.bytes,
     messageBytesUnacknowledged: machine.unackedBytes,
@@ -112,19 +78,4 @@ export function contentsOf(machine: QueueMachine<LocalRequest>, messageLog: Mess
   const properties = readContentProperties(buffer, contentStart)
   const timestamp = properties.ok ? properties.value.timestamp : undefined
   return timestamp === undefined ? counts : { ...counts, headTimestamp: Number(timestamp) }
-}
-
-export function consumerFacts(options: ConsumeOptions, active: boolean): ConsumerFacts {
-  return {
-    consumerTag: options.consumerTag,
-    channelName: options.channelName,
-    connectionId: options.connectionId,
-    user: options.user,
-    noAck: options.noAck,
-    exclusive: options.exclusive,
-    priority: options.priority,
-    prefetch: options.prefetch,
-    arguments: options.arguments,
-    active,
-  }
 }

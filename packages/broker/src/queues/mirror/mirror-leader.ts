@@ -9,12 +9,14 @@
  * L4 What a mirror has told does not count for one that was made anew, or whose node has started anew: each answer names its stream.
  * L5 Of a quorum queue nothing becomes safe while fewer than a majority are in step.
  */
+
 import type { LogIndex, NodeId } from '@warren/kernel'
 import { isBelowMinimum, needsMajority } from '@warren/model'
 import { type IndexRuns, MirrorProgress, type Producer, SettleRanges } from '@warren/queue'
 import type { ConfirmParts } from '../../confirm-parts.ts'
+import { SafeIndex } from '../../pending-parts.ts'
+import { sureNote } from '../deduplication/seen-ids.ts'
 import type { Note } from '../notes/queue-notes.ts'
-import { ackTimeoutMs } from './ack-timeout.ts'
 import {
   KIND_MIRROR_SETTLE,
   writeMirrorMessage,
@@ -25,8 +27,7 @@ import {
 } from '../wire/mirror-codec.ts'
 import { fillSlice, isSyncedByItself } from './mirror-fill.ts'
 import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
-import { SafeIndex } from './safe-index.ts'
-import { SyncSetChanges } from './sync-set-changes.ts'
+import { ackTimeoutMs, SyncSetChanges } from './sync-set-changes.ts'
 
 export class MirrorLeader {
   readonly #queue: MirroredQueue
@@ -121,7 +122,7 @@ export class MirrorLeader {
     const { mirrorsChangedAt } = this.#queue.record
     const numbers = { mirrorsChangedAt, stream: this.#lastStream, wallMs: this.#host.clock.wallMs() }
     const { notes } = this.#queue
-    writeMirrorOpen(lane.writer, this.#queue, numbers, alive, notes.producers.since, notes.all())
+    writeMirrorOpen(lane.writer, this.#queue, numbers, alive, notes.producers.since, notes.all().map(sureNote))
     lane.mark()
   }
 

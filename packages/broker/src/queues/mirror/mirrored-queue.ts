@@ -3,8 +3,8 @@ import type { Clock, Epoch, LogIndex, NodeId, Position, QueueUid, Timers } from 
 import type { Command, QueueRecord } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { BatchWriter } from '../wire/batch-writer.ts'
 import type { QueueNotes } from '../notes/queue-notes.ts'
+import type { BatchWriter } from '../wire/batch-writer.ts'
 
 /** A way to a mirror's node that is open. */
 export interface MirrorLane {

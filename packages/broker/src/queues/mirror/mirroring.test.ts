@@ -4,7 +4,7 @@ import type { Incarnation, NodeId, PolicyName, QueueName, QueueUid, VhostName } 
 import { describe, expect, test } from 'vitest'
 import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
 import { consumeOf, queueDeclare, type Received, type TestClient } from '../../../../amqp/test-support/test-client.ts'
-import { DROPPED_MAX } from '../local/pump/sliced-work.ts'
+import { DROPPED_MAX } from '../../turn.ts'
 
 const vhost = '/' as VhostName
 const PERSISTENT = { properties: { deliveryMode: 2 } } as const

@@ -27,13 +27,13 @@ import type { QueueRecord } from '@warren/model'
 import { DurableMarks, IndexRuns, MESSAGE_LOGGED, MessageTable, ProducerTable, SettleRanges } from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
+import { DROPPED_MAX } from '../../turn.ts'
 import { transientIdKeys } from '../deduplication/seen-ids.ts'
 import { WithheldIds } from '../deduplication/withheld-ids.ts'
-import { DROPPED_MAX } from '../local/pump/sliced-work.ts'
-import { inMirrorTime } from '../local/inherited/adopt-messages.ts'
 import { DELIVERED_NOTE, type Note, QueueNotes, takeProducer } from '../notes/queue-notes.ts'
-import { metaOf, recoveredBatches } from './recover-messages.ts'
+import { inMirrorTime } from '../notes/return-notes.ts'
 import type { MirrorOpen } from '../wire/mirror-codec.ts'
+import { metaOf, recoveredBatches } from './recover-messages.ts'
 
 export interface ReplicaHost {
   readonly nodeId: NodeId

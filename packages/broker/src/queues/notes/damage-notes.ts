@@ -1,6 +1,5 @@
 /** What a queue remembers of messages that were damaged on disk, until an operator lets them go. */
 import type { LogIndex } from '@warren/kernel'
-import type { LocalQueue } from '../local/local-queue.ts'
 import type { QueueNotes } from './queue-notes.ts'
 
 const DAMAGED_NOTE = 'damaged '
@@ -32,7 +31,7 @@ export function lostMessages(notes: QueueNotes): readonly LostMessages[] {
 }
 
 /** Tells mirrors, too. How many messages there were. */
-export function forgetLost(queue: Pick<LocalQueue, 'notes' | 'note'>): number {
+export function forgetLost(queue: { readonly notes: QueueNotes; note(key: string, text: string): void }): number {
   const lost = lostMessages(queue.notes)
   for (const each of lost) queue.note(lostNote(each)[0], '')
   return lost.reduce((sum, { count }) => sum + count, 0)

@@ -6,7 +6,6 @@ import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
 import { type ProducerNote, type ProducerTable, producerKey, producerText, readProducerNote } from '@warren/queue'
 import type { MessageLog, Notes } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
-import { sureNote } from '../deduplication/seen-ids.ts'
 
 /** How far deliveries have come (local/delivery-notes.ts): the epoch of the leader whose word it is, and what `DeliveryReach` reads. */
 export const DELIVERED_NOTE = 'delivered'
@@ -66,7 +65,7 @@ export class QueueNotes implements TurnMember {
 
   /** For a mirror: those of producers too. */
   all(): readonly Note[] {
-    return [...Array.from(this.#texts, sureNote), ...Array.from(this.producers.producers(), noteOf)]
+    return [...this.#texts, ...Array.from(this.producers.producers(), noteOf)]
   }
 
   /** All that the leader has; those that are none of producers replace what was known here. */

@@ -15,12 +15,12 @@ import type { QueueRecord } from '@warren/model'
 import { MESSAGE_REDELIVERED, metaBytes } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
-import { RepeatedPublish } from '../deduplication/repeated-publish.ts'
+import { RepeatedPublish } from '../../confirm-parts.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
 import { PeerServer } from '../peers/server/peer-server.ts'
 import { ProducerIntake } from '../peers/server/producer-intake.ts'
-import type { ResendBuffers } from './resend-buffers.ts'
 import { PRODUCE_LATE, PRODUCE_REDELIVERED } from '../wire/resend-codec.ts'
+import type { ResendBuffers } from './resend-buffers.ts'
 
 /** Before the queue is closed or becomes a replica. `record` is that of the next leader. O(messages held). */
 export function handOn(

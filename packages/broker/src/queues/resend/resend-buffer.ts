@@ -18,10 +18,10 @@ import type { ConfirmParts } from '../../confirm-parts.ts'
 import { FlowGate } from '../../flow-gate.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
-import { KeptPublishes } from './kept-publishes.ts'
 import { ProducerIntake } from '../peers/server/producer-intake.ts'
-import type { ResendBuffers } from './resend-buffers.ts'
 import { PRODUCE_CONFIRMED, PRODUCE_HAD, writeProduce } from '../wire/resend-codec.ts'
+import { KeptPublishes } from './kept-publishes.ts'
+import type { ResendBuffers } from './resend-buffers.ts'
 
 /** Detection takes up to five seconds, a decision and a promotion one; a client that waits longer had better hear of it. */
 const LEADERLESS_MS_MAX = 15_000

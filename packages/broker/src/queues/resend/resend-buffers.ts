@@ -6,8 +6,8 @@ import type { TurnTime } from '../../turn-time.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
-import { ResendBuffer } from './resend-buffer.ts'
 import { readProduced } from '../wire/resend-codec.ts'
+import { ResendBuffer } from './resend-buffer.ts'
 import { SlabPool } from './slab-pool.ts'
 
 /** Kept by all streams; from here on publishers wait. */

@@ -7,6 +7,7 @@
 import { LANE_ROOM_BYTES } from '@warren/cluster'
 import { writeU32, writeU64 } from '@warren/codec'
 import { assert, type Lineage } from '@warren/kernel'
+import type { BatchSlab, BatchSlabs } from './batch-slabs.ts'
 import {
   BATCH_HEADER_BYTES,
   FRAGMENT_HEADER_BYTES,
@@ -17,7 +18,6 @@ import {
   RECORD_BODY_BYTES_MAX,
   RECORD_HEADER_BYTES,
 } from './peer-codec.ts'
-import type { BatchSlab, BatchSlabs } from './batch-slabs.ts'
 
 /** A batch is sent without waiting for the turn's end when it is this large (amortises the cost of a gRPC message). */
 const BATCH_BYTES = 131_072

@@ -22,8 +22,8 @@
 import { ByteReader, ByteWriter, readU32, readU64, writeU32, writeU64 } from '@warren/codec'
 import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
 import { IndexRuns } from '@warren/queue'
-import type { BatchWriter } from './batch-writer.ts'
 import type { Note } from '../notes/queue-notes.ts'
+import type { BatchWriter } from './batch-writer.ts'
 
 export const KIND_MIRROR_NOTE = 31
 export const KIND_MIRROR_OPEN = 32

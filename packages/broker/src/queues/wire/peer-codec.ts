@@ -30,8 +30,7 @@
 import { type ByteReader, type ByteWriter, encodeTable, type FieldTable, readTable } from '@warren/codec'
 import { assertNever, type LogIndex } from '@warren/kernel'
 import type { MachineOutcome } from '@warren/queue'
-import type { Claim } from '../local/consumers/claimed-messages.ts'
-import type { CancelReason, ConsumerFacts, QueueError, QueueStatistics } from '../../queue-operations.ts'
+import type { CancelReason, Claim, ConsumerFacts, QueueError, QueueStatistics } from '../../queue-operations.ts'
 
 /** 2: messages come with their heads. */
 export const PEER_PROTOCOL_VERSION = 2

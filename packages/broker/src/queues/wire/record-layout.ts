@@ -16,8 +16,8 @@ import {
 } from '@warren/codec'
 import { contentStartOf, headBodyBytes, isRecord } from '@warren/kernel'
 import * as mirror from './mirror-codec.ts'
-import * as resend from './resend-codec.ts'
 import * as link from './peer-codec.ts'
+import * as resend from './resend-codec.ts'
 
 /** A request starts with its id (u32) and the queue's uid (u64). */
 const REQUEST_HEADER_BYTES = 12

@@ -4,11 +4,11 @@ import type { Epoch, QueueUid } from '@warren/kernel'
 import { IndexRuns, type Producer, ProducerTable, SettleRanges } from '@warren/queue'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { MIRROR_HEADER_BYTES, readMirrorOpen, writeMirrorOpen } from './mirror-codec.ts'
+import { noteOf, takeProducer } from '../notes/queue-notes.ts'
 import { BatchSlabs } from './batch-slabs.ts'
 import { BatchWriter } from './batch-writer.ts'
+import { MIRROR_HEADER_BYTES, readMirrorOpen, writeMirrorOpen } from './mirror-codec.ts'
 import { BATCH_HEADER_BYTES, RECORD_HEADER_BYTES } from './peer-codec.ts'
-import { noteOf, takeProducer } from '../notes/queue-notes.ts'
 import { PRODUCE_HEADER_BYTES, readProduced, writeProduce, writeProduced } from './resend-codec.ts'
 
 const UID = 7 as QueueUid

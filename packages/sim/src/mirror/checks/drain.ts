@@ -63,7 +63,7 @@ export class Drain {
     const left: string[] = []
     for (const [queue, leader] of this.#queues()) {
       const local = this.#local(queue, leader)
-      const { endings } = local.pump.machine
+      const { endings } = local.machine
       local.forEachHeld(0, (index) => {
         left.push(`${queue.name} ${queue.byIndex.get(index)}${endings.table.has(index) ? ' (leaving)' : ''}`)
       })
@@ -118,7 +118,7 @@ export class Drain {
   #checkDeadlines(queue: QueueLedger, leader: MirrorNode): void {
     const { world, ledger, jumpedMs } = this.#options
     const local = this.#local(queue, leader)
-    const { endings } = local.pump.machine
+    const { endings } = local.machine
     local.forEachHeld(0, (index) => {
       const { copy, expiresByMs } = ledger.entry(queue.uid, queue.byIndex.get(index) ?? '')
       if (endings.table.has(index) || expiresByMs + LATE_MS + jumpedMs() > world.nowMs) return

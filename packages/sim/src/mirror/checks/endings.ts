@@ -191,12 +191,12 @@ function isDead(ending: Ending): ending is DeadEnding {
 }
 
 /** Exactly, where the message goes at once: it has left the queue already. Bytes are not counted, nor what may have waited for a letter. */
-function isOverfull(queue: QueueLedger, { record, readyCount, pump }: PumpedQueue): boolean {
+function isOverfull(queue: QueueLedger, { record, machine }: PumpedQueue): boolean {
   const { messagesMax, messageBytesMax, deadLetterExchange, overflow } = record.settings
   const hasLetters =
     deadLetterExchange !== undefined || isRetaining(record) || queue.lettersSinceMs !== Number.NEGATIVE_INFINITY
   const isExact = messagesMax !== undefined && messageBytesMax === undefined && !hasLetters
   return isExact && overflow === 'drop-head'
-    ? readyCount + pump.machine.resting.size >= messagesMax
+    ? machine.readyCount + machine.resting.size >= messagesMax
     : queue.hasHadLengthLimit
 }

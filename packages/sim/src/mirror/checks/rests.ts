@@ -26,7 +26,7 @@ export class Rests {
     const { retry } = settings
     if (queue.kind !== 'local' || retry === undefined || (outcome !== 'requeue' && outcome !== 'release')) return
     if (retry.type !== 'all' && (retry.type === 'failed') !== (outcome === 'requeue')) return
-    const { machine } = queue.pump
+    const { machine } = queue
     if (machine.held.look(index)?.state !== 'unacked') return
     const before = machine.returns.of(index)
     const { firstMs, longestMs, multiplier } = retry

@@ -118,11 +118,11 @@ test('what an operator carries elsewhere arrives in order, although some of it c
   const uid = await cluster.declare('q', 'a')
   const target = cluster.handle('a', await cluster.declare('r', 'a'))
   await fill(cluster, cluster.handle('a', uid))
-  const pump = cluster.node('a').directory.localQueue(uid)?.pump
+  const local = cluster.node('a').directory.localQueue(uid)
   const outcomes: string[] = []
-  for (const index of pump?.look().near(0, false, COUNT) ?? []) {
+  for (const index of local?.peek().near(0, false, COUNT) ?? []) {
     const way = { exchange: '' as ExchangeName, routingKey: 'r', extraKeys: [], headers: [] }
-    pump?.mover.move({ index, isCopy: false, targetOf: () => way, done: (outcome) => outcomes.push(outcome) })
+    local?.mover.move({ index, isCopy: false, targetOf: () => way, done: (outcome) => outcomes.push(outcome) })
   }
   await cluster.quiet()
   expect(outcomes).toEqual(names.map(() => 'moved'))
@@ -133,7 +133,7 @@ test('who only looks reads from the disk, too', async () => {
   const cluster = await QueueCluster.paging('a')
   const uid = await cluster.declare('q', 'a')
   await fill(cluster, cluster.handle('a', uid))
-  const look = cluster.node('a').directory.localQueue(uid)?.pump.look()
+  const look = cluster.node('a').directory.localQueue(uid)?.peek()
   const seen: (string | undefined)[] = []
   for (const index of look?.near(0, false, COUNT) ?? []) {
     look?.read(index, (message) => {
@@ -150,7 +150,7 @@ test('a queue tells about how many of its messages are only on disk, and another
   await fill(cluster, cluster.handle('a', deep))
   cluster.publish('a', [cluster.handle('a', fresh)], 'new')
   const { directory, messageLog } = cluster.node('a')
-  const [told = 0, other] = [deep, fresh].map((uid) => directory.localQueue(uid)?.pump.waits.facts().messagesPagedOut)
+  const [told = 0, other] = [deep, fresh].map((uid) => directory.localQueue(uid)?.waits.facts().messagesPagedOut)
   expect(messageLog.paging.awayMessages).toBeGreaterThan(COUNT / 2)
   expect(Math.abs(told - messageLog.paging.awayMessages)).toBeLessThan(COUNT / 20)
   expect(other).toBeUndefined()

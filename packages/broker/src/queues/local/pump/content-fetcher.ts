@@ -4,7 +4,7 @@
  */
 import type { QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { LocalRequest } from './queue-pump.ts'
+import type { LocalRequest } from '../../../queue-operations.ts'
 
 export class ContentFetcher {
   readonly #machine: QueueMachine<LocalRequest>

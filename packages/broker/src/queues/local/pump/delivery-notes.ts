@@ -14,13 +14,14 @@
  * with mirrors: there everything counts as seen.
  */
 import type { Clock, LogIndex, Timers } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
 import type { QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { Turn } from '../../../turn.ts'
 import type { ConfirmParts } from '../../../confirm-parts.ts'
+import type { LocalRequest } from '../../../queue-operations.ts'
+import type { Turn } from '../../../turn.ts'
 import { DELIVERED_NOTE } from '../../notes/queue-notes.ts'
-import { orderWord } from '../inherited/order-word.ts'
-import type { LocalRequest, PumpedQueue } from './queue-pump.ts'
+import type { PumpedQueue } from './pumped-queue.ts'
 
 /** Deliveries that are further apart than this are each told exactly. */
 const REST_MS = 10
@@ -38,6 +39,11 @@ export interface NotedDependencies {
   awaitDurable(sequence: number, tracker: ConfirmParts, seqNo: number): void
 }
 
+interface NotedPump {
+  readonly contents: { readonly waitingCount: number }
+  mark(): void
+}
+
 interface Extension {
   readonly index: number
   readonly priority: number
@@ -46,6 +52,7 @@ interface Extension {
 export class DeliveryNotes implements ConfirmParts {
   readonly #queue: PumpedQueue
   readonly #machine: QueueMachine<LocalRequest>
+  readonly #pump: NotedPump
   readonly #dependencies: NotedDependencies
   /** Without the epoch; undefined when there is no note. */
   #told: string | undefined = undefined
@@ -68,9 +75,10 @@ export class DeliveryNotes implements ConfirmParts {
   #isDoubtful = false
   #isClosed = false
 
-  constructor(queue: PumpedQueue, machine: QueueMachine<LocalRequest>, dependencies: NotedDependencies) {
+  constructor(queue: PumpedQueue, pump: NotedPump, dependencies: NotedDependencies) {
     this.#queue = queue
-    this.#machine = machine
+    this.#machine = queue.machine
+    this.#pump = pump
     this.#dependencies = dependencies
   }
 
@@ -85,7 +93,7 @@ export class DeliveryNotes implements ConfirmParts {
 
   /** What may go out is still on its way from the disk. */
   get #isForGets(): boolean {
-    return this.#queue.pump.contents.waitingCount > 0
+    return this.#pump.contents.waitingCount > 0
   }
 
   /** Hot. Something unseen waits, and there is no note; or there is one, and nothing waits. */
@@ -200,7 +208,7 @@ export class DeliveryNotes implements ConfirmParts {
     else reach.limitTo(this.#extension.index, this.#extension.priority)
     this.#isDoubtful = false
     this.#hasExtended = true
-    this.#dependencies.turn.queueDirty(this.#queue.pump)
+    this.#pump.mark()
   }
 
   /** The queue is led here no more. */
@@ -217,7 +225,7 @@ export class DeliveryNotes implements ConfirmParts {
   #extend(wanted: number, nowMs: number): void {
     const machine = this.#machine
     this.#setAhead(nowMs)
-    const count = wanted + this.#getsWaiting + this.#queue.pump.contents.waitingCount + this.#ahead
+    const count = wanted + this.#getsWaiting + this.#pump.contents.waitingCount + this.#ahead
     const isAll = machine.freshCount <= count
     const extension = { index: this.#indexAfter(count), priority: machine.firstPriority }
     this.#extension = isAll ? undefined : extension
@@ -328,4 +336,14 @@ export class DeliveryNotes implements ConfirmParts {
     const { reach, firstIndex, firstPriority } = this.#machine
     return (Math.max(firstIndex - 1, reach.reached(firstPriority)) + count) as LogIndex
   }
+}
+
+function orderWord({ former }: QueueRecord): string {
+  const { reorderedAt = 0 } = former ?? {}
+  return reorderedAt === 0 ? '' : ` @${reorderedAt}`
+}
+
+/** `text` of the note, if it is about the order that the queue has now. */
+export function ofThisOrder(text: string | undefined, record: QueueRecord): string | undefined {
+  return text?.endsWith(orderWord(record)) === true ? text : undefined
 }

@@ -1,9 +1,18 @@
-/** What the order of a queue goes by: its settings, and what heads and headers of its messages say. */
+/** Translates a queue's settings into the order and the rules of its machine. */
+
+import { contentRoutingKey, fieldToPlain, readContentHeaders, tableLookup } from '@warren/codec'
 import type { Position } from '@warren/kernel'
-import { isOwnQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
-import type { OrderOptions } from '@warren/queue'
+import {
+  GROUPS_BY_ROUTING_KEY,
+  hashText,
+  isOwnQueue,
+  isRetaining,
+  QUEUE_TYPES,
+  type QueueRecord,
+  type QueueSettings,
+} from '@warren/model'
+import type { OrderOptions, QueueRules } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import { groupBy } from './message-group.ts'
 
 /** The key of the note that a quorum queue has had high-priority messages: only then are heads read when it opens. */
 export const PRIORITIES_NOTE = 'priorities'
@@ -25,4 +34,36 @@ export function priorityIn(messageLog: MessageLog): (position: number) => number
     messageLog.readHead(position as Position) // The queue holds it.
     return messageLog.head.priority
   }
+}
+
+/** 0 for a message without the header. Two texts have the same number once in four thousand million times: then they are one group. */
+function groupBy(header: string, messageLog: MessageLog): (position: number) => number {
+  return (position) => {
+    messageLog.locate(position as Position)
+    const { buffer, contentStart } = messageLog.located
+    if (header === GROUPS_BY_ROUTING_KEY) return hashText(contentRoutingKey(buffer, contentStart)) + 1
+    const headers = readContentHeaders(buffer, contentStart)
+    const value = headers.ok ? tableLookup(headers.value, header) : undefined
+    if (value === undefined) return 0
+    const plain = fieldToPlain(value)
+    return hashText(typeof plain === 'object' ? JSON.stringify(plain) : String(plain)) + 1
+  }
+}
+
+/** What the queue machine is to do. */
+export function rulesOf(record: QueueRecord): QueueRules {
+  const { settings } = record
+  return {
+    ttlMs: settings.messageTtlMs ?? Number.POSITIVE_INFINITY,
+    messagesMax: settings.messagesMax ?? Number.POSITIVE_INFINITY,
+    bytesMax: settings.messageBytesMax ?? Number.POSITIVE_INFINITY,
+    isRefusing: settings.overflow !== 'drop-head',
+    isDeadLettering: settings.deadLetterExchange !== undefined || isRetaining(record),
+    returnsMax: settings.deliveryLimit ?? (isCounting(settings) ? Number.POSITIVE_INFINITY : undefined),
+    pauses: settings.retry,
+  }
+}
+
+function isCounting({ type, retry }: QueueSettings): boolean {
+  return QUEUE_TYPES[type].countsDeliveries || retry !== undefined
 }

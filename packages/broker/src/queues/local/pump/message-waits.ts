@@ -2,9 +2,9 @@
 import { headArrival } from '@warren/kernel'
 import type { QueueMachine } from '@warren/queue'
 import type { LocatedMessage, MessageLog } from '@warren/storage'
-import type { TurnTime } from '../../../turn-time.ts'
+import type { LocalRequest } from '../../../queue-operations.ts'
 import type { NodeCounts } from '../../../statistics/node-counts.ts'
-import type { LocalRequest } from './queue-pump.ts'
+import type { TurnTime } from '../../../turn-time.ts'
 
 /** Contents leave memory by the chunk, whatever queue they are of: so it is not counted, but looked up for so many, evenly spread. */
 const SAMPLES_MAX = 64

@@ -2,27 +2,23 @@
  * What has gone from a queue, collected over a turn and written to the log as ranges. A settle record may be lost in a crash (then the
  * message comes again, marked redelivered); it is never written before the message it settles.
  */
-import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
+
+import type { LogIndex } from '@warren/kernel'
 import { SettleRanges } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../../../turn.ts'
+import type { PumpedQueue } from './pumped-queue.ts'
 
 /** A settle record counts its ranges in 16 bits; at this many they are written without waiting for the turn's end. */
 const RANGES_MAX = 8192
 
-export interface JournaledQueue {
-  readonly uid: QueueUid
-  readonly epoch: Epoch
-  readonly lastIndex: LogIndex
-}
-
 export class SettleJournal {
-  readonly #queue: JournaledQueue
+  readonly #queue: PumpedQueue
   readonly #messageLog: MessageLog
   readonly #turn: Turn
   readonly #ranges = new SettleRanges()
 
-  constructor(queue: JournaledQueue, messageLog: MessageLog, turn: Turn) {
+  constructor(queue: PumpedQueue, messageLog: MessageLog, turn: Turn) {
     this.#queue = queue
     this.#messageLog = messageLog
     this.#turn = turn
@@ -45,10 +41,5 @@ export class SettleJournal {
     this.#messageLog.appendSettle(uid, epoch, lastIndex, firsts, counts, size)
     this.#ranges.clear()
     this.#turn.logLater() // After a crash what it settles comes again, as it may anyway.
-  }
-
-  /** Nobody will ask. */
-  clear(): void {
-    this.#ranges.clear()
   }
 }

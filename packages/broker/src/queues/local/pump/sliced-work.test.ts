@@ -1,7 +1,8 @@
 import { expect, test, vi } from 'vitest'
 import { consume, QueueCluster, TestSink } from '../../../../test-support/queue-cluster.ts'
+import { DROPPED_MAX } from '../../../turn.ts'
 import type { LocalQueue } from '../local-queue.ts'
-import { DROPPED_MAX, RETURNED_MAX } from './sliced-work.ts'
+import { RETURNED_MAX } from './sliced-work.ts'
 
 test('what comes back by the thousand comes a part in each turn, and whole and in order for everybody', async () => {
   const cluster = await QueueCluster.open('a')

@@ -3,13 +3,13 @@
  * slice of that is done in each turn, so that nobody waits long for the event loop. Until all is done the queue does nothing else, nor tells how
  * much it has: so it is for everybody as if it took no time. The same holds while a new leader asks which messages clients still hold.
  */
+
 import type { Clock, LogIndex } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueMachine } from '@warren/queue'
+import { DROPPED_MAX } from '../../../turn.ts'
 
 /** Deliveries per queue and turn: enough to fill an outbox, few enough that a full queue does not stall its neighbours. */
 export const PUMP_BUDGET = 4096
-/** Let go of in a slice: some milliseconds. */
-export const DROPPED_MAX = 65_536
 /** To put a message back in its place takes as long as to let go of so many. */
 const RETURN_COST = 4
 /** In a slice. */

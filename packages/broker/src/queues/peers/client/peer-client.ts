@@ -41,7 +41,6 @@ import type { MachineOutcome } from '@warren/queue'
 import type { ConfirmParts } from '../../../confirm-parts.ts'
 import { FlowGate } from '../../../flow-gate.ts'
 import type { ConsumeOptions, QueueError } from '../../../queue-operations.ts'
-import { RemotePublishes } from './remote-publishes.ts'
 import { type OutgoingSettles, writeRecord } from '../../wire/outgoing-settles.ts'
 import {
   KIND_CANCEL,
@@ -63,15 +62,10 @@ import {
   writeConsume,
 } from '../../wire/peer-codec.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
+import { AnsweredRequest, GetRequest, PeerRequests, type PendingRequest, REQUEST_TIMEOUT_MS } from './peer-requests.ts'
 import { PeerSettles } from './peer-settles.ts'
 import { type ConsumeDone, type ConsumerPeer, type LocatesReplicated, RemoteConsumer } from './remote-consumer.ts'
-import {
-  AnsweredRequest,
-  GetRequest,
-  PeerRequests,
-  type PendingRequest,
-  REQUEST_TIMEOUT_MS,
-} from './peer-requests.ts'
+import { RemotePublishes } from './remote-publishes.ts'
 
 /** A publish beyond this fails: its publisher reads on although the gate is shut, or there are very many of them. */
 const WAITING_BYTES_MAX = 134_217_728

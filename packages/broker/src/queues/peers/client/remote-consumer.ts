@@ -8,7 +8,13 @@
 import { readU32, readU64 } from '@warren/codec'
 import { fail, type LogIndex, type QueueUid, type Result } from '@warren/kernel'
 import type { LocatedMessage } from '@warren/storage'
-import type { CancelReason, ConsumeOptions, ConsumerHandle, ConsumerSink, QueueError } from '../../../queue-operations.ts'
+import type {
+  CancelReason,
+  ConsumeOptions,
+  ConsumerHandle,
+  ConsumerSink,
+  QueueError,
+} from '../../../queue-operations.ts'
 import type { OutgoingSettles } from '../../wire/outgoing-settles.ts'
 import { DELIVER_FROM_REPLICA, DELIVER_HEADER_BYTES, DELIVER_REDELIVERED } from '../../wire/peer-codec.ts'
 

@@ -5,9 +5,8 @@
  */
 import { writeU32, writeU64 } from '@warren/codec'
 import type { LogIndex } from '@warren/kernel'
-import type { LocalConsumer } from '../../local/queue-statistics.ts'
 import type { CancelReason, ConsumerSink } from '../../../queue-operations.ts'
-import type { HeldMessages } from './held-messages.ts'
+import type { LocalConsumer } from '../../local/consumer-registry.ts'
 import {
   type ConsumeRecord,
   DELIVER_FROM_REPLICA,
@@ -17,6 +16,7 @@ import {
 } from '../../wire/peer-codec.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
 import { isCreditedWhenTaken, WINDOW_BYTES, WINDOW_MESSAGES } from '../client/remote-consumer.ts'
+import type { HeldMessages } from './held-messages.ts'
 
 export interface PeerConsumerOptions {
   readonly record: ConsumeRecord
@@ -63,14 +63,20 @@ export class PeerConsumer implements ConsumerSink {
   }
 
   /** Hot. */
-  deliver(index: LogIndex, redelivered: boolean, source: Buffer, contentStart: number, contentEnd: number): void {
+  deliver(
+    index: LogIndex,
+    redelivered: boolean,
+    source: Buffer,
+    contentStart: number,
+    contentEnd: number,
+    isAsStored = false,
+  ): void {
     const bytes = contentEnd - contentStart
     this.#messages -= 1
     this.#bytes -= bytes
     this.held.add(index, this.id)
     // A mirror got it on this lane before; then it need not come twice.
-    const { queue } = this.held
-    const isThere = queue.pump.deliversAsStored && queue.mirrors?.isAt(this.#lane.peer, index) === true
+    const isThere = isAsStored && this.held.queue.mirrors?.isAt(this.#lane.peer, index) === true
     const writer = this.#lane.writer
     writer.begin(KIND_DELIVER, DELIVER_HEADER_BYTES + (isThere ? 4 : bytes))
     const at = writer.offset

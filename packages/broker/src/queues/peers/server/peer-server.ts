@@ -22,19 +22,15 @@
  * When this node's log falls behind, the peer is told to stop its publishers, and to go on when the gate opens.
  */
 import { ByteReader, readU16, readU32, readU64 } from '@warren/codec'
-import { type LogIndex, MessageRef, type QueueUid, type Result } from '@warren/kernel'
+import { type LogIndex, MessageRef, type NodeId, type QueueUid, type Result } from '@warren/kernel'
 import { SettleRanges } from '@warren/queue'
 import type { ConfirmParts } from '../../../confirm-parts.ts'
 import type { GateWaiter } from '../../../flow-gate.ts'
+import type { CancelReason, Claim, GotMessage, QueueError } from '../../../queue-operations.ts'
 import { isWritten } from '../../local/admission.ts'
-import type { DeliveryClaims } from '../../delivery-claims.ts'
-import type { LocalConsumer } from '../../local/queue-statistics.ts'
+import type { LocalConsumer } from '../../local/consumer-registry.ts'
 import type { LocalPublisher } from '../../local/local-publisher.ts'
 import type { LocalQueue } from '../../local/local-queue.ts'
-import { PublishParts } from './publish-parts.ts'
-import type { CancelReason, GotMessage, QueueError } from '../../../queue-operations.ts'
-import { HeldMessages } from './held-messages.ts'
-import { takeSettles } from '../incoming-settles.ts'
 import { writeCancelled, writeSettled } from '../../wire/outgoing-settles.ts'
 import {
   DELETE_IF_EMPTY,
@@ -59,13 +55,18 @@ import {
   writeConsumerFacts,
   writeStatistics,
 } from '../../wire/peer-codec.ts'
-import { PeerConsumer } from './peer-consumer.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
+import { HeldMessages, takeSettles } from './held-messages.ts'
+import { PeerConsumer } from './peer-consumer.ts'
 import { PeerReplies } from './peer-replies.ts'
+import { PublishParts } from './publish-parts.ts'
 
 /** The queues that this node owns. */
 export interface OwnedQueues {
-  readonly claims: Pick<DeliveryClaims, 'answer' | 'sessionEnded'>
+  readonly claims: {
+    answer(uid: QueueUid, epoch: number): readonly Claim[] | undefined
+    sessionEnded(queue: LocalQueue, node: NodeId, indexes: Float64Array): void
+  }
   localQueue(uid: QueueUid): LocalQueue | undefined
   isKnown(uid: QueueUid): boolean
   /** The queue was declared by a command that has not been applied here. */
@@ -211,12 +212,11 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     }
     if (isAway && isAnswered) count = 0 // It will come again: see MessageDispatcher.
     const publisher = this.#publisher
-    let logSequence = count === 0 ? 0 : publisher.publish(this.#targets, count, message)
-    if (count === 0) publisher.mirroredCount = 0
-    if (hadCount > 0) logSequence = publisher.join(this.#had, hadCount, message.isPersistent, logSequence)
+    let parts = publisher.publish(this.#targets, count, message)
+    if (hadCount > 0) parts = publisher.join(this.#had, hadCount, message.isPersistent)
     message.letGo()
     if (isAnswered && (isRefused || isAway)) this.partFailed(sequence)
-    else if (isAnswered) this.#parts.await(this, sequence, publisher, logSequence, publisher.mirroredCount)
+    else if (isAnswered) this.#parts.await(this, sequence, publisher, parts)
     this.considerFlow()
     return true
   }
@@ -315,7 +315,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       onCancelled: (gone, reason) => this.#consumerCancelled(gone, reason),
     })
     // Held here until the peer's client has it, no_ack or not: see remote-consumer.ts.
-    const added = queue.addConsumer({ ...record, sink: consumer }, false)
+    const added = queue.consumerRegistry.add({ ...record, sink: consumer }, false)
     if (!added.ok) {
       this.#answers.status(id, added.error)
       return

@@ -12,8 +12,8 @@ import { SettleRanges } from '@warren/queue'
 import type { LocalPublisher } from '../../local/local-publisher.ts'
 import type { LocalQueue } from '../../local/local-queue.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
-import { ProducerIntake } from './producer-intake.ts'
 import { PRODUCE_HAD, PRODUCE_HEADER_BYTES, PRODUCE_ORIGIN_BYTES, writeProduced } from '../../wire/resend-codec.ts'
+import { ProducerIntake } from './producer-intake.ts'
 
 /** The queues that lead here, and those who publish to them. */
 export interface LedQueues {

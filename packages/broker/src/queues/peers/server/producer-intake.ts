@@ -8,8 +8,8 @@ import type { ConfirmParts } from '../../../confirm-parts.ts'
 import { isWritten } from '../../local/admission.ts'
 import type { LocalPublisher } from '../../local/local-publisher.ts'
 import type { LocalQueue } from '../../local/local-queue.ts'
-import { PublishParts } from './publish-parts.ts'
 import { PRODUCE_CONFIRMED, PRODUCE_HAD, PRODUCE_LATE, PRODUCE_REDELIVERED } from '../../wire/resend-codec.ts'
+import { PublishParts } from './publish-parts.ts'
 
 export interface ProducerIntakeOptions {
   readonly queue: LocalQueue
@@ -41,14 +41,14 @@ export class ProducerIntake implements ConfirmParts {
     const fate = this.#fateOf(sequence, firstEpoch, flags, origin)
     if (fate === 'taken') {
       this.#producer.take(sequence, isPersistent && queue.isDurable)
-      this.#parts.await(this, sequence, this.#publisher, ...this.#publisher.standing(queue, isPersistent))
+      this.#parts.await(this, sequence, this.#publisher, this.#publisher.repeat(queue, isPersistent))
       return
     }
     const isLate = (flags & PRODUCE_LATE) !== 0 // hand-on.ts, H3
     const isConfirmed = (flags & PRODUCE_CONFIRMED) !== 0
     const admittance = fate === 'unknown' || isLate ? 'refused' : queue.admit(message, isConfirmed)
     if (admittance === 'duplicate') {
-      this.#parts.await(this, sequence, this.#publisher, ...this.#publisher.standing(queue, isPersistent))
+      this.#parts.await(this, sequence, this.#publisher, this.#publisher.repeat(queue, isPersistent))
       return
     }
     if (admittance !== 'taken') this.#answer(sequence, true)
@@ -58,8 +58,8 @@ export class ProducerIntake implements ConfirmParts {
     const isHad = (flags & PRODUCE_HAD) !== 0
     const wasDelivered = isHad ? (flags & PRODUCE_REDELIVERED) !== 0 : firstEpoch < queue.epoch
     const producer = this.#producer
-    const logSequence = publisher.produce(queue, producer, sequence, message, wasDelivered)
-    if (admittance === 'taken') this.#parts.await(this, sequence, publisher, logSequence, publisher.mirroredCount)
+    const parts = publisher.produce(queue, producer, sequence, message, wasDelivered)
+    if (admittance === 'taken') this.#parts.await(this, sequence, publisher, parts)
   }
 
   #fateOf(sequence: number, firstEpoch: number, flags: number, origin: number): SequenceFate {

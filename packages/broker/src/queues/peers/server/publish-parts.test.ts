@@ -4,7 +4,7 @@ import type { LocalPublisher } from '../../local/local-publisher.ts'
 import { PublishParts } from './publish-parts.ts'
 
 const NOBODY: ConfirmParts = { expect() {}, partDone() {}, partFailed() {} }
-const PUBLISHER = { awaitDurable() {}, awaitMirrors() {} } as unknown as LocalPublisher
+const PUBLISHER = { awaitParts() {} } as unknown as LocalPublisher
 
 /** The answer to each of the parts, of which there are three; then a publish of one part under the same number. */
 test.each([
@@ -15,7 +15,7 @@ test.each([
   ['fff', [true, false, false]],
 ])('parts that are done or fail (%s) give one answer, and leave nothing behind', (parts, answers) => {
   const publishes = new PublishParts()
-  publishes.await(NOBODY, 7, PUBLISHER, 1, 2)
+  publishes.await(NOBODY, 7, PUBLISHER, 3)
   const seen = [...parts].map((part) => (part === 'd' ? publishes.done(7) : publishes.failed(7)))
   expect(seen).toEqual(answers)
   expect(publishes.done(7)).toBe(true)

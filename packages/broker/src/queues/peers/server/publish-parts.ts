@@ -8,18 +8,10 @@ export class PublishParts {
   readonly #left = new NumberMap()
 
   /** `tracker` hears of each part of the publish that `publisher` has just made, when the log and the mirrors have it. */
-  await(
-    tracker: ConfirmParts,
-    sequence: number,
-    publisher: LocalPublisher,
-    logSequence: number,
-    mirrored: number,
-  ): void {
-    const parts = (logSequence > 0 ? 1 : 0) + mirrored
-    if (parts === 0) tracker.partDone(sequence)
+  await(tracker: ConfirmParts, sequence: number, publisher: LocalPublisher, parts: number): void {
     if (parts > 1) this.#left.set(sequence, parts)
-    if (logSequence > 0) publisher.awaitDurable(logSequence, tracker, sequence)
-    if (mirrored > 0) publisher.awaitMirrors(tracker, sequence)
+    if (parts === 0) tracker.partDone(sequence)
+    else publisher.awaitParts(tracker, sequence)
   }
 
   /** Hot. Whether that was the last part, and none has failed. */

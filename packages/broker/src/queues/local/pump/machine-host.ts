@@ -1,0 +1,127 @@
+/**
+ * Carries out the queue machine's decisions about single messages: passes a message to its consumer, records a requeue,
+ * and removes a finished message from the log and the mirrors. `QueuePump` decides when the machine runs.
+ */
+import { ByteWriter } from '@warren/codec'
+import type { Clock, LogIndex, Position } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import { type Ending, type QueueConsumer, type QueueHost, QueueMachine } from '@warren/queue'
+import type { LocatedMessage } from '@warren/storage'
+import { writeWithDeliveryCount } from '../../../dead-letters/delivery-count.ts'
+import type { LocalRequest } from '../../../queue-operations.ts'
+import { QueueTraces } from '../../../tracing/queue-traces.ts'
+import type { Tracer } from '../../../tracing/tracer.ts'
+import type { Turn } from '../../../turn.ts'
+import { returnsNote, returnsText } from '../../notes/return-notes.ts'
+import { orderOf, rulesOf } from './message-order.ts'
+import { MessageWaits, type WaitDependencies } from './message-waits.ts'
+import type { PumpedQueue } from './pumped-queue.ts'
+import { SettleJournal } from './settle-journal.ts'
+
+export interface HostDependencies extends WaitDependencies {
+  readonly turn: Turn
+  readonly clock: Clock
+  readonly watchEndings?: WatchEndings | undefined
+  /** Undefined if spans are not exported. */
+  readonly tracer?: Tracer | undefined
+}
+
+/** For the simulator's checks: a message has left its queue for good. `position` is valid during the call. */
+export type WatchEndings = (queue: PumpedQueue, index: LogIndex, position: Position, ending: Ending) => void
+
+/**
+ * Why the queue is closed on this node. `deleted`: pending dead letters are still published, unless the node fails.
+ * `demoted`: the messages now belong to a replica on this node. `moved`: they live on other nodes only.
+ */
+export type QueueEnd = 'deleted' | 'demoted' | 'moved'
+
+type Content = Omit<LocatedMessage, 'recordStart'>
+
+export class MachineHost implements QueueHost<LocalRequest> {
+  readonly machine: QueueMachine<LocalRequest>
+  readonly waits: MessageWaits
+  readonly settled: SettleJournal
+  /** Defined while the queue is traced. */
+  traces: QueueTraces | undefined = undefined
+  /** Undefined while the queue is open. */
+  end: QueueEnd | undefined = undefined
+  readonly #queue: PumpedQueue
+  readonly #dependencies: HostDependencies
+
+  constructor(queue: PumpedQueue, dependencies: HostDependencies) {
+    const { messageLog, turn } = dependencies
+    this.#queue = queue
+    this.#dependencies = dependencies
+    this.settled = new SettleJournal(queue, messageLog, turn)
+    this.machine = new QueueMachine({ host: this, contents: messageLog, ...orderOf(queue.record, messageLog) })
+    this.waits = new MessageWaits(this.machine, dependencies)
+  }
+
+  get record(): QueueRecord {
+    return this.#queue.record
+  }
+
+  /** Applies the settings of `record`. */
+  obey(record: QueueRecord): void {
+    this.machine.obey(rulesOf(record))
+    const { tracer, messageLog } = this.#dependencies
+    const isTraced = tracer !== undefined && record.settings.traceSamplingRate !== undefined
+    if (isTraced === (this.traces !== undefined)) return
+    this.traces?.close('not traced any more')
+    this.traces = isTraced ? new QueueTraces(tracer, this, messageLog) : undefined
+    this.machine.deliverer = this.traces ?? this
+  }
+
+  /** Hot. */
+  deliver(consumer: QueueConsumer<LocalRequest>, index: LogIndex, position: Position, redelivered: boolean): void {
+    const content = this.locate(index, position, redelivered, false)
+    const isAsStored = content === this.#dependencies.messageLog.located
+    consumer.sink.deliver(index, redelivered, content.buffer, content.contentStart, content.contentEnd, isAsStored)
+  }
+
+  /**
+   * Hot. The content as a client receives it, valid until the next call. It has the header `x-delivery-count` if the
+   * queue has counted a requeue, or if `alwaysCounts` is set.
+   */
+  locate(index: LogIndex, position: Position, redelivered: boolean, alwaysCounts: boolean): Content {
+    const { messageLog } = this.#dependencies
+    messageLog.locate(position)
+    const { located } = messageLog
+    if (!redelivered) this.waits.ended(located)
+    const returns = redelivered ? this.machine.returns.of(index) : 0
+    if (returns === 0 && !alwaysCounts) return located
+    const counted = new ByteWriter()
+    writeWithDeliveryCount(located.buffer, located.contentStart, located.contentEnd, returns, counted)
+    return { buffer: counted.buffer, contentStart: 0, contentEnd: counted.length }
+  }
+
+  /** Hot. */
+  gone(index: LogIndex, position: Position, logged: boolean, ending: Ending): void {
+    const { counts, messageLog, watchEndings } = this.#dependencies
+    if (ending !== 'acknowledged') counts.ended(this.record.settings.type, ending, this.machine.endings.isDeadLettering)
+    if (this.end === undefined || this.end === 'deleted') {
+      this.traces?.ended(index, position, ending)
+      watchEndings?.(this.#queue, index, position, ending)
+    }
+    if (this.end === undefined) {
+      this.#queue.mirrors?.settled(index)
+      if (logged) this.settled.add(index)
+    }
+    if (this.end !== 'demoted') messageLog.release(position)
+  }
+
+  returned(index: LogIndex, returns: number, delayMs: number): void {
+    if (this.end !== undefined) return
+    const untilMs = delayMs === 0 ? 0 : this.#dependencies.clock.wallMs() + delayMs
+    const group = this.machine.groups?.keyOf(index) ?? 0
+    this.#queue.note(returnsNote(index), returns === 0 ? '' : returnsText(returns, untilMs, group))
+  }
+
+  close(end: QueueEnd): void {
+    // The queue may return to this node, and must not recover its present messages from the log then.
+    if (end === 'moved') this.machine.held.tellAll((index) => this.settled.add(index))
+    if (end !== 'deleted') this.settled.write()
+    this.end = end
+    this.traces?.close(end)
+  }
+}

@@ -1,0 +1,55 @@
+/** The notes that record how often a message has been requeued, and when its retry delay ends. */
+import type { LogIndex } from '@warren/kernel'
+import type { QueueMachine } from '@warren/queue'
+import type { LocalRequest } from '../../queue-operations.ts'
+import type { TurnTime } from '../../turn-time.ts'
+import type { Note, QueueNotes } from './queue-notes.ts'
+
+const RETURNS_NOTE = 'returns '
+
+/** The key of the note that tells how often the message has come back. */
+export function returnsNote(index: LogIndex): string {
+  return RETURNS_NOTE + index
+}
+
+/** What it says: how often, and of a message that rests until when (ms since 1970), and its group (0 for none). */
+export function returnsText(returns: number, untilMs: number, group: number): string {
+  return untilMs === 0 ? String(returns) : `${returns} ${Math.ceil(untilMs)} ${group}`
+}
+
+/** The leader's note for a mirror whose clock is `aheadMs` ahead: a retry delay ends at the same moment on both. */
+export function inMirrorTime(note: Note, aheadMs: number): Note {
+  const [key, text] = note
+  if (aheadMs === 0 || !key.startsWith(RETURNS_NOTE)) return note
+  const [returns = 0, untilMs = 0, group = 0] = text.split(' ').map(Number)
+  return untilMs === 0 ? note : [key, returnsText(returns, untilMs + aheadMs, group)]
+}
+
+/** Those that have come back, or that another leader had handed out before this queue got them. */
+export function seenOf(notes: QueueNotes): ReadonlySet<number> {
+  return new Set(notes.startingWith(RETURNS_NOTE).map(([key]) => Number(key.slice(RETURNS_NOTE.length))))
+}
+
+/**
+ * How often messages that are here have come back; the notes of others are forgotten. Those that rested go on with that, by the clocks of those
+ * who had them: no longer than the queue lets any rest.
+ */
+export function recallReturns(machine: QueueMachine<LocalRequest>, notes: QueueNotes, time: TurnTime): void {
+  const { nowMs, wallMs } = time
+  for (const [key, text] of notes.startingWith(RETURNS_NOTE)) {
+    const index = Number(key.slice(RETURNS_NOTE.length)) as LogIndex
+    if (!machine.held.has(index)) {
+      notes.set(key, '')
+      continue
+    }
+    const [returns = 0, untilMs = 0, group = 0] = text.split(' ').map(Number)
+    machine.returns.recall(index, returns)
+    // It was waiting to be dead-lettered. Without a target it stays, because a policy may only now have lowered the limit.
+    if (returns > (machine.returns.max ?? returns) && machine.endings.isDeadLettering && machine.pull(index)) {
+      machine.settle(index, 'requeue', nowMs)
+      continue
+    }
+    const restMs = Math.min(untilMs - wallMs, machine.returns.longestMs)
+    if (restMs > 0) machine.restOn(index, nowMs + restMs, group)
+  }
+}
