@@ -2,7 +2,6 @@
 import { QUEUE_TYPE_NAMES, type QueueRecord, type QueueType } from '@warren/model'
 import type { NodeControl, NodeTotals, ScrapedFacts } from '@warren/operations'
 import { familyLines, type Labels, labelText, type MetricType, type Sample } from './exposition.ts'
-import { QUEUE_TYPES } from './queue-types.ts'
 
 /** RabbitMQ's values for the state of a peer. */
 const [PEER_PENDING, PEER_UP] = [1, 3]
@@ -16,6 +15,10 @@ const DEAD_LETTER_REASONS = [
 
 type Family = readonly [name: string, type: MetricType, help: string]
 
+export function queueTypeLabel(type: QueueType): string {
+  return `rabbit_${type}_queue`
+}
+
 export function* clusterLines(prefix: string, { raft, peers }: ScrapedFacts): Iterable<string> {
   yield* one(prefix, ['raft_term_total', 'counter', 'Current Raft term number'], raft.term)
   yield* one(prefix, ['raft_log_commit_index', 'gauge', 'Raft log commit index'], raft.commitIndex)
@@ -24,11 +27,7 @@ export function* clusterLines(prefix: string, { raft, peers }: ScrapedFacts): It
   yield* one(prefix, ['raft_log_snapshot_index', 'gauge', 'Raft log snapshot index'], raft.snapshotIndex)
   const latency: Family = ['raft_entry_commit_latency_seconds', 'gauge', 'Time taken for a log entry to be committed']
   yield* one(prefix, latency, raft.commitLatencyMs / 1000)
-  const unreachable: Family = [
-    'unreachable_cluster_peers_count',
-    'gauge',
-    'Number of peers that this node cannot reach',
-  ]
+  const unreachable: Family = ['unreachable_cluster_peers_count', 'gauge', 'Peers that this node cannot reach']
   yield* one(prefix, unreachable, peers.filter(({ reachable }) => !reachable).length)
   const states = peers.map(({ name, reachable }) => sample({ peer: name }, reachable ? PEER_UP : PEER_PENDING))
   yield* lines(
@@ -50,7 +49,7 @@ export function* queueInfoLines(
       const isLed = leader === node.id
       if (!isLed && !(settings.type === 'quorum' && mirrors.includes(node.id))) continue
       if (vhosts.length > 0 && !vhosts.includes(vhost)) continue
-      const queue_type = QUEUE_TYPES[settings.type]
+      const queue_type = queueTypeLabel(settings.type)
       yield sample({ vhost, queue: name, queue_type, membership: isLed ? 'leader' : 'follower' }, 1)
     }
   }
@@ -69,7 +68,7 @@ export function* loginLines(prefix: string, { logins }: Pick<NodeTotals, 'logins
 
 export function* deadLetterLines(prefix: string, { deadLettered, dropped }: ScrapedFacts): Iterable<string> {
   const counted = (type: QueueType, strategy: string, value: number) =>
-    sample({ queue_type: QUEUE_TYPES[type], dead_letter_strategy: strategy }, value)
+    sample({ queue_type: queueTypeLabel(type), dead_letter_strategy: strategy }, value)
   for (const [reason, name, why] of DEAD_LETTER_REASONS) {
     const family: Family = [
       `global_messages_dead_lettered_${name}_total`,

@@ -15,6 +15,16 @@ export interface Metric<Subject> {
   readonly count?: (subject: Subject) => number
 }
 
+export type Subjects<Subject> = readonly { readonly labels: string; readonly subject: Subject }[]
+
+/** Declares metrics of one type, by name. */
+export function metrics<Subject>(
+  type: MetricType,
+  table: Readonly<Record<string, readonly [help: string, value: (subject: Subject) => number]>>,
+): Metric<Subject>[] {
+  return Object.entries(table).map(([name, [help, value]]) => ({ name, type, help, value }))
+}
+
 export interface Sample {
   /** `{queue="q"}`, or nothing. */
   readonly labels: string
@@ -59,23 +69,16 @@ export function* histogramLines(
 /** One sample for each subject. */
 export function* tableLines<Subject>(
   prefix: string,
-  metrics: readonly Metric<Subject>[],
-  subjects: readonly { readonly labels: string; readonly subject: Subject }[],
+  table: readonly Metric<Subject>[],
+  subjects: Subjects<Subject>,
 ): Iterable<string> {
   if (subjects.length === 0) return
-  for (const metric of metrics) {
+  for (const metric of table) {
     const { name, value, count } = metric
-    yield* familyLines(prefix, metric, count === undefined ? samplesOf(value, subjects) : [])
-    if (count === undefined) continue
+    yield* familyLines(prefix, metric, [])
     for (const { labels, subject } of subjects) {
-      yield `${prefix}${name}_sum${labels} ${value(subject)}\n${prefix}${name}_count${labels} ${count(subject)}\n`
+      if (count === undefined) yield `${prefix}${name}${labels} ${value(subject)}\n`
+      else yield `${prefix}${name}_sum${labels} ${value(subject)}\n${prefix}${name}_count${labels} ${count(subject)}\n`
     }
   }
-}
-
-function* samplesOf<Subject>(
-  value: (subject: Subject) => number,
-  subjects: readonly { readonly labels: string; readonly subject: Subject }[],
-): Iterable<Sample> {
-  for (const { labels, subject } of subjects) yield { labels, value: value(subject) }
 }

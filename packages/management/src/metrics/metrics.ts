@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Log } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import type { QueueRecord, QueueType } from '@warren/model'
 import {
   type AppControl,
   CHANNEL_COLUMNS,
@@ -18,11 +18,18 @@ import { type Answer, send } from '../http/answer.ts'
 import { loggedTarget } from '../http/logged-target.ts'
 import { HttpRefusal } from '../http/refusal.ts'
 import { channelSum, connectionSum } from './client-sums.ts'
-import { clusterLines, deadLetterLines, loginLines, queueInfoLines } from './cluster-metrics.ts'
-import { familyLines, histogramLines, labelText, type Metric, tableLines } from './exposition.ts'
+import { clusterLines, deadLetterLines, loginLines, queueInfoLines, queueTypeLabel } from './cluster-metrics.ts'
+import {
+  familyLines,
+  histogramLines,
+  labelText,
+  type Metric,
+  type Sample,
+  type Subjects,
+  tableLines,
+} from './exposition.ts'
 import { identityLines } from './identity-metrics.ts'
 import {
-  AGGREGATES,
   CHURN,
   GLOBAL_CLIENTS,
   GLOBAL_DELIVERED,
@@ -31,6 +38,7 @@ import {
   NODE_METRICS,
   type NodeSubject,
   OBJECT_COUNTS,
+  QUEUE_AGGREGATES,
   RECEIVING,
   RESOURCE_LIMITS,
   RESOURCES,
@@ -42,9 +50,11 @@ import {
   EXCHANGE_FAMILIES,
   type ExchangeCounters,
   HEAD_TIMESTAMP,
+  QUEUE_DISK,
   QUEUE_FAMILIES,
+  QUEUE_LENGTHS,
+  QUEUE_SIZES,
 } from './object-metrics.ts'
-import { deliveriesByType, QUEUE_TYPES } from './queue-types.ts'
 
 export interface MetricsOptions {
   readonly node: NodeControl
@@ -64,8 +74,6 @@ const ALL_OF_CHANNELS = Object.values(CHANNEL_FAMILIES).flat()
 const ALL_OF_CONNECTIONS = Object.values(CONNECTION_FAMILIES).flat()
 /** Reading the statistics of this many queues takes a few milliseconds. */
 const QUEUES_AT_ONCE = 2_000
-
-type Subjects<Subject> = readonly { readonly labels: string; readonly subject: Subject }[]
 
 export class Metrics {
   readonly #options: MetricsOptions
@@ -133,25 +141,38 @@ async function aggregated(node: NodeControl, app: AppControl): Promise<Iterable<
   return (function* () {
     yield* identityLines(PREFIX, node, { app, endpoint: 'aggregated' })
     yield* nodeLines(subject)
-    yield* tableLines(PREFIX, AGGREGATES, [{ labels: '', subject }])
-    yield* tableLines(PREFIX, ALL_OF_CHANNELS, [{ labels: '', subject: channelSum(subject) }])
-    yield* tableLines(PREFIX, ALL_OF_CONNECTIONS, [{ labels: '', subject: connectionSum(subject) }])
-    yield* tableLines(PREFIX, ALL_OF_EXCHANGES, [{ labels: '', subject: subject.totals }])
+    yield* tableLines(PREFIX, [...OBJECT_COUNTS, ...QUEUE_AGGREGATES], unlabelled(subject))
+    yield* tableLines(PREFIX, [...QUEUE_LENGTHS, ...QUEUE_SIZES, ...QUEUE_DISK], unlabelled(subject.totals))
+    yield* tableLines(PREFIX, ALL_OF_CHANNELS, unlabelled(channelSum(subject)))
+    yield* tableLines(PREFIX, ALL_OF_CONNECTIONS, unlabelled(connectionSum(subject)))
+    yield* tableLines(PREFIX, ALL_OF_EXCHANGES, unlabelled(subject.totals))
     // Timestamps cannot be summed. RabbitMQ also declares this family here without a sample.
     yield* familyLines(PREFIX, HEAD_TIMESTAMP, [])
     yield* histogramLines(PREFIX, WAITS, subject.scraped.waitsMs)
   })()
 }
 
+function unlabelled<Subject>(subject: Subject): Subjects<Subject> {
+  return [{ labels: '', subject }]
+}
+
 function* nodeLines(subject: NodeSubject): Iterable<string> {
-  yield* tableLines(PREFIX, NODE_METRICS, [{ labels: '', subject }])
-  yield* tableLines(PREFIX, [...GLOBAL_RECEIVED, ...GLOBAL_CLIENTS], [{ labels: labelText(RECEIVING), subject }])
-  const { classic, quorum } = deliveriesByType(subject.totals)
-  const labelsOf = (queue_type: string): string => labelText({ ...RECEIVING, queue_type })
-  yield* tableLines(PREFIX, GLOBAL_DELIVERED, [
-    { labels: labelsOf(QUEUE_TYPES.classic), subject: classic },
-    { labels: labelsOf(QUEUE_TYPES.quorum), subject: quorum },
-  ])
+  yield* tableLines(PREFIX, NODE_METRICS, unlabelled(subject))
+  const { totals } = subject
+  yield* tableLines(
+    PREFIX,
+    [...GLOBAL_RECEIVED, ...GLOBAL_CLIENTS],
+    [{ labels: labelText(RECEIVING), subject: totals }],
+  )
+  const labelsOf = (type: QueueType): string => labelText({ ...RECEIVING, queue_type: queueTypeLabel(type) })
+  for (const metric of GLOBAL_DELIVERED) {
+    // Only quorum queues are counted separately. The rest of the totals belongs to classic queues.
+    const quorum = totals.ofQuorum === undefined ? 0 : metric.value(totals.ofQuorum)
+    yield* familyLines(PREFIX, metric, [
+      { labels: labelsOf('classic'), value: metric.value(totals) - quorum },
+      { labels: labelsOf('quorum'), value: quorum },
+    ])
+  }
   yield* loginLines(PREFIX, subject.totals)
   yield* deadLetterLines(PREFIX, subject.scraped)
   yield* clusterLines(PREFIX, subject.scraped)
@@ -165,7 +186,7 @@ async function perObject(node: NodeControl, app: AppControl): Promise<Iterable<s
   return (function* () {
     yield* identityLines(PREFIX, node, { app, endpoint: 'per-object' })
     yield* nodeLines(subject)
-    yield* tableLines(PREFIX, OBJECT_COUNTS, [{ labels: '', subject }])
+    yield* tableLines(PREFIX, OBJECT_COUNTS, unlabelled(subject))
     yield* tableLines(PREFIX, Object.values(QUEUE_FAMILIES).flat(), queues)
     yield* queueInfoLines(PREFIX, node, { queues: app.metadata.queues() })
     yield* tableLines(PREFIX, ALL_OF_EXCHANGES, exchangeSubjects(app))
@@ -191,7 +212,7 @@ async function detailed(node: NodeControl, app: AppControl, query: URLSearchPara
   const channels = ofChannels.length === 0 ? [] : await rowsOf(node, app, 'channels')
   const connections = ofConnections.length === 0 ? [] : await rowsOf(node, app, 'connections')
   const own = asked({ connection_churn_metrics: CHURN, node_metrics: RESOURCE_LIMITS, node_coarse_metrics: RESOURCES })
-  const subjects = own.length === 0 ? [] : [{ labels: '', subject: await subjectOf(node, app) }]
+  const subjects = own.length === 0 ? [] : unlabelled(await subjectOf(node, app))
   return (function* () {
     yield* identityLines(PREFIX, node, { app, endpoint: 'detailed' })
     yield* tableLines(DETAILED, ofQueues, queues)
@@ -210,21 +231,13 @@ function* definitionLines({ metadata }: AppControl, families: readonly string[])
   const vhosts = [...metadata.vhosts()].map(({ name }) => name)
   if (families.includes('vhost_status')) {
     const samples = vhosts.map((vhost) => ({ labels: labelText({ vhost }), value: 1 }))
-    yield* familyLines(
-      CLUSTER,
-      { name: 'vhost_status', type: 'gauge', help: 'Whether a given vhost is running' },
-      samples,
-    )
+    yield* clusterGauge('vhost_status', 'Whether a given vhost is running', samples)
   }
   const exchanges = vhosts.flatMap((vhost) => [...metadata.exchanges(vhost)])
   const labelsOf = ({ vhost, name, type }: (typeof exchanges)[number]) => labelText({ vhost, exchange: name, type })
   if (families.includes('exchange_names')) {
     const samples = exchanges.map((exchange) => ({ labels: labelsOf(exchange), value: 1 }))
-    yield* familyLines(
-      CLUSTER,
-      { name: 'exchange_name', type: 'gauge', help: 'Enumerates exchanges without any additional info' },
-      samples,
-    )
+    yield* clusterGauge('exchange_name', 'Enumerates exchanges without any additional info', samples)
   }
   if (!families.includes('exchange_bindings')) return
   const counts = new Map<string, number>()
@@ -238,11 +251,11 @@ function* definitionLines({ metadata }: AppControl, families: readonly string[])
     labels: labelsOf(exchange),
     value: counts.get(`${exchange.vhost}\0${exchange.name}`) ?? 0,
   }))
-  yield* familyLines(
-    CLUSTER,
-    { name: 'exchange_bindings', type: 'gauge', help: 'Number of bindings for an exchange' },
-    samples,
-  )
+  yield* clusterGauge('exchange_bindings', 'Number of bindings for an exchange', samples)
+}
+
+function clusterGauge(name: string, help: string, samples: readonly Sample[]): Iterable<string> {
+  return familyLines(CLUSTER, { name, type: 'gauge', help }, samples)
 }
 
 /** Exchanges that clients of this node have published to. */
