@@ -1,5 +1,5 @@
-// The first thing `npm start` and `npm test` run: plain JavaScript for whatever Node (18 or newer) the machine has.
-// It installs what is missing, then hands over to Node 24 from node_modules.
+// The entry point of every npm script, in plain JavaScript for Node 18 or newer. It installs missing packages and then
+// hands over to Node 24 from node_modules.
 import { spawnSync } from 'node:child_process'
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -22,8 +22,8 @@ function installIfMissing() {
     existsSync(installed) && (!existsSync(lock) || statSync(installed).mtimeMs >= statSync(lock).mtimeMs)
   if (isUpToDate && hasNode()) return
   console.log('Installing what is missing from the npm registry (once; about half a minute) ...')
-  // It leaves the lock file as it is. Not `npm ci`: that refuses one without the optional packages of platforms that a registry
-  // does not carry.
+  // This leaves the lock file unchanged. `npm ci` would reject a lock file that lacks the optional packages of
+  // platforms that a registry does not carry.
   const result = spawnSync('npm', ['install', '--no-save', '--no-audit', '--no-fund', '--loglevel=error'], {
     cwd: root,
     stdio: 'inherit',

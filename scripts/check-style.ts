@@ -1,4 +1,5 @@
-// What the formatter and the linter cannot see: file sizes, names, one door and one README a package, the top level.
+// Checks the rules that the formatter and linter cannot: file sizes and names, each package's entry point and README,
+// and the top level of the repository.
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
@@ -58,7 +59,7 @@ function checkSource(file: string): void {
   const lines = text.split('\n').length - 1
   if (!isTest && lines > LINES_MAX) problems.push(`${file}: ${lines} lines; at most ${LINES_MAX}`)
   if (!isTest && name !== 'index.ts') folders.set(dirname(file), (folders.get(dirname(file)) ?? 0) + 1)
-  if (file.startsWith('scripts/check-')) return // These name what they look for.
+  if (file.startsWith('scripts/check-')) return // These files contain the patterns that they search for.
   for (const mark of MARKS) {
     if (mark.pattern.test(text)) problems.push(`${file}: ${mark.text}`)
   }

@@ -1,7 +1,7 @@
-// What the scripts' command lines have in common: flags that are read or refused, whole numbers with bounds.
+// Command-line parsing that the scripts share.
 import { type ParseArgsOptionsConfig, parseArgs } from 'node:util'
 
-/** The flags' values; `usage` is printed and the process ended when there are others. */
+/** Returns the values of the flags. An unknown flag prints `usage` and exits. */
 export function readFlags<const Flags extends ParseArgsOptionsConfig>(usage: string, options: Flags) {
   try {
     return parseArgs({ options }).values
@@ -10,13 +10,13 @@ export function readFlags<const Flags extends ParseArgsOptionsConfig>(usage: str
   }
 }
 
-/** `min` to `max`, both included; `usage` is printed and the process ended when it is anything else. */
+/** Parses a whole number from `min` to `max` inclusive. Any other text prints `usage` and exits. */
 export function wholeNumber(text: string, { min, max, usage }: { min: number; max: number; usage: string }): number {
   const number = Number(text)
   return Number.isInteger(number) && number >= min && number <= max ? number : stop(usage)
 }
 
-/** Ends the process: it was asked for what makes no sense, or cannot be done here. */
+/** Prints `text` and exits with the code for a usage error. */
 export function stop(text: string): never {
   console.error(text)
   process.exit(64)

@@ -1,5 +1,5 @@
-// Loaded in front of a program (`node --import`): ends it, as SIGTERM does, when the process that has started it is gone. That one waits
-// for the program and passes signals on; once it was killed, nobody would know of what still runs and holds the ports.
+// Preloaded with `node --import`. It ends the program as SIGTERM does once the launcher process is gone. The launcher
+// normally forwards signals, so killing it would otherwise leave an orphan that holds the ports.
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { isMainThread } from 'node:worker_threads'
@@ -8,12 +8,13 @@ const LOOK_MS = 250
 
 if (isMainThread && process.execArgv.some((flag) => flag.endsWith('/end-with-starter.js'))) endWith(() => true)
 
-/** For the process that npm (npx, yarn, pnpm) has started: it passes SIGINT and SIGTERM on, and is ended by others itself. */
+/** Ends this process when the npm (npx, yarn, pnpm) that started it is gone. npm forwards only SIGINT and SIGTERM. */
 export function endWithNpm() {
   if (process.env.npm_lifecycle_event === undefined || process.platform === 'win32') return
   const above = processAt(process.ppid) ?? processByPs(process.ppid)
   if (isPackageManager(above)) endWith(() => true)
-  // Some shells stay between npm and the one command that they were given. What a script starts in the background goes on without it.
+  // Some shells stay between npm and their single command. A process that a script starts in the background keeps
+  // running.
   else if (isShellThatWaits(above) && isPackageManager(processAt(above.parent))) {
     endWith(() => processAt(process.ppid)?.parent === above.parent)
   }
@@ -37,11 +38,11 @@ function isPackageManager(found) {
   return found !== undefined && /(?:^|[/\0])(?:npm|npx|yarn|pnpm)(?:[\s\0.]|$|-cli)/.test(found.command)
 }
 
-/** What Linux says of a process; undefined where nothing does. */
+/** Reads a process's details from /proc. Undefined if they are not available. */
 function processAt(id) {
   try {
     const stat = readFileSync(`/proc/${id}/stat`, 'utf8')
-    // The name in parentheses may hold spaces; the fields behind the last parenthesis do not.
+    // The name in parentheses may contain spaces, but the fields after the last parenthesis do not.
     const [, parent] = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
     return { parent: Number(parent), command: readFileSync(`/proc/${id}/cmdline`, 'utf8') }
   } catch {
@@ -49,7 +50,7 @@ function processAt(id) {
   }
 }
 
-/** Where there is no /proc; its shells run a single command in their own place, so the parent tells enough. */
+/** For systems without /proc. Their shells exec a single command, so checking the parent is enough. */
 function processByPs(id) {
   const { stdout } = spawnSync('ps', ['-o', 'command=', '-p', String(id)], { encoding: 'utf8' })
   return { parent: 0, command: stdout ?? '' }

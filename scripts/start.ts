@@ -1,4 +1,4 @@
-// `npm start`: three nodes on loopback, joined to one cluster, until Ctrl-C. Their data stays in .warren and is found again.
+// `npm start`: runs a cluster of three nodes on loopback until Ctrl-C. Their data stays in .warren for the next start.
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -33,7 +33,7 @@ const nodes = Array.from(
       isPublic: true,
     }),
 )
-process.on('SIGHUP', () => undefined) // As the nodes themselves.
+process.on('SIGHUP', () => undefined) // The nodes ignore SIGHUP too.
 process.on('SIGINT', () => void stop())
 process.on('SIGTERM', () => void stop())
 try {

@@ -1,4 +1,5 @@
-// Plain JavaScript for any Node from 18 on: runs a program by the newest Node at hand that knows TypeScript, 24 or later.
+// Plain JavaScript for Node 18 or newer. It runs a program with the newest available Node that supports TypeScript
+// (24+).
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import * as nodeModule from 'node:module'
@@ -10,20 +11,20 @@ import { endWithNpm } from './end-with-starter.js'
 
 const NODE_MAJOR = 24
 export const root = dirname(dirname(fileURLToPath(import.meta.url)))
-/** What Node has compiled of the sources, by their contents; starting takes half as long with it. */
+/** Node's compile cache, keyed by file contents. It halves the start time. */
 const COMPILED = join(root, 'node_modules', '.cache', 'compiled')
-/** Loaded before the program, which then ends when this process has gone: killed, it could not tell it to. */
+/** This module is preloaded so that the program ends if this process is killed and cannot forward the signal. */
 const END_WITH_STARTER = pathToFileURL(join(root, 'scripts', 'end-with-starter.js')).href
 
 /**
- * For glibc, which asks Linux for pages of 2 MiB for large pieces of memory (malloc's tunables; elsewhere nobody reads it). Messages lie in such
- * pieces: on a virtual machine each new page of 4 KiB costs some microseconds, and all publishers wait for it.
+ * Makes glibc request 2 MiB pages for large allocations; other C libraries ignore it. Messages are stored in such
+ * allocations, and on a virtual machine each new 4 KiB page stalls all publishers for some microseconds.
  */
 const LARGE_PAGES = 'glibc.malloc.hugetlb=1'
 
 /**
- * Runs the module at `url` as the program of this command: in this process if no better Node is at hand. A broker ignores Ctrl-Z, and does
- * not mind to hear of one Ctrl-C twice.
+ * Runs the module at `url` as this command's program, in this process unless a newer Node is available. A broker
+ * ignores Ctrl-Z and tolerates receiving the same Ctrl-C twice.
  */
 export async function runProgram(url, { isBroker = false } = {}) {
   const node = chooseNode()
@@ -31,13 +32,13 @@ export async function runProgram(url, { isBroker = false } = {}) {
     runBy(node, [fileURLToPath(url), ...process.argv.slice(2)], isBroker)
     return
   }
-  // Before anything large is imported. Where the folder cannot be written, everything is compiled each time.
+  // This must precede large imports. If the folder is not writable, Node compiles everything on each start.
   nodeModule.enableCompileCache(process.env.NODE_COMPILE_CACHE ?? COMPILED)
   endWithNpm()
   await import(url)
 }
 
-/** Runs `args` as a process of its own with this terminal, and ends with its exit code. */
+/** Runs `args` as a child process on this terminal, and exits with its exit code. */
 export function runOnNode24(args) {
   runBy(chooseNode(), args, false)
 }
@@ -46,7 +47,8 @@ function runBy(node, args, isBroker) {
   const path = `${dirname(node)}:${join(root, 'node_modules', '.bin')}:${process.env.PATH ?? ''}`
   const env = { NODE_COMPILE_CACHE: COMPILED, GLIBC_TUNABLES: LARGE_PAGES, ...process.env, PATH: path }
   const child = spawn(node, ['--import', END_WITH_STARTER, ...args], { stdio: 'inherit', env })
-  // What is sent to this process is meant for the program. It hears of a terminal's Ctrl-C by itself, and some take a second one for haste.
+  // Signals are forwarded, except a terminal's Ctrl-C: the program receives that itself, and may treat a second one as
+  // a forced stop.
   const hearsTerminal = isatty(0) && !isBroker
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
     process.on(signal, () => (signal === 'SIGINT' && hearsTerminal) || child.kill(signal))
@@ -59,12 +61,12 @@ function runBy(node, args, isBroker) {
   })
 }
 
-/** Whether there is a Node to choose. Optional packages that could not be fetched are missing without an error of npm. */
+/** Whether a suitable Node is available. npm reports no error for an optional package that it could not fetch. */
 export function hasNode() {
   return packagedNode() !== undefined || isEnough(process.versions.node)
 }
 
-/** The newer one of this Node and the one in node_modules, as far as it runs here: the latter is built for glibc. */
+/** Returns the newer of this Node and the one in node_modules. The latter needs glibc, so it is tried first. */
 function chooseNode() {
   const packaged = packagedNode()
   const own = process.versions.node
@@ -88,7 +90,7 @@ function isEnough(version) {
 
 function packagedNode() {
   const platform = `${process.platform}-${process.arch}`
-  // npm puts what an installed package needs beside it, or further up.
+  // npm installs dependencies beside a package or in a parent folder.
   for (let above = root; ; above = dirname(above)) {
     for (const name of [`node-${platform}`, `node-bin-${platform}`]) {
       const folder = join(above, 'node_modules', name)
@@ -100,7 +102,7 @@ function packagedNode() {
   }
 }
 
-/** Of two versions as 24.1.0. */
+/** Compares two versions such as 24.1.0. */
 export function isOlder(one, other) {
   const [a, b] = [one, other].map((version) => version.split('.').map(Number))
   const at = a.findIndex((part, index) => part !== b[index])

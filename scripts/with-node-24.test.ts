@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 
 let root = ''
-/** A clone in a folder with a space, and nothing in it but the launcher and `program.js`. */
+/** Creates a clone with only the launcher and `program.js`, in a folder whose name has a space. */
 beforeEach(() => {
   root = join(mkdtempSync(join(tmpdir(), 'launcher-')), 'My Projects')
   for (const file of ['with-node-24.js', 'end-with-starter.js']) {
@@ -19,7 +19,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(dirname(root), { recursive: true, force: true }))
 
-/** `text` as the Node that npm has installed, which says to be `version`. */
+/** Installs `text` as the Node in node_modules, with this `version`. */
 function packaged(version: string, text: string): void {
   const folder = join(root, 'node_modules', `node-${process.platform}-${process.arch}`)
   mkdirSync(join(folder, 'bin'), { recursive: true })
@@ -28,7 +28,7 @@ function packaged(version: string, text: string): void {
   chmodSync(join(folder, 'bin', 'node'), 0o755)
 }
 
-/** By this Node, which says to be `version`. */
+/** Runs the launcher with this Node, which reports `version`. */
 function run(version = process.versions.node) {
   const versions = `Object.defineProperty(process, 'versions', { value: { ...process.versions, node: '${version}' } })`
   const lie = `data:text/javascript,${encodeURIComponent(versions)}`
@@ -39,7 +39,7 @@ function run(version = process.versions.node) {
 
 const THIS = `exec '${process.execPath}' "$@"`
 const OTHER = `#!/bin/sh\necho other; ${THIS}\n`
-const NOT_FOR_HERE = '#!/no/such/loader\n' // As the system answers for a program that is linked against another C library.
+const NOT_FOR_HERE = '#!/no/such/loader\n' // This fails like a program that is linked against another C library.
 const RAN = `${process.version} a b\n`
 
 test('the newer one runs the program, this Node or the one in node_modules', () => {
@@ -50,7 +50,7 @@ test('the newer one runs the program, this Node or the one in node_modules', () 
   expect(run('20.11.0').stdout).toBe(`other\n${RAN}`)
 })
 
-test('where the one in node_modules cannot run, this one does if it is new enough; else it is said what to install', () => {
+test('if the packaged Node cannot run, the launcher uses a recent system Node or gives installation advice', () => {
   packaged('24.9.0', NOT_FOR_HERE)
   expect(run('24.1.0').stdout).toBe(RAN)
   const refused = run('22.4.0')
@@ -58,7 +58,7 @@ test('where the one in node_modules cannot run, this one does if it is new enoug
   expect(refused.stderr).toMatch(/does not run on this machine.*Alpine.*Install Node 24 or newer/)
 })
 
-/** `program.js` writes what it hears into `heard`. */
+/** `program.js` writes the signals that it receives to the file `heard`. */
 async function started(): Promise<{ launcher: ChildProcess; program: number; heard: () => string }> {
   packaged('99.0.0', `#!/bin/sh\n${THIS}\n`)
   const program = `
@@ -85,7 +85,7 @@ async function ended(processId: number): Promise<void> {
   }
 }
 
-test('what is sent to the launcher reaches the program, and its exit code comes back', async () => {
+test('a signal to the launcher reaches the program, and its exit code comes back', async () => {
   const { launcher, heard } = await started()
   const exit = once(launcher, 'exit')
   launcher.kill('SIGTSTP')

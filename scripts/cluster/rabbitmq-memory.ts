@@ -4,7 +4,7 @@ import { quietResidentBytes } from './resident-memory.ts'
 
 const NODES = 3
 
-/** In bytes, one for each node; the Erlang machine alone, without the shell that it was started by. */
+/** The bytes of each node's Erlang VM, without the shell that started it. */
 export async function rabbitmqResidentBytes(quietMs: number): Promise<readonly number[]> {
   const cluster = await startRabbitmqCluster('memory', NODES)
   try {

@@ -1,13 +1,13 @@
-// How much memory a process that does nothing has: resident, as the operating system counts it.
+// Measures the resident memory of idle processes.
 import { execFileSync } from 'node:child_process'
 import { pause } from '@warren/testkit/operator'
 
 const SAMPLE_MS = 2_000
-/** Once nobody has given back anything for this long, waiting on changes nothing. */
+/** The measurement ends once no process has released memory for this long. */
 const STEADY_MS = 12_000
 const STEADY_BYTES = 1024 * 1024
 
-/** In bytes, in the order of `processIds`; after at most `quietMs` in which nothing is asked of them. */
+/** Returns the bytes of each process, after leaving the processes idle for at most `quietMs`. */
 export async function quietResidentBytes(processIds: readonly number[], quietMs: number): Promise<readonly number[]> {
   const deadlineMs = performance.now() + quietMs
   let lowest = processIds.map(residentBytes)

@@ -1,5 +1,5 @@
-// `npm run ten-nodes`: the cluster of the classic how-to, 3 disc and 7 ram nodes on this machine, made with the commands that
-// an operator types, and checked. Ends by itself; exit code 0 says that everything held.
+// `npm run ten-nodes`: builds and checks the cluster of the classic clustering guide, with 3 disc and 7 ram nodes on
+// this machine, using an operator's commands. It exits with 0 if all checks pass.
 //   npm run ten-nodes -- --keep               leaves it running until Ctrl-C
 //   npm run ten-nodes -- --haproxy            then HAProxy in front of the ram nodes, one of which is killed
 //   npm run ten-nodes -- --rabbitmq           measures idle nodes of RabbitMQ 3.10 as well
@@ -29,7 +29,7 @@ import { rabbitmqResidentBytes } from './rabbitmq-memory.ts'
 import { mib, quietResidentBytes } from './resident-memory.ts'
 
 const PREFIX = 'rmq-broker-test-'
-/** Far more than it needs on two busy cores. */
+/** This is far more than the run needs on two busy cores. */
 const RUN_MS_MAX = 10 * 60_000
 const QUIET_SECONDS_MAX = 60
 const USAGE = `Usage: npm run ten-nodes -- [--keep] [--haproxy] [--rabbitmq] [--disc N] [--ram N] [--quiet-seconds N]
@@ -109,7 +109,7 @@ In another terminal: npx ctl -n ${nodes[0]?.name} cluster_status
 Ctrl-C stops everything and removes its data.`
 }
 
-/** Stops what runs; the exit code says whether all held, including a clean end. */
+/** Stops all processes. The exit code is 0 only if all checks passed and the nodes stopped cleanly. */
 async function end(interruptedCode: number): Promise<void> {
   if (isEnding) return
   isEnding = true

@@ -1,4 +1,4 @@
-// The README's picture of the console, taken from the cluster that `npm start` runs, with a small shop as its clients.
+// Takes the README's screenshot of the console, on the cluster of `npm start` with a sample shop as its clients.
 //   node scripts/bootstrap.js scripts/console/picture.ts
 import { statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -9,11 +9,11 @@ import { stop } from '../command-line.ts'
 const FILE = join(resolve(import.meta.dirname, '../..'), 'packages/docs/console.png')
 const AMQP_PORT = Number(process.env['WARREN_START_AMQP_PORT'] ?? 5672)
 const HTTP_PORT = Number(process.env['WARREN_START_HTTP_PORT'] ?? 15672)
-/** So wide that the numbers have one row, and the legends two columns. */
+/** At this width the numbers fit into one row and the legends into two columns. */
 const SIZE = { width: 1440, height: 900 }
-/** So long that the lines of the last minute are whole. */
+/** This is long enough to fill the charts of the last minute. */
 const SELLING_MS = 75_000
-/** Everybody who opens the README loads it. */
+/** Every reader of the README downloads the image. */
 const BYTES_MAX = 200_000
 
 if (chromiumPath() === undefined) stop('There is no Chromium on the PATH; WARREN_CHROMIUM names one elsewhere.')

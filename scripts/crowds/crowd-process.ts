@@ -1,4 +1,4 @@
-// One process of `npm run crowds`: a client that measures, clients that log in, or strangers who do not.
+// One process of `npm run crowds`: a measuring client, clients that log in, or connections that never authenticate.
 import { readFileSync } from 'node:fs'
 import { connect as connectTcp } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -7,7 +7,7 @@ import { connect } from 'amqplib'
 export type CrowdOrder =
   | { readonly kind: 'probe'; readonly uri: string }
   | { readonly kind: 'clients'; readonly uri: string; readonly authority: string; readonly count: number }
-  /** `first`: the last part of the first of their addresses, 127.0.1.x. */
+  /** `first` is the last byte of their first source address, 127.0.1.x. */
   | { readonly kind: 'strangers'; readonly port: number; readonly count: number; readonly first: number }
 
 export interface CrowdReport {
@@ -36,7 +36,7 @@ process.once('message', (order: CrowdOrder) => {
   })
 })
 
-/** Publishes one message after the other, each confirmed; told `end`, it says how long that took since `begin`. */
+/** Publishes one message at a time with confirms. On `end` it reports the latencies since `begin`. */
 async function probe({ uri }: CrowdOrder & { readonly kind: 'probe' }): Promise<void> {
   const connection = await connect(uri)
   const channel = await connection.createConfirmChannel()
@@ -73,7 +73,7 @@ async function clients({ uri, authority, count }: CrowdOrder & { readonly kind: 
   report({ opened: count - failures.length, closed: failures.length, ms: performance.now() - startMs })
 }
 
-/** As fast as they go; done when each has been accepted, or closed. */
+/** Opens the connections as fast as possible, and resolves once each was accepted or closed. */
 async function strangers({ port, count, first }: CrowdOrder & { readonly kind: 'strangers' }): Promise<void> {
   const startMs = performance.now()
   let [opened, closed] = [0, 0]

@@ -1,7 +1,8 @@
-// `npm run crowds`: what a client notices while others come in crowds, on one node with its usual limits.
+// `npm run crowds`: measures how connection storms affect an existing client, on one node with default limits.
 //   npm run crowds -- [--tls 1000] [--strangers 50000]
-// First that many log in over TLS at once; then that many connect from fifty addresses and say nothing. The crowds have processes of lower priority:
-// they stand for other machines. Says what a confirm took meanwhile, how long the event loop was held up, and the node's memory.
+// First many clients log in over TLS at once. Then many connect from fifty loopback addresses and send nothing. These
+// clients run at a lower priority, because they stand for other machines. The script prints the confirm latency, the
+// event loop stalls and the node's memory.
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
@@ -19,9 +20,9 @@ const PROGRAM = join(import.meta.dirname, 'crowd-process.ts')
 const LOW = 5
 const CALM_MS = 5_000
 const TLS_PROCESSES = 4
-/** A process may have so many files open. */
+/** This stays below the limit on open files of a process. */
 const STRANGERS_PER_PROCESS = 12_500
-/** After the time that a client has for its login. */
+/** Memory is sampled until after the handshake timeout. */
 const MEMORY_LOOKS = 12
 
 const flags = readFlags(USAGE, {
@@ -32,7 +33,7 @@ const [tls, strangers] = [flags.tls, flags.strangers].map((text) =>
   wholeNumber(text, { min: 0, max: 100_000, usage: USAGE }),
 ) as [number, number]
 
-/** Crowds go when nobody measures. */
+/** These processes are ended after the measurement. */
 const gone: ChildProcess[] = []
 const authority = new Authority()
 authority.issue('server')
@@ -52,7 +53,7 @@ try {
   await phase(`${tls} clients log in over TLS`, () => crowd(clientOrders(`amqps://guest:guest@localhost:${port}`)))
   await phase('nobody else', () => sleep(CALM_MS))
   await phase(`${strangers} come and say nothing`, () => crowd(strangerOrders(node.options.amqpPort)))
-  probe.kill() // From here on the node is at rest.
+  probe.kill() // The node is idle from here on.
   await memoryAfter(node)
 } finally {
   for (const child of [probe, ...gone]) child.kill()
@@ -61,7 +62,7 @@ try {
   authority.remove()
 }
 
-/** One process would be what its own clients wait for: a handshake costs it more than it costs the node. */
+/** Uses several processes, because a TLS handshake costs a client more than it costs the node. */
 function clientOrders(uri: string): readonly CrowdOrder[] {
   const client = { kind: 'clients', uri, authority: authority.file('ca') } as const
   return Array.from({ length: TLS_PROCESSES }, (_, place) => ({

@@ -1,4 +1,5 @@
-// Every link in a Markdown file leads somewhere, and what the manual names of the product exists: keys, commands, options, arguments, paths.
+// Checks that every link in a Markdown file resolves, and that the keys, commands, options, arguments and paths in the
+// manual exist.
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -21,7 +22,7 @@ import {
 const MANUAL = /^(?:README\.md|packages\/docs\/.*\.md)$/
 const LANGUAGES = new Set(['erlang', 'sh', 'console', 'ini', 'js', ''])
 const CODE = /`([^`]+)`/g
-/** Programs, files and words of others that look like names of the product. */
+/** Names from other software that look like names of the product. */
 const OTHERS =
   /^(?:acks_late|x-jms-topic|amqp-connection-manager|php-amqplib|node_modules|docker-compose|connection\.blocked|node-\d|that-machine|(?:exchange|queue)_not_found|is_internal_user|rabbitmq_definition_format|queue_exchange_metrics)$/
 const CTL = /(?:^|[\s(;&|])(?:npx )?ctl ((?:'[^']*'|[^'|;&)#])+)/g
@@ -48,7 +49,7 @@ if (problems.length > 0) {
   )
   process.exit(1)
 }
-console.log(`check-docs: ${files.length} pages name what exists`)
+console.log(`check-docs: ${files.length} pages have valid links and names`)
 
 function report(file: string, line: number, found: readonly (string | undefined)[]): void {
   for (const problem of found) if (problem !== undefined) problems.push(`${file}:${line}: ${problem}`)
@@ -68,7 +69,7 @@ function checkPage(file: string, { prose, blocks }: Markdown): void {
   for (const block of blocks) checkBlock(file, block)
 }
 
-/** In a table whose head says what its column names. */
+/** Checks a table cell according to the heading of its column. */
 function problemsOfCell(head: string | undefined, cell: string): readonly (string | undefined)[] {
   return [...cell.matchAll(CODE)].map(([, name = '']) => {
     if (head === 'argument') return isQueueArgument(name) ? undefined : `no queue has the argument ${name}`
@@ -82,7 +83,7 @@ function problemsOfCell(head: string | undefined, cell: string): readonly (strin
   })
 }
 
-/** Of what stands between backquotes. */
+/** Checks a name in backquotes. */
 function problemOfName(name: string): string | undefined {
   if (OTHERS.test(name)) return undefined
   if (name.startsWith('ctl ')) return ctlProblem(wordsOf(name.slice('ctl '.length)))
@@ -116,7 +117,7 @@ function checkBlock(file: string, block: CodeBlock): void {
   }
 }
 
-/** As a shell parts them; what is in angle brackets is one word, and what may be left out is there. */
+/** Splits words as a shell does. A placeholder in angle brackets is one word, and optional parts are included. */
 function wordsOf(text: string): readonly string[] {
   const plain = text.replace(/<[^>]*>/g, 'X').replace(/^\[(.*?)\]/, '$1')
   return [...plain.matchAll(/'([^']*)'|"([^"]*)"|[^\s'"]+/g)].map(([word, single, double]) => single ?? double ?? word)

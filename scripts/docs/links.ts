@@ -1,4 +1,4 @@
-/** Relative links of Markdown files, and whether what they lead to is there. */
+/** Checks the relative links of Markdown files. */
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { readMarkdown } from '@warren/testkit/markdown'
@@ -6,7 +6,7 @@ import { readMarkdown } from '@warren/testkit/markdown'
 const LINK = /\[[^\]]*\]\(([^)\s]+)\)/g
 const ELSEWHERE = /^[a-z]+:/
 
-/** What is wrong with the links in a line of `file`; the path is absolute. */
+/** Describes the broken links in one line of `file`, which is an absolute path. */
 export function brokenLinks(file: string, line: string): string[] {
   const withoutCode = line.replace(/`[^`]*`/g, (code) => ' '.repeat(code.length))
   return [...withoutCode.matchAll(LINK)].flatMap(([, target = '']) => {
@@ -42,7 +42,7 @@ function anchorsOf(file: string): ReadonlySet<string> {
   return found
 }
 
-/** As GitHub makes it of a heading. */
+/** The anchor that GitHub generates for a heading. */
 function anchorOf(heading: string): string {
   return heading
     .toLowerCase()

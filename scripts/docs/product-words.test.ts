@@ -10,7 +10,7 @@ import {
   isQueueArgument,
 } from './product-words.ts'
 
-test('names of the product are known, and what is like them is not', () => {
+test('names of the product are known, and similar names are not', () => {
   expect([isConfigKey('net_ticktime'), isConfigKey('net_ticktimes')]).toEqual([true, false])
   expect([isQueueArgument('x-message-ttl'), isQueueArgument('x-mesage-ttl')]).toEqual([true, false])
   expect([isPolicyKey('max-length'), isPolicyKey('max-lenght')]).toEqual([true, false])

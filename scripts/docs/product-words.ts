@@ -1,4 +1,4 @@
-/** What the product's own tables say of the names that a manual uses. Each function gives a sentence when a name is wrong. */
+/** Looks up the names that the manual uses in the product's own tables. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { fail, ok } from '@warren/kernel'
@@ -21,13 +21,13 @@ const configKeys = Object.values<Setting<unknown> | Family<unknown>>(settingsTab
 const npmScripts = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { scripts: Record<string, string> }
 const paths = Object.keys(RESOURCES).map((path) => path.split('/'))
 
-/** A key, or what several begin with. */
+/** Accepts a key or a prefix of keys. */
 export function isConfigKey(name: string): boolean {
   return configKeys.some((key) => key === name || key.startsWith(`${name}.`) || name.startsWith(`${key}.`))
 }
 
 export function isQueueArgument(name: string): boolean {
-  // Nothing that is known takes this value.
+  // No known key accepts this value.
   const wrong = { name, value: { type: 'void' } } as const
   const quorum = { name: 'x-queue-type', value: { type: 'longstr', value: 'quorum' } } as const
   const enabled = new Set(FEATURE_FLAG_NAMES)
@@ -39,7 +39,7 @@ export function isPolicyKey(name: string): boolean {
   return parsed.ok || parsed.error.kind !== 'unknownKeys'
 }
 
-/** Of a shovel. */
+/** Accepts the keys of a shovel definition. */
 export function isParameterKey(name: string): boolean {
   return isRecognised(shovelFaults('', { [name]: null }, () => undefined))
 }
@@ -52,7 +52,7 @@ function isRecognised(faults: readonly string[]): boolean {
   return faults.every((fault) => !fault.startsWith('Unrecognised terms'))
 }
 
-/** Of a file's lines; a file that a key names need not be here. */
+/** Checks the lines of a configuration file. Files that a key refers to need not exist. */
 export function configProblems(lines: readonly string[]): readonly string[] {
   const loaded = loadConfig({
     argv: ['--config', CONFIG_FILE],
@@ -65,9 +65,9 @@ export function configProblems(lines: readonly string[]): readonly string[] {
   return loaded.ok ? [] : loaded.error.problems
 }
 
-/** `words` are those behind `ctl`. Arguments may be left out or be called by what they are. */
+/** `words` follow `ctl`. Arguments may be omitted or replaced by placeholders. */
 export function ctlProblem(words: readonly string[]): string | undefined {
-  if (words[0]?.startsWith('rabbitmq') === true) return undefined // As another program, with its own commands.
+  if (words[0]?.startsWith('rabbitmq') === true) return undefined // This selects another program's commands.
   const policy = words[words.indexOf('set_policy') + 3]
   if (words.includes('set_policy') && policy?.startsWith('{') === true) {
     const parsed = parsePolicyDefinition(policy)
@@ -84,7 +84,7 @@ export function ctlProblem(words: readonly string[]): string | undefined {
     : undefined
 }
 
-/** `path` begins behind `/api`. One that ends in `/` is what several begin with. */
+/** `path` is relative to `/api`. A path that ends in `/` is a prefix of routes. */
 export function isApiPath(path: string): boolean {
   const segments = path.replace(/[?#].*$/, '').split('/')
   const isBeginning = segments.length > 2 && segments.at(-1) === ''
@@ -100,14 +100,16 @@ export function isNpmScript(name: string): boolean {
   return Object.hasOwn(npmScripts.scripts, name)
 }
 
-/** Whether the product's sources have `word` as a whole one, in whatever case; metrics stand there without their prefix. */
+/**
+ * Whether the product's source contains the whole `word`, ignoring case. Metric names occur there without their prefix.
+ */
 export function isInSources(word: string): boolean {
   sources ??= sourceWords()
   const sought = word.toLowerCase()
   return sources.has(sought) || sources.has(sought.replace(/^rabbitmq_/, ''))
 }
 
-/** Whether a line of the log may have this text. */
+/** Whether the product logs this text. */
 export function isLogText(text: string): boolean {
   sources ??= sourceWords()
   return logTexts.has(text)

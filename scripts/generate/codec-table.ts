@@ -1,9 +1,9 @@
 /**
- * The facts of AMQP 0-9-1 with RabbitMQ's extensions, as far as methods go: numbers, order and types of arguments.
+ * The methods of AMQP 0-9-1 with RabbitMQ's extensions: their numbers, and the order and types of their arguments.
  * `scripts/generate/generate-codec.ts` turns them into `packages/codec/src/generated/`. A type is one of
  *   bit octet short long longlong   numbers (long is 32 bits, longlong 64)
  *   shortstr longstr                text
- *   opaque                          a longstr whose octets mean something else than text
+ *   opaque                          a longstr whose bytes are not text
  *   table                           a field table
  * and `reserved:` before it makes an argument that is skipped when read and written as zero.
  */

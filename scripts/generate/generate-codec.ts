@@ -71,14 +71,14 @@ function constantOf(fact: ClassFact, method: MethodFact): string {
   return `${constantCase(fact.name)}_${constantCase(method.name)}`
 }
 
-/** `arguments` is no name for a variable in strict code. */
+/** `arguments` is not a valid variable name in strict mode. */
 function localName(name: string): string {
   return name === 'arguments' ? 'table' : name
 }
 
 function split(argument: ArgumentFact): { name: string; type: ArgumentType; reserved: boolean } {
   const reserved = argument[1].startsWith('reserved:')
-  const type = argument[1].replace('reserved:', '') as ArgumentType // What is left after the prefix.
+  const type = argument[1].replace('reserved:', '') as ArgumentType
   return { name: camelCase(argument[0]), type, reserved }
 }
 
@@ -111,7 +111,7 @@ function readText(fact: ClassFact, method: MethodFact): string {
       if (!argument.reserved) lines.push(`const ${argument.name} = (${octet} & ${1 << (bit % 8)}) !== 0`)
       bit += 1
     } else {
-      // What a message carries is passed on as it came; what names things has to be text.
+      // Message fields are passed on unchanged, but names must be valid text.
       const isLenient = method.content === true && argument.type === 'shortstr'
       const read = isLenient ? 'reader.lenientShortstr()' : READS[argument.type]
       lines.push(argument.reserved ? read : `const ${localName(argument.name)} = ${read}`)
@@ -241,7 +241,7 @@ function methodCodecFile(): string {
   ].join('\n')
 }
 
-/** The formatter's output is the format, also for generated text; it is told another folder, as it skips this one. */
+/** Formats generated code. Biome is given a path in another folder, because it skips the generated one. */
 function formatted(name: string, text: string): string {
   const biome = join(ROOT, 'node_modules/.bin/biome')
   const run = spawnSync(biome, ['check', '--write', `--stdin-file-path=${join(TARGET, '..', name)}`], {
@@ -267,7 +267,7 @@ for (const [name, text] of Object.entries(FILES)) {
   if (!process.argv.includes('--check')) writeFileSync(path, result)
   else if (readFileSync(path, 'utf8') !== result) {
     stale += 1
-    process.stderr.write(`${path} differs from what scripts/generate/generate-codec.ts writes\n`)
+    process.stderr.write(`${path} differs from the output of scripts/generate/generate-codec.ts\n`)
   }
 }
 process.exitCode = stale === 0 ? 0 : 1

@@ -33,7 +33,7 @@ process.exitCode = stale === 0 ? 0 : 1
 function write(proto: string, folder: string): void {
   const output = join(scratch, `${proto}.js`)
   const pbjs = join(ROOT, 'node_modules/.bin/pbjs')
-  // Its own root: the default one is shared by everything that uses protobufjs in the process.
+  // Each file gets its own root, because all users of protobufjs in a process share the default root.
   const run = spawnSync(pbjs, [...OPTIONS, '--root', `warren-${proto}`, '--out', output, `proto/${proto}.proto`], {
     cwd: ROOT,
     encoding: 'utf8',
@@ -46,7 +46,7 @@ function write(proto: string, folder: string): void {
     if (!isCheck) writeFileSync(path, text)
     else if (!existsSync(path) || readFileSync(path, 'utf8') !== text) {
       stale += 1
-      process.stderr.write(`${relative(ROOT, path)} differs from what scripts/generate/generate-proto.ts writes\n`)
+      process.stderr.write(`${relative(ROOT, path)} differs from the output of scripts/generate/generate-proto.ts\n`)
     }
   }
 }

@@ -24,7 +24,7 @@ const refusal = namespacesRefusal()
 if (refusal !== undefined) stop(refusal)
 if (options.systems.includes('rabbitmq') && !rabbitmqInstalled())
   stop("Debian's package rabbitmq-server is not installed")
-// An interruption passes through here, so that the exit takes the namespaces and what runs in them along.
+// Signals become an exit, whose handlers remove the namespaces and their processes.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130))
 if (options.isFailover) await failover()
 else await rounds()
@@ -43,7 +43,7 @@ async function rounds(): Promise<void> {
   console.log(`\n${resultsTable(results)}`)
 }
 
-/** Undefined when the run itself failed; the others go on. */
+/** Returns undefined if the run itself fails, so that the other runs continue. */
 async function roundsOf(system: System, mode: Mode): Promise<JepsenResult | undefined> {
   const { nodes, fault, rounds: count, seed, ticktimeSeconds, keepsLogs } = options
   console.log(

@@ -1,4 +1,4 @@
-// What `npm run jepsen` was asked for.
+// The command line of `npm run jepsen`.
 import { FAULT_KINDS, type FaultKind, SYSTEMS, type System } from '@warren/testkit/jepsen'
 import { MODES, type Mode } from '@warren/testkit/network'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
@@ -29,7 +29,7 @@ export interface Options {
   modesOf(system: System): readonly Mode[]
 }
 
-/** Ends the process when they make no sense. */
+/** Exits on invalid options. */
 export function readOptions(): Options {
   const flags = readFlags(USAGE, {
     system: { type: 'string', default: 'warren' },

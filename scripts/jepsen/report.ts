@@ -1,31 +1,29 @@
-// What `npm run jepsen` prints.
+// The output of `npm run jepsen`.
 
 import type { FaultReport, JepsenResult, JepsenRound } from '@warren/testkit/jepsen'
 import { FAILURES, type Failover } from '@warren/testkit/jepsen'
 import { medianAndMax, milliseconds as ms, table } from '../partitions/report.ts'
 
-/** From here on a round says how busy the machine was. */
+/** From this share of CPU wait on, a round's line reports it. */
 const WAIT_SHARE_TOLD = 0.1
 
-/** One line. */
 export function roundLine({ round, isPiling, faults, lost, violations, ...rest }: JepsenRound): string {
   const { wholeMs, servesMs, attended, drainMs, waitShare } = rest
-  const whole = wholeMs === undefined ? 'NOT WHOLE' : `whole after ${ms(wholeMs)}, serves after ${ms(servesMs)}`
+  const whole = wholeMs === undefined ? 'NOT RECOVERED' : `recovered after ${ms(wholeMs)}, serves after ${ms(servesMs)}`
   const helped = attended === undefined ? '' : `; operator: ${attended}`
   const wrong = violations.length === 0 ? '' : `; ${violations.join('; ')}`
   const wait = Math.round(waitShare * 100)
-  const busy = waitShare < WAIT_SHARE_TOLD ? '' : `; waited for a processor ${wait} % of the time`
+  const busy = waitShare < WAIT_SHARE_TOLD ? '' : `; waited for a CPU ${wait} % of the time`
   const pace = isPiling ? 'piling up, ' : ''
   const faultTexts = faults.map(faultText).join(' THEN ')
   return `  ${round}. ${pace}${faultTexts}; ${whole}${helped}; drained in ${ms(drainMs)}; lost ${lost}${busy}${wrong}`
 }
 
-/** Markdown, a row for each system and mode. In parentheses: of those that were not confirmed. */
+/** A Markdown table with a row for each system and mode. Counts of unconfirmed messages are in parentheses. */
 export function resultsTable(results: readonly JepsenResult[]): string {
   return table(results.map(summary))
 }
 
-/** One line. */
 export function failoverLine({ failure, wasLeader, enqueueMs, dequeueMs }: Failover): string {
   const of = wasLeader ? "the queue's leader" : 'the mirror'
   return `  ${failure} of ${of}: enqueues after ${ms(enqueueMs)}, dequeues after ${ms(dequeueMs)}`

@@ -1,5 +1,5 @@
-// `npm run migration`: moves a cluster of two RabbitMQ nodes to Warren and back by `ctl migrate`, with clients at work, and counts what was
-// lost, what came twice, and how long a client had to wait.
+// `npm run migration`: migrates a RabbitMQ cluster of two nodes to Warren and back with `ctl migrate`, under client
+// load. It reports lost and duplicate messages and the longest waits of the clients.
 //   npm run migration -- [--queues 200] [--messages 1000000]
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type LocalNode, startCluster, until } from '@warren/testkit/nodes'
@@ -11,7 +11,7 @@ import { SteadyClients } from './steady-clients.ts'
 
 const USAGE = 'Usage: npm run migration -- [--queues N] [--messages N]'
 const STEADY = 4
-/** An operator does not ask more often. */
+/** An operator would not poll more often. */
 const STATUS_MS = 3_000
 const MOVE_MS = 1_800_000
 
@@ -84,7 +84,7 @@ async function moveThereAndBack(warren: LocalNode): Promise<boolean> {
   return there === names.length * Math.floor(messages / queues) && lost === 0 && sum(({ missing }) => missing) === 0
 }
 
-/** Since they were told last. */
+/** Prints the longest waits since the previous call. */
 function tellWaits(clients: readonly SteadyClients[]): void {
   const waits = clients.map((one) => ({ queue: one.queue, ...one.takeWaits() }))
   const words = { pause: 'without a delivery', move: "for a consumer's own login", confirm: 'for a confirm' }
@@ -96,7 +96,7 @@ function tellWaits(clients: readonly SteadyClients[]): void {
   }
 }
 
-/** Half of them with the consumer first, half with the publisher. */
+/** Half of the clients move their consumer first, and half their publisher. */
 async function moveClients(clients: readonly SteadyClients[], uri: string): Promise<void> {
   for (const [at, one] of clients.entries()) {
     if (at % 2 === 0) await one.consumeFrom(uri)

@@ -1,4 +1,4 @@
-// A cluster of two real RabbitMQ nodes with queues of every kind, as somebody has it who moves.
+// The source of a migration: two real RabbitMQ nodes with queues of every kind.
 
 import { freePort } from '@warren/testkit/nodes'
 import { startRabbitmqCluster } from '@warren/testkit/rabbitmq'
@@ -6,12 +6,12 @@ import { type ConfirmChannel, connect, type Options } from 'amqplib'
 
 export interface OldCluster {
   readonly uri: string
-  /** Of its HTTP API. */
+  /** The address of its HTTP API. */
   readonly api: string
   stop(): Promise<void>
 }
 
-/** A share of the queues each. */
+/** Each kind makes up an equal share of the queues. */
 export const KINDS: readonly Options.AssertQueue[] = [
   {},
   { arguments: { 'x-queue-type': 'quorum' } },
@@ -20,7 +20,7 @@ export const KINDS: readonly Options.AssertQueue[] = [
   { arguments: { 'x-message-ttl': 86_400_000, 'x-dead-letter-exchange': 'dead' } },
 ]
 const BATCH = 2_000
-/** A queue at a time would take RabbitMQ a quarter of an hour. */
+/** Filling one queue at a time would take RabbitMQ 15 minutes. */
 const FILLED_AT_ONCE = 8
 
 export async function startOldCluster(): Promise<OldCluster> {
@@ -39,7 +39,7 @@ export async function startOldCluster(): Promise<OldCluster> {
   }
 }
 
-/** Names of `count` queues, each with its share of numbered messages. */
+/** Fills `count` queues with numbered messages and returns their names. */
 export async function fillQueues(uri: string, count: number, messages: number): Promise<readonly string[]> {
   const client = await connect(uri)
   const channel = await client.createConfirmChannel()

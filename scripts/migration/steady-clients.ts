@@ -1,4 +1,4 @@
-// Clients at work while their broker is exchanged below them: one that publishes numbered messages, and one that takes them.
+// A publisher and a consumer of numbered messages that keep running while their broker is replaced.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ChannelModel, connect } from 'amqplib'
 
@@ -12,15 +12,15 @@ export interface Wait {
 
 export class SteadyClients {
   readonly queue: string
-  /** Confirmed ones; and how often each has arrived. */
+  /** The confirmed numbers, and the number of deliveries of each. */
   readonly confirmed = new Set<number>()
   readonly arrived = new Map<number, number>()
-  /** The longest times without a delivery, and for a confirm; and when they were over. */
+  /** The longest gap between deliveries and the longest wait for a confirm, each with its end time. */
   #longestPause = NO_WAIT
   #longestConfirm = NO_WAIT
-  /** Of a consumer, from its leaving one broker until the other had taken it: part of a time without a delivery. */
+  /** The longest time that the consumer took to change brokers. It is part of a gap between deliveries. */
   #longestMove = NO_WAIT
-  /** Deliveries with another key than the one that they were published with. */
+  /** Deliveries whose routing key differs from the published one. */
   otherKeys = 0
   #lastMs = performance.now()
   #next = 0
@@ -40,7 +40,7 @@ export class SteadyClients {
     return [...this.confirmed].filter((number) => !this.arrived.has(number)).length
   }
 
-  /** The longest ones since the last call. */
+  /** Returns the longest waits since the previous call. */
   takeWaits(): { readonly pause: Wait; readonly confirm: Wait; readonly move: Wait } {
     const waits = { pause: this.#longestPause, confirm: this.#longestConfirm, move: this.#longestMove }
     this.#longestMove = NO_WAIT
@@ -52,7 +52,7 @@ export class SteadyClients {
   async publishTo(uri: string): Promise<void> {
     await this.stopPublishing()
     const client = await connect(uri)
-    client.on('error', () => undefined) // What is lost is counted.
+    client.on('error', () => undefined) // A failure shows as missing messages.
     const channel = await client.createConfirmChannel()
     await channel.assertExchange('steady', 'topic')
     await channel.bindQueue(this.queue, 'steady', `${this.queue}.#`)
@@ -81,7 +81,7 @@ export class SteadyClients {
     const leftMs = performance.now()
     await this.stopConsuming()
     const client = await connect(uri)
-    client.on('error', () => undefined) // What is lost is counted.
+    client.on('error', () => undefined) // A failure shows as missing messages.
     this.#consumer = client
     const channel = await client.createChannel()
     await channel.prefetch(50)

@@ -1,5 +1,5 @@
-// Fails when a release of Node with security fixes is out and package-lock.json lacks it. Part of CI, not of `npm run check`: it asks npm's
-// registry, and says so where that cannot be reached.
+// Fails if package-lock.json lacks a Node release with security fixes. It runs in CI and not in `npm run check`,
+// because it needs the npm registry. It prints a notice if the registry is unreachable.
 import { type ExecFileSyncOptionsWithStringEncoding, execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -28,7 +28,7 @@ if (facts !== undefined) {
   if (!isRaised) process.exitCode = 1
 }
 
-/** The packages with a Node of their own, and their versions. */
+/** The locked packages that contain a Node binary, with their versions. */
 function lockedNodes(): readonly (readonly [name: string, version: string])[] {
   const lock = JSON.parse(readFileSync(LOCK, 'utf8')) as { packages: Record<string, { version?: string }> }
   return Object.entries(lock.packages).flatMap(([path, { version }]) => {

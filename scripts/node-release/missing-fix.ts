@@ -1,6 +1,6 @@
-/** Which Node a lock file lacks. */
+/** Finds the Node release with security fixes that a lock file lacks. */
 
-/** As npm's node-releases tells them: the first of each minor version, so no patch releases. */
+/** A release from the node-releases package, which lists minor versions but no patch releases. */
 export interface Release {
   readonly version: string
   readonly security: boolean
@@ -8,12 +8,12 @@ export interface Release {
 
 export type Missing =
   | { readonly kind: 'published'; readonly version: string; readonly why: string }
-  /** The platform's package is not as far as Node itself. */
+  /** The platform's package lags behind Node. */
   | { readonly kind: 'notPublished'; readonly release: string }
 
 /**
- * `published`: the versions of the platform's package. Of a patch release nobody on npm says whether it is for security, as half of them
- * are: each counts.
+ * `published` lists the versions of the platform's package. Every patch release counts, because npm does not say which
+ * ones fix vulnerabilities, and about half do.
  */
 export function missingFix(
   locked: string,

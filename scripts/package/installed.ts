@@ -1,5 +1,5 @@
-// `npm run installed`: installs the package outside this clone, as others do it, from a file and from a git URL, forms a cluster with its
-// programs, and runs a broker in a process of its own. Takes some minutes; needs the npm registry.
+// `npm run installed`: installs the package outside this clone, from a file and from a git URL. It then forms a cluster
+// with the installed programs and runs an embedded broker. It takes some minutes and needs the npm registry.
 //   npm run installed [-- --only file|git]
 import { type ChildProcess, execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -32,21 +32,21 @@ try {
     const packed = run('npm', ['pack', '--silent', '--pack-destination', folder], ROOT).trim().split('\n').at(-1) ?? ''
     await tryPackage('file', join(folder, packed))
   }
-  // A git URL brings what is committed.
+  // A git URL installs only committed files.
   const commit = only === 'file' ? undefined : wholeHistory()
   if (commit !== undefined) await tryPackage('git', `git+${pathToFileURL(ROOT).href}#${commit}`)
-  else if (only !== 'file') console.log('git: left out, for this is no clone with its whole history')
+  else if (only !== 'file') console.log('git: skipped, because this is not a clone with full history')
 } finally {
   rmSync(folder, { recursive: true, force: true })
 }
 
-/** The commit that is checked out; undefined where others could not clone it from here. */
+/** Returns the current commit, or undefined if this checkout cannot be cloned. */
 function wholeHistory(): string | undefined {
   try {
     if (run('git', ['rev-parse', '--is-shallow-repository'], ROOT).trim() !== 'false') return undefined
     return run('git', ['rev-parse', 'HEAD'], ROOT).trim()
   } catch {
-    return undefined // Not a clone, or without git.
+    return undefined // This is not a clone, or git is missing.
   }
 }
 
@@ -62,7 +62,7 @@ async function tryPackage(name: string, source: string): Promise<void> {
   await formCluster(name, home)
 }
 
-/** By the commands that a newcomer types. */
+/** Uses the commands that a new user types. */
 async function formCluster(name: string, home: string): Promise<void> {
   const nodes = ['one', 'two'].map((node) => `${node}-${name}-${process.pid}@localhost`)
   const cookie = ['--cookie-file', join(home, 'cookie')]
@@ -88,7 +88,7 @@ async function formCluster(name: string, home: string): Promise<void> {
   }
 }
 
-/** `status`: of the node that is asked. */
+/** `status` is the node's output of `ctl status` as JSON. */
 async function checkPages(status: string): Promise<void> {
   const { listeners } = JSON.parse(status) as { listeners: readonly { protocol: string; port: number }[] }
   const port = listeners.find(({ protocol }) => protocol === 'http')?.port
@@ -104,7 +104,7 @@ function run(program: string, words: readonly string[], cwd: string): string {
   return execFileSync(program, [...words], { cwd, encoding: 'utf8', env: newcomer() })
 }
 
-/** Without what npm has set for this script, and with the machine's own Node. */
+/** An environment without npm's variables, in which the machine's own Node is used. */
 function newcomer(): NodeJS.ProcessEnv {
   const own = Object.entries(process.env).filter(([name]) => !name.startsWith('npm_'))
   const path = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => !folder.includes('node_modules'))

@@ -21,7 +21,7 @@ import { detectionTable, roundLine, roundsTable } from './report.ts'
 const options = readOptions()
 const refusal = namespacesRefusal()
 if (refusal !== undefined) stop(refusal)
-// An interruption passes through here, so that the exit takes the namespaces and what runs in them along.
+// Signals become an exit, whose handlers remove the namespaces and their processes.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130))
 if (options.isDetection) await detection()
 else await rounds()
@@ -40,7 +40,7 @@ async function rounds(): Promise<void> {
   console.log(`\n${roundsTable(results)}`)
 }
 
-/** Undefined when the run itself failed; the others go on. */
+/** Returns undefined if the run itself fails, so that the other runs continue. */
 async function roundsOf(mode: Mode, nodes: number): Promise<RoundsResult | undefined> {
   const { cut, rounds: count, seed, keepsLogs, holdMs, ticktimeSeconds } = options
   console.log(`${mode}, ${nodes} nodes, ${cut} cuts, ${count} rounds, seed ${seed}`)

@@ -1,4 +1,4 @@
-// What `npm run partitions` was asked for.
+// The command line of `npm run partitions`.
 import { CUT_KINDS, type CutKind, MODES, type Mode } from '@warren/testkit/network'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
 
@@ -27,7 +27,7 @@ export interface Options {
   readonly ticktimeSeconds: number | undefined
 }
 
-/** Ends the process when they make no sense. */
+/** Exits on invalid options. */
 export function readOptions(): Options {
   const flags = readFlags(USAGE, {
     mode: { type: 'string', default: 'auto' },

@@ -1,9 +1,8 @@
-// What `npm run partitions` prints.
+// The output of `npm run partitions`.
 
 import type { RoundReport, RoundsResult } from '@warren/testkit/network'
 import { type Detection, FAILURES } from '@warren/testkit/network'
 
-/** One line. */
 export function roundLine(report: RoundReport): string {
   const { round, kind, text, isBlip, holdMs, reactions, convergedMs, messageGapMs, definitionGapMs } = report
   const sides = reactions.map((reaction, i) => `${i + 1} ${reaction}`).join(', ')
@@ -54,7 +53,7 @@ function summary({ mode, nodes, rounds: reports, totals, violations }: RoundsRes
   }
 }
 
-/** Of those that are known. */
+/** Ignores undefined values. */
 export function medianAndMax(values: readonly (number | undefined)[]): string {
   const known = values.filter((value) => value !== undefined).sort((a, b) => a - b)
   const [median, max] = [known[Math.floor(known.length / 2)], known.at(-1)]
@@ -65,7 +64,7 @@ export function milliseconds(timeMs: number | undefined): string {
   return timeMs === undefined ? '-' : `${timeMs.toFixed(0)} ms`
 }
 
-/** Markdown. */
+/** Formats a Markdown table. */
 export function table(rows: readonly Readonly<Record<string, string | number>>[]): string {
   const columns = Object.keys(rows[0] ?? {})
   const line = (cells: readonly (string | number)[]) => `| ${cells.join(' | ')} |`

@@ -1,5 +1,5 @@
-// A cluster with many queues, bindings and users: how large its Raft log gets, how long a node takes to join, and how long
-// the event loops are held up by what happens to such a cluster.
+// Measures a cluster with many queues, bindings and users: the size of its Raft log, the time that a node takes to
+// join, and the event loop stalls during each operation.
 import { dirname, join } from 'node:path'
 import { freePort, LocalNode, nodeNumber } from '@warren/testkit/nodes'
 import { type BrokerCluster, startWarren } from './broker-cluster.ts'
@@ -12,7 +12,7 @@ const CLIENTS = 50
 const USERS_AT_ONCE = 20
 const RESTART_MS = 60_000
 const LIST_MS = 60_000
-/** What a cluster is compared by, and listed by an operator. */
+/** The lists by which the nodes are compared. */
 const LISTS = [
   { command: 'list_queues', columns: ['name', 'durable', 'arguments', 'state', 'pid'], vhost: VHOST },
   { command: 'list_bindings', columns: [], vhost: VHOST },
@@ -86,7 +86,7 @@ class SizeRun {
     await this.#close()
   }
 
-  /** `count` methods by all clients together. */
+  /** Sends `count` methods in total, spread over all clients. */
   async #define(count: number, methodOf: (number: number) => ReturnType<typeof declareOf>): Promise<void> {
     const { ports } = this.#system
     const clients: Definer[] = []
@@ -127,14 +127,14 @@ class SizeRun {
     }
   }
 
-  /** The state stays as large as it is, the log grows. */
+  /** Grows the log without changing the size of the state. */
   async #churn(): Promise<void> {
     const { queues } = this.#sizes
     await this.#define(queues, (i) => declareOf(`passing-${i}`))
     await this.#define(queues, (i) => deleteOf(`passing-${i}`))
   }
 
-  /** A fourth node, in the classic steps. */
+  /** Joins a fourth node with stop_app, join_cluster and start_app. */
   async #join(): Promise<number> {
     const { cookieFile, folder } = this.#node(1).options
     const name = `rabbit${this.#nodes.length + 1}@localhost`
@@ -193,13 +193,13 @@ class SizeRun {
   async #until(what: string, condition: () => Promise<boolean>): Promise<void> {
     const deadlineMs = performance.now() + RESTART_MS
     while (!(await condition())) {
-      if (performance.now() > deadlineMs) throw new Error(`not in time: ${what}`)
+      if (performance.now() > deadlineMs) throw new Error(`timed out: ${what}`)
       await new Promise((wake) => setTimeout(wake, 20))
     }
   }
 }
 
-/** It serves clients: a queue is declared there and deleted again. */
+/** Checks that the node serves clients by declaring and deleting a queue. */
 async function useQueue(node: LocalNode): Promise<void> {
   const client = await Definer.open(node.options.amqpPort, VHOST)
   const methods = [declareOf('probe'), deleteOf('probe')]

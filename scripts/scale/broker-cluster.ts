@@ -1,4 +1,4 @@
-// Three nodes of Warren, or of RabbitMQ, as one cluster on this machine; the same to those who measure.
+// One interface to a local cluster of three Warren or RabbitMQ nodes.
 import { type ProcessCluster, processorMs, startCluster } from '@warren/testkit/nodes'
 import { startRabbitmqCluster } from '@warren/testkit/rabbitmq'
 
@@ -8,11 +8,11 @@ const EVERYTHING = ['.*', '.*', '.*'] as const
 export interface BrokerCluster {
   readonly name: string
   readonly ports: readonly number[]
-  /** The CPU time that the nodes have taken so far; 0 where the system does not tell. */
+  /** The CPU time that the nodes have used so far, or 0 on systems other than Linux. */
   cpuMs(): number
-  /** A vhost in which guest may do everything. */
+  /** Adds a vhost in which guest has all permissions. */
   addVhost(vhost: string): Promise<void>
-  /** With all that is in it. */
+  /** Deletes a vhost with its contents. */
   deleteVhost(vhost: string): Promise<void>
   stop(): Promise<void>
 }

@@ -1,5 +1,5 @@
-// A client that asks a node something, and again as soon as it has the answer: its longest wait is the longest turn of that node's event
-// loop. A node's own figure cannot tell one turn of 10 ms from ten of one.
+// A client that sends one request after another. Its longest wait is the longest turn of the node's event loop. The
+// node's own metric cannot distinguish one turn of 10 ms from ten turns of 1 ms.
 import { connect } from 'amqplib'
 
 export interface Bystander {

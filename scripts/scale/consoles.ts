@@ -1,5 +1,5 @@
-// What open consoles take of a large broker, and how long people wait for a list after a click: a browser clicks on each heading of the list of
-// queues, and what it asked the broker is then asked again and measured there.
+// Measures the load that open consoles put on a large broker, and the delay after a click. A browser clicks each
+// heading of the queue list, and its requests are then replayed and timed at the broker.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { chromiumPath, signIn, visit } from '@warren/testkit/browser'
 import { processorMs } from '@warren/testkit/nodes'
@@ -11,16 +11,16 @@ import { ask, LOGIN, startWatched, type WatchedNode, type WatchedSizes } from '.
 
 const CONSOLES = 20
 const WATCHED_MS = 15_000
-/** The first may have the collection of what the clicks have left. */
+/** The first pair may include the garbage collection after the clicks. */
 const PAIRS = 3
-/** A console's requests while nobody clicks come again after this time. */
+/** An idle console repeats its requests at this interval. */
 const ROUND_MS = 5_000
 const TIMES = 10
-/** As long as the slower answers take. */
+/** This is about as long as the slower responses take. */
 const IDLE_MS = 100
-/** Until a page has asked for all that it needs. */
+/** A page has sent all its requests after this time. */
 const PAGE_MS = 1_500
-/** Others that look at much. */
+/** Other pages that request a lot of data. */
 const PAGES = [
   '#/',
   '#/connections',
@@ -37,15 +37,15 @@ const DRAWN = 'new Promise((drawn) => requestAnimationFrame(() => requestAnimati
 
 export interface CallReport {
   readonly path: string
-  /** At the broker, without a browser. */
+  /** The response time at the broker, without a browser. */
   readonly answerMs: number
   readonly packedBytes: number
-  /** The longest that another client waited during one answer; the median of these. */
+  /** The median of the longest waits of another client during each response. */
   readonly heldMs: number
 }
 
 export interface ListReport extends CallReport {
-  /** As the heading says. */
+  /** The text of the column's heading. */
   readonly column: string
   /** From the click until the new order has been drawn. */
   readonly clickMs: number
@@ -53,11 +53,11 @@ export interface ListReport extends CallReport {
 
 export interface ConsoleReport {
   readonly lists: readonly ListReport[]
-  /** What other pages ask for. */
+  /** The requests of the other pages. */
   readonly calls: readonly CallReport[]
-  /** While nobody asks anything: what else the node does with so many queues and clients. */
+  /** The longest wait without any request, caused by the node's background work. */
   readonly idleHeldMs: number
-  /** Of one processor, that the node takes without consoles and with all of them. */
+  /** The node's share of one CPU without consoles and with all of them. */
   readonly shares: { readonly without: number; readonly watched: number }
 }
 
@@ -67,7 +67,7 @@ interface Click {
   readonly url: string
 }
 
-/** Rejects where there is no Chromium. */
+/** Rejects if Chromium is not installed. */
 export async function consoles(sizes: WatchedSizes): Promise<ConsoleReport> {
   if (chromiumPath() === undefined) throw new Error('a Chromium is needed: on the PATH, or named by WARREN_CHROMIUM')
   await buildConsole()
@@ -90,12 +90,12 @@ export async function consoles(sizes: WatchedSizes): Promise<ConsoleReport> {
 
 interface Browsed {
   readonly clicks: readonly Click[]
-  /** Asked for by a list that is only looked at. */
+  /** The requests of an idle list. */
   readonly round: readonly Request[]
   readonly urls: readonly string[]
 }
 
-/** Clicks on each heading, looks, and then goes to other pages. */
+/** Clicks each heading, waits, and then visits the other pages. */
 async function browse(base: string): Promise<Browsed> {
   const { page, close } = await visit(base)
   try {
@@ -148,14 +148,14 @@ async function click(page: Page, heading: number): Promise<{ readonly url: strin
   return { url: response.url(), clickMs: performance.now() - startMs }
 }
 
-/** In one word for the address of a page and for that of a call. */
+/** Extracts the sort order from the URL of a page or of an API call. */
 function sortIn(url: string): string {
   const query = new URLSearchParams(url.slice(url.lastIndexOf('?') + 1))
   const isReversed = query.get('sort_reverse') === 'true'
   return `${isReversed ? '-' : ''}${query.get('sort') ?? ''}`
 }
 
-/** What a console asks for again and again on the list of queues as it opens. */
+/** The requests that a console repeats on the default queue list. */
 async function roundOf(page: Page, base: string): Promise<readonly Request[]> {
   await page.goto(`${base}#/queues`)
   await sleep(ROUND_MS)
@@ -200,7 +200,7 @@ async function watchedShares({ processId }: WatchedNode, round: readonly Request
   return { without: median(without), watched: median(watched) }
 }
 
-/** They begin at different times, as people do. */
+/** The consoles start at different times, as real users do. */
 async function look(round: readonly Request[], index: number): Promise<void> {
   await sleep((index * ROUND_MS) / CONSOLES)
   for (let spentMs = 0; spentMs < WATCHED_MS; spentMs += ROUND_MS) {

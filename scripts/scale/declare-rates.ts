@@ -1,5 +1,5 @@
-// How many durable queues a second one client, and fifty, can declare: each client sends a declare when the one before
-// has been answered. Warren and RabbitMQ take turns; each sample has a vhost of its own.
+// Measures how many durable queues one client and fifty clients can declare per second. Each client waits for the
+// previous response. Warren and RabbitMQ alternate, and each sample has its own vhost.
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { type BrokerCluster, startRabbitmq, startWarren } from './broker-cluster.ts'
 import { Definer, declareOf } from './definer.ts'
@@ -7,9 +7,9 @@ import { Definer, declareOf } from './definer.ts'
 const CLIENTS = 50
 export interface RateSample {
   readonly declaresPerSecond: number
-  /** Of one core. */
+  /** The clients' share of one CPU. */
   readonly clientShare: number
-  /** CPU time of all nodes together: tells more than the rate where other work shares the machine. */
+  /** The CPU time of all nodes together. On a shared machine it is more reliable than the rate. */
   readonly brokerCpuMsPerDeclare: number
 }
 
@@ -21,7 +21,7 @@ export interface RateReport {
 
 type Form = {
   readonly text: string
-  /** Until both have compiled what they run: V8 optimises what has run some thousand times. */
+  /** V8 optimises code only after some thousand runs. */
   readonly warmUpMs: number
   sample(system: BrokerCluster, vhost: string, ms: number): Promise<RateSample>
 }
@@ -72,7 +72,7 @@ async function inVhost(system: BrokerCluster, run: (vhost: string) => Promise<Ra
   return sample
 }
 
-/** The nodes differ: on one leads the metadata, on the others not. */
+/** The client uses each node in turn, because only one is the metadata leader. */
 async function oneClient(system: BrokerCluster, vhost: string, ms: number): Promise<RateSample> {
   const meter = new Meter(system)
   for (const [i, port] of system.ports.entries()) {
@@ -94,7 +94,7 @@ async function manyClients(system: BrokerCluster, vhost: string, ms: number): Pr
   return meter.sample()
 }
 
-/** Adds up what one or more loads came to. */
+/** Sums the results of one or more loads. */
 class Meter {
   readonly #system: BrokerCluster
   #declares = 0

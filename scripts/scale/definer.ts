@@ -1,5 +1,5 @@
-// A client that defines queues and bindings as fast as it is answered: one method, its answer, the next method. As little
-// work per answer as possible, so that what is measured is the broker. Works with any AMQP 0-9-1 broker.
+// A minimal AMQP 0-9-1 client that declares queues and bindings, one method at a time. It does little work for each
+// response, so that the measurement reflects the broker.
 import { connect, type Socket } from 'node:net'
 import {
   ByteWriter,
@@ -27,7 +27,7 @@ export class Definer {
   readonly #writer = new ByteWriter(4096)
   #onMethod: (method: Method) => void = () => {}
   #fail: (error: Error) => void = () => {}
-  /** While a series runs. */
+  /** This is set while a series runs. */
   #next: NextMethod | undefined = undefined
   #seriesDone: () => void = () => {}
 
@@ -56,7 +56,7 @@ export class Definer {
     return definer
   }
 
-  /** Sends what `next` gives, each when the one before has been answered. Resolves after the last answer. */
+  /** Sends the methods that `next` returns, one at a time. Resolves after the last response. */
   series(next: NextMethod): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#fail = reject
@@ -137,7 +137,7 @@ export class Definer {
   }
 }
 
-/** A durable queue, with everything else as clients leave it. */
+/** Declares a durable queue with default settings. */
 export function declareOf(queue: string): Method {
   const flags = { passive: false, durable: true, exclusive: false, autoDelete: false, noWait: false }
   return { kind: 'queue.declare', queue, ...flags, arguments: [] }

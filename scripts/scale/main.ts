@@ -1,6 +1,6 @@
-// `npm run scale`: metadata at scale. Durable queues declared per second on three nodes, in pairs with RabbitMQ 3.10 where
-// Debian's rabbitmq-server is installed; then Warren alone with 10,000 queues, 50,000 bindings and 1,000 users; then what it takes to
-// watch a node with as many queues and 2,000 connections, and what people see who do it in the console.
+// `npm run scale`: measures metadata at scale. It compares the declare rate on three nodes with RabbitMQ 3.10, if that
+// is installed. It then measures Warren with 10,000 queues, 50,000 bindings and 1,000 users, the cost of monitoring
+// such a node with 2,000 connections, and the response times of the console.
 //   npm run scale -- [--only rates|size|watched|consoles] [--pairs 5] [--seconds 6] [--queues 10000] [--bindings 50000] [--users 1000] [--connections 2000]
 import { median } from '@warren/testkit/operator'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
@@ -13,11 +13,13 @@ import { type Answered, idleCost, watched } from './watched.ts'
 const RATIO_MIN = 5
 const JOIN_SECONDS_MAX = 10
 const STALL_MS_MAX = 100
-/** p99 in ms, of what is asked every few seconds; it holds the node up for less than `WATCHED_STALL_MS_MAX`. */
+/**
+ * The p99 targets in ms for requests that are polled. Each must stall the node for less than `WATCHED_STALL_MS_MAX`.
+ */
 const WATCHED_TARGETS: Readonly<Record<string, number>> = { '/api/queues?page=1': 100, '/metrics': 300 }
 const WATCHED_STALL_MS_MAX = 50
 const IDLE_BYTES_MAX = 15 * 1024 * 1024
-/** Of a list in the console, whatever its order. */
+/** The targets for a list in the console, in any sort order. */
 const CONSOLE_TARGETS = { answerMs: 150, clickMs: 500, packedBytes: 15_000, heldMs: 10 }
 
 const USAGE = `Usage: npm run scale -- [--only rates|size|watched|consoles] [--pairs N] [--seconds N] [--queues N] [--bindings N] [--users N]
@@ -72,7 +74,7 @@ function printConsoles({ lists, calls, idleHeldMs, shares }: ConsoleReport): voi
         ` ${one.clickMs.toFixed(0)} ms after the click on the screen ${verdict(one.clickMs <= clickMs, `${clickMs} ms`)},` +
         ` another client waits ${one.heldMs} ms ${verdict(one.heldMs <= heldMs, `${heldMs} ms`)}`,
     )
-  console.log(`  while nobody asks it waits ${idleHeldMs} ms`)
+  console.log(`  without requests it waits ${idleHeldMs} ms`)
   for (const one of calls)
     console.log(
       `  ${one.path}: ${one.answerMs.toFixed(0)} ms, ${(one.packedBytes / 1000).toFixed(1)} kB, another client waits ${one.heldMs} ms ${verdict(one.heldMs <= heldMs, `${heldMs} ms`)}`,
@@ -88,7 +90,7 @@ function printWatched(answers: readonly Answered[], idleBytes: number): void {
   for (const { path, p50Ms, p99Ms, bytes, processorMs, phase } of answers) {
     const { wallMs, cpuMs } = longest(phase.stalls)
     const target = WATCHED_TARGETS[path]
-    const held = `node held up for at most ${wallMs} ms, of processor time ${cpuMs} ms`
+    const held = `node stalled for at most ${wallMs} ms, CPU time ${cpuMs} ms`
     console.log(
       `  ${path}: p50 ${p50Ms.toFixed(0)} ms, p99 ${p99Ms.toFixed(0)} ms, processor ${processorMs.toFixed(1)} ms, ${(bytes / 1024).toFixed(0)} KiB; ${held}` +
         (target === undefined
@@ -125,7 +127,7 @@ function printSize({ phases, files, joinSeconds }: SizeReport): void {
   const bound = `${STALL_MS_MAX} ms`
   const standstillMs = Math.max(...phases.map((phase) => phase.standstillMs))
   console.log(`  longest by the clock: ${wallMs} ms ${verdict(wallMs <= STALL_MS_MAX, bound)}`)
-  console.log(`  longest by processor time: ${cpuMs} ms ${verdict(cpuMs <= STALL_MS_MAX, bound)}`)
+  console.log(`  longest by CPU time: ${cpuMs} ms ${verdict(cpuMs <= STALL_MS_MAX, bound)}`)
   console.log(`  the machine itself stood still for up to ${standstillMs} ms, which counts for both`)
   console.log(
     `  joined in ${joinSeconds.toFixed(2)} s ${verdict(joinSeconds < JOIN_SECONDS_MAX, `${JOIN_SECONDS_MAX} s`)}`,

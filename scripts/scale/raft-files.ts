@@ -1,5 +1,5 @@
-// How large the nodes' Raft logs are on disk. One file holds the last snapshot and the entries since; it is compacted once
-// the entries are 1 MiB, and as large as the last snapshot. So it may grow to twice the snapshot and what is written meanwhile.
+// Measures the nodes' Raft logs on disk. One file holds the last snapshot and the later entries. It is compacted once
+// the entries exceed both 1 MiB and the snapshot, so it may grow to twice the snapshot plus concurrent writes.
 import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import { NodeDisk } from '../../packages/platform/src/disk/node-disk.ts'
 
 const SAMPLE_MS = 250
 const MIB = 1024 * 1024
-/** Room that is made ahead, the threshold of a compaction, and what arrives while one is under way. */
+/** Allows for preallocated space, the compaction threshold, and writes during a compaction. */
 const SLACK_BYTES = 4 * MIB
 
 export interface RaftFileSizes {
@@ -64,7 +64,7 @@ export class RaftFiles {
     const { size } = statSync(file)
     this.#largestBytes = Math.max(this.#largestBytes, size)
     const before = this.#last.get(node)
-    // A rewritten file has no room ahead, so it is smaller even where the snapshot is larger.
+    // A rewritten file has no preallocated space, so it is smaller even if the snapshot is larger.
     if (before !== undefined && size < before) this.#compactions += 1
     this.#last.set(node, size)
     return size

@@ -1,22 +1,22 @@
-// The longest that each node's event loop was held up during a phase, as the nodes themselves measure it.
+// Collects the longest event loop stall of each node during a phase, as the nodes measure it.
 import type { LocalNode } from '@warren/testkit/nodes'
 import { StandstillWatch } from './standstill.ts'
 
-const POLL_MS = 20_000 // Nodes remember a minute.
+const POLL_MS = 20_000 // Nodes keep their stalls for a minute.
 
 export interface PhaseReport {
   readonly phase: string
   readonly seconds: number
-  /** By node, in their order; undefined for one that did not run. */
+  /** One entry for each node. It is undefined if the node did not run. */
   readonly stalls: readonly (Stall | undefined)[]
-  /** Of the whole machine, the longest. Part of the stalls of those that were busy then, by both kinds of time. */
+  /** The longest pause of the whole machine. A busy node counts it as both wall-clock time and CPU time. */
   readonly standstillMs: number
 }
 
 export interface Stall {
-  /** By the clock. */
+  /** Wall-clock time. */
   readonly wallMs: number
-  /** For how much of it the loop's thread ran, at most; the rest of the time the machine ran something else. */
+  /** An upper bound on the time in which the event loop's thread ran. Other processes had the CPU for the remainder. */
   readonly cpuMs: number
 }
 
@@ -29,7 +29,7 @@ export class StallWatch {
     this.#nodes = nodes
   }
 
-  /** Runs `action`, and reports how long it took and what it did to the nodes. */
+  /** Runs `action`, and reports its duration and the nodes' stalls. */
   async phase<Value>(phase: string, action: () => Promise<Value>): Promise<Value> {
     const maxima = this.#nodes.map((): Stall | undefined => undefined)
     let readMs = performance.now()
@@ -44,7 +44,7 @@ export class StallWatch {
         }),
       )
     }
-    // What came before must not be taken for this phase's: a node counts in whole seconds.
+    // A node counts in whole seconds, so this pause keeps earlier stalls out of the phase.
     await new Promise((wake) => setTimeout(wake, 2000))
     const startMs = performance.now()
     readMs = startMs
@@ -67,7 +67,7 @@ export class StallWatch {
   }
 }
 
-/** Of each kind of time the most. */
+/** The maximum of each kind of time. */
 export function longest(stalls: readonly (Stall | undefined)[]): Stall {
   return {
     wallMs: Math.max(0, ...stalls.map((stall) => stall?.wallMs ?? 0)),
@@ -80,7 +80,7 @@ export function phaseLine({ phase, seconds, stalls, standstillMs }: PhaseReport)
     stalls.map((stall) => (stall === undefined ? '-' : String(of(stall)))).join(' / ')
   const wall = row(({ wallMs }) => wallMs)
   const cpu = row(({ cpuMs }) => cpuMs)
-  const held = `event loop held up for at most ${wall} ms, of processor time ${cpu} ms`
+  const held = `event loop stalled for at most ${wall} ms, CPU time ${cpu} ms`
   return `  ${phase}: ${seconds.toFixed(2)} s; ${held}; the machine stood still for up to ${standstillMs} ms`
 }
 

@@ -1,5 +1,5 @@
-// How long the machine gave nobody a turn: a virtual one that has used up its share of the host stands still, often for 100 ms.
-// Timings that were taken meanwhile say nothing of what was measured.
+// Measures pauses of the whole machine. A virtual machine that has used up its CPU quota often stops for 100 ms, which
+// invalidates any timing taken meanwhile.
 import { setPriority } from 'node:os'
 import { isMainThread, Worker, workerData } from 'node:worker_threads'
 
@@ -10,7 +10,10 @@ export class StandstillWatch {
   readonly #longestMs = new Int32Array(new SharedArrayBuffer(4))
   readonly #worker = new Worker(new URL(import.meta.url), { workerData: this.#longestMs })
 
-  /** Since the last call, at a time. Without root's rights it may count a moment in which others were busy. */
+  /**
+   * Returns the longest pause since the previous call. Without root it may also count time in which other processes
+   * ran.
+   */
   takeLongestMs(): number {
     return Atomics.exchange(this.#longestMs, 0, 0)
   }
@@ -24,9 +27,9 @@ if (!isMainThread && workerData instanceof Int32Array) look(workerData)
 
 function look(longestMs: Int32Array): void {
   try {
-    setPriority(0, PRIORITY) // Of this thread alone, on Linux.
+    setPriority(0, PRIORITY) // On Linux this affects only the calling thread.
   } catch {
-    // Said above.
+    // Raising the priority needs root.
   }
   const never = new Int32Array(new SharedArrayBuffer(4))
   for (let atMs = performance.now(); ; ) {

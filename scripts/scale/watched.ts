@@ -1,4 +1,5 @@
-// What watching a large broker takes: how long its HTTP API and its metrics take to answer, and for how long they hold it up.
+// Measures the cost of monitoring a large broker: the response times of the HTTP API and metrics, and the stalls they
+// cause.
 
 import { freePort, processorMs, startCluster } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
@@ -10,7 +11,7 @@ const CLIENTS_AT_ONCE = 50
 const QUIET_MS = 60_000
 export const LOGIN = { authorization: `Basic ${Buffer.from('guest:guest').toString('base64')}` }
 
-/** What people and programs ask for, and how often here. */
+/** Typical monitoring requests, and the number of samples of each. */
 const QUESTIONS = [
   { path: '/api/queues?page=1', times: 300 },
   { path: '/api/queues?page=1&sort=messages&sort_reverse=true', times: 20 },
@@ -24,7 +25,7 @@ const QUESTIONS = [
 export interface WatchedSizes {
   readonly queues: number
   readonly connections: number
-  /** Names and lengths differ as those of real queues do, so that an answer is not packed better than theirs. */
+  /** Uses realistic names and lengths, so that responses do not compress unrealistically well. */
   readonly isVaried?: boolean
 }
 
@@ -33,7 +34,7 @@ export interface Answered {
   readonly p50Ms: number
   readonly p99Ms: number
   readonly bytes: number
-  /** That the node took for one answer: on a machine that others use as well it says more than the clock does. */
+  /** The node's CPU time for one response. On a shared machine it is more reliable than wall-clock time. */
   readonly processorMs: number
   readonly phase: PhaseReport
 }
@@ -47,7 +48,7 @@ export interface WatchedNode {
   close(): Promise<void>
 }
 
-/** One node with that many queues, each with a message, and that many clients, each with a channel. */
+/** Starts one node with this many queues, each with a message, and this many clients, each with a channel. */
 export async function startWatched({ queues, connections, isVaried = false }: WatchedSizes): Promise<WatchedNode> {
   const [httpPort, metricsPort] = [await freePort(), await freePort()]
   const cluster = await startCluster(1, { joined: false, flags: httpFlags(httpPort, metricsPort) })
@@ -83,7 +84,7 @@ export async function watched(sizes: WatchedSizes): Promise<readonly Answered[]>
     const answers: Answered[] = []
     for (const { path, times } of QUESTIONS) {
       const url = `http://127.0.0.1:${path.startsWith('/metrics') ? metricsPort : httpPort}${path}`
-      await ask(url) // What answers is loaded with the first request.
+      await ask(url) // The first request loads the handler's code.
       const took: number[] = []
       let bytes = 0
       const beforeMs = processorMs([processId])
@@ -107,7 +108,7 @@ export async function watched(sizes: WatchedSizes): Promise<readonly Answered[]>
   }
 }
 
-/** Resident bytes that a node has more with an API and metrics that were asked once, and nothing to do since. */
+/** The additional resident bytes of an idle node whose API and metrics were requested once. */
 export async function idleCost(): Promise<number> {
   const [httpPort, metricsPort] = [await freePort(), await freePort()]
   const plain = await startCluster(1, { joined: false })
@@ -162,7 +163,7 @@ function variedName(index: number): string {
   return `${first}.${second}.${((index + 1) * 2_654_435_761).toString(16).slice(-8)}`
 }
 
-/** Resolves to the length of the answer, as it was sent where the node says how long that is. */
+/** Resolves to the length of the response, as transferred if the node sends a Content-Length. */
 export async function ask(url: string): Promise<number> {
   const response = await fetch(url, { headers: LOGIN })
   if (response.status !== 200) throw new Error(`${url}: ${response.status}`)

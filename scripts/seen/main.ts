@@ -1,5 +1,5 @@
-// `npm run seen`: three nodes; each kind of change, answered at one, is used at once through another. Prints what was missed; exits 1
-// when anything was.
+// `npm run seen`: makes each kind of metadata change on one node and uses it on another at once. It prints the changes
+// that were missed, and exits with 1 if there were any.
 //   npm run seen -- --rounds 1000
 
 import { startCluster } from '@warren/testkit/nodes'

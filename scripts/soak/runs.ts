@@ -4,13 +4,13 @@ import { residentMib, startCluster, until } from '@warren/testkit/nodes'
 import { bystander, killRounds, openAndDrop } from '@warren/testkit/workloads'
 
 const DROP_PORTIONS = 5
-/** Of resident memory, from before the storm to after the quiet time: 40 MiB more, or 30 % where that is more. */
+/** Resident memory may grow by 40 MiB or 30 %, whichever is more, from before the storm to after the idle time. */
 const DROP_KEPT_MIB_MAX = 40
 const DROP_KEPT_SHARE_MAX = 0.3
-/** A node collects its heap after 10 to 15 s of rest, and V8 keeps the pages for 8 s more; the rest is for a slow machine. */
+/** A node collects garbage after 10 to 15 s of idling, and V8 keeps the pages for 8 s more. The remainder is margin. */
 const DROP_QUIET_MS = 45_000
 
-/** Two thirds of the rounds on one node; one third on the owner of a queue that another node forwards to. */
+/** Runs two thirds of the rounds on one node, and one third on a queue's leader that another node forwards to. */
 export async function killNodes({ count, seed }: { readonly count: number; readonly seed: number }): Promise<void> {
   const random = new SeededRandom(seed)
   const forwarded = Math.floor(count / 3)
@@ -46,7 +46,7 @@ export async function killNodes({ count, seed }: { readonly count: number; reado
   }
 }
 
-/** In five portions, so that one sees how memory grows; then the node is left alone, and memory must have returned. */
+/** Drops the connections in five portions to show the growth of memory. The idle node must then release the memory. */
 export async function dropConnections({ count }: { readonly count: number }): Promise<void> {
   const cluster = await startCluster(1, { joined: false })
   try {
@@ -76,7 +76,7 @@ export async function dropConnections({ count }: { readonly count: number }): Pr
   }
 }
 
-/** Looks on without disturbing the node until its memory is within the bound, or the quiet time is over. */
+/** Samples the node's memory from outside until it is within the bound or the idle time is over. */
 async function quietMemory(processId: number, boundMib: number): Promise<{ afterMib: number; quietMs: number }> {
   const startedMs = performance.now()
   for (;;) {

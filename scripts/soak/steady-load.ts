@@ -1,5 +1,5 @@
-// A node under an even load whose consumers stop and come back at random: what it takes of memory and disk, and how fast it confirms, minute
-// by minute. Nothing of that may grow.
+// Runs a node under steady load with consumers that pause at random. It prints memory, disk use and confirm latency for
+// each minute, none of which may grow.
 import { spawnSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { SeededRandom } from '@warren/kernel'
@@ -12,12 +12,12 @@ const AWAY_S_MAX = 20
 export interface SteadyLoadOptions {
   readonly minutes: number
   readonly seed: number
-  /** Messages of 1 KiB a second; consumers take them as fast as they come. */
+  /** Messages of 1 KiB per second. Consumers are not rate-limited. */
   readonly rate: number
   readonly log: (text: string) => void
 }
 
-/** Runs and closes a node of its own. */
+/** Starts and closes its own node. */
 export async function steadyLoad({ minutes, seed, rate, log }: SteadyLoadOptions): Promise<void> {
   const cluster = await startCluster(1, { joined: false })
   const node = cluster.node(1)
@@ -41,12 +41,12 @@ export async function steadyLoad({ minutes, seed, rate, log }: SteadyLoadOptions
   }
 }
 
-/** One consumer after the other, with pauses in which nobody consumes. */
+/** Runs one consumer after another, with pauses in between. */
 async function consume(queue: readonly string[], random: SeededRandom, isOver: () => boolean): Promise<void> {
   while (!isOver()) {
     const seconds = 1 + Math.floor(random.next() * CONSUMING_S_MAX)
     const load = ['--publishers', '0', '--consumers', '1', '--prefetch', '2000', '--multiple-ack', '50']
-    // The node may be closed before: then it fails, and nobody needs it any more.
+    // The last consumer fails if the node is closed first, which does not matter.
     await runPerf([...queue, ...load, '--time', String(seconds)]).done.catch((error: unknown) => {
       if (!isOver()) throw error
     })

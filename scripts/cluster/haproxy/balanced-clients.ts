@@ -1,5 +1,5 @@
-// Publishers and consumers that know only HAProxy. When their connection ends they come back through it and go on with new
-// numbers. A ledger says which numbers were confirmed and which arrived.
+// Publishers and consumers that connect only through HAProxy, and reconnect when their connection ends. They record
+// which numbered messages were confirmed and which arrived.
 
 import { pause, within } from '@warren/testkit/operator'
 import { type ChannelModel, type ConfirmChannel, connect } from 'amqplib'
@@ -14,7 +14,7 @@ export interface Outage {
   readonly client: string
   /** From the end of one connection until the first confirm or delivery after it. */
   readonly lastedMs: number
-  /** Connection attempts that failed meanwhile. */
+  /** The connection attempts that failed during the outage. */
   readonly refused: number
 }
 
@@ -53,7 +53,7 @@ export class BalancedClients {
     return [...this.#confirmed].filter((number) => !this.#received.has(number)).length
   }
 
-  /** Declares the durable queue by way of HAProxy, then starts `pairs` publishers and as many consumers. */
+  /** Declares the durable queue through HAProxy, then starts `pairs` publishers and as many consumers. */
   async start(pairs: number): Promise<void> {
     const connection = await connect(this.#uri, { noDelay: true })
     await (await connection.createChannel()).assertQueue(this.#queue, { durable: true })
@@ -64,7 +64,9 @@ export class BalancedClients {
     }
   }
 
-  /** Publishers first, with their last confirms; consumers once everything confirmed has arrived or `timeoutMs` have passed. */
+  /**
+   * Stops the publishers, and then the consumers once every confirmed message has arrived or `timeoutMs` has passed.
+   */
   async stop(timeoutMs: number): Promise<void> {
     this.#isPublishing = false
     await Promise.all(this.#publishers)
@@ -73,7 +75,7 @@ export class BalancedClients {
     await Promise.all(this.#consumers)
   }
 
-  /** One connection after another. */
+  /** Reconnects until the client is stopped. */
   async #live(client: string, goesOn: () => boolean, work: Work): Promise<void> {
     let endedMs: number | undefined
     let refused = 0
@@ -88,7 +90,7 @@ export class BalancedClients {
       try {
         connection = await connect(this.#uri, { noDelay: true, timeout: CONNECT_MS })
       } catch {
-        refused += 1 // HAProxy had chosen a node that is gone, or the node was just going.
+        refused += 1 // HAProxy chose a node that is down or stopping.
         await pause(RETRY_MS)
         continue
       }
@@ -96,15 +98,15 @@ export class BalancedClients {
       this.#connections.set(client, connection)
       try {
         const channel = await connection.createConfirmChannel()
-        channel.on('error', () => undefined) // The channel's close ends the life.
+        channel.on('error', () => undefined) // The channel's 'close' follows.
         channel.once('close', () => life.end())
         await work.call(this, channel, life, goesOn, served)
       } catch {
-        // The connection broke in the middle: the next life goes on.
+        // The connection broke, so the client reconnects.
       }
       if (goesOn()) endedMs ??= performance.now()
       this.#connections.delete(client)
-      await Promise.race([life.ended, connection.close()]).catch(() => undefined) // Broken already.
+      await Promise.race([life.ended, connection.close()]).catch(() => undefined) // The connection is already broken.
     }
   }
 
@@ -120,7 +122,7 @@ export class BalancedClients {
       outstanding.add(number)
       channel.sendToQueue(this.#queue, Buffer.from(String(number)), { persistent: true }, (error) => {
         outstanding.delete(number)
-        if (error !== null && error !== undefined) return // Not confirmed, so not promised.
+        if (error !== null && error !== undefined) return // The broker may drop an unconfirmed message.
         this.#confirmed.add(number)
         served()
       })
@@ -149,7 +151,7 @@ type Work = (
   served: () => void,
 ) => Promise<void>
 
-/** Of one connection. */
+/** The lifetime of one connection. */
 class Life {
   readonly ended: Promise<void>
   hasEnded = false

@@ -1,4 +1,4 @@
-// Clients behind HAProxy: spread over the nodes it has, kept while they idle with heartbeats, and back when a node dies.
+// Checks that clients behind HAProxy are spread over the nodes, stay connected while idle, and survive a node failure.
 
 import type { LocalNode } from '@warren/testkit/nodes'
 import type { ClassicCluster, Operator, Say } from '@warren/testkit/operator'
@@ -11,13 +11,13 @@ const QUEUE = 'behind.haproxy'
 /** Two connections for each of the seven nodes. */
 const PAIRS = 7
 const CONNECT_MS = 20_000
-/** Three checks, five seconds apart; twice that on a machine that is busy. */
+/** HAProxy needs three failed checks, five seconds apart. The test allows twice that for a busy machine. */
 const FALL_MS = 15_000
 const FALL_MS_MAX = 2 * FALL_MS
 const RISE_MS_MAX = 30_000
 const DRAIN_MS = 20_000
 const GOING_ON_MS = 2_000
-/** Three times the silence that the impatient listener allows. */
+/** Three times the idle timeout of the short-timeout listener. */
 const IDLE_MS = 9_000
 
 interface Scene {
@@ -27,7 +27,7 @@ interface Scene {
   readonly say: Say
 }
 
-/** `onStarted` is told before anything can go wrong with it running. */
+/** Calls `onStarted` first, so that the caller can stop HAProxy after any failure. */
 export async function behindHaproxy(scene: Scene, onStarted: (haproxy: Haproxy) => void): Promise<Haproxy> {
   const { cluster, checks, say } = scene
   const haproxy = await Haproxy.of(cluster.ram, cluster.plan.folder)
@@ -67,7 +67,7 @@ async function statisticsPage(haproxy: Haproxy, { checks, cluster }: Scene): Pro
   checks.that(`it shows ${cluster.ram.length} nodes up`, await within(CONNECT_MS, up))
 }
 
-/** What list_connections says of idle clients, asked of each node. */
+/** Counts the idle clients on each node with list_connections. */
 async function spreadOver(haproxy: Haproxy, { cluster, operator, checks, say }: Scene): Promise<void> {
   const connections = await Promise.all(Array.from({ length: 2 * PAIRS }, () => connect(haproxy.uri)))
   const answers = await Promise.all(cluster.nodes.map((node) => connectionsByNode(operator, node)))
@@ -89,12 +89,12 @@ async function connectionsByNode(operator: Operator, node: LocalNode): Promise<R
   return counts
 }
 
-/** kill -9 of a ram node that has clients and not the queue; it comes back at the end. */
+/** Kills a ram node that has clients but not the queue, and restarts it at the end. */
 async function loseNode({ cluster, operator, checks, say }: Scene, haproxy: Haproxy, clients: BalancedClients) {
   const command = ['list_queues', 'name', 'pid']
   const rows = await operator.ask<{ readonly name: string; readonly pid: string }[]>(cluster.first, command)
   const owner = nodeOfPid(rows.find(({ name }) => name === QUEUE)?.pid ?? '')
-  const victim = cluster.ram.find(({ name }) => name !== owner) as LocalNode // More than one ram node.
+  const victim = cluster.ram.find(({ name }) => name !== owner) as LocalNode // There is more than one ram node.
   say(`kill -9 of ${victim.name}; the queue is on ${owner}`)
   const before = clients.outages.length
   const killedMs = performance.now()
@@ -128,7 +128,7 @@ async function keepsServing(clients: BalancedClients, checks: Checks, when: stri
   checks.that(`clients go on ${when} (${confirmed} confirmed and ${received} delivered in 2 s)`, isServing)
 }
 
-/** The listener that ends silence after 3 s rather than 120 keeps the client with heartbeats, and only that one. */
+/** The listener with an idle timeout of 3 s must keep the client with heartbeats and drop the one without. */
 async function idle(haproxy: Haproxy, checks: Checks): Promise<void> {
   const uri = `amqp://guest:guest@127.0.0.1:${haproxy.impatientPort}`
   const [withHeartbeats, without] = await Promise.all([connect(`${uri}?heartbeat=1`), connect(uri)])
@@ -143,7 +143,8 @@ async function idle(haproxy: Haproxy, checks: Checks): Promise<void> {
   await pause(IDLE_MS)
   checks.that('timeouts of 3 s for a moment: an idle client with heartbeats of 1 s stays for 9 s', !ended.has('with'))
   checks.that('and one that sends a heartbeat every 30 s only is cut off', ended.has('without'))
-  await Promise.all([withHeartbeats, without].map((each) => each.close().catch(() => undefined))) // Cut off already.
+  // The connection is already closed.
+  await Promise.all([withHeartbeats, without].map((each) => each.close().catch(() => undefined)))
 }
 
 function names(nodes: readonly LocalNode[]): string {

@@ -1,4 +1,4 @@
-// HAProxy with deploy/haproxy.cfg, addresses apart: everything else is as operators get it.
+// Runs HAProxy with deploy/haproxy.cfg. Only the addresses are replaced.
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -9,17 +9,17 @@ const CONFIG = resolve(import.meta.dirname, '../../../deploy/haproxy.cfg')
 const START_MS = 10_000
 const STOP_MS = 5_000
 const ASK_MS = 5_000
-/** A second door to the same nodes whose silence ends after 3 s instead of 120: what heartbeats are for, without the wait. */
+/** A second listener has this idle timeout instead of 120 s, so that heartbeats can be tested quickly. */
 const IMPATIENT_MS = 3_000
 
 export interface ServerState {
   readonly name: string
-  /** `UP`, `DOWN`, and `UP 1/3` or `DOWN 1/2` on the way from one to the other. */
+  /** `UP` or `DOWN`, or `UP 1/3` and `DOWN 1/2` during a transition. */
   readonly status: string
   readonly sessions: number
 }
 
-/** What to do when it is not there; undefined when it is. */
+/** Returns installation advice if HAProxy is missing. */
 export function haproxyMissing(): string | undefined {
   return spawnSync('haproxy', ['-v']).status === 0
     ? undefined
@@ -44,7 +44,7 @@ export class Haproxy {
     this.configFile = configFile
   }
 
-  /** Not started. Throws when the configuration has not as many servers as there are nodes, or is not valid. */
+  /** Does not start HAProxy. Throws if the configuration is invalid or does not have one server for each node. */
   static async of(nodes: readonly LocalNode[], folder: string): Promise<Haproxy> {
     const ports = { amqp: await freePort(), impatient: await freePort(), statistics: await freePort() }
     const configFile = join(folder, 'haproxy.cfg')
@@ -77,13 +77,13 @@ export class Haproxy {
     if (!isUp) throw new Error(`haproxy did not start:\n${this.#output}`)
   }
 
-  /** The statistics page as a person gets it. */
+  /** Fetches the HTML statistics page. */
   async page(): Promise<{ readonly status: number; readonly refresh: string; readonly text: string }> {
     const answer = await fetch(this.statisticsUrl, { signal: AbortSignal.timeout(ASK_MS) })
     return { status: answer.status, refresh: answer.headers.get('refresh') ?? '', text: await answer.text() }
   }
 
-  /** The servers of the AMQP listener, from the same page as a table. */
+  /** The servers of the AMQP listener, from the CSV form of the statistics page. */
   async servers(): Promise<readonly ServerState[]> {
     const answer = await fetch(`${this.statisticsUrl};csv`, { signal: AbortSignal.timeout(ASK_MS) })
     return serverStates(await answer.text())
@@ -130,7 +130,7 @@ function variant(
     if (line.includes('bind *:8100')) return [`  bind 127.0.0.1:${ports.statistics}`]
     const server = /^ {2}server (\S+) \S+ (.*)$/.exec(line)
     if (server === null) return [line]
-    const node = waiting.shift() // A smaller cluster has fewer.
+    const node = waiting.shift() // A smaller cluster has fewer nodes.
     return node === undefined ? [] : [serverLine(node, server[2] ?? '')]
   })
   if (waiting.length > 0) throw new Error(`${CONFIG} has ${nodes.length - waiting.length} servers, not ${nodes.length}`)
@@ -142,7 +142,7 @@ function variant(
   return [...lines, ...impatient, ''].join('\n')
 }
 
-/** HAProxy takes no `@` in a name. */
+/** HAProxy does not allow `@` in a name. */
 export function serverName(node: LocalNode): string {
   return node.name.replace(/@.*$/, '')
 }

@@ -1,4 +1,4 @@
-// What clients notice of a migration from a real RabbitMQ. Each trial continues from the state that the previous one left.
+// Checks how a migration from a real RabbitMQ affects clients. Each trial continues from the previous trial's state.
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

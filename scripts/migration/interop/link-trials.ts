@@ -10,11 +10,11 @@ const TYPES = ['classic', 'quorum'] as const
 const PROPERTIES = { headers: { deep: { list: [1, 'x'] } }, messageId: 'm', timestamp: 5, deliveryMode: 2 }
 
 export interface Way {
-  /** Who runs the shovel. */
+  /** The broker that runs the shovel. */
   readonly runner: Side
   readonly from: Side
   readonly to: Side
-  /** Of the shovel, and of the queues at both ends. */
+  /** The name of the shovel and of the queues at both ends. */
   readonly name: string
 }
 
@@ -33,7 +33,7 @@ export function* linkTrials({ warren, rabbitmq }: Pair): Iterable<Trial> {
   yield ["Warren's shovel from a stream of RabbitMQ", () => stream(way)]
 }
 
-/** For as long as `work` takes. */
+/** Runs the shovel during `work`. */
 export async function withShovel<Value>(way: Way, more: Facts, work: () => Promise<Value>): Promise<Value> {
   const { runner, from, to, name } = way
   const uriOf = (side: Side): string => (side === runner ? 'amqp://' : side.uri())
@@ -99,7 +99,7 @@ async function exchange(way: Way, type: string): Promise<string> {
       await until('one has come', async () => (await channel.checkQueue(name)).messageCount > 0)
       return channel.get(name)
     })
-    assert(first !== false && first.fields.routingKey === 'wanted.one', 'only what is bound comes')
+    assert(first !== false && first.fields.routingKey === 'wanted.one', 'only messages that match a binding arrive')
     assert.equal(first.properties.headers?.['x-received-from'].length, 1)
     return `${MESSAGES} came, ${await to.takeAll(name, MESSAGES)} twice`
   })

@@ -1,4 +1,5 @@
-// `npm run interop`: Warren and a real RabbitMQ work together as an operator would have them, and each trial says what it saw.
+// `npm run interop`: tests shovels, federation and migration between Warren and a real RabbitMQ, and prints each
+// result.
 //   npm run interop -- [--only links|trouble|move|clients]
 import { inspect } from 'node:util'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
@@ -10,7 +11,7 @@ import { type Pair, startPair, type Trial } from './pair.ts'
 import { troubleTrials } from './trouble-trials.ts'
 
 const USAGE = 'Usage: npm run interop -- [--only links|trouble|move|clients]'
-/** Each has brokers of its own. */
+/** Each group starts its own brokers. */
 const GROUPS: Readonly<Record<string, (pair: Pair) => Iterable<Trial> | Promise<Iterable<Trial>>>> = {
   links: linkTrials,
   trouble: troubleTrials,

@@ -1,4 +1,5 @@
-// `ctl migrate` as an operator types it: with mistakes, from a file, over, and back. Each trial goes on where the one before it has ended.
+// Runs `ctl migrate` with mistakes, from a file, to Warren and back. Each trial continues from the previous trial's
+// state.
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { freePort, until } from '@warren/testkit/nodes'
@@ -8,7 +9,7 @@ import type { Pair, Trial } from './pair.ts'
 import type { Facts, Side } from './side.ts'
 
 const MOVE_MS = 60_000
-/** Made on Warren once the move is over. */
+/** These queues are declared on Warren after the migration. */
 const NEW_QUEUES: readonly OldQueue[] = [
   { vhost: SHOP, name: 'new-mirrored', options: {} },
   { vhost: SHOP, name: 'new-quorum', options: ofType('quorum') },
@@ -75,7 +76,7 @@ async function moveHere(pair: Pair, queues: readonly OldQueue[]): Promise<string
   assert.equal((await warren.ask('GET', `/exchanges/${SHOP}/inner`))['internal'], true)
   await warren.work(async (channel) => {
     await channel.prefetch(10, true)
-    // Each is given back once, which no limit of deliveries may mind.
+    // Each message is requeued once, which must not trigger a delivery limit.
     for (const { name } of queues.filter(({ vhost }) => vhost === SHOP)) await channel.get(name)
   }, SHOP)
   return `\n${said.join('')}`
@@ -102,7 +103,7 @@ async function moveBack(pair: Pair, old: readonly OldQueue[]): Promise<string> {
   return `\n${said[0]}${said[2]}`
 }
 
-/** Once all is on the side `goal`; nothing of the migration stays on either. */
+/** Finishes once all messages are on `goal`, and checks that neither broker has leftovers of the migration. */
 async function finish(pair: Pair, goal: Side, queues: readonly OldQueue[]): Promise<string> {
   for (const { vhost, name } of queues)
     await until(`${name} is on ${goal.name}`, async () => (await goal.ready(name, vhost)) === MESSAGES)

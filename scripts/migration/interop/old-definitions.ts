@@ -1,4 +1,4 @@
-// What somebody has made on a RabbitMQ over the years, in two vhosts: as much of it as that release takes.
+// The definitions of a long-running RabbitMQ in two vhosts, as far as the release supports them.
 import { ofType } from './link-trials.ts'
 import type { Pair } from './pair.ts'
 import type { Facts } from './side.ts'
@@ -11,10 +11,10 @@ export interface OldQueue {
 
 export const MESSAGES = 200
 export const SHOP = 'shop'
-/** On RabbitMQ 4 queues without a type are quorum queues in it. */
+/** On RabbitMQ 4, the default queue type of this vhost is quorum. */
 export const SAFE = 'safe by default'
 
-/** Those that hold `MESSAGES` each, which are to be carried. */
+/** Returns the queues to migrate, each of which holds `MESSAGES`. */
 export async function makeOldDefinitions({ rabbitmq, isRelease4 }: Pair): Promise<readonly OldQueue[]> {
   for (const vhost of [SHOP, SAFE]) {
     const facts = vhost === SAFE && isRelease4 ? { default_queue_type: 'quorum' } : {}

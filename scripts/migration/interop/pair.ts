@@ -1,4 +1,4 @@
-// A node of Warren and one of RabbitMQ with its plugins, which know nothing of each other.
+// A Warren node and an independent RabbitMQ node with its plugins.
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ export interface Pair {
   stop(): Promise<void>
 }
 
-/** What is tried, and what was seen; it throws when that is not as it should be. */
+/** A description, and a function that returns its observation or throws. */
 export type Trial = readonly [what: string, run: () => Promise<string>]
 
 const PLUGINS = ['rabbitmq_management', 'rabbitmq_shovel_management', 'rabbitmq_federation_management']

@@ -1,4 +1,4 @@
-// One of two brokers that work together, Warren or RabbitMQ: both are told and asked in the same words.
+// One interface to a Warren or RabbitMQ broker.
 
 import { withChannel } from '@warren/testkit/embedded'
 import { until } from '@warren/testkit/nodes'
@@ -10,7 +10,7 @@ export interface SideOptions {
   readonly name: string
   readonly uri: string
   readonly apiPort: number
-  /** Kills it (-9), and resolves when it serves again. */
+  /** Kills the broker with SIGKILL, and resolves when it serves again. */
   crash(): Promise<void>
 }
 
@@ -28,7 +28,7 @@ export class Side {
     this.#options = options
   }
 
-  /** Of its HTTP API, as `ctl migrate` takes it. */
+  /** The address of its HTTP API, in the form that `ctl migrate` takes. */
   api(login = 'guest:guest'): string {
     return `http://${login}@127.0.0.1:${this.#options.apiPort}`
   }
@@ -37,7 +37,7 @@ export class Side {
     return `${this.#options.uri}/${encodeURIComponent(vhost)}`
   }
 
-  /** `path` is below /api; throws what is refused. */
+  /** `path` is relative to /api. Throws if the request is refused. */
   async ask<Value = Facts>(method: string, path: string, body?: object): Promise<Value> {
     const response = await fetch(`http://127.0.0.1:${this.#options.apiPort}/api${path}`, {
       method,
@@ -46,7 +46,7 @@ export class Side {
     })
     const text = await response.text()
     if (!response.ok) throw new Error(`${this.name}: ${method} ${path}: ${response.status} ${text}`)
-    return JSON.parse(text === '' ? '{}' : text) as Value // As the caller knows that path.
+    return JSON.parse(text === '' ? '{}' : text) as Value // The caller knows the type of that path.
   }
 
   work<Value>(work: (channel: ConfirmChannel) => Promise<Value>, vhost = '/'): Promise<Value> {
@@ -72,7 +72,9 @@ export class Side {
     return this.work(async (channel) => (await channel.checkQueue(queue)).messageCount, vhost)
   }
 
-  /** Consumes until each of `count` numbers has come, and throws if one does not. Resolves to how many came twice. */
+  /**
+   * Consumes until all `count` numbers have arrived, and throws if one is missing. Returns the number of duplicates.
+   */
   async takeAll(queue: string, count: number, { vhost = '/', timeoutMs = ARRIVAL_MS } = {}): Promise<number> {
     const client = await connect(this.uri(vhost))
     client.on('error', () => undefined) // The call that waits is rejected with it.

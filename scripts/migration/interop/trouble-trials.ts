@@ -1,4 +1,4 @@
-// Warren's shovel while either side dies, refuses messages or takes none.
+// Tests Warren's shovel while either broker crashes, rejects messages or blocks publishers.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -9,7 +9,7 @@ import type { Facts, Side } from './side.ts'
 
 const MESSAGES = 30_000
 const LARGE = { count: 4_000, bodyBytes: 65_536 }
-/** Long enough for a message to be handed out more often than RabbitMQ 4 allows, if it is given back each time. */
+/** This is long enough for a message that is always requeued to exceed RabbitMQ 4's delivery limit. */
 const TROUBLE_MS = 6_000
 const RECOVERY_MS = 120_000
 const FEW = 50
@@ -47,7 +47,7 @@ async function misdirected(way: Way): Promise<string> {
   return withShovel(way, { 'dest-queue': undefined, 'dest-exchange': name, 'reconnect-delay': 0.1 }, async () => {
     await sleep(TROUBLE_MS)
     await to.work(async (channel) => {
-      // So that it routes from its first moment.
+      // The route must exist from the shovel's first message on.
       await channel.bindQueue(name, 'amq.fanout', '')
       await channel.assertExchange(name, 'fanout', { alternateExchange: 'amq.fanout' })
     })
@@ -55,7 +55,7 @@ async function misdirected(way: Way): Promise<string> {
   })
 }
 
-/** Over the `user_id` of one message, until its user is an impersonator; then over none of those that follow. */
+/** The destination closes the channel over one message's `user_id` until the user is an impersonator. */
 async function closedOver(way: Way): Promise<string> {
   const { from, to, name } = way
   await from.declare(name, ofType('quorum'))
@@ -77,7 +77,7 @@ async function closedOver(way: Way): Promise<string> {
   })
 }
 
-/** Without a prefetch count, and from the RabbitMQ itself: Warren has nothing but the shovel to keep. */
+/** The shovel has no prefetch count and reads from RabbitMQ itself, so only the shovel can use Warren's memory. */
 async function blocked({ warren, rabbitmq, warrenNode, rabbitmqNode }: Pair): Promise<string> {
   const way = { runner: warren, from: rabbitmq, to: rabbitmq, name: 'blocked' }
   const residentMebibytes = (): number =>
