@@ -12,7 +12,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/accepts-answers-of-an-earlier-stream',
     file: 'packages/broker/src/queues/mirror-registry.ts',
-    original: 'if (mirrors?.streamOf(from) !== readU64(buffer, body)) return',
+    original: 'if (mirrors?.sessionOf(from) !== readU64(buffer, body)) return',
     faulty: '',
     test: 'packages/broker/src/queues/mirror/transcript.test.ts',
   },

@@ -19,7 +19,7 @@ export class MessageDispatcher {
   /** Of the publish under way; reused. */
   readonly #localQueues: LocalQueue[] = []
   readonly #links: PeerClient[] = []
-  readonly #streams: ResendBuffer[] = []
+  readonly #resendBuffers: ResendBuffer[] = []
   /** Those that have had the message. */
   readonly #had: LocalQueue[] = []
   /** Persistent messages are not confirmed now: no disc node is heard that would remember their queues. */
@@ -68,7 +68,7 @@ export class MessageDispatcher {
     }
     let localCount = 0
     let linkCount = 0
-    let streamCount = 0
+    let resendCount = 0
     let hadCount = 0
     let isAnyRefused = false
     let isAnyAway = false
@@ -84,11 +84,11 @@ export class MessageDispatcher {
         localCount += 1
         continue
       }
-      const { stream } = target
-      if (stream !== undefined && target.takesPublishes) {
-        this.#streams[streamCount] = stream
-        streamCount += 1
-      } else if (stream !== undefined || target.isDown) {
+      const { resendBuffer } = target
+      if (resendBuffer !== undefined && target.takesPublishes) {
+        this.#resendBuffers[resendCount] = resendBuffer
+        resendCount += 1
+      } else if (resendBuffer !== undefined || target.isDown) {
         isAnyAway = true
         this.#refused += 1
       } else {
@@ -108,7 +108,7 @@ export class MessageDispatcher {
     let parts = publisher.publish(this.#localQueues, localCount, message)
     if (hadCount > 0) parts = publisher.join(this.#had, hadCount, message.isPersistent)
     if (tracker !== undefined) {
-      tracker.expect(seqNo, parts + linkCount + streamCount + (isAnyRefused ? 1 : 0))
+      tracker.expect(seqNo, parts + linkCount + resendCount + (isAnyRefused ? 1 : 0))
       if (parts > 0) publisher.awaitParts(tracker, seqNo)
       if (isAnyRefused) tracker.partFailed(seqNo)
     }
@@ -118,10 +118,10 @@ export class MessageDispatcher {
       link.publish(message, tracker, seqNo)
       if (link.gate.isShut) gate = link.gate
     }
-    for (let i = 0; i < streamCount; i += 1) {
-      const stream = this.#streams[i] as ResendBuffer // i < streamCount.
-      stream.publish(message, tracker, seqNo)
-      gate = stream.shutGate ?? gate
+    for (let i = 0; i < resendCount; i += 1) {
+      const resendBuffer = this.#resendBuffers[i] as ResendBuffer // i < streamCount.
+      resendBuffer.publish(message, tracker, seqNo)
+      gate = resendBuffer.shutGate ?? gate
     }
     return gate
   }

@@ -19,7 +19,7 @@ test('a stream that opens before the former leader is demoted leaves no extra me
   cluster.publish(A, [cluster.handle(A, uid)], 'late')
   await cluster.quiet()
 
-  // Deliver the stream after the metadata has changed, but before the queue receives its event.
+  // Deliver the replication session after the metadata has changed, but before the queue receives its event.
   const { metadata } = former.metadata
   const apply = metadata.apply.bind(metadata)
   vi.spyOn(metadata, 'apply').mockImplementationOnce((index, proposal) => {

@@ -222,7 +222,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     if (kind === KIND_MIRROR_OPEN) return this.#open(from, uid, epoch, buffer, body, end)
     if (kind === KIND_MIRROR_LEAVE || kind === KIND_MIRROR_MAY_LEAVE) {
       if (kind === KIND_MIRROR_LEAVE) this.parted.asked(from, uid, epoch)
-      else if (this.parted.allowed(uid, epoch)) this.#replicas.get(uid)?.streamEnded()
+      else if (this.parted.allowed(uid, epoch)) this.#replicas.get(uid)?.sessionEnded()
       return true
     }
     const isForLeader = kind >= KIND_MIRROR_HAVE
@@ -247,7 +247,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   tellHeld(replica: Replica, held: IndexRuns): void {
     const lane = replica.leader === undefined ? undefined : this.#lane(replica.leader)
     if (lane === undefined) return
-    writeMirrorRuns(lane.writer, KIND_MIRROR_HAVE, replica, held, replica.stream)
+    writeMirrorRuns(lane.writer, KIND_MIRROR_HAVE, replica, held, replica.session)
     lane.mark()
   }
 
@@ -268,7 +268,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const replica = this.hold(record)
     if (epoch < replica.epoch) return true
     const opened = readMirrorOpen(buffer, body + 8, end)
-    const { alive, stream } = opened
+    const { alive, session } = opened
     const have = replica.open(from, epoch, opened, this.#options.clock.wallMs())
     this.#options.log.info('mirror of a queue is compared with its leader', {
       vhost: record.vhost,
@@ -277,7 +277,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       alive: alive.total,
       held: have.total,
     })
-    writeMirrorRuns(lane.writer, KIND_MIRROR_HAVE, { uid, epoch }, have, stream)
+    writeMirrorRuns(lane.writer, KIND_MIRROR_HAVE, { uid, epoch }, have, session)
     lane.mark()
     return true
   }
@@ -303,8 +303,8 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   #toLeader(queue: LocalQueue, from: NodeId, kind: number, buffer: Buffer, body: number): void {
     const { mirrors } = queue
-    // Of a stream before the one that runs: since then the mirror may have been made anew.
-    if (mirrors?.streamOf(from) !== readU64(buffer, body)) return
+    // Of a replication session before the one that runs: since then the mirror may have been made anew.
+    if (mirrors?.sessionOf(from) !== readU64(buffer, body)) return
     if (kind === KIND_MIRROR_HAVE) mirrors?.compared(from, readMirrorRuns(buffer, body + 8))
     else if (kind === KIND_MIRROR_ACK) mirrors?.acknowledged(from, readU64(buffer, body + 8))
     else if (kind === KIND_MIRROR_FILL_ACK) mirrors?.filled(from)
@@ -313,7 +313,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   #answer(replica: Replica, kind: number, value: number | undefined): void {
     const lane = replica.leader === undefined ? undefined : this.#lane(replica.leader)
     if (lane === undefined) return
-    writeMirrorNumbers(lane.writer, kind, replica, replica.stream, value)
+    writeMirrorNumbers(lane.writer, kind, replica, replica.session, value)
     lane.mark()
   }
 

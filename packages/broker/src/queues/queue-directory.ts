@@ -72,7 +72,7 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
   readonly #links: PeerConnections
   readonly #mirrors: MirrorRegistry
   readonly #publisher: LocalPublisher
-  readonly #streams: ResendBuffers
+  readonly #resendBuffers: ResendBuffers
   readonly #local: LocalQueues
   readonly #remote: RemoteQueues
   readonly #unclaimed: UnclaimedMessages
@@ -127,11 +127,11 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
       claimRecovered: (uid) => this.#unclaimed.claim(uid),
     })
     const incarnation = options.incarnation ?? metadata.metadata.member(nodeId)?.incarnation ?? 0
-    this.#streams = new ResendBuffers({ ...shared, incarnation })
+    this.#resendBuffers = new ResendBuffers({ ...shared, incarnation })
     const lineage = () => metadata.metadata.lineage
-    const replication = { ...shared, mirrors: this.#mirrors, streams: this.#streams }
+    const replication = { ...shared, mirrors: this.#mirrors, resendBuffers: this.#resendBuffers }
     this.#links = new PeerConnections({ ...replication, owned: this, lineage })
-    this.#remote = new RemoteQueues(this.#links, this.#streams)
+    this.#remote = new RemoteQueues(this.#links, this.#resendBuffers)
     const queues = { local: this.#local, remote: this.#remote, unclaimed: this.#unclaimed }
     this.#roles = new QueueRoles({ ...replication, ...queues, links: this.#links })
     new DamageHandler(shared)
@@ -243,7 +243,7 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
     this.#local.stop()
     this.#maintenance?.cancel()
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
-    this.#streams.close()
+    this.#resendBuffers.close()
     this.#links.close()
   }
 

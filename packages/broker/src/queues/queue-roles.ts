@@ -27,7 +27,7 @@ export interface QueueParts {
   readonly links: PeerConnections
   readonly mirrors: MirrorRegistry
   readonly publisher: LocalPublisher
-  readonly streams: ResendBuffers
+  readonly resendBuffers: ResendBuffers
   readonly local: LocalQueues
   readonly remote: RemoteQueues
   readonly unclaimed: UnclaimedMessages
@@ -44,7 +44,7 @@ export class QueueRoles {
   readonly #links: PeerConnections
   readonly #mirrors: MirrorRegistry
   readonly #publisher: LocalPublisher
-  readonly #streams: ResendBuffers
+  readonly #resendBuffers: ResendBuffers
   readonly #local: LocalQueues
   readonly #remote: RemoteQueues
   readonly #unclaimed: UnclaimedMessages
@@ -59,7 +59,7 @@ export class QueueRoles {
     this.#links = parts.links
     this.#mirrors = parts.mirrors
     this.#publisher = parts.publisher
-    this.#streams = parts.streams
+    this.#resendBuffers = parts.resendBuffers
     this.#local = parts.local
     this.#remote = parts.remote
     this.#unclaimed = parts.unclaimed
@@ -69,7 +69,7 @@ export class QueueRoles {
   /** As most of thousands, which need no object each when a node starts, or ever: nothing of it is here, and nobody here uses it. */
   isIdle({ uid, mirrors }: QueueRecord): boolean {
     const known = this.#local.find(uid) ?? this.#unclaimed.find(uid) ?? this.#mirrors.replica(uid)
-    return mirrors.length === 0 && (known ?? this.#streams.find(uid)) === undefined && !this.#remote.has(uid)
+    return mirrors.length === 0 && (known ?? this.#resendBuffers.find(uid)) === undefined && !this.#remote.has(uid)
   }
 
   /** In the order in which the metadata has them. */
@@ -124,7 +124,7 @@ export class QueueRoles {
     if (known !== undefined) return known
     const recovered = this.#unclaimed.claim(record.uid)
     const queue = this.#local.open(record, recovered, this.#mirrors.release(record.uid))
-    this.#streams.update(record) // What waits for this leader comes before all else.
+    this.#resendBuffers.update(record) // What waits for this leader comes before all else.
     this.#changed()
     return queue
   }
@@ -136,7 +136,7 @@ export class QueueRoles {
     if (this.isIdle(record)) return
     this.#updateQueue(record, isRestored)
     // A leader that is back within one command was down for no time: what waits for it goes on waiting.
-    this.#streams.update(this.#metadata.metadata.queueByUid(record.uid) ?? record)
+    this.#resendBuffers.update(this.#metadata.metadata.queueByUid(record.uid) ?? record)
   }
 
   #updateQueue(record: QueueRecord, isRestored: boolean): void {
@@ -151,7 +151,7 @@ export class QueueRoles {
     if (local !== undefined) {
       this.#log.warn('queue leads elsewhere now', { vhost: record.vhost, queue: record.name, to: record.leader })
       this.#local.release(local)
-      if (!isRestored) handOn(local, record, this.#streams, this.#messageLog, this.#publisher.time.wallMs)
+      if (!isRestored) handOn(local, record, this.#resendBuffers, this.#messageLog, this.#publisher.time.wallMs)
       if (record.mirrors.includes(this.#nodeId) || record.parted.includes(this.#nodeId)) this.#demote(local, record)
       else this.#closeLocal(local, 'ownerDown')
     } else if (!isLedHere) {
@@ -172,7 +172,7 @@ export class QueueRoles {
     if (local !== undefined) this.#closeLocal(local, 'queueDeleted')
     this.#mirrors.deleted(uid)
     this.#remote.forget(uid)
-    this.#streams.forget(uid, isLost)
+    this.#resendBuffers.forget(uid, isLost)
     this.#unclaimed.release(uid)
     this.#changed()
   }
@@ -212,7 +212,7 @@ export class QueueRoles {
   }
 
   #inUse(): readonly QueueUid[] {
-    return [...this.#local.uids(), ...this.#remote.uids(), ...this.#streams.uids()]
+    return [...this.#local.uids(), ...this.#remote.uids(), ...this.#resendBuffers.uids()]
   }
 
   #isKnown(uid: QueueUid): boolean {

@@ -46,7 +46,7 @@ import {
 export interface RemoteQueueFacts {
   record: QueueRecord
   /** Where publishes go, if it is, or was, mirrored (ResendBuffer, K4). */
-  stream: ResendBuffer | undefined
+  resendBuffer: ResendBuffer | undefined
 }
 
 export class RemoteQueue implements QueueOperations {
@@ -72,12 +72,12 @@ export class RemoteQueue implements QueueOperations {
     return this.#facts.record.state === 'down' || !this.link.isOpen
   }
   get takesPublishes(): boolean {
-    const { stream } = this
-    return stream === undefined ? !this.isDown : stream.takesPublishes
+    const { resendBuffer } = this
+    return resendBuffer === undefined ? !this.isDown : resendBuffer.takesPublishes
   }
   /** Where publishes go, if they are kept until they are answered. Hot. */
-  get stream(): ResendBuffer | undefined {
-    return this.#facts.stream
+  get resendBuffer(): ResendBuffer | undefined {
+    return this.#facts.resendBuffer
   }
   /** Made in a session that has ended. */
   get isOutdated(): boolean {
@@ -154,8 +154,8 @@ export class RemoteQueue implements QueueOperations {
 
   /** Nothing overtakes what was published before. */
   #behindPublishes(action: () => void): void {
-    if (this.stream === undefined) action()
-    else this.stream.behindPublishes(action)
+    if (this.resendBuffer === undefined) action()
+    else this.resendBuffer.behindPublishes(action)
   }
 
   #askNow(kind: number, request: PendingRequest, timeoutMs = REQUEST_TIMEOUT_MS, flags?: number): void {
@@ -177,12 +177,12 @@ function answered<Value>(
 /** Those of other nodes that somebody here has a handle of. */
 export class RemoteQueues {
   readonly #links: PeerConnections
-  readonly #streams: ResendBuffers
+  readonly #resendBuffers: ResendBuffers
   readonly #queues = new Map<QueueUid, { readonly facts: RemoteQueueFacts; handle: RemoteQueue }>()
 
-  constructor(links: PeerConnections, streams: ResendBuffers) {
+  constructor(links: PeerConnections, resendBuffers: ResendBuffers) {
     this.#links = links
-    this.#streams = streams
+    this.#resendBuffers = resendBuffers
   }
 
   uids(): Iterable<QueueUid> {
@@ -201,7 +201,7 @@ export class RemoteQueues {
   }
 
   open(record: QueueRecord): RemoteQueue {
-    const facts = { record, stream: this.#streamOf(record) }
+    const facts = { record, resendBuffer: this.#resendBufferOf(record) }
     const handle = new RemoteQueue(facts, this.#links.get(record.leader).link)
     this.#queues.set(record.uid, { facts, handle })
     return handle
@@ -212,7 +212,7 @@ export class RemoteQueues {
     if (known === undefined) return
     const before = known.facts.record
     known.facts.record = record
-    known.facts.stream ??= this.#streamOf(record)
+    known.facts.resendBuffer ??= this.#resendBufferOf(record)
     const { link } = known.handle
     // One that has restarted may be back within one command.
     const hasFailed = before.state !== 'down' && (record.state === 'down' || record.epoch !== before.epoch)
@@ -232,7 +232,7 @@ export class RemoteQueues {
     this.#queues.delete(uid)
   }
 
-  #streamOf(record: QueueRecord): ResendBuffer | undefined {
-    return record.mirrors.length > 0 ? this.#streams.of(record) : this.#streams.find(record.uid)
+  #resendBufferOf(record: QueueRecord): ResendBuffer | undefined {
+    return record.mirrors.length > 0 ? this.#resendBuffers.of(record) : this.#resendBuffers.find(record.uid)
   }
 }

@@ -33,8 +33,8 @@ function describeRecord(kind: number, record: Buffer): string | undefined {
   const body = mirror.MIRROR_HEADER_BYTES
   switch (kind) {
     case mirror.KIND_MIRROR_OPEN: {
-      const { stream, alive } = mirror.readMirrorOpen(record, body + 8, record.length)
-      return `open stream ${stream}, queue has ${describeRuns(alive)}`
+      const { session, alive } = mirror.readMirrorOpen(record, body + 8, record.length)
+      return `open stream ${session}, queue has ${describeRuns(alive)}`
     }
     case mirror.KIND_MIRROR_HAVE:
       return `stream ${readU64(record, body)}: have ${describeRuns(mirror.readMirrorRuns(record, body + 8))}`

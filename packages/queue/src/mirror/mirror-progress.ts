@@ -1,9 +1,9 @@
 /**
- * What a leader knows of one mirror, and what it may conclude. A stream to a mirror begins with a comparison: the leader tells
+ * What a leader knows of one mirror, and what it may conclude. A replication session to a mirror begins with a comparison: the leader tells
  * which indexes live, the mirror which of them it has; what is missing is filled in while new messages are streamed already.
  *
  * P1 `acknowledged` never shrinks while the mirror is in the sync set: what it once had durably counts for good.
- * P2 What the mirror acknowledges of the stream counts only once the stream has been filled: before, older ones may be missing.
+ * P2 What the mirror acknowledges of the replication session counts only once the replication session has been filled: before, older ones may be missing.
  */
 import type { IndexRuns } from './index-runs.ts'
 import { SlicePace } from './slice-pace.ts'
@@ -17,7 +17,7 @@ export type MirrorPhase = 'closed' | 'comparing' | 'draining' | 'filling' | 'clo
 
 export class MirrorProgress {
   #phase: MirrorPhase = 'closed'
-  /** The queue's last index when the stream began: what came later is streamed. */
+  /** The queue's last index when the replication session began: what came later is streamed. */
   #joinIndex = 0
   #streamed = 0
   #acknowledged = 0
@@ -81,7 +81,7 @@ export class MirrorProgress {
     return this.#phase === 'streaming'
   }
 
-  /** Of a message that lives: whether the stream that runs has brought it, or the mirror had it when it was compared. */
+  /** Of a message that lives: whether the replication session that runs has brought it, or the mirror had it when it was compared. */
   hasBeenSent(index: number): boolean {
     return this.#phase === 'streaming' || (index > this.#joinIndex && this.#phase !== 'closed')
   }
@@ -203,7 +203,7 @@ export class MirrorProgress {
     this.#isResting = false
   }
 
-  /** It has everything of the stream up to `index`. */
+  /** It has everything of the replication session up to `index`. */
   acknowledge(index: number): void {
     this.#streamed = Math.max(this.#streamed, index)
     if (this.#phase === 'streaming') this.#advance(this.#streamed) // P2

@@ -1,4 +1,4 @@
-/** What is said of a producer in a note: to the log of each replica, and to mirrors when their stream begins or the producer is new. */
+/** What is said of a producer in a note: to the log of each replica, and to mirrors when their replication session begins or the producer is new. */
 
 export interface ProducerNote {
   readonly node: string

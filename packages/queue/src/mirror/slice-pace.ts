@@ -1,6 +1,6 @@
 /**
  * How much of what a mirror lacks goes to it at once, and when: as much as it writes in a few milliseconds, and then nothing for a
- * while, so that the messages of the stream have the disks and the lane to themselves for a good part of the time.
+ * while, so that the messages of the replication session have the disks and the lane to themselves for a good part of the time.
  */
 
 const BYTES_MIN = 16_384

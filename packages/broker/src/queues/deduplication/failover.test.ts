@@ -48,7 +48,7 @@ test.each([
   expect((await late.call(1, queueDeclare('q', { passive: true }))).method).toMatchObject({ messageCount: 4 })
 })
 
-/** Queue `q` on `a` with a mirror on `b`. The lane breaks while `lost` is under way, and a new stream begins. */
+/** Queue `q` on `a` with a mirror on `b`. The lane breaks while `lost` is under way, and a new replication session begins. */
 async function reopenedWithoutMessage(): Promise<BrokerCluster> {
   const cluster = await BrokerCluster.open([a, b, c])
   const declared = plainToTable({ 'x-message-deduplication': true, 'x-cache-ttl': 600_000 })
@@ -67,8 +67,8 @@ async function reopenedWithoutMessage(): Promise<BrokerCluster> {
   cluster.network.connect(a, b)
   const [record] = cluster.node(b).metadata.metadata.queues(QUEUE.vhost)
   const replica = record && cluster.node(b).broker.directory.replica(record.uid)
-  const stream = replica?.stream
-  while (replica?.stream === stream) await cluster.step()
+  const session = replica?.session
+  while (replica?.session === session) await cluster.step()
   cluster.network.port(a).hold(b)
   expect(replica?.size).toBe(1)
   return cluster

@@ -2,9 +2,9 @@
  * Ids that a queue has taken, each with the index of its message, as notes of the queue: so mirrors and log keep them, and whoever leads next
  * goes on with them.
  *
- * S1 The note of an id stands in front of its message, in the log and in the stream to mirrors. So a message is never there without its id. An
- *    id may be there without its message, where the end of a log or a stream was lost: its index is beyond the last one there, and it is void.
- *    The ids that a mirror receives when its stream begins are `sure`: valid whatever their index, because their messages may have been
+ * S1 The note of an id stands in front of its message, in the log and in the replication session to mirrors. So a message is never there without its id. An
+ *    id may be there without its message, where the end of a log or a replication session was lost: its index is beyond the last one there, and it is void.
+ *    The ids that a mirror receives when its replication session begins are `sure`: valid whatever their index, because their messages may have been
  *    consumed long ago. The mirror stores a sure id of a live message only after that message (`WithheldIds`).
  * S2 An id is as durable as its message: that of a transient one is void after a restart, as the message is gone.
  * S3 There are as many notes as ids at the most: a new id takes the place of one that is over, or of the oldest once there is no room.

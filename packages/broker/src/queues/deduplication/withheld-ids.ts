@@ -16,7 +16,7 @@ export class WithheldIds {
     return this.#keysByIndex.size === 0
   }
 
-  /** A stream begins. Withholds the ids of the `missing` messages and returns the other notes. */
+  /** A replication session begins. Withholds the ids of the `missing` messages and returns the other notes. */
   withhold(notes: readonly Note[], missing: IndexRuns): readonly Note[] {
     this.#keysByIndex.clear()
     this.#texts.clear()

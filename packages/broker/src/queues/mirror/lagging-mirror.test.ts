@@ -15,7 +15,7 @@ test('it is not compared with the whole queue each time that its lane has room',
   cluster.shared.commit({ kind: 'setPolicy', ...policy, definition: '{"ha-mode":"all"}' })
   await cluster.quiet()
   const mirrors = cluster.node(a).directory.localQueue(uid)?.mirrors
-  const before = mirrors?.streamOf(b) ?? 0
+  const before = mirrors?.sessionOf(b) ?? 0
 
   cluster.network.windowBytes = 50_000
   cluster.network.port(b).hold(a) // Its answers take long, as they do over a lane that is full.
@@ -23,7 +23,7 @@ test('it is not compared with the whole queue each time that its lane has room',
     for (let i = 0; i < 20; i += 1) cluster.publish(a, [queue], 'm', { bytes: 10_000 })
     await cluster.quiet()
   }
-  expect((mirrors?.streamOf(b) ?? 0) - before).toBeLessThan(3)
+  expect((mirrors?.sessionOf(b) ?? 0) - before).toBeLessThan(3)
 
   cluster.network.port(b).release(a)
   cluster.network.windowBytes = Number.POSITIVE_INFINITY

@@ -1,7 +1,7 @@
 /**
  * Sends a mirror what it lacks, a slice at a time, while new messages are streamed to it. Who is waited for gets all of it as fast as
  * the lane takes it. To any other the next slice goes when it has written and synced the one before, and a while after: so what is
- * filled in takes the lane, both logs and both threads only for a slice between two messages of the stream, and leaves them the disks
+ * filled in takes the lane, both logs and both threads only for a slice between two messages of the replication session, and leaves them the disks
  * for three times as long as it had them.
  */
 import type { LogIndex, Position } from '@warren/kernel'

@@ -6,7 +6,7 @@
  *    into it has been proposed. One whose way out has been proposed counts until that is committed.
  * L2 A publish is told only when it is safe. What waits when this leader ends is told as failed: unknown; unless the queue is deleted.
  * L3 A mirror that joins has everything that lives here, and all that was confirmed without it, before it is proposed.
- * L4 What a mirror has told does not count for one that was made anew, or whose node has started anew: each answer names its stream.
+ * L4 What a mirror has told does not count for one that was made anew, or whose node has started anew: each answer names its replication session.
  * L5 Of a quorum queue nothing becomes safe while fewer than a majority are in step.
  */
 
@@ -38,9 +38,9 @@ export class MirrorLeader {
   readonly #safe = new SafeIndex()
   readonly #settled = new SettleRanges()
   readonly #changes: SyncSetChanges
-  /** The stream begun last to each mirror; one of an epoch and leader has a number of its own. */
-  readonly #streams = new Map<NodeId, number>()
-  #lastStream = 0
+  /** The replication session begun last to each mirror; one of an epoch and leader has a number of its own. */
+  readonly #sessions = new Map<NodeId, number>()
+  #lastSession = 0
   readonly #parted = new Map<NodeId, { readonly index: number; readonly incarnation: number }>()
   /** Of the members of the sync set, when they came into it. */
   readonly #incarnations = new Map<NodeId, number>()
@@ -117,10 +117,10 @@ export class MirrorLeader {
     this.#writeSettled() // What is gone is not among what lives, and must not be told twice.
     progress.opened(this.#queue.lastIndex)
     const alive = this.#queue.heldRuns()
-    this.#lastStream += 1
-    this.#streams.set(node, this.#lastStream)
+    this.#lastSession += 1
+    this.#sessions.set(node, this.#lastSession)
     const { mirrorsChangedAt } = this.#queue.record
-    const numbers = { mirrorsChangedAt, stream: this.#lastStream, wallMs: this.#host.clock.wallMs() }
+    const numbers = { mirrorsChangedAt, session: this.#lastSession, wallMs: this.#host.clock.wallMs() }
     const { notes } = this.#queue
     writeMirrorOpen(lane.writer, this.#queue, numbers, alive, notes.producers.since, notes.all().map(sureNote))
     lane.mark()
@@ -139,8 +139,8 @@ export class MirrorLeader {
     return holders.length === 0 && words.includes('untold') ? 'untold' : holders
   }
 
-  streamOf(node: NodeId): number | undefined {
-    return this.#streams.get(node)
+  sessionOf(node: NodeId): number | undefined {
+    return this.#sessions.get(node)
   }
 
   closed(node: NodeId): void {

@@ -19,7 +19,7 @@ test('a replica logs the removal of a message that its leader lacks before it re
   replica.open(
     'a' as NodeId,
     replica.epoch,
-    { stream: 9, wallMs, alive: IndexRuns.of([]), producersSince: 0, notes: [] },
+    { session: 9, wallMs, alive: IndexRuns.of([]), producersSince: 0, notes: [] },
     wallMs,
   )
   expect(replica.size).toBe(0)

@@ -9,7 +9,7 @@
  *    be missing here, is unknown until all that was missing has come.
  * R4 How far deliveries have come is the leader's word, which reaches a replica in step before anything goes out for the first time. It holds
  *    for the next leader if that one was in step to the end; so it is not in this node's log.
- * R5 `notes` has a deduplication id only if its message is here, was settled, or is the next record of the stream.
+ * R5 `notes` has a deduplication id only if its message is here, was settled, or is the next record of the replication session.
  */
 import {
   type Epoch,
@@ -39,7 +39,7 @@ export interface ReplicaHost {
   readonly nodeId: NodeId
   readonly messageLog: MessageLog
   readonly turn: Turn
-  /** To the leader, in the stream's epoch. */
+  /** To the leader, in the replication session's epoch. */
   acknowledge(replica: Replica, index: number): void
   acknowledgeFill(replica: Replica): void
   /** What is here of what lives, where less is than the leader believes. */
@@ -56,8 +56,8 @@ const ABSENT_INDEXES_MAX = 65_536
 export class Replica implements TurnMember {
   marked = false
   readonly uid: QueueUid
-  /** The leader's number of the stream that runs: what is told to it is told of that one. */
-  stream = 0
+  /** The leader's number of the replication session that runs: what is told to it is told of that one. */
+  session = 0
   readonly #isDurable: boolean
   readonly #host: ReplicaHost
   readonly #messages = new MessageTable()
@@ -135,7 +135,7 @@ export class Replica implements TurnMember {
   }
 
   /** The leader knows that this is no mirror any more: nothing that it sends from now on refers to what is here. */
-  streamEnded(): void {
+  sessionEnded(): void {
     this.#leader = undefined
   }
 
@@ -163,10 +163,10 @@ export class Replica implements TurnMember {
     this.#lastIndex = Math.max(this.#lastIndex, index)
   }
 
-  /** A stream begins: what does not live at the leader goes. Returns what is held of the rest. */
+  /** A replication session begins: what does not live at the leader goes. Returns what is held of the rest. */
   open(leader: NodeId, epoch: Epoch, opened: MirrorOpen, wallMs: number): IndexRuns {
-    const { alive, stream, producersSince, notes } = opened
-    this.stream = stream
+    const { alive, session, producersSince, notes } = opened
+    this.session = session
     const aheadMs = wallMs - opened.wallMs
     this.#aheadMs = Math.abs(aheadMs) < AHEAD_MS_MIN ? 0 : Math.round(aheadMs)
     const held = this.#runs()
@@ -229,7 +229,7 @@ export class Replica implements TurnMember {
     this.#nextSequence = sequence
   }
 
-  /** Hot. A message of the stream, or one that was missing: its record lies from `start` to `end`. */
+  /** Hot. A message of the replication session, or one that was missing: its record lies from `start` to `end`. */
   message(index: LogIndex, isFill: boolean, source: Buffer, start: number, end: number): void {
     if (!isFill) this.#streamed = index
     this.#mark()

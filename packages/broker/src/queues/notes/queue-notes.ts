@@ -1,6 +1,6 @@
 /**
  * Small facts of one queue by key, of which the last text counts: which producers were seen, how far deliveries have come. The leader's
- * count; its mirrors hear of each in the order of the stream, and each replica has them in its log behind what it appended before.
+ * count; its mirrors hear of each in the order of the replication session, and each replica has them in its log behind what it appended before.
  */
 import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
 import { type ProducerNote, type ProducerTable, producerKey, producerText, readProducerNote } from '@warren/queue'

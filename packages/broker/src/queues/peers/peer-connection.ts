@@ -31,11 +31,11 @@ export interface PeerConnectionOptions {
   /** The session has opened or closed: what was said of the peer's queues may have changed. */
   readonly changed: () => void
   readonly mirrors: MirrorRecords
-  readonly streams: KeptStreams
+  readonly resendBuffers: ResendRecords
 }
 
 /** Publishes that are kept until they are answered. */
-export interface KeptStreams {
+export interface ResendRecords {
   behindPublishes(uid: QueueUid, action: () => void): void
   /** The session with the node has begun or ended. */
   laneChanged(peer: NodeId): void
@@ -67,7 +67,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#mark = () => options.turn.linkDirty(this)
     const { peer, lanes, slabs, lineage, random, timers, log, clock } = options
     this.lane = new PeerLane({ peer, lanes, slabs, lineage, random, timers, log, listener: this })
-    const behindPublishes = options.streams.behindPublishes.bind(options.streams)
+    const behindPublishes = options.resendBuffers.behindPublishes.bind(options.resendBuffers)
     this.link = new PeerClient({
       lane: this.lane,
       clock,
@@ -103,7 +103,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     log.info('queue link to a peer is open', { peer: this.lane.peer })
     changed()
     this.#options.mirrors.opened(this.lane.peer)
-    this.#options.streams.laneChanged(this.lane.peer)
+    this.#options.resendBuffers.laneChanged(this.lane.peer)
   }
 
   closed(): void {
@@ -116,7 +116,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.link.closed(this.#options.changed)
     handler?.close()
     this.#options.mirrors.closed(this.lane.peer)
-    this.#options.streams.laneChanged(this.lane.peer)
+    this.#options.resendBuffers.laneChanged(this.lane.peer)
   }
 
   record(kind: number, buffer: Buffer, start: number, end: number, isOwned: boolean): boolean {
@@ -127,7 +127,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     if (isMirrorKind(kind)) return this.#options.mirrors.record(this.lane.peer, kind, buffer, start, end)
     if (kind === KIND_PRODUCE) return this.#takeProduced(buffer, start, end)
     if (kind === KIND_PRODUCED) {
-      this.#options.streams.produced(buffer, start)
+      this.#options.resendBuffers.produced(buffer, start)
       return true
     }
     if (isForOwner(kind)) return this.#handler === undefined || this.#handler.record(kind, buffer, start, end)
@@ -139,7 +139,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#options.mirrors.writable(this.lane.peer)
     this.link.writable()
     this.#handler?.writable()
-    this.#options.streams.writable()
+    this.#options.resendBuffers.writable()
   }
 
   queueClosed(uid: QueueUid): void {

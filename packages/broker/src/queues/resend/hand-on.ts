@@ -26,7 +26,7 @@ import type { ResendBuffers } from './resend-buffers.ts'
 export function handOn(
   queue: LocalQueue,
   record: QueueRecord,
-  streams: ResendBuffers,
+  resendBuffers: ResendBuffers,
   messageLog: MessageLog,
   wallMs: number,
 ): void {
@@ -39,7 +39,7 @@ export function handOn(
     if (waiting.has(index) || isOther) tracker.partFailed(seqNo)
     else waiting.set(index, { tracker, seqNo })
   })
-  const stream = streams.of(record)
+  const resendBuffer = resendBuffers.of(record)
   const message = new MessageRef()
   queue.forEachHeld(mirrors.safe, (index, position, meta) => {
     if (messageLog.isNumbered(position)) return
@@ -59,10 +59,10 @@ export function handOn(
     }
     if (messageLog.isHere(position)) {
       take()
-      stream.handOn(message, flags, index, epoch, tracker, seqNo)
+      resendBuffer.handOn(message, flags, index, epoch, tracker, seqNo)
       return
     }
-    const bring = stream.handOnLater(metaBytes(meta), flags, index, epoch, tracker, seqNo)
+    const bring = resendBuffer.handOnLater(metaBytes(meta), flags, index, epoch, tracker, seqNo)
     messageLog.retain(position, 1) // The queue lets go of it now.
     messageLog.fetch(position, () => {
       const isHere = !messageLog.damage.has(position)

@@ -7,10 +7,10 @@
  * K2 To one leader, in one epoch and session, sequences are sent in ascending order, from the oldest that is not answered.
  *    So what it takes in has no gap but for what it refused, and the order of publishing is the order in the queue.
  * K3 Answers of another epoch than that of the leader sent to are ignored: what it takes in may not be in the one that leads now.
- * K4 Nothing overtakes: once there is a stream, all that is published to the queue goes this way, also when its mirrors have gone, for
+ * K4 Nothing overtakes: once there is a resend buffer, all that is published to the queue goes this way, also when its mirrors have gone, for
  *    its leader may learn that later; when this node becomes the leader, all that is kept is taken in before anything else can be.
  *
- * Publishers wait at `gate` while anything is unsent, or all streams together keep too much.
+ * Publishers wait at `gate` while anything is unsent, or all resend buffers together keep too much.
  */
 import type { MessageRef, NodeId, QueueUid, Timer } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -34,7 +34,7 @@ type Target =
 export class ResendBuffer {
   readonly uid: QueueUid
   readonly gate = new FlowGate()
-  readonly #streams: ResendBuffers
+  readonly #resendBuffers: ResendBuffers
   readonly #kept: KeptPublishes
   #record: QueueRecord
   #target: Target | undefined = undefined
@@ -46,11 +46,11 @@ export class ResendBuffer {
   readonly #behind: { readonly sequence: number; readonly action: () => void }[] = []
   #isPumping = false
 
-  constructor(record: QueueRecord, streams: ResendBuffers) {
+  constructor(record: QueueRecord, resendBuffers: ResendBuffers) {
     this.uid = record.uid
     this.#record = record
-    this.#streams = streams
-    this.#kept = new KeptPublishes(streams.slabs)
+    this.#resendBuffers = resendBuffers
+    this.#kept = new KeptPublishes(resendBuffers.slabs)
     this.aim()
   }
 
@@ -73,14 +73,14 @@ export class ResendBuffer {
 
   /** Hot. One part of a publish; `tracker` hears of it once. */
   publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
-    if (!this.takesPublishes || this.#streams.isOverLimit) {
+    if (!this.takesPublishes || this.#resendBuffers.isOverLimit) {
       tracker?.partFailed(seqNo)
       return
     }
     const flags = tracker === undefined ? 0 : PRODUCE_CONFIRMED
-    this.#streams.keep(this.#kept.add(message, flags, tracker, seqNo, this.#streams.time.nowMs))
+    this.#resendBuffers.keep(this.#kept.add(message, flags, tracker, seqNo, this.#resendBuffers.time.nowMs))
     this.pump()
-    if (this.isUnsent || this.#streams.isFull) this.gate.shut()
+    if (this.isUnsent || this.#resendBuffers.isFull) this.gate.shut()
   }
 
   /** Runs `action` when all that was published until now is on its way to the leader; at once while there is none. */
@@ -101,13 +101,13 @@ export class ResendBuffer {
     tracker: ConfirmParts | undefined,
     seqNo: number,
   ): void {
-    if (!this.takesPublishes || this.#streams.isOverLimit) {
+    if (!this.takesPublishes || this.#resendBuffers.isOverLimit) {
       tracker?.partFailed(seqNo)
       return
     }
     const confirmed = tracker === undefined ? 0 : PRODUCE_CONFIRMED
-    this.#streams.keep(
-      this.#kept.add(message, flags | confirmed | PRODUCE_HAD, tracker, seqNo, this.#streams.time.nowMs),
+    this.#resendBuffers.keep(
+      this.#kept.add(message, flags | confirmed | PRODUCE_HAD, tracker, seqNo, this.#resendBuffers.time.nowMs),
     )
     this.#kept.hadAs(origin, epoch)
     if (this.#target?.kind === 'peer') this.pump()
@@ -125,19 +125,19 @@ export class ResendBuffer {
     tracker: ConfirmParts | undefined,
     seqNo: number,
   ): (message: MessageRef | undefined) => void {
-    if (!this.takesPublishes || this.#streams.isOverLimit) {
+    if (!this.takesPublishes || this.#resendBuffers.isOverLimit) {
       tracker?.partFailed(seqNo)
       return () => {}
     }
     const kept = this.#kept
     const sequence = kept.next
     const confirmed = tracker === undefined ? 0 : PRODUCE_CONFIRMED
-    const { nowMs } = this.#streams.time
-    this.#streams.keep(kept.addToCome(bytes, flags | confirmed | PRODUCE_HAD, tracker, seqNo, nowMs))
+    const { nowMs } = this.#resendBuffers.time
+    this.#resendBuffers.keep(kept.addToCome(bytes, flags | confirmed | PRODUCE_HAD, tracker, seqNo, nowMs))
     kept.hadAs(origin, epoch)
     return (message) => {
       if (message === undefined) this.#settle(sequence, sequence + 1, true)
-      else this.#streams.keep(kept.fill(sequence, message))
+      else this.#resendBuffers.keep(kept.fill(sequence, message))
       if (this.#cursor === sequence) this.pump()
     }
   }
@@ -150,7 +150,7 @@ export class ResendBuffer {
 
   /** The leader, or the way to it, may be another: then all that is kept is sent, from the oldest on (K2). */
   aim(): void {
-    const leader = this.#streams.localQueue(this.uid)
+    const leader = this.#resendBuffers.localQueue(this.uid)
     if (this.#isAimedAt(leader)) return
     if (this.#target?.kind === 'local') this.#target.intake.close()
     this.#target = this.#findTarget(leader)
@@ -162,7 +162,7 @@ export class ResendBuffer {
       this.#stopWaiting()
       this.#settleAll(true)
     } else {
-      this.#leaderless ??= this.#streams.timers.after(LEADERLESS_MS_MAX, () => this.#giveUp())
+      this.#leaderless ??= this.#resendBuffers.timers.after(LEADERLESS_MS_MAX, () => this.#giveUp())
       this.considerGate()
     }
   }
@@ -175,7 +175,7 @@ export class ResendBuffer {
     if (target?.kind === 'local') this.#pumpLocal(target.intake, target.epoch)
     else if (target !== undefined) this.#pumpPeer(target.peer, target.session, target.epoch)
     this.#isPumping = false
-    if (this.isUnsent && target !== undefined) this.#streams.hasUnsent(this)
+    if (this.isUnsent && target !== undefined) this.#resendBuffers.hasUnsent(this)
     this.considerGate()
   }
 
@@ -200,7 +200,7 @@ export class ResendBuffer {
 
   considerGate(): void {
     if (this.#behind.length > 0) this.#goOnBehind()
-    if (!this.isUnsent && !this.#streams.isFull) this.gate.open()
+    if (!this.isUnsent && !this.#resendBuffers.isFull) this.gate.open()
   }
 
   /** The leader may be there still, behind a lane that broke, or come back from its disk, or be replaced: that is to be decided yet. */
@@ -223,13 +223,13 @@ export class ResendBuffer {
     const { leader, epoch, state } = this.#record
     if (queue !== undefined) return { kind: 'local', intake: this.#intakeOf(queue), epoch }
     if (state === 'down') return undefined
-    const peer = this.#streams.peer(leader)
+    const peer = this.#resendBuffers.peer(leader)
     if (peer === undefined) return undefined
     return { kind: 'peer', peer, session: peer.link.sessionCount, epoch }
   }
 
   #intakeOf(queue: LocalQueue): ProducerIntake {
-    const { nodeId, incarnation, publisher } = this.#streams
+    const { nodeId, incarnation, publisher } = this.#resendBuffers
     const answer = (sequence: number, isFailed: boolean): void => this.#settle(sequence, sequence + 1, isFailed)
     const producer = queue.admitProducer(nodeId, incarnation)
     return new ProducerIntake({ queue, producer, publisher, answer })
@@ -237,7 +237,7 @@ export class ResendBuffer {
 
   #pumpLocal(intake: ProducerIntake, epoch: number): void {
     const kept = this.#kept
-    const { nowMs } = this.#streams.time
+    const { nowMs } = this.#resendBuffers.time
     while (this.#cursor < kept.next && !kept.isToCome(this.#cursor)) {
       const sequence = this.#cursor
       this.#cursor = sequence + 1
@@ -251,7 +251,7 @@ export class ResendBuffer {
     const kept = this.#kept
     const { lane, link } = peer
     const { uid } = this
-    const { incarnation, time } = this.#streams
+    const { incarnation, time } = this.#resendBuffers
     const { nowMs } = time
     while (this.#cursor < kept.next && lane.isOpen && link.sessionCount === session && !lane.isCongested) {
       const sequence = this.#cursor
@@ -282,7 +282,7 @@ export class ResendBuffer {
     for (let sequence = Math.max(from, kept.oldest); sequence < Math.min(to, kept.next); sequence += 1) {
       if (!kept.take(sequence)) continue
       const { takenTracker, takenSeqNo } = kept
-      this.#streams.release(kept.takenBytes)
+      this.#resendBuffers.release(kept.takenBytes)
       if (isFailed) takenTracker?.partFailed(takenSeqNo)
       else takenTracker?.partDone(takenSeqNo)
     }
@@ -305,7 +305,7 @@ export class ResendBuffer {
   #giveUp(): void {
     this.#leaderless = undefined
     this.#hasGivenUp = true
-    this.#streams.log.warn('publishes wait in vain for a leader', { uid: this.uid, leader: this.leader })
+    this.#resendBuffers.log.warn('publishes wait in vain for a leader', { uid: this.uid, leader: this.leader })
     this.#settleAll(true)
   }
 

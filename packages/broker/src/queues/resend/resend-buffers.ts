@@ -1,4 +1,4 @@
-/** The publishes of this node that are kept until they are answered: a stream for each mirrored queue that leads elsewhere. */
+/** The publishes of this node that are kept until they are answered: a resend buffer for each mirrored queue that leads elsewhere. */
 import { readU32, readU64 } from '@warren/codec'
 import type { Log, NodeId, QueueUid, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -10,7 +10,7 @@ import { readProduced } from '../wire/resend-codec.ts'
 import { ResendBuffer } from './resend-buffer.ts'
 import { SlabPool } from './slab-pool.ts'
 
-/** Kept by all streams; from here on publishers wait. */
+/** Kept by all resend buffers; from here on publishers wait. */
 const KEPT_BYTES_MAX = 33_554_432
 /** Publishes beyond this fail: their publishers read on although the gate is shut, or there are very many of them. */
 const KEPT_BYTES_LIMIT = 134_217_728
@@ -35,7 +35,7 @@ export class ResendBuffers {
   readonly log: Log
   readonly slabs = new SlabPool()
   readonly #options: ResendBuffersOptions
-  readonly #streams = new Map<QueueUid, ResendBuffer>()
+  readonly #resendBuffers = new Map<QueueUid, ResendBuffer>()
   /** Those that wait for room on a lane. */
   #unsent = new Set<ResendBuffer>()
   #keptBytes = 0
@@ -71,47 +71,47 @@ export class ResendBuffers {
   }
 
   uids(): Iterable<QueueUid> {
-    return this.#streams.keys()
+    return this.#resendBuffers.keys()
   }
 
   find(uid: QueueUid): ResendBuffer | undefined {
-    return this.#streams.get(uid)
+    return this.#resendBuffers.get(uid)
   }
 
   /** Of a queue that is mirrored: the same as long as the queue lives, so that its sequences go on. */
   of(record: QueueRecord): ResendBuffer {
-    let stream = this.#streams.get(record.uid)
-    if (stream === undefined) {
-      stream = new ResendBuffer(record, this)
-      this.#streams.set(record.uid, stream)
+    let resendBuffer = this.#resendBuffers.get(record.uid)
+    if (resendBuffer === undefined) {
+      resendBuffer = new ResendBuffer(record, this)
+      this.#resendBuffers.set(record.uid, resendBuffer)
     }
-    return stream
+    return resendBuffer
   }
 
   /** The queue's record, or what this node is to it, has changed. */
   update(record: QueueRecord): void {
-    this.#streams.get(record.uid)?.update(record)
+    this.#resendBuffers.get(record.uid)?.update(record)
   }
 
   /** The queue has been deleted, or is lost with its node. */
   forget(uid: QueueUid, isLost: boolean): void {
-    const stream = this.#streams.get(uid)
-    if (stream === undefined) return
-    this.#streams.delete(uid)
-    this.#unsent.delete(stream)
-    stream.deleted(isLost)
+    const resendBuffer = this.#resendBuffers.get(uid)
+    if (resendBuffer === undefined) return
+    this.#resendBuffers.delete(uid)
+    this.#unsent.delete(resendBuffer)
+    resendBuffer.deleted(isLost)
   }
 
   /** Runs `action` when all that was published to the queue until now is on its way to its leader. */
   behindPublishes(uid: QueueUid, action: () => void): void {
-    const stream = this.#streams.get(uid)
-    if (stream === undefined) action()
-    else stream.behindPublishes(action)
+    const resendBuffer = this.#resendBuffers.get(uid)
+    if (resendBuffer === undefined) action()
+    else resendBuffer.behindPublishes(action)
   }
 
   /** A session with the node has begun or ended. */
   laneChanged(node: NodeId): void {
-    for (const stream of this.#streams.values()) if (stream.leader === node) stream.aim()
+    for (const resendBuffer of this.#resendBuffers.values()) if (resendBuffer.leader === node) resendBuffer.aim()
   }
 
   /** A lane has room again. */
@@ -119,18 +119,18 @@ export class ResendBuffers {
     if (this.#unsent.size === 0) return
     const unsent = this.#unsent
     this.#unsent = new Set()
-    for (const stream of unsent) stream.pump()
+    for (const resendBuffer of unsent) resendBuffer.pump()
   }
 
   /** A leader's answers. */
   produced(buffer: Buffer, start: number): void {
-    const stream = this.#streams.get(readU64(buffer, start) as QueueUid)
+    const resendBuffer = this.#resendBuffers.get(readU64(buffer, start) as QueueUid)
     const epoch = readU32(buffer, start + 8)
-    if (stream === undefined) return
-    readProduced(buffer, start + 12, (first, count, isFailed) => stream.settle(epoch, first, count, isFailed))
+    if (resendBuffer === undefined) return
+    readProduced(buffer, start + 12, (first, count, isFailed) => resendBuffer.settle(epoch, first, count, isFailed))
   }
 
-  /** For streams: more is kept, or less. */
+  /** For resend buffers: more is kept, or less. */
   keep(bytes: number): void {
     this.#keptBytes += bytes
     if (this.#keptBytes > KEPT_BYTES_MAX) this.#isFull = true
@@ -140,17 +140,17 @@ export class ResendBuffers {
     this.#keptBytes -= bytes
     if (!this.#isFull || this.#keptBytes > KEPT_BYTES_MAX / 2) return
     this.#isFull = false
-    for (const stream of this.#streams.values()) stream.considerGate()
+    for (const resendBuffer of this.#resendBuffers.values()) resendBuffer.considerGate()
   }
 
-  hasUnsent(stream: ResendBuffer): void {
-    this.#unsent.add(stream)
+  hasUnsent(resendBuffer: ResendBuffer): void {
+    this.#unsent.add(resendBuffer)
   }
 
   /** The application stops. */
   close(): void {
-    for (const stream of this.#streams.values()) stream.close()
-    this.#streams.clear()
+    for (const resendBuffer of this.#resendBuffers.values()) resendBuffer.close()
+    this.#resendBuffers.clear()
     this.#unsent.clear()
   }
 }

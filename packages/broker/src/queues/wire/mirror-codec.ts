@@ -3,17 +3,17 @@
  * and the leader's epoch; one of an epoch that is over is dropped.
  *
  * To a mirror:
- *   open      u64 uid | u32 epoch | u64 mirrors changed at (a metadata index) | u64 stream | u64 the leader's clock | runs: what lives | u32 epoch since which
- *             producers are known | u32 count | count x note: all there are; a stream begins
+ *   open      u64 uid | u32 epoch | u64 mirrors changed at (a metadata index) | u64 session | u64 the leader's clock | runs: what lives | u32 epoch since which
+ *             producers are known | u32 count | count x note: all there are; a replication session begins
  *   note      u64 uid | u32 epoch | note: one that is new, or has another text | u64 index, which is acknowledged as a message's is, or 0
  *   message   u64 uid | u32 epoch | u64 index | u8 flags (bit 1 filled in, bit 2 numbered by its producer)
  *             | with bit 2: u32 producer's number, u64 sequence | record, as it is in the leader's log
  *   settle    u64 uid | u32 epoch | runs: gone
  *   filled    u64 uid | u32 epoch | u8: 1 when all that was missing has been sent, 0 for a slice of it
  * To the leader:
- *   have      u64 uid | u32 epoch | u64 stream | runs: of those that live
- *   ack       u64 uid | u32 epoch | u64 stream | u64 index: everything streamed up to here is where it must be
- *   fillAck   u64 uid | u32 epoch | u64 stream: so is everything that was filled in, up to the last `filled`
+ *   have      u64 uid | u32 epoch | u64 session | runs: of those that live
+ *   ack       u64 uid | u32 epoch | u64 session | u64 index: everything streamed up to here is where it must be
+ *   fillAck   u64 uid | u32 epoch | u64 session: so is everything that was filled in, up to the last `filled`
  * Between the leader and one that mirrors the queue no more (parted-replicas.ts):
  *   leave     u64 uid | u32 epoch: may this node let go what it has?
  *   mayLeave  u64 uid | u32 epoch: it may
@@ -113,18 +113,18 @@ export function readMirrorRuns(buffer: Buffer, start: number): IndexRuns {
   return new IndexRuns(firsts, counts)
 }
 
-/** What lives at the leader, and which publishes it has taken in: a stream begins. */
+/** What lives at the leader, and which publishes it has taken in: a replication session begins. */
 export function writeMirrorOpen(
   writer: BatchWriter,
   header: MirrorHeader,
-  numbers: { readonly mirrorsChangedAt: number; readonly stream: number; readonly wallMs: number },
+  numbers: { readonly mirrorsChangedAt: number; readonly session: number; readonly wallMs: number },
   alive: IndexRuns,
   producersSince: number,
   notes: readonly Note[],
 ): void {
   const body = new ByteWriter()
   body.u64(numbers.mirrorsChangedAt)
-  body.u64(numbers.stream)
+  body.u64(numbers.session)
   body.u64(Math.floor(numbers.wallMs))
   body.u32(alive.size)
   for (let i = 0; i < alive.size; i += 1) {
@@ -138,7 +138,7 @@ export function writeMirrorOpen(
 }
 
 export interface MirrorOpen {
-  readonly stream: number
+  readonly session: number
   /** The leader's clock: it tells when messages arrived. */
   readonly wallMs: number
   readonly alive: IndexRuns
@@ -148,14 +148,14 @@ export interface MirrorOpen {
 
 /** From behind the metadata index on. */
 export function readMirrorOpen(buffer: Buffer, start: number, end: number): MirrorOpen {
-  const stream = readU64(buffer, start)
+  const session = readU64(buffer, start)
   const wallMs = readU64(buffer, start + 8)
   const alive = readMirrorRuns(buffer, start + 16)
   const reader = new ByteReader(buffer, start + 20 + alive.size * RUN_BYTES, end)
   const producersSince = reader.u32()
   const notes: Note[] = []
   for (let left = reader.u32(); left > 0 && reader.error === undefined; left -= 1) notes.push(readNote(reader))
-  return { stream, wallMs, alive, producersSince, notes }
+  return { session, wallMs, alive, producersSince, notes }
 }
 
 export function writeMirrorNote(writer: BatchWriter, header: MirrorHeader, note: Note, index: LogIndex): void {
@@ -170,7 +170,7 @@ export function readMirrorNote(buffer: Buffer, start: number, end: number): read
   return [readNote(reader), reader.u64()]
 }
 
-/** Hot. A message of the stream, or one that was missing: its record lies from `start` to `end` of `source`. */
+/** Hot. A message of the replication session, or one that was missing: its record lies from `start` to `end` of `source`. */
 export function writeMirrorMessage(
   writer: BatchWriter,
   header: MirrorHeader,
@@ -193,7 +193,7 @@ export function writeMirrorFilled(writer: BatchWriter, header: MirrorHeader, isA
   writer.end()
 }
 
-/** Hot. A message of the stream, with the number that its producer gave it. */
+/** Hot. A message of the replication session, with the number that its producer gave it. */
 export function writeNumberedMessage(
   writer: BatchWriter,
   header: MirrorHeader,

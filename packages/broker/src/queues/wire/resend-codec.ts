@@ -52,7 +52,7 @@ export function writeProduce(
   return offset + headerBytes
 }
 
-/** Answers to a stream's publishes. Clears `ranges`. */
+/** Answers to a resend buffer's publishes. Clears `ranges`. */
 export function writeProduced(
   ranges: SettleRanges,
   header: { readonly uid: QueueUid; readonly epoch: number },
