@@ -122,7 +122,7 @@ export class HeldMessages {
   }
 
   /** There must be one that is ready. */
-  isNextAway(contents: MessageContents): boolean {
+  isNextPagedOut(contents: MessageContents): boolean {
     const position = this.nextPosition
     return position >= 0 && !contents.isHere(position)
   }

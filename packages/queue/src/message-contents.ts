@@ -1,10 +1,10 @@
 import type { Position } from '@warren/kernel'
 
-/** Where contents are: what is away goes to nobody before its host has brought it back. */
+/** Where contents are: what is paged out goes to nobody before its host has brought it back. */
 export interface MessageContents {
-  /** Whether any are away. */
-  readonly hasAway: boolean
+  /** Whether any are paged out. */
+  readonly hasPagedOut: boolean
   isHere(position: Position): boolean
 }
 
-export const ALL_HERE: MessageContents = { hasAway: false, isHere: () => true }
+export const ALL_HERE: MessageContents = { hasPagedOut: false, isHere: () => true }

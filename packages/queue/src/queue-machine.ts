@@ -11,7 +11,7 @@
  * M7 Limits count what is ready, or rests, once all that somebody can take has been handed out.
  * M8 Nothing goes out that `reach` does not allow: whoever comes after this host is yet to hear that it may have been seen.
  * M9 What is to be dead-lettered is leaving until its letter is safe: not ready, but here, in the log, and known to mirrors.
- * M10 A message whose contents are away (`MessageContents`) goes to nobody, nor does one behind it; it may end.
+ * M10 A message whose contents are paged out (`MessageContents`) goes to nobody, nor does one behind it; it may end.
  * M11 A single active consumer that takes over from a live one gets nothing until all that is unacknowledged is settled.
  *
  * No object, closure or promise per message.
@@ -138,9 +138,9 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     const ready = this.#ready
     return this.reach.isLimited && ready.size > 0 && !this.reach.allows(ready.nextIndex, ready.nextPriority)
   }
-  /** The first message is wanted, or would be, and its contents are away. */
-  get isFirstAway(): boolean {
-    return this.#contents.hasAway && this.#ready.size > 0 && this.held.isNextAway(this.#contents)
+  /** The first message is wanted, or would be, and its contents are paged out. */
+  get isFirstPagedOut(): boolean {
+    return this.#contents.hasPagedOut && this.#ready.size > 0 && this.held.isNextPagedOut(this.#contents)
   }
   /** Messages that nobody has been handed since the queue was opened. */
   get freshCount(): number {
@@ -301,12 +301,12 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
 
   /**
    * Takes the first ready message for basic.get; its facts are in the `got` fields. Held as unacknowledged until it is
-   * settled: a no_ack get settles it right after reading the content. False when none is ready, or the first one is withheld or away.
+   * settled: a no_ack get settles it right after reading the content. False when none is ready, or the first one is withheld or paged out.
    */
   get(nowMs: number): boolean {
     const ready = this.#ready
     this.groups?.lookOn(Number.POSITIVE_INFINITY) // "Empty" is to be true.
-    while (ready.size > 0 && !this.isFirstWithheld && !this.isFirstAway && ready.takeOpen()) {
+    while (ready.size > 0 && !this.isFirstWithheld && !this.isFirstPagedOut && ready.takeOpen()) {
       const { takenIndex: index, takenPosition: position, takenMeta: meta } = ready
       if (ready.takenDeadlineMs <= nowMs) {
         this.endings.end(index, position, meta, 'expired')
@@ -392,7 +392,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     const ready = this.#ready
     const { groups } = this.#roster
     const { counts, reach, deliverer } = this
-    const { hasAway } = this.#contents // Nothing leaves meanwhile.
+    const { hasPagedOut } = this.#contents // Nothing leaves meanwhile.
     if (this.#isSettling || this.#roster.displaced !== undefined) {
       if (this.#unacked.table.size > 0) return true // M11
       this.#isSettling = false
@@ -405,7 +405,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
         this.#withheldCount = groups.appetite(APPETITE_MAX)
         return true
       }
-      if (hasAway && this.isFirstAway) return true
+      if (hasPagedOut && this.isFirstPagedOut) return true
       const consumer = ready.next(groups)
       if (consumer === undefined) return this.groups?.isBehind !== true
       const { takenIndex: index, takenPosition: position, takenMeta: meta } = ready

@@ -117,7 +117,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/former-leader-confirms-a-stray-publish',
     file: 'packages/broker/src/queues/peers/server/peer-server.ts',
-    original: 'else if (this.#owned.isKnown(uid)) isAway = true',
+    original: 'else if (this.#owned.isKnown(uid)) isUnavailable = true',
     faulty: '',
     test: 'packages/broker/src/queues/mirror/transcript.test.ts',
   },

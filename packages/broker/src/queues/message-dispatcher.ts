@@ -71,14 +71,14 @@ export class MessageDispatcher {
     let resendCount = 0
     let hadCount = 0
     let isAnyRefused = false
-    let isAnyAway = false
+    let isAnyUnavailable = false
     for (let i = 0; i < targetCount; i += 1) {
       const target = targets[i] as QueueHandle // i < targetCount.
       if (target.kind === 'local') {
         const admittance = target.admit(message, tracker !== undefined)
         if (admittance === 'duplicate') this.#had[hadCount++] = target
         else if (admittance !== 'taken') isAnyRefused = true
-        if (admittance === 'unsafe') isAnyAway = true
+        if (admittance === 'unsafe') isAnyUnavailable = true
         if (!isWritten(admittance)) continue
         this.#localQueues[localCount] = target
         localCount += 1
@@ -89,7 +89,7 @@ export class MessageDispatcher {
         this.#resendBuffers[resendCount] = resendBuffer
         resendCount += 1
       } else if (resendBuffer !== undefined || target.isDown) {
-        isAnyAway = true
+        isAnyUnavailable = true
         this.#refused += 1
       } else {
         const { link, uid } = target
@@ -100,7 +100,7 @@ export class MessageDispatcher {
         link.addTarget(uid)
       }
     }
-    if (isAnyAway && tracker !== undefined) {
+    if (isAnyUnavailable && tracker !== undefined) {
       for (let i = 0; i < linkCount; i += 1) this.#links[i]?.dropTargets()
       return refuse(tracker, seqNo)
     }

@@ -197,9 +197,9 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.#options.publisher.mirrorHasRoom(node)
   }
 
-  /** As `LocatesReplicated.fetchIfAway`. */
-  fetchIfAway(uid: QueueUid, index: LogIndex, arrived: () => void): boolean {
-    if (!this.messageLog.hasAway) return false
+  /** As `LocatesReplicated.fetchIfPagedOut`. */
+  fetchIfPagedOut(uid: QueueUid, index: LogIndex, arrived: () => void): boolean {
+    if (!this.messageLog.hasPagedOut) return false
     const position = this.#replicas.get(uid)?.positionOf(index)
     if (position === undefined || this.messageLog.isHere(position) || this.messageLog.damage.has(position)) return false
     this.messageLog.fetch(position, arrived)

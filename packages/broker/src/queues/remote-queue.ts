@@ -216,8 +216,8 @@ export class RemoteQueues {
     const { link } = known.handle
     // One that has restarted may be back within one command.
     const hasFailed = before.state !== 'down' && (record.state === 'down' || record.epoch !== before.epoch)
-    const isAway = record.leader !== before.leader || hasFailed
-    if (isAway) link.abandonQueue(record.uid)
+    const isUnavailable = record.leader !== before.leader || hasFailed
+    if (isUnavailable) link.abandonQueue(record.uid)
     if (record.leader !== before.leader) this.#queues.delete(record.uid)
   }
 

@@ -283,8 +283,8 @@ export class MessageLog {
   }
 
   /** Hot. Whether there are messages whose contents are not here. */
-  get hasAway(): boolean {
-    return this.#memory.pages.hasAway
+  get hasPagedOut(): boolean {
+    return this.#memory.pages.hasPagedOut
   }
 
   /** Hot. Whether `locate` may be called now: else the contents are only on disk, and `fetch` brings them. */

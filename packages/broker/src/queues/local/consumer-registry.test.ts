@@ -11,7 +11,7 @@ test('a basic.get that waited for a paged-out message is not answered while the 
   await cluster.quiet()
 
   vi.spyOn(queue.machine, 'get').mockReturnValueOnce(false)
-  vi.spyOn(queue.machine, 'isFirstAway', 'get').mockReturnValue(true)
+  vi.spyOn(queue.machine, 'isFirstPagedOut', 'get').mockReturnValue(true)
   const whenHere = vi.spyOn(pump.contents, 'whenHere').mockImplementation(() => {})
   const got = get(queue)
   const [finishRead] = present(whenHere.mock.lastCall)

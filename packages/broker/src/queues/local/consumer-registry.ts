@@ -183,7 +183,7 @@ export class ConsumerRegistry {
     }
     if (closedWith !== undefined) done(fail(closedWith))
     else if (isWanted() && machine.get(this.#dependencies.clock.nowMs())) this.#answerGet(noAck, done)
-    else if (isWanted() && machine.isFirstAway) pump.contents.whenHere(again)
+    else if (isWanted() && machine.isFirstPagedOut) pump.contents.whenHere(again)
     else if (isWanted() && machine.isFirstWithheld) pump.notes.whenAllowed(again)
     else {
       machine.counts.getsEmpty += 1

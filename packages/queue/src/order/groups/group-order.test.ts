@@ -33,7 +33,7 @@ class GroupedQueue {
     this.machine = new QueueMachine<Request>({
       singleActiveConsumer: false,
       groupOf: (position) => position,
-      contents: { hasAway: true, isHere: (position) => !this.away.has(position) },
+      contents: { hasPagedOut: true, isHere: (position) => !this.away.has(position) },
       host: {
         deliver: (consumer, index, position) => {
           consumer.sink.credit -= 1
@@ -144,7 +144,7 @@ test('what was only in the log is looked at when it is here, and in its order', 
   queue.consume('a', 1)
   queue.consume('b', 5)
   expect(queue.pump()).toBe('a1')
-  expect(queue.machine.isFirstAway).toBe(true)
+  expect(queue.machine.isFirstPagedOut).toBe(true)
   queue.away.clear()
   queue.publish(7)
   expect(queue.pump()).toBe('b2 b4')
@@ -159,9 +159,9 @@ test('contents that nobody may have are not asked for', () => {
   queue.pump()
   queue.consume('b', 1)
   queue.away.add(7)
-  expect([queue.pump(), queue.machine.isFirstAway]).toEqual(['', false])
+  expect([queue.pump(), queue.machine.isFirstPagedOut]).toEqual(['', false])
   queue.settle(1)
-  expect([queue.pump(), queue.machine.isFirstAway]).toEqual(['', true])
+  expect([queue.pump(), queue.machine.isFirstPagedOut]).toEqual(['', true])
 })
 
 test('a slow consumer of a group holds up nobody, however much waits behind it', () => {

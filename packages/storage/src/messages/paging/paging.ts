@@ -75,8 +75,8 @@ export class Paging {
   }
 
   /** For statistics: unlike `MessageLog.isHere` it is no reason for the contents to stay in memory. */
-  isAway(position: Position): boolean {
-    return this.#memory.isAway(position)
+  isPagedOut(position: Position): boolean {
+    return this.#memory.isPagedOut(position)
   }
 
   /** As `MessageLog.fetch`. */

@@ -142,14 +142,14 @@ export class MessageMemory {
 
   /** Whether `locate` finds the message: not while its contents are only on disk. */
   isHere(position: Position): boolean {
-    if (!this.#pages.hasAway) return true
+    if (!this.#pages.hasPagedOut) return true
     const page = this.#pages.find(position)
     if (page?.isLive(this.#pages.offsetIn(page, position))) return true
     return this.#pages.find(this.#resolve(position)) !== undefined
   }
 
   /** Its chunk does not count as looked at. */
-  isAway(position: Position): boolean {
+  isPagedOut(position: Position): boolean {
     return this.#pages.findAway(this.#resolve(position)) !== undefined
   }
 

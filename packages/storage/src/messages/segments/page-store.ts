@@ -51,7 +51,7 @@ export class PageStore {
   }
 
   /** Whether any is away. */
-  get hasAway(): boolean {
+  get hasPagedOut(): boolean {
     return this.#away.size > 0
   }
 

@@ -24,12 +24,12 @@ test('a start by summaries finds what one by the segments finds', async () => {
   expect(summariesOn(disk).length).toBeGreaterThan(5)
   const without = new MemoryDisk()
   for (const [name, bytes] of disk.files) if (!name.endsWith('summary')) without.files.set(name, Buffer.from(bytes))
-  for (const [each, isAway] of [
+  for (const [each, isPagedOut] of [
     [disk, true],
     [without, false],
   ] as const) {
     const { log, recovered } = await openSummarized(each)
-    expect(log.hasAway).toBe(isAway) // Nothing else leaves here: there is no budget.
+    expect(log.hasPagedOut).toBe(isPagedOut) // Nothing else leaves here: there is no budget.
     expect(await heldQueues(log, recovered)).toEqual(queues)
     expect([drainedLastIndex(recovered), noteOf(recovered)]).toEqual([49, 'text'])
     await log.close()
@@ -40,7 +40,7 @@ test('where everything stays in memory summaries are neither read nor kept', asy
   const disk = new MemoryDisk()
   const queues = await fillWithSummaries(disk)
   const { log, recovered } = await openSummarized(disk, undefined, undefined, Number.POSITIVE_INFINITY)
-  expect(log.hasAway).toBe(false)
+  expect(log.hasPagedOut).toBe(false)
   expect(await heldQueues(log, recovered)).toEqual(queues)
   expect(summariesOn(disk)).toEqual([])
   await log.close()
@@ -51,7 +51,7 @@ test('chunks of the usual size are read back, too', async () => {
   const segmentBytes = 131_072
   const queues = await fillWithSummaries(disk, segmentBytes)
   const { log, recovered } = await openSummarized(disk, segmentBytes, 1024 * 1024)
-  expect(log.hasAway).toBe(true)
+  expect(log.hasPagedOut).toBe(true)
   expect(await heldQueues(log, recovered)).toEqual(queues)
   await log.close()
 })
@@ -77,7 +77,7 @@ test.each(STORED)('%s are read', async (name) => {
   const disk = new MemoryDisk()
   for (const [file, { bytes, content }] of files) disk.files.set(file, Buffer.concat([content], bytes))
   const { log, recovered } = await openSummarized(disk)
-  expect(log.hasAway).toBe(true)
+  expect(log.hasPagedOut).toBe(true)
   expect(await heldQueues(log, recovered)).toEqual(queues)
   await log.close()
 })

@@ -28,14 +28,14 @@ export class ContentFetcher {
 
   /** Consumers would take what is not here. */
   get isBehind(): boolean {
-    return this.#machine.canPump && this.#machine.isFirstAway
+    return this.#machine.canPump && this.#machine.isFirstPagedOut
   }
 
   /** All has been handed out that is here. */
   pumped(): void {
-    if (!this.#messageLog.hasAway) return
+    if (!this.#messageLog.hasPagedOut) return
     const { canPump, counts, readyBytes, readyCount } = this.#machine
-    if (canPump && this.#machine.isFirstAway) this.#fetch()
+    if (canPump && this.#machine.isFirstPagedOut) this.#fetch()
     const handedOut = counts.delivered + counts.got
     if (readyCount === 0) return
     if (handedOut < this.#aheadAt) return

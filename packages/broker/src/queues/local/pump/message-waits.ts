@@ -70,14 +70,14 @@ export class MessageWaits {
   #pagedOut(): number {
     const { readyCount, held } = this.#machine
     const { messageLog } = this.#dependencies
-    const samples = messageLog.hasAway ? Math.min(SAMPLES_MAX, readyCount) : 0
-    let away = 0
+    const samples = messageLog.hasPagedOut ? Math.min(SAMPLES_MAX, readyCount) : 0
+    let pagedOut = 0
     for (let i = 0; i < samples; i += 1) {
       // Those that have come back stand in no line, and are taken for the first one.
       const position = held.positionAhead(Math.floor(((i + 0.5) * readyCount) / samples)) ?? held.firstReady()
-      if (position !== undefined && messageLog.paging.isAway(position)) away += 1
+      if (position !== undefined && messageLog.paging.isPagedOut(position)) pagedOut += 1
     }
-    return away === 0 ? 0 : Math.round((readyCount * away) / samples)
+    return pagedOut === 0 ? 0 : Math.round((readyCount * pagedOut) / samples)
   }
 
   #since(arrivalMs: number): number {

@@ -11,7 +11,7 @@ import { type ConsumerPeer, RemoteConsumer } from './remote-consumer.ts'
 /** What the consumer does is noted in `seen`. */
 function consumer(located: LocatedMessage | undefined, seen: string[]): RemoteConsumer {
   const link: ConsumerPeer = {
-    replicas: { fetchIfAway: () => false, locate: () => located },
+    replicas: { fetchIfPagedOut: () => false, locate: () => located },
     settle: (_settles, index, outcome) => seen.push(`${outcome} ${index}`),
     wakeLater: () => {},
     sendCredit: (_id, messages, bytes) => seen.push(`credit ${messages} ${bytes}`),

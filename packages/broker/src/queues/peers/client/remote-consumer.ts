@@ -31,7 +31,7 @@ const UNLIMITED_MESSAGES = 0x7fffffff
 /** The replicas of this node. */
 export interface LocatesReplicated {
   /** Whether the message is there, but not in memory; `arrived` is called when `locate` finds it. */
-  fetchIfAway(uid: QueueUid, index: LogIndex, arrived: () => void): boolean
+  fetchIfPagedOut(uid: QueueUid, index: LogIndex, arrived: () => void): boolean
   /** Undefined when it is not there. Overwritten by the next look at the log. */
   locate(uid: QueueUid, index: LogIndex): LocatedMessage | undefined
 }
@@ -116,7 +116,7 @@ export class RemoteConsumer implements ConsumerHandle {
     }
     const { replicas } = this.#link
     const bytes = readU32(record, contentStart)
-    if (replicas.fetchIfAway(this.settles.uid, index, this.#arrived)) {
+    if (replicas.fetchIfPagedOut(this.settles.uid, index, this.#arrived)) {
       this.#stash.push({ index, redelivered: isRedelivered, content: bytes })
       if (this.#isLeaving) this.leave() // As in `deliver`.
       return
@@ -163,7 +163,7 @@ export class RemoteConsumer implements ConsumerHandle {
     while (this.#stashHead < this.#stash.length && this.#sink.hasCredit()) {
       const { index, redelivered, content } = this.#stash[this.#stashHead] as StashedMessage // Checked above.
       const isStored = typeof content === 'number'
-      if (isStored && this.#link.replicas.fetchIfAway(this.settles.uid, index, this.#arrived)) break
+      if (isStored && this.#link.replicas.fetchIfPagedOut(this.settles.uid, index, this.#arrived)) break
       this.#stashHead += 1
       if (isStored) this.#handStored(index, redelivered, content)
       else this.#hand(index, redelivered, content, 0, content.length)

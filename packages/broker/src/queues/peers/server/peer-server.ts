@@ -196,7 +196,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     message.read(buffer, record, end)
     let count = 0
     let isRefused = false
-    let isAway = false
+    let isUnavailable = false
     let hadCount = 0
     for (let at = start + PUBLISH_HEADER_BYTES; at < record; at += UID_BYTES) {
       const uid = readU64(buffer, at) as QueueUid
@@ -205,17 +205,17 @@ export class PeerServer implements ConfirmParts, GateWaiter {
         const admittance = queue.takesUnfenced ? queue.admit(message, isAnswered) : 'unsafe' // I6
         if (admittance === 'duplicate') this.#had[hadCount++] = queue
         else if (admittance !== 'taken') isRefused = true
-        if (admittance === 'unsafe') isAway = true
+        if (admittance === 'unsafe') isUnavailable = true
         if (isWritten(admittance)) this.#targets[count++] = queue
       } else if (this.#owned.isYetToCome(uid)) return false
-      else if (this.#owned.isKnown(uid)) isAway = true // It leads elsewhere by now.
+      else if (this.#owned.isKnown(uid)) isUnavailable = true // It leads elsewhere by now.
     }
-    if (isAway && isAnswered) count = 0 // It will come again: see MessageDispatcher.
+    if (isUnavailable && isAnswered) count = 0 // It will come again: see MessageDispatcher.
     const publisher = this.#publisher
     let parts = publisher.publish(this.#targets, count, message)
     if (hadCount > 0) parts = publisher.join(this.#had, hadCount, message.isPersistent)
     message.letGo()
-    if (isAnswered && (isRefused || isAway)) this.partFailed(sequence)
+    if (isAnswered && (isRefused || isUnavailable)) this.partFailed(sequence)
     else if (isAnswered) this.#parts.await(this, sequence, publisher, parts)
     this.considerFlow()
     return true

@@ -23,7 +23,7 @@ async function rest(cluster: QueueCluster): Promise<void> {
     cluster.time.advance(1_000)
     await cluster.quiet()
   }
-  expect(cluster.node('a').messageLog.hasAway).toBe(true)
+  expect(cluster.node('a').messageLog.hasPagedOut).toBe(true)
 }
 
 test.each([true, false])('a consumer gets what is only on disk, in order (persistent: %s)', async (isPersistent) => {
@@ -151,7 +151,7 @@ test('a queue tells about how many of its messages are only on disk, and another
   cluster.publish('a', [cluster.handle('a', fresh)], 'new')
   const { directory, messageLog } = cluster.node('a')
   const [told = 0, other] = [deep, fresh].map((uid) => directory.localQueue(uid)?.waits.facts().messagesPagedOut)
-  expect(messageLog.paging.awayMessages).toBeGreaterThan(COUNT / 2)
-  expect(Math.abs(told - messageLog.paging.awayMessages)).toBeLessThan(COUNT / 20)
+  expect(messageLog.paging.pagedOutMessages).toBeGreaterThan(COUNT / 2)
+  expect(Math.abs(told - messageLog.paging.pagedOutMessages)).toBeLessThan(COUNT / 20)
   expect(other).toBeUndefined()
 })
