@@ -40,17 +40,17 @@ test('a look tells where a message is, and changes nothing', () => {
   machine.enqueue(10 as Position, 1, 0)
   machine.enqueue(11 as Position, 1, 0)
   machine.get(0)
-  const look = (index: number) => machine.held.look(index as LogIndex)
-  expect(look(1)).toEqual({
+  const peek = (index: number) => machine.held.peek(index as LogIndex)
+  expect(peek(1)).toEqual({
     state: 'unacked',
     position: 10,
     isRedelivered: false,
     deadlineMs: Number.POSITIVE_INFINITY,
     restsUntilMs: Number.POSITIVE_INFINITY,
   })
-  expect(look(2)).toMatchObject({ state: 'ready', position: 11, isRedelivered: false })
-  expect(look(3)).toBeUndefined()
+  expect(peek(2)).toMatchObject({ state: 'ready', position: 11, isRedelivered: false })
+  expect(peek(3)).toBeUndefined()
   machine.settle(1 as LogIndex, 'requeue', 0)
-  expect(look(1)).toMatchObject({ state: 'ready', isRedelivered: true })
+  expect(peek(1)).toMatchObject({ state: 'ready', isRedelivered: true })
   expect([machine.readyCount, messageMeta(1, 0)]).toEqual([2, 8])
 })

@@ -78,7 +78,7 @@ export class HeldMessages {
   }
 
   /** Undefined for one that is not here. O(log n). */
-  look(index: LogIndex): HeldMessage | undefined {
+  peek(index: LogIndex): HeldMessage | undefined {
     const place = this.#others.findIndex((table) => table.find(index))
     const found = this.#others[place] ?? this.ready
     if (found === this.ready && !this.ready.find(index)) return undefined

@@ -217,7 +217,7 @@ test('only what has failed rests, or only what was given back, where the rule sa
     settle(1, 'requeue')
     settle(2, 'release')
     expect([type, machine.resting.size]).toEqual([type, 1])
-    expect(machine.held.look((type === 'failed' ? 1 : 2) as LogIndex)).toMatchObject({
+    expect(machine.held.peek((type === 'failed' ? 1 : 2) as LogIndex)).toMatchObject({
       state: 'delayed',
       restsUntilMs: 100,
     })

@@ -101,9 +101,9 @@ test('what somebody has is his, and looked at when it comes back', async () => {
   consume(queue, sink)
   await pass(cluster, 5)
   for (const i of [3, 4]) damage(cluster, 'a', i)
-  const look = cluster.node('a').directory.localQueue(uid)?.peek()
+  const peek = cluster.node('a').directory.localQueue(uid)?.peek()
   const seen: boolean[] = []
-  for (const index of sink.indexes) look?.read(index, (message) => seen.push(message !== undefined))
+  for (const index of sink.indexes) peek?.read(index, (message) => seen.push(message !== undefined))
   await pass(cluster, 3)
   expect(seen.filter((isThere) => !isThere).length).toBe(2)
   expect(listed(cluster, 'a', uid)).toEqual([])
@@ -163,7 +163,7 @@ test('each message waits for a mirror as long as any other, however long ago one
     positionOf: (index: number) => index,
     note: () => {},
     mirrors: { holdersOf: () => holder },
-    machine: { held: { look: () => undefined } },
+    machine: { held: { peek: () => undefined } },
     lose: (index: number) => lost.push(index) > 0,
   }
   const messageLog = { damage: { onFound: (_: readonly unknown[], _occasion: string) => {} } }

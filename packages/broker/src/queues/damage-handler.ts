@@ -107,7 +107,7 @@ export class DamageHandler {
   /** Whether the message may be had from a mirror: then that one is to lead. */
   #mayCome(queue: LocalQueue, index: LogIndex): boolean {
     const { uid, epoch, mirrors } = queue
-    if (mirrors === undefined || queue.machine.held.look(index)?.state === 'unacked') return false
+    if (mirrors === undefined || queue.machine.held.peek(index)?.state === 'unacked') return false
     const holders = mirrors.holdersOf(index)
     if (holders === 'untold') return this.#waitedMs(uid, epoch, index) < PATIENCE_MS
     const { metadata } = this.#options.metadata

@@ -20,7 +20,7 @@ function watchedQueue(numbersAt: (second: number) => Partial<QueueStatistics>, s
       consumers: (done: (result: { ok: boolean; value: readonly ConsumerFacts[] }) => void) =>
         done({ ok: true, value: [consumer] }),
     }
-    trends.look([queue], second * 1000)
+    trends.sample([queue], second * 1000)
   }
   return { trend: trends.of(UID), recent: trends.recent(UID) }
 }

@@ -65,7 +65,7 @@ export class QueueTrends {
   #nowMs = 0
 
   /** To be called once a second. */
-  look(queues: Iterable<TrendingQueue>, nowMs: number): void {
+  sample(queues: Iterable<TrendingQueue>, nowMs: number): void {
     this.#round = (this.#round + 1) % ROUNDS
     this.#nowMs = nowMs
     for (const queue of queues) if (queue.uid % ROUNDS === this.#round) this.#lookAt(queue, nowMs)

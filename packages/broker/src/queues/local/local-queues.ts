@@ -186,7 +186,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   #watch(): void {
     this.timers.after(TREND_MS, () => {
       if (this.#isStopped) return
-      this.counts.trends.look(this.#queues.values(), this.clock.nowMs())
+      this.counts.trends.sample(this.#queues.values(), this.clock.nowMs())
       this.#watch()
     })
   }

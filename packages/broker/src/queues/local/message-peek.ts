@@ -38,7 +38,7 @@ export class MessagePeek {
   /** The one way to a message's content for who only looks. `take` is called once, perhaps later; with undefined for one that is not here. */
   read(index: LogIndex, take: (message: PeekedMessage | undefined) => void): void {
     const { held, returns } = this.#machine
-    const found = held.look(index)
+    const found = held.peek(index)
     if (found === undefined || this.#messageLog.damage.has(found.position)) {
       take(undefined)
       return

@@ -133,10 +133,10 @@ test('who only looks reads from the disk, too', async () => {
   const cluster = await QueueCluster.paging('a')
   const uid = await cluster.declare('q', 'a')
   await fill(cluster, cluster.handle('a', uid))
-  const look = cluster.node('a').directory.localQueue(uid)?.peek()
+  const peek = cluster.node('a').directory.localQueue(uid)?.peek()
   const seen: (string | undefined)[] = []
-  for (const index of look?.near(0, false, COUNT) ?? []) {
-    look?.read(index, (message) => {
+  for (const index of peek?.near(0, false, COUNT) ?? []) {
+    peek?.read(index, (message) => {
       seen.push(message && copyBody(message.source, message.contentStart, message.contentEnd).toString().trimEnd())
     })
   }
