@@ -10,7 +10,7 @@
  * M6 A message whose time has come goes to nobody, but to a consumer that could take it when it came.
  * M7 Limits count what is ready, or rests, once all that somebody can take has been handed out.
  * M8 Nothing goes out that `reach` does not allow: whoever comes after this host is yet to hear that it may have been seen.
- * M9 What is to be dead-lettered is leaving until its letter is safe: not ready, but here, in the log, and known to mirrors.
+ * M9 What is to be dead-lettered is leaving until its dead letter is safe: not ready, but here, in the log, and known to mirrors.
  * M10 A message whose contents are paged out (`MessageContents`) goes to nobody, nor does one behind it; it may end.
  * M11 A single active consumer that takes over from a live one gets nothing until all that is unacknowledged is settled.
  *

@@ -13,16 +13,16 @@ import {
 } from '@warren/codec'
 import type { ExchangeName, QueueName, RoutingKey } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { type LetterFacts, writeDeadLetter } from './dead-letter.ts'
+import { type DeadLetterFacts, writeDeadLetter } from './dead-letter.ts'
 import { type DeathHistory, isCycle } from './death-record.ts'
 import { writeDueMessage } from './due-message.ts'
 
 /** As measured on RabbitMQ 3.10.8, where nothing else is said. */
-function die(facts: Partial<LetterFacts> = {}, properties: BasicProperties = {}, routingKey = 'key') {
+function die(facts: Partial<DeadLetterFacts> = {}, properties: BasicProperties = {}, routingKey = 'key') {
   const content = new ByteWriter()
   encodeContent({ exchange: 'x', routingKey, properties, body: Buffer.from('body') }, content)
   const writer = new ByteWriter()
-  const letter = writeDeadLetter(
+  const deadLetter = writeDeadLetter(
     content.buffer,
     0,
     content.length,
@@ -41,7 +41,7 @@ function die(facts: Partial<LetterFacts> = {}, properties: BasicProperties = {},
   const read = readContentProperties(writer.buffer, 0)
   if (!read.ok) throw new Error('the letter cannot be read')
   return {
-    ...letter,
+    ...deadLetter,
     address: [contentExchange(writer.buffer, 0), contentRoutingKey(writer.buffer, 0)],
     properties: read.value,
     shown: tableToPlain(read.value.headers ?? []),
@@ -53,7 +53,7 @@ function die(facts: Partial<LetterFacts> = {}, properties: BasicProperties = {},
 function after(...deaths: readonly string[]): DeathHistory {
   let history: DeathHistory = { headers: [], recentDeaths: 0 }
   for (const death of deaths) {
-    const [queue, ending] = death.split(' ') as [QueueName, LetterFacts['ending']]
+    const [queue, ending] = death.split(' ') as [QueueName, DeadLetterFacts['ending']]
     const { headers, recentDeaths } = history
     history = death === 'published' ? { headers, recentDeaths: 0 } : die({ queue, ending, recentDeaths }, { headers })
   }
@@ -66,10 +66,10 @@ function counts(headers: FieldTable): readonly string[] {
 }
 
 test('a dead letter is the message, with another exchange and its first death', () => {
-  const letter = die({}, { deliveryMode: 2, messageId: 'id', headers: plainToTable({ own: 1 }) })
-  expect([letter.address, letter.body, letter.routingKey]).toEqual([['dlx', 'key'], 'body', 'key'])
-  expect(letter.properties).toMatchObject({ deliveryMode: 2, messageId: 'id' })
-  expect(letter.shown).toEqual({
+  const deadLetter = die({}, { deliveryMode: 2, messageId: 'id', headers: plainToTable({ own: 1 }) })
+  expect([deadLetter.address, deadLetter.body, deadLetter.routingKey]).toEqual([['dlx', 'key'], 'body', 'key'])
+  expect(deadLetter.properties).toMatchObject({ deliveryMode: 2, messageId: 'id' })
+  expect(deadLetter.shown).toEqual({
     'x-death': [{ count: 1, reason: 'rejected', queue: 'q', time: 1000, exchange: 'x', 'routing-keys': ['key'] }],
     'x-first-death-reason': 'rejected',
     'x-first-death-queue': 'q',
@@ -82,9 +82,9 @@ test('a dead letter is the message, with another exchange and its first death', 
 })
 
 test('the expiration goes, and is remembered', () => {
-  const letter = die({ ending: 'expired' }, { expiration: '500' })
-  expect(letter.properties.expiration).toBeUndefined()
-  expect(letter.shown['x-death']).toMatchObject([{ reason: 'expired', 'original-expiration': '500' }])
+  const deadLetter = die({ ending: 'expired' }, { expiration: '500' })
+  expect(deadLetter.properties.expiration).toBeUndefined()
+  expect(deadLetter.shown['x-death']).toMatchObject([{ reason: 'expired', 'original-expiration': '500' }])
 })
 
 test('each reason has its name', () => {
@@ -96,16 +96,16 @@ test('each reason has its name', () => {
 
 test('without a key of its own a letter goes where the message went, CC included', () => {
   const headers = plainToTable({ CC: ['a', 'b'] })
-  const letter = die({}, { headers })
-  expect([letter.routingKey, letter.extraKeys, letter.shown['CC']]).toEqual(['key', ['a', 'b'], ['a', 'b']])
-  expect(letter.shown['x-death']).toMatchObject([{ 'routing-keys': ['key', 'a', 'b'] }])
+  const deadLetter = die({}, { headers })
+  expect([deadLetter.routingKey, deadLetter.extraKeys, deadLetter.shown['CC']]).toEqual(['key', ['a', 'b'], ['a', 'b']])
+  expect(deadLetter.shown['x-death']).toMatchObject([{ 'routing-keys': ['key', 'a', 'b'] }])
 })
 
 test.each(['other', ''])('the key %j takes the place of all of them', (key) => {
-  const letter = die({ routingKey: key as RoutingKey }, { headers: plainToTable({ CC: ['a'] }) })
-  expect([letter.address, letter.routingKey, letter.extraKeys]).toEqual([['dlx', key], key, []])
-  expect(letter.shown['CC']).toBeUndefined()
-  expect(letter.shown['x-death']).toMatchObject([{ 'routing-keys': ['key', 'a'] }])
+  const deadLetter = die({ routingKey: key as RoutingKey }, { headers: plainToTable({ CC: ['a'] }) })
+  expect([deadLetter.address, deadLetter.routingKey, deadLetter.extraKeys]).toEqual([['dlx', key], key, []])
+  expect(deadLetter.shown['CC']).toBeUndefined()
+  expect(deadLetter.shown['x-death']).toMatchObject([{ 'routing-keys': ['key', 'a'] }])
 })
 
 test('deaths are counted by queue and reason, the last one first', () => {

@@ -22,8 +22,8 @@ const REASONS: Readonly<Record<DeadEnding, DeathReason>> = {
   deliveryLimit: 'delivery_limit',
 }
 
-/** Where and when a message has ended, and where its letter goes. */
-export interface LetterFacts {
+/** Where and when a message has ended, and where its dead letter goes. */
+export interface DeadLetterFacts {
   readonly queue: QueueName
   readonly ending: DeadEnding
   readonly timeSeconds: number
@@ -37,22 +37,22 @@ export interface LetterFacts {
   readonly recentDeaths: number
 }
 
-/** How the letter is routed; its content lies in the writer that was given. */
-export interface Letter extends DeathHistory {
+/** How the dead letter is routed; its content lies in the writer that was given. */
+export interface DeadLetter extends DeathHistory {
   readonly routingKey: string
   /** Of the header CC, and hidden ones. */
   readonly extraKeys: readonly string[]
   readonly hiddenKeys: readonly string[]
 }
 
-/** Writes the letter of the content from `start` to `end` of `source`. */
+/** Writes the dead letter of the content from `start` to `end` of `source`. */
 export function writeDeadLetter(
   source: Buffer,
   start: number,
   end: number,
-  facts: LetterFacts,
+  facts: DeadLetterFacts,
   writer: ByteWriter,
-): Letter {
+): DeadLetter {
   const properties = readContentProperties(source, start, readAcceptedHeaders)
   assert(properties.ok, 'only well-formed publishes become content')
   const { headers = [], expiration } = properties.value

@@ -12,7 +12,7 @@ import {
   type PolicyDefinition,
   type QueueRecord,
 } from '@warren/model'
-import type { LetterSource } from './letter-writer.ts'
+import type { DeadLetterSource } from './dead-letter-writer.ts'
 
 const RETRY_MS = 1_000
 /** Ten years, the limit of a message TTL. Policies are not checked against it. */
@@ -25,11 +25,11 @@ export interface DroppedStoreDependencies {
 }
 
 export class DroppedStore {
-  readonly #source: LetterSource
+  readonly #source: DeadLetterSource
   readonly #dependencies: DroppedStoreDependencies
   #isDeclaring = false
 
-  constructor(source: LetterSource, dependencies: DroppedStoreDependencies) {
+  constructor(source: DeadLetterSource, dependencies: DroppedStoreDependencies) {
     this.#source = source
     this.#dependencies = dependencies
   }

@@ -8,16 +8,16 @@ import {
 } from '@warren/codec'
 import { assert } from '@warren/kernel'
 import { keptHeaders, routedHeaders } from '@warren/model'
-import { keysOf, type Letter, type LetterFacts } from './dead-letter.ts'
+import { keysOf, type DeadLetter, type DeadLetterFacts } from './dead-letter.ts'
 
 /** Writes it from the content from `start` to `end` of `source`. */
 export function writeDueMessage(
   source: Buffer,
   start: number,
   end: number,
-  { hiddenKeys, recentDeaths }: Pick<LetterFacts, 'hiddenKeys' | 'recentDeaths'>,
+  { hiddenKeys, recentDeaths }: Pick<DeadLetterFacts, 'hiddenKeys' | 'recentDeaths'>,
   writer: ByteWriter,
-): Letter {
+): DeadLetter {
   const read = readContentHeaders(source, start, readAcceptedHeaders)
   assert(read.ok, 'only well-formed publishes become content')
   const headers = keptHeaders(read.value)

@@ -50,7 +50,7 @@ export class BindingHistory {
       extraKeys: [],
       hiddenKeys: [],
       headers: headers.ok ? headers.value : [],
-      isLetter: false,
+      isDeadLetter: false,
       goesTo: () => true,
       reached: () => {},
       ended: () => {}, // A queue that is away by now does without.

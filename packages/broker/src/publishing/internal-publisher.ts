@@ -28,7 +28,7 @@ export interface OutgoingMessage {
   /** Of them, those that readers are not shown. */
   readonly hiddenKeys: readonly string[]
   readonly headers: FieldTable
-  readonly isLetter: boolean
+  readonly isDeadLetter: boolean
   /** Of a dead-lettered message: see `headRecentDeaths`. */
   readonly recentDeaths?: number
   /** It has a time to live of its own, of which its readers are not told. */
@@ -168,8 +168,8 @@ export class InternalPublisher implements ConfirmParts, GateWaiter {
     takeContent(this.#message, source, start, end)
     if (isDelayQueue(record.name)) this.#message.limitTo(this.#options.delayFor(publish.message.headers))
     if (publish.message.ttlMs !== undefined) this.#message.limitTo(publish.message.ttlMs)
-    if (publish.message.isLetter) this.#message.markAsLetter(publish.message.recentDeaths)
-    if (publish.message.isLetter && unconfirmed > 0) this.#message.markAsPipelined()
+    if (publish.message.isDeadLetter) this.#message.markAsDeadLetter(publish.message.recentDeaths)
+    if (publish.message.isDeadLetter && unconfirmed > 0) this.#message.markAsPipelined()
     if (publish.message.hiddenKeys.length > 0) this.#message.hideKeys(publish.message.hiddenKeys)
     const gate = send(this.#message, this, seqNo)
     if (gate?.isShut !== true) return

@@ -99,12 +99,12 @@ export class MessageRef {
   }
 
   /** A dead letter: whoever wrote it keeps the message that it tells of until a queue has taken it. */
-  get isLetter(): boolean {
+  get isDeadLetter(): boolean {
     return (this.#flags & HEAD_LETTER) !== 0
   }
 
   /** `recentDeaths`: see `headRecentDeaths`. */
-  markAsLetter(recentDeaths = 0): void {
+  markAsDeadLetter(recentDeaths = 0): void {
     this.#flags |= HEAD_LETTER | (Math.min(recentDeaths, RECENT_DEATHS_MAX) << HEAD_DEATHS_SHIFT)
   }
 

@@ -70,7 +70,7 @@ export class Endings {
     this.#waitingEndings.push(place)
   }
 
-  /** The message of which the letter behind `place` others is to tell; undefined when there is none. */
+  /** The message of which the dead letter behind `place` others is to tell; undefined when there is none. */
   waitingAt(place: number): number | undefined {
     const behind = place - this.#retries.length
     if (behind < 0) return this.#retries[place]?.index
@@ -108,7 +108,7 @@ export class Endings {
     this.#gone(index, takenPosition, takenMeta, ending)
   }
 
-  /** How often it has come back is known until then: if this host fails before the letter is safe, the next one has the message again. */
+  /** How often it has come back is known until then: if this host fails before the dead letter is safe, the next one has the message again. */
   #gone(index: number, position: number, meta: number, ending: Ending): void {
     this.#returns.forget(index)
     this.#host.gone(index as LogIndex, position as Position, (meta & MESSAGE_LOGGED) !== 0, ending)

@@ -10,14 +10,14 @@ import {
 import type { SeenBefore } from '../deduplication/seen-ids.ts'
 
 /**
- * `refusedWithLetter`: it is written nevertheless, for its dead letter. `unsafe`: too few replicas would have it; whoever waits for a
+ * `refusedAndDeadLettered`: it is written nevertheless, for its dead letter. `unsafe`: too few replicas would have it; whoever waits for a
  * confirm will try again. `duplicate`: the queue has had it, so for its publisher it is taken.
  */
-export type Admittance = 'taken' | 'duplicate' | 'refused' | 'refusedWithLetter' | 'unsafe'
+export type Admittance = 'taken' | 'duplicate' | 'refused' | 'refusedAndDeadLettered' | 'unsafe'
 
 /** Whether the message is written to the queue. Hot. */
 export function isWritten(admittance: Admittance): boolean {
-  return admittance === 'taken' || admittance === 'refusedWithLetter'
+  return admittance === 'taken' || admittance === 'refusedAndDeadLettered'
 }
 
 /** Whether vhost and user have room for a message of that size, which then counts. */
@@ -53,7 +53,7 @@ export class Admission {
   #declaredBy: string | undefined = undefined
   #isBelowMinimum = false
   #isLimited = false
-  #hasLetters = false
+  #deadLettersRefused = false
 
   constructor(queue: AdmittingQueue, dependencies: AdmissionDependencies) {
     this.#queue = queue
@@ -95,12 +95,12 @@ export class Admission {
     this.#isLimited = settings.overflow !== 'drop-head'
     if (this.#deduplicates && settings.deduplication === undefined) this.#deduplication?.prune()
     this.#deduplicates = settings.deduplication !== undefined
-    this.#hasLetters = settings.overflow === 'reject-publish-dlx' && settings.deadLetterExchange !== undefined
+    this.#deadLettersRefused = settings.overflow === 'reject-publish-dlx' && settings.deadLetterExchange !== undefined
   }
 
   /** Hot. `isConfirmed`: the publisher waits for an answer, and so for the replicas that `min-in-sync` asks for. */
   ask(message: MessageRef, isConfirmed: boolean): Admittance {
-    return message.isLetter ? this.#askInOrder(message, isConfirmed) : this.#ask(message, isConfirmed)
+    return message.isDeadLetter ? this.#askInOrder(message, isConfirmed) : this.#ask(message, isConfirmed)
   }
 
   #askInOrder(message: MessageRef, isConfirmed: boolean): Admittance {
@@ -134,6 +134,6 @@ export class Admission {
     if (!this.#isLimited || !this.#queue.machine.isFullFor(bodyBytes)) return 'taken'
     this.#queue.deliverNow()
     if (!this.#queue.machine.isFullFor(bodyBytes)) return 'taken'
-    return this.#hasLetters ? 'refusedWithLetter' : 'refused'
+    return this.#deadLettersRefused ? 'refusedAndDeadLettered' : 'refused'
   }
 }

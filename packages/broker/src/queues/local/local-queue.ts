@@ -228,8 +228,8 @@ export class LocalQueue implements QueueOperations {
   admit(message: MessageRef, isConfirmed: boolean): Admittance {
     if (message.priority > NORMAL_PRIORITY_MAX) this.#notePriorities()
     const admittance = this.admission.ask(message, isConfirmed)
-    this.#refusesNext = admittance === 'refusedWithLetter'
-    return this.#refusesNext && message.isLetter ? 'taken' : admittance // This queue dead-letters it in turn, so its source must not retry.
+    this.#refusesNext = admittance === 'refusedAndDeadLettered'
+    return this.#refusesNext && message.isDeadLetter ? 'taken' : admittance // This queue dead-letters it in turn, so its source must not retry.
   }
 
   note(key: string, text: string, index?: LogIndex): void {

@@ -123,7 +123,7 @@ export class MessageMover {
       headers,
       vhost: this.#queue.record.vhost,
       hiddenKeys: [],
-      isLetter: false,
+      isDeadLetter: false,
       goesTo: () => true,
       reached: () => {
         reached += 1

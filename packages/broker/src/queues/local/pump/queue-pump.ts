@@ -7,7 +7,7 @@
  */
 import type { QueueRecord } from '@warren/model'
 import type { QueueMachine } from '@warren/queue'
-import { LetterWriter } from '../../../dead-letters/letter-writer.ts'
+import { DeadLetterWriter } from '../../../dead-letters/dead-letter-writer.ts'
 import type { PublishingDependencies } from '../../../publishing/internal-publisher.ts'
 import type { LocalRequest } from '../../../queue-operations.ts'
 import { DROPPED_MAX, type TurnMember } from '../../../turn.ts'
@@ -33,7 +33,7 @@ export class QueuePump implements TurnMember {
   readonly #machine: QueueMachine<LocalRequest>
   readonly #host: MachineHost
   readonly #dependencies: PumpDependencies
-  #deadLetters: LetterWriter | undefined = undefined
+  #deadLetters: DeadLetterWriter | undefined = undefined
   /** When `deadlineCame` will be called. */
   #wakesAtMs = Number.POSITIVE_INFINITY
 
@@ -166,13 +166,13 @@ export class QueuePump implements TurnMember {
     if (end !== 'demoted') messageLog.releaseQueue(this.#queue.uid)
   }
 
-  /** For `LetterWriter`. */
+  /** For `DeadLetterWriter`. */
   get record(): QueueRecord {
     return this.#queue.record
   }
 
   #writeDeadLetters(): void {
-    this.#deadLetters ??= new LetterWriter(this, this.#machine.endings, this.#dependencies.publishing)
+    this.#deadLetters ??= new DeadLetterWriter(this, this.#machine.endings, this.#dependencies.publishing)
     this.#deadLetters.write()
   }
 }

@@ -15,7 +15,7 @@ const NEAR = 65_536
 
 type Content = LocatedMessage | 'reading' | 'notRead'
 
-export class LetterContents {
+export class DeadLetterContents {
   readonly #endings: Endings
   readonly #messageLog: MessageLog
   readonly #onArrival: () => void
@@ -73,7 +73,7 @@ export class LetterContents {
     }
   }
 
-  /** Those that have ended without a letter. */
+  /** Those that have ended without a dead letter. */
   #forgetGone(): void {
     for (const index of [...this.#apart.keys()]) if (!this.#endings.table.has(index)) this.#apart.delete(index)
   }

@@ -24,28 +24,28 @@ import {
   type OutgoingMessage,
   type PublishingDependencies,
 } from '../publishing/internal-publisher.ts'
-import { type Letter, writeDeadLetter } from './dead-letter.ts'
+import { type DeadLetter, writeDeadLetter } from './dead-letter.ts'
 import { isCycle } from './death-record.ts'
 import { DroppedStore } from './dropped-store.ts'
 import { writeDueMessage } from './due-message.ts'
-import { LetterContents } from './letter-contents.ts'
+import { DeadLetterContents } from './dead-letter-contents.ts'
 
 const RETRY_MS = 1_000
 /** A confirm takes milliseconds. Without one for this long, the messages count as waiting for their target. */
 const STALLED_MS = 1_000
 /** In one turn: a few milliseconds. */
-const LETTERS_AT_ONCE = 256
+const DEAD_LETTERS_AT_ONCE = 256
 const DEFAULT_EXCHANGE = '' as ExchangeName
 
 /** A queue that dead-letters. */
-export interface LetterSource {
+export interface DeadLetterSource {
   readonly record: QueueRecord
   /** Something was written, or let go. */
   mark(): void
 }
 
-/** Where a letter goes, whatever its content says. */
-type LetterWay = Pick<OutgoingMessage, 'exchange' | 'routingKey' | 'extraKeys' | 'ttlMs'>
+/** Where a dead letter goes, whatever its content says. */
+type DeadLetterRoute = Pick<OutgoingMessage, 'exchange' | 'routingKey' | 'extraKeys' | 'ttlMs'>
 
 /** A message that is being dead-lettered, as `Endings.again` needs it. */
 interface DeadMessage {
@@ -54,15 +54,15 @@ interface DeadMessage {
   readonly turn: number
 }
 
-export class LetterWriter {
-  readonly #source: LetterSource
+export class DeadLetterWriter {
+  readonly #source: DeadLetterSource
   readonly #endings: Endings
   readonly #dependencies: PublishingDependencies
   readonly #publisher: InternalPublisher
   readonly #content = new ByteWriter()
   readonly #keepDropped: DroppedStore
-  readonly #contents: LetterContents
-  /** Of letters that some queues have and others do not: who has them. */
+  readonly #contents: DeadLetterContents
+  /** Of dead letters that some queues have and others do not: who has them. */
   readonly #reached = new Map<LogIndex, readonly QueueUid[]>()
   /** Refused at least once, and still here. */
   readonly #refused = new Set<number>()
@@ -77,13 +77,13 @@ export class LetterWriter {
   /** What has been logged: once is enough. */
   readonly #told = new Set<string>()
 
-  constructor(source: LetterSource, endings: Endings, dependencies: PublishingDependencies) {
+  constructor(source: DeadLetterSource, endings: Endings, dependencies: PublishingDependencies) {
     this.#source = source
     this.#endings = endings
     this.#dependencies = dependencies
     this.#publisher = new InternalPublisher({ ...dependencies, onRoom: () => source.mark() })
     this.#keepDropped = new DroppedStore(source, dependencies)
-    this.#contents = new LetterContents(endings, dependencies.messageLog, () => source.mark())
+    this.#contents = new DeadLetterContents(endings, dependencies.messageLog, () => source.mark())
   }
 
   /** The number of dead-lettered messages that wait for a target. Zero while they flow. */
@@ -92,10 +92,10 @@ export class LetterWriter {
     return isBlocked ? this.#endings.table.size : 0
   }
 
-  /** Writes the letters that are to be written, as far as there is room. */
+  /** Writes the dead letters that are to be written, as far as there is room. */
   write(): void {
     this.#progressAtMs = Math.min(this.#progressAtMs, this.#dependencies.clock.nowMs())
-    for (let left = LETTERS_AT_ONCE; this.#isNextHere() && this.#publisher.hasRoom(); left -= 1) {
+    for (let left = DEAD_LETTERS_AT_ONCE; this.#isNextHere() && this.#publisher.hasRoom(); left -= 1) {
       if (left === 0) {
         this.#source.mark()
         return
@@ -148,21 +148,21 @@ export class LetterWriter {
       recentDeaths: headRecentDeaths(buffer, recordStart),
     }
     const write = isDelayQueue(name) ? writeDueMessage : writeDeadLetter
-    const letter = write(buffer, contentStart, contentEnd, facts, content)
+    const deadLetter = write(buffer, contentStart, contentEnd, facts, content)
     const bodyBytes = contentBodyBytes(content.buffer, 0)
     const way =
-      facts.exchange === undefined ? wayToKept(name, keepDropped?.ms) : { ...letter, exchange: facts.exchange }
-    this.#publisher.publish(this.#outgoing(dead, letter, way, bodyBytes, isKept), content.buffer, 0, content.length)
+      facts.exchange === undefined ? wayToKept(name, keepDropped?.ms) : { ...deadLetter, exchange: facts.exchange }
+    this.#publisher.publish(this.#outgoing(dead, deadLetter, way, bodyBytes, isKept), content.buffer, 0, content.length)
   }
 
-  #outgoing(dead: DeadMessage, letter: Letter, way: LetterWay, bodyBytes: number, isKept: boolean): OutgoingMessage {
+  #outgoing(dead: DeadMessage, deadLetter: DeadLetter, way: DeadLetterRoute, bodyBytes: number, isKept: boolean): OutgoingMessage {
     const reached: QueueUid[] = [...(this.#reached.get(dead.index) ?? [])]
     return {
-      ...letter,
+      ...deadLetter,
       ...way,
       vhost: this.#source.record.vhost,
-      isLetter: true,
-      goesTo: (queue) => !reached.includes(queue.uid) && !this.#isSkipped(letter, bodyBytes, queue),
+      isDeadLetter: true,
+      goesTo: (queue) => !reached.includes(queue.uid) && !this.#isSkipped(deadLetter, bodyBytes, queue),
       reached: (queue) => reached.push(queue),
       refused: () => this.#failing.add(dead.index),
       ended: (isSafe) => {
@@ -203,8 +203,8 @@ export class LetterWriter {
   }
 
   /** With this target the message would go round in a cycle, or wait here, for ever. */
-  #isSkipped(letter: Letter, bodyBytes: number, { name, settings }: QueueRecord): boolean {
-    if (!isDelayQueue(this.#source.record.name) && isCycle(letter, name)) {
+  #isSkipped(deadLetter: DeadLetter, bodyBytes: number, { name, settings }: QueueRecord): boolean {
+    if (!isDelayQueue(this.#source.record.name) && isCycle(deadLetter, name)) {
       this.#tell('dead-letter cycle detected: messages are not sent to this target', name)
     } else if (neverTakes(settings, bodyBytes)) {
       this.#tell('dead-lettered messages exceed the length limit of the target queue and are not sent to it', name)
@@ -221,7 +221,7 @@ export class LetterWriter {
 }
 
 /** To the queue that keeps what `source` drops. */
-function wayToKept(source: QueueName, ttlMs: number | undefined): LetterWay {
+function wayToKept(source: QueueName, ttlMs: number | undefined): DeadLetterRoute {
   const way = { exchange: DEFAULT_EXCHANGE, routingKey: droppedQueueName(source), extraKeys: [] }
   return ttlMs === undefined ? way : { ...way, ttlMs }
 }
