@@ -1,6 +1,6 @@
 /**
  * What the queues need of a channel's confirm tracker. A publish is confirmed in *parts*: one for all queues that this
- * node owns, one for each other node that owns some of the targets.
+ * node leads, one for each other node that leads some of the targets.
  */
 export interface ConfirmParts {
   /**
@@ -10,7 +10,7 @@ export interface ConfirmParts {
   expect(seqNo: number, parts: number): void
   /** One part is where it must be: synced if persistent on a durable queue, enqueued otherwise. */
   partDone(seqNo: number): void
-  /** One part was refused or is unknown (its owner went away): the publish is to be nacked. */
+  /** One part was refused or is unknown (its leader went away): the publish is to be nacked. */
   partFailed(seqNo: number): void
 }
 

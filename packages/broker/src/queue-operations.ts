@@ -36,7 +36,7 @@ export interface ConsumeOptions {
   readonly priority: number
   readonly consumerTag: string
   readonly arguments: FieldTable
-  /** The tightest prefetch limit that applies, 0 for none. Bounds what the owner sends ahead to another node. */
+  /** The tightest prefetch limit that applies, 0 for none. Bounds what the leader sends ahead to another node. */
   readonly prefetch: number
   readonly connectionId: string
   readonly channelName: string
@@ -46,7 +46,7 @@ export interface ConsumeOptions {
 export interface ConsumerHandle {
   /**
    * What was published before still comes, if the sink takes it; nothing does after `done`. What was delivered stays with the holder.
-   * `done` is called exactly once, also when the owner has gone. A second `cancel` is ignored but for its `done`.
+   * `done` is called exactly once, also when the leader has gone. A second `cancel` is ignored but for its `done`.
    * With `delaysHandOver` no other single active consumer is activated until `handOver` is called, which the caller owes.
    */
   cancel(done: () => void, delaysHandOver?: boolean): void
@@ -98,7 +98,7 @@ export interface QueueStatistics {
   readonly messageBytesReady: number
   readonly messageBytesUnacknowledged: number
   readonly consumers: number
-  /** Since the queue was opened on its owner. */
+  /** Since the queue was opened on its leader. */
   readonly published: number
   readonly delivered: number
   readonly acknowledged: number
@@ -113,7 +113,7 @@ export interface QueueStatistics {
 }
 
 export type QueueError =
-  /** The node that owns the queue cannot be reached, or went away before it answered. */
+  /** The node that leads the queue cannot be reached, or went away before it answered. */
   | { readonly kind: 'ownerDown' }
   | { readonly kind: 'notFound' }
   /** A consumer holds the queue exclusively, or wants to although there are others. */
@@ -122,7 +122,7 @@ export type QueueError =
   | { readonly kind: 'inUse' }
   /** if-empty, and there are ready messages. */
   | { readonly kind: 'notEmpty' }
-  /** The owner did not answer in time; what became of the request is unknown. */
+  /** The leader did not answer in time; what became of the request is unknown. */
   | { readonly kind: 'timeout' }
   /** The metadata could not be changed (no majority). */
   | { readonly kind: 'unavailable'; readonly text: string }
@@ -138,7 +138,7 @@ export interface DeleteOptions {
  * Every `done` is called exactly once, within a deadline; for a local queue perhaps before the method returns.
  * Rights, and exclusive ownership by a connection, are the channel's business.
  *
- * A handle may become outdated (`QueueDirectory.generation` grows): its owner's lane broke. Settle through the handle that
+ * A handle may become outdated (`QueueDirectory.generation` grows): its leader's lane broke. Settle through the handle that
  * delivered, so that it is ignored then; take messages through a new one, for an outdated one answers `ownerDown`.
  */
 export interface QueueOperations {
@@ -146,7 +146,7 @@ export interface QueueOperations {
   readonly record: QueueRecord
   /** `local`: this node leads the queue. `remote`: another node does. */
   readonly kind: 'local' | 'remote'
-  /** Whether the owner is known to be away: such a queue is not routed to, and every operation is answered `ownerDown`. */
+  /** Whether the leader is known to be away: such a queue is not routed to, and every operation is answered `ownerDown`. */
   readonly isDown: boolean
   /** A publish is taken in, or kept until it can be: of a mirrored queue also while its leader is replaced. */
   readonly takesPublishes: boolean

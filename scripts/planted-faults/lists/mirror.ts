@@ -103,7 +103,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/accepts-publishes-of-an-ended-incarnation',
     file: 'packages/broker/src/queues/peers/server/produced-queues.ts',
-    original: 'if (owned.isOver(this.#options.lane.peer, incarnation)) return true',
+    original: 'if (served.isOver(this.#options.lane.peer, incarnation)) return true',
     faulty: '',
     test: 'packages/broker/src/queues/resend/resend.test.ts',
   },
@@ -117,7 +117,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/former-leader-confirms-a-stray-publish',
     file: 'packages/broker/src/queues/peers/server/peer-server.ts',
-    original: 'else if (this.#owned.isKnown(uid)) isUnavailable = true',
+    original: 'else if (this.#served.isKnown(uid)) isUnavailable = true',
     faulty: '',
     test: 'packages/broker/src/queues/mirror/transcript.test.ts',
   },

@@ -115,7 +115,7 @@ test('a queue whose owner is down in the metadata is down although its lane is u
   const tracker = new TestTracker()
   cluster.publish('a', [queue], 'three', { tracker })
   expect(tracker.state).toBe('n')
-  // The owner, which lives, has dropped the consumer; what the client has stays with it.
+  // The leader, which lives, has dropped the consumer; what the client has stays with it.
   const [told, done] = answer<QueueStatistics>()
   cluster.handle('b', uid).statistics(done)
   expect(told.value).toMatchObject({ consumers: 0, messagesReady: 1, messagesUnacknowledged: 1 })
@@ -305,7 +305,7 @@ test.each(Object.keys(BREAKS))(
       await cluster.quiet()
       const where = `broken at step ${at} of ${steps}`
       expect(tracker.state, where).toMatch(/^[an]{6}$/)
-      // The sink either never came so far as to be subscribed, or was cancelled by its owner or by itself.
+      // The sink either never came so far as to be subscribed, or was cancelled by its leader or by itself.
       const handler = cluster.node('b').directory.links.get(A).handler
       expect([handler?.consumerCount, cluster.node('a').directory.links.get(B).link.requestCount], where).toEqual([
         0, 0,

@@ -30,7 +30,7 @@ export class MessageDispatcher {
     this.#publisher = publisher
   }
 
-  /** Messages not taken to a queue because its owner is away, once for each such queue. */
+  /** Messages not taken to a queue because its leader is away, once for each such queue. */
   get refused(): number {
     return this.#refused
   }
@@ -47,7 +47,7 @@ export class MessageDispatcher {
 
   /**
    * Enqueues the message in the first `targetCount` of `targets` (handles of a `QueueDirectory`, each queue once): copied once for
-   * all local queues, once for each other owner. Calls `tracker.expect(seqNo, parts)` first and settles the parts through it, at the earliest during this call.
+   * all local queues, once for each other leader. Calls `tracker.expect(seqNo, parts)` first and settles the parts through it, at the earliest during this call.
    * `targetCount` 0 is a confirmed publish. Where one queue is known to be out of reach, none gets a message that is to be confirmed: it
    * will come again, and each time the others would have one more. Without a tracker it is dropped for that queue, and counted in `refused`.
    *

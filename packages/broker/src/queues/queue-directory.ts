@@ -27,7 +27,7 @@ import type { Replica } from './mirror/replica.ts'
 import { MirrorRegistry } from './mirror-registry.ts'
 import { OwnLeadership } from './own-leadership.ts'
 import { PeerConnections } from './peers/peer-connections.ts'
-import type { OwnedQueues } from './peers/server/peer-server.ts'
+import type { ServedQueues } from './peers/server/peer-server.ts'
 import type { LedQueues } from './peers/server/produced-queues.ts'
 import { QueueRoles } from './queue-roles.ts'
 import { RemoteQueues } from './remote-queue.ts'
@@ -60,7 +60,7 @@ export interface QueueDirectoryOptions {
   readonly tracer?: Tracer | undefined
 }
 
-export class QueueDirectory implements OwnedQueues, LedQueues {
+export class QueueDirectory implements ServedQueues, LedQueues {
   readonly dispatcher: MessageDispatcher
   readonly claims: DeliveryClaims
   readonly messageLog: MessageLog
@@ -130,7 +130,7 @@ export class QueueDirectory implements OwnedQueues, LedQueues {
     this.#resendBuffers = new ResendBuffers({ ...shared, incarnation })
     const lineage = () => metadata.metadata.lineage
     const replication = { ...shared, mirrors: this.#mirrors, resendBuffers: this.#resendBuffers }
-    this.#links = new PeerConnections({ ...replication, owned: this, lineage })
+    this.#links = new PeerConnections({ ...replication, served: this, lineage })
     this.#remote = new RemoteQueues(this.#links, this.#resendBuffers)
     const queues = { local: this.#local, remote: this.#remote, unclaimed: this.#unclaimed }
     this.#roles = new QueueRoles({ ...replication, ...queues, links: this.#links })

@@ -1,6 +1,6 @@
 /**
- * A queue that another node owns, seen through the link to it. Made anew for each session: what was delivered in an older
- * one has been requeued by the owner, so an older handle's settlements go nowhere (Link, I3), and it takes no more
+ * A queue that another node leads, seen through the link to it. Made anew for each session: what was delivered in an older
+ * one has been requeued by the leader, so an older handle's settlements go nowhere (Link, I3), and it takes no more
  * messages, for they could not be settled through it. All else it passes on.
  */
 import type { ByteReader } from '@warren/codec'
@@ -92,7 +92,7 @@ export class RemoteQueue implements QueueOperations {
   }
 
   get(noAck: boolean, done: (result: Result<GotMessage | undefined, QueueError>) => void): void {
-    // The owner holds it until it is with the client, no_ack or not: see remote-consumer.ts.
+    // The leader holds it until it is with the client, no_ack or not: see remote-consumer.ts.
     const taken = noAck ? (index: LogIndex) => this.settle(index, 'ack') : undefined
     this.#behindPublishes(() => {
       if (this.isOutdated) done(fail({ kind: 'ownerDown' }))

@@ -6,13 +6,13 @@ import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { BatchSlabs } from '../wire/batch-slabs.ts'
 import type { BatchWriter } from '../wire/batch-writer.ts'
 import { isMirrorKind } from '../wire/mirror-codec.ts'
-import { isForOwner } from '../wire/peer-codec.ts'
+import { isForLeader } from '../wire/peer-codec.ts'
 import { PeerLane, type PeerLaneListener } from '../wire/peer-lane.ts'
 import { isWellFormed } from '../wire/record-layout.ts'
 import { KIND_PRODUCE, KIND_PRODUCED } from '../wire/resend-codec.ts'
 import { PeerClient } from './client/peer-client.ts'
 import type { LocatesReplicated } from './client/remote-consumer.ts'
-import { type OwnedQueues, PeerServer } from './server/peer-server.ts'
+import { type ServedQueues, PeerServer } from './server/peer-server.ts'
 import { type LedQueues, ProducedQueues } from './server/produced-queues.ts'
 
 export interface PeerConnectionOptions {
@@ -21,7 +21,7 @@ export interface PeerConnectionOptions {
   readonly slabs: BatchSlabs
   /** Of this node's metadata, now. */
   readonly lineage: () => Lineage
-  readonly owned: OwnedQueues & LedQueues
+  readonly served: ServedQueues & LedQueues
   readonly publisher: LocalPublisher
   readonly turn: Turn
   readonly clock: Clock
@@ -97,9 +97,9 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   }
 
   opened(): void {
-    const { owned, publisher, changed, log } = this.#options
-    this.#handler = new PeerServer({ lane: this.lane, owned, publisher, mark: this.#mark })
-    this.#produced = new ProducedQueues({ lane: this.lane, owned, publisher, mark: this.#mark })
+    const { served, publisher, changed, log } = this.#options
+    this.#handler = new PeerServer({ lane: this.lane, served, publisher, mark: this.#mark })
+    this.#produced = new ProducedQueues({ lane: this.lane, served, publisher, mark: this.#mark })
     log.info('queue link to a peer is open', { peer: this.lane.peer })
     changed()
     this.#options.mirrors.opened(this.lane.peer)
@@ -130,7 +130,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       this.#options.resendBuffers.produced(buffer, start)
       return true
     }
-    if (isForOwner(kind)) return this.#handler === undefined || this.#handler.record(kind, buffer, start, end)
+    if (isForLeader(kind)) return this.#handler === undefined || this.#handler.record(kind, buffer, start, end)
     this.link.record(kind, buffer, start, end, isOwned)
     return true
   }

@@ -1,4 +1,4 @@
-/** Settlements of one remote queue's messages, gathered over a turn and sent to its owner as ranges. */
+/** Settlements of one remote queue's messages, gathered over a turn and sent to its leader as ranges. */
 import { type ByteWriter, writeU32, writeU64 } from '@warren/codec'
 import type { LogIndex, QueueUid } from '@warren/kernel'
 import { type MachineOutcome, SettleRanges } from '@warren/queue'
@@ -91,7 +91,7 @@ export function writeRecord(kind: number, body: ByteWriter, writer: BatchWriter)
   writer.end()
 }
 
-/** The owner has ended a consumer: its queue leads elsewhere, or is deleted. */
+/** The leader has ended a consumer: its queue leads elsewhere, or is deleted. */
 export function writeCancelled(writer: BatchWriter, consumerId: number, reason: CancelReason): void {
   writer.begin(KIND_CANCELLED, 5)
   writeU32(writer.buffer, writer.offset, consumerId)

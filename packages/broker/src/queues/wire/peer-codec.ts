@@ -79,12 +79,12 @@ export const DELETE_IF_EMPTY = 2
 /** Ranges per record, so that a record stays below `RECORD_BODY_BYTES_MAX`. */
 export const RANGES_PER_RECORD_MAX = 4096
 
-/** Whether a record is for the owner of a queue, or comes from it. */
+/** Whether a record is for the leader of a queue, or comes from it. */
 export function readCancelReason(buffer: Buffer, start: number, end: number): CancelReason {
   return end - start > 4 && buffer[start + 4] === 1 ? 'ownerDown' : 'queueDeleted' // Older nodes do not say.
 }
 
-export function isForOwner(kind: number): boolean {
+export function isForLeader(kind: number): boolean {
   return kind === KIND_PUBLISH || kind === KIND_SETTLE || kind === KIND_CREDIT || kind >= KIND_CONSUME
 }
 
@@ -152,7 +152,7 @@ function errorCode(error: QueueError): number {
   }
 }
 
-/** What the owner has to know of a consumer. */
+/** What the leader has to know of a consumer. */
 export interface ConsumeRecord {
   readonly consumerId: number
   readonly noAck: boolean

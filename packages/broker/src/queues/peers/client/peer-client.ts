@@ -2,11 +2,11 @@
  * This node's side of the queues that one peer owns: publishes, consumers and requests on their way to it, and its answers.
  * `PeerServer` is the other end; `PeerLane` carries the records of both, in order, in sessions.
  *
- * Flow: publish -> settled (when the owner's log synced it, or at once if it need not); consume -> reply, deliver*,
+ * Flow: publish -> settled (when the leader's log synced it, or at once if it need not); consume -> reply, deliver*,
  * settle*, credit*; cancel -> reply; get -> gotReply, settle; purge, delete, statistics, consumers -> reply.
  *
  * I1 A publish that wants an answer is settled exactly once: by the peer, or as failed when the session ends. Failed
- *    means unknown: the owner may have it. The client publishes it again, or not; we never do
+ *    means unknown: the leader may have it. The client publishes it again, or not; we never do
  *    (to mirrored queues: ../resend/publish-stream.ts).
  * I2 Every request is answered exactly once: by the peer, by its deadline, or with `ownerDown` when the session ends.
  * I3 A message that the peer counts as held by us is either with a client, in a consumer's stash, or sent back
@@ -18,9 +18,9 @@
  * Races
  *   A consume or get times out and its answer comes later: the consumer is cancelled right after it (the lane is
  *   ordered), the message is sent back.
- *   Deliveries that the owner sent before it had our cancel are handed on as far as the sink takes them; the rest is sent back.
- *   The owner cancels (queue deleted) while our cancel is under way: it answers the cancel nevertheless.
- *   The queue is declared by a command that the owner has not applied yet: the owner lets our records wait (link-handler.ts).
+ *   Deliveries that the leader sent before it had our cancel are handed on as far as the sink takes them; the rest is sent back.
+ *   The leader cancels (queue deleted) while our cancel is under way: it answers the cancel nevertheless.
+ *   The queue is declared by a command that the leader has not applied yet: the leader lets our records wait (link-handler.ts).
  *   The peer stops and opens within one breath: `PeerLane` closes the session first (S3), so `closed` always comes between.
  *
  * Publishers wait at `gate` while the lane is congested or the peer says that its log is behind. Nothing else waits for
@@ -69,7 +69,7 @@ import { RemotePublishes } from './remote-publishes.ts'
 
 /** A publish beyond this fails: its publisher reads on although the gate is shut, or there are very many of them. */
 const WAITING_BYTES_MAX = 134_217_728
-const OWNER_DOWN: QueueError = { kind: 'ownerDown' }
+const LEADER_DOWN: QueueError = { kind: 'ownerDown' }
 
 export interface PeerClientOptions {
   readonly lane: PeerLane
@@ -176,12 +176,12 @@ export class PeerClient implements ConsumerPeer {
     return this.#settles.of(uid)
   }
 
-  /** The queue has been deleted. Its consumers hear it from the owner, behind the last that it delivered to them. */
+  /** The queue has been deleted. Its consumers hear it from the leader, behind the last that it delivered to them. */
   forgetQueue(uid: QueueUid): void {
     this.#settles.forget(uid)
   }
 
-  /** The queue's owner is down, says the metadata, whatever its lane says. The owner is told in case it lives. */
+  /** The queue's leader is down, says the metadata, whatever its lane says. The leader is told in case it lives. */
   abandonQueue(uid: QueueUid): void {
     for (const consumer of [...this.#consumers.values()]) {
       if (consumer.settles.uid !== uid) continue
@@ -198,7 +198,7 @@ export class PeerClient implements ConsumerPeer {
 
   consume(uid: QueueUid, options: ConsumeOptions, done: ConsumeDone): void {
     if (!this.#lane.isOpen) {
-      done(fail(OWNER_DOWN))
+      done(fail(LEADER_DOWN))
       return
     }
     this.#lastConsumerId = (this.#lastConsumerId + 1) >>> 0
@@ -207,7 +207,7 @@ export class PeerClient implements ConsumerPeer {
     const request = new AnsweredRequest(
       () => consumer.answered(ok(consumer)),
       (error) => {
-        // Refused, or nobody knows: then the owner may have it, and is told otherwise.
+        // Refused, or nobody knows: then the leader may have it, and is told otherwise.
         consumer.leave()
         if (error.kind === 'timeout') this.#sendCancel(consumer, () => {})
         else this.#consumers.delete(consumer.id)
@@ -225,7 +225,7 @@ export class PeerClient implements ConsumerPeer {
    */
   ask(kind: number, uid: QueueUid, request: PendingRequest, timeoutMs: number, flags?: number): void {
     if (!this.#lane.isOpen) {
-      request.failed(OWNER_DOWN)
+      request.failed(LEADER_DOWN)
       return
     }
     const body = this.#begin(request, uid, timeoutMs)
@@ -282,7 +282,7 @@ export class PeerClient implements ConsumerPeer {
     this.writeSettles()
   }
 
-  /** One record of the owner's; false when it is not for this side of the link. */
+  /** One record of the leader's; false when it is not for this side of the link. */
   record(kind: number, buffer: Buffer, start: number, end: number, isOwned: boolean): boolean {
     switch (kind) {
       case KIND_DELIVER:
@@ -331,7 +331,7 @@ export class PeerClient implements ConsumerPeer {
     this.#consumers.clear()
     onChange()
     this.#publishes.failAll()
-    this.#requests.failAll(OWNER_DOWN)
+    this.#requests.failAll(LEADER_DOWN)
     for (const consumer of consumers) consumer.ended('ownerDown')
     this.gate.open()
   }

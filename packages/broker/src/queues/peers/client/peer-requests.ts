@@ -5,7 +5,7 @@ import type { GotMessage, QueueError } from '../../../queue-operations.ts'
 import { GOT_MESSAGE, GOT_REDELIVERED, readStatus, STATUS_OK } from '../../wire/peer-codec.ts'
 
 export const REQUEST_TIMEOUT_MS = 10_000
-/** The owner changes the metadata, for which it has 10 s itself. */
+/** The leader changes the metadata, for which it has 10 s itself. */
 export const DELETE_TIMEOUT_MS = 15_000
 /** How often deadlines are looked at: a request may live so much longer. */
 const SWEEP_MS = 1_000

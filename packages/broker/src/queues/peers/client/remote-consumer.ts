@@ -1,8 +1,8 @@
 /**
- * A consumer of a queue that another node owns. The owner sends ahead, within a window; what the sink cannot take yet
- * waits here. What the client has not seen goes back to the owner when the consumer goes.
+ * A consumer of a queue that another node leads. The leader sends ahead, within a window; what the sink cannot take yet
+ * waits here. What the client has not seen goes back to the leader when the consumer goes.
  *
- * no_ack: the owner holds such messages as unacknowledged until this node has given them to the sink and says so. So a
+ * no_ack: the leader holds such messages as unacknowledged until this node has given them to the sink and says so. So a
  * lane that breaks loses none of them (some may come twice).
  */
 import { readU32, readU64 } from '@warren/codec'
@@ -22,7 +22,7 @@ import { DELIVER_FROM_REPLICA, DELIVER_HEADER_BYTES, DELIVER_REDELIVERED } from 
 export const WINDOW_MESSAGES = 2_000
 /** Bytes on their way to any consumer; one message may exceed it. */
 export const WINDOW_BYTES = 4_194_304
-/** The owner hears of what was taken at a quarter of a window. */
+/** The leader hears of what was taken at a quarter of a window. */
 const CREDIT_MESSAGES = WINDOW_MESSAGES / 4
 const CREDIT_BYTES = WINDOW_BYTES / 4
 /** Credit of a consumer whose limit was taken away: its window of bytes still holds. */
@@ -66,17 +66,17 @@ export class RemoteConsumer implements ConsumerHandle {
   readonly #noAck: boolean
   /** Credit for messages returns when they are settled, or (here) when the sink has taken them. */
   readonly #isCreditedWhenTaken: boolean
-  /** Who waits for the owner's word; undefined once it has come, or does not matter any more. */
+  /** Who waits for the leader's word; undefined once it has come, or does not matter any more. */
   #done: ConsumeDone | undefined
   #stash: StashedMessage[] = []
   /** The first of the stash that has not been handed on. */
   #stashHead = 0
   #takenMessages = 0
   #takenBytes = 0
-  /** Nobody wants more, but what the owner sent before it heard of that. */
+  /** Nobody wants more, but what the leader sent before it heard of that. */
   #isLeaving = false
   #isGone = false
-  /** How many messages the owner may have with this consumer that are not settled. */
+  /** How many messages the leader may have with this consumer that are not settled. */
   #messagesMax: number
 
   constructor(
@@ -199,14 +199,14 @@ export class RemoteConsumer implements ConsumerHandle {
     for (const { index } of left) this.#link.settle(this.settles, index, 'return')
   }
 
-  /** The owner has taken the consumer, or not. */
+  /** The leader has taken the consumer, or not. */
   answered(result: Result<ConsumerHandle, QueueError>): void {
     const done = this.#done
     this.#done = undefined
     done?.(result)
   }
 
-  /** The queue or its owner has gone. A consumer that was never taken is refused, for only one that was can be cancelled. */
+  /** The queue or its leader has gone. A consumer that was never taken is refused, for only one that was can be cancelled. */
   ended(reason: CancelReason): void {
     if (this.#isGone) return
     this.leave()

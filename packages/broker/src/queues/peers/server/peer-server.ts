@@ -61,8 +61,8 @@ import { PeerConsumer } from './peer-consumer.ts'
 import { PeerReplies } from './peer-replies.ts'
 import { PublishParts } from './publish-parts.ts'
 
-/** The queues that this node owns. */
-export interface OwnedQueues {
+/** The queues that this node leads. */
+export interface ServedQueues {
   readonly claims: {
     answer(uid: QueueUid, epoch: number): readonly Claim[] | undefined
     sessionEnded(queue: LocalQueue, node: NodeId, indexes: Float64Array): void
@@ -75,7 +75,7 @@ export interface OwnedQueues {
 
 export interface PeerServerOptions {
   readonly lane: PeerLane
-  readonly owned: OwnedQueues
+  readonly served: ServedQueues
   readonly publisher: LocalPublisher
   /** There is something to write at the end of the turn. */
   readonly mark: () => void
@@ -83,7 +83,7 @@ export interface PeerServerOptions {
 
 export class PeerServer implements ConfirmParts, GateWaiter {
   readonly #lane: PeerLane
-  readonly #owned: OwnedQueues
+  readonly #served: ServedQueues
   readonly #publisher: LocalPublisher
   readonly #mark: () => void
   readonly #consumers = new Map<number, PeerConsumer>()
@@ -104,7 +104,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
 
   constructor(options: PeerServerOptions) {
     this.#lane = options.lane
-    this.#owned = options.owned
+    this.#served = options.served
     this.#publisher = options.publisher
     this.#mark = options.mark
     this.#answers = new PeerReplies(options.lane, options.mark)
@@ -184,7 +184,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#consumers.clear()
     for (const consumer of consumers) consumer.handle?.lost()
     for (const handle of this.#handingOver.values()) handle.handOver()
-    for (const held of this.#held.values()) this.#owned.claims.sessionEnded(held.queue, this.#lane.peer, held.takeAll())
+    for (const held of this.#held.values()) this.#served.claims.sessionEnded(held.queue, this.#lane.peer, held.takeAll())
     this.#held.clear()
   }
 
@@ -200,15 +200,15 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     let hadCount = 0
     for (let at = start + PUBLISH_HEADER_BYTES; at < record; at += UID_BYTES) {
       const uid = readU64(buffer, at) as QueueUid
-      const queue = this.#owned.localQueue(uid)
+      const queue = this.#served.localQueue(uid)
       if (queue !== undefined) {
         const admittance = queue.takesUnfenced ? queue.admit(message, isAnswered) : 'unsafe' // I6
         if (admittance === 'duplicate') this.#had[hadCount++] = queue
         else if (admittance !== 'taken') isRefused = true
         if (admittance === 'unsafe') isUnavailable = true
         if (isWritten(admittance)) this.#targets[count++] = queue
-      } else if (this.#owned.isYetToCome(uid)) return false
-      else if (this.#owned.isKnown(uid)) isUnavailable = true // It leads elsewhere by now.
+      } else if (this.#served.isYetToCome(uid)) return false
+      else if (this.#served.isKnown(uid)) isUnavailable = true // It leads elsewhere by now.
     }
     if (isUnavailable && isAnswered) count = 0 // It will come again: see MessageDispatcher.
     const publisher = this.#publisher
@@ -249,14 +249,14 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       return true
     }
     if (kind === KIND_CLAIMS) {
-      const claims = this.#owned.claims.answer(uid, reader.u32())
+      const claims = this.#served.claims.answer(uid, reader.u32())
       if (claims !== undefined) this.#answers.status(id, undefined, (body) => writeClaims(claims, body))
       return claims !== undefined
     }
-    const queue = this.#owned.localQueue(uid)
+    const queue = this.#served.localQueue(uid)
     if (queue === undefined) {
-      if (this.#owned.isYetToCome(uid)) return false
-      const error: QueueError = { kind: this.#owned.isKnown(uid) ? 'ownerDown' : 'notFound' }
+      if (this.#served.isYetToCome(uid)) return false
+      const error: QueueError = { kind: this.#served.isKnown(uid) ? 'ownerDown' : 'notFound' }
       if (kind === KIND_GET) this.#answers.got(id, uid, error, undefined)
       else this.#answers.status(id, error)
       return true

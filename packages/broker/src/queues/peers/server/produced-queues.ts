@@ -26,7 +26,7 @@ export interface LedQueues {
 
 export interface ProducedQueuesOptions {
   readonly lane: PeerLane
-  readonly owned: LedQueues
+  readonly served: LedQueues
   readonly publisher: LocalPublisher
   /** There is something to write at the end of the turn. */
   readonly mark: () => void
@@ -54,12 +54,12 @@ export class ProducedQueues {
     const epoch = readU32(buffer, start + 8)
     const incarnation = readU32(buffer, start + 12)
     const sequence = readU64(buffer, start + 16)
-    const { owned } = this.#options
-    const queue = owned.localQueue(uid)
+    const { served } = this.#options
+    const queue = served.localQueue(uid)
     if (queue?.epoch !== epoch) return this.#stray(uid, epoch, sequence)
     let produced = this.#queues.get(uid)
     if (produced?.intake.queue !== queue || produced.epoch !== epoch || produced.incarnation !== incarnation) {
-      if (owned.isOver(this.#options.lane.peer, incarnation)) return true
+      if (served.isOver(this.#options.lane.peer, incarnation)) return true
       produced = this.#open(queue, incarnation)
     }
     const firstEpoch = readU32(buffer, start + 24)
@@ -100,7 +100,7 @@ export class ProducedQueues {
   }
 
   #stray(uid: QueueUid, epoch: number, sequence: number): boolean {
-    const turn = this.#options.owned.turnOf(uid, epoch)
+    const turn = this.#options.served.turnOf(uid, epoch)
     if (turn !== 'deleted') return turn === 'over'
     const gone = new ProducedAnswers(uid, epoch) // Deleted: it counts as done (RabbitMQ: confirm.ack).
     gone.done.add(sequence)
