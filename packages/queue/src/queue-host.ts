@@ -1,10 +1,10 @@
 /** What a queue machine asks of whoever has it, and is told by it. */
 import type { LogIndex, Position } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueConsumer } from './consumers/consumer-groups.ts'
-import type { EndingHost } from './endings/endings.ts'
-import type { MessageContents } from './message-contents.ts'
+import type { EndingHost } from './lifecycle/endings.ts'
+import type { MessageContents } from './messages/message-contents.ts'
 import type { OrderOptions } from './order/order-choice.ts'
-import type { ReturnsHost } from './returns/returns.ts'
+import type { ReturnsHost } from './lifecycle/returns.ts'
 
 /** What the machine has done for it. A call may settle, enqueue or remove a consumer in turn, but not pump. */
 export interface QueueHost<Request extends ConsumerRequest<CreditSource>> extends EndingHost, ReturnsHost {

@@ -3,8 +3,8 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { QueueConsumer } from './consumers/consumer-groups.ts'
 import { QueueMachine } from './queue-machine.ts'
-import { NO_RULES, type QueueRules } from './queue-rules.ts'
-import { pauseMs } from './returns/retry-pauses.ts'
+import { NO_RULES, type QueueRules } from './lifecycle/queue-rules.ts'
+import { pauseMs } from './lifecycle/retry-pauses.ts'
 
 interface Sink {
   readonly id: number

@@ -1,7 +1,7 @@
 import type { LogIndex, Position } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import type { QueueConsumer } from './consumers/consumer-groups.ts'
-import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, messageMeta } from './message-meta.ts'
+import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, messageMeta } from './messages/message-meta.ts'
 import { QueueMachine } from './queue-machine.ts'
 
 class Taker {

@@ -1,5 +1,5 @@
 /** A set of indexes as ascending runs of neighbours: what one replica holds, told to another in a few numbers. */
-import { SettleRanges } from '../settle-ranges.ts'
+import { SettleRanges } from './settle-ranges.ts'
 
 export class IndexRuns {
   readonly firsts: Float64Array

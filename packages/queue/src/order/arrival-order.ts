@@ -5,8 +5,8 @@
  */
 import { assert, MinHeap, NumberMap } from '@warren/kernel'
 import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
-import { metaBytes } from '../message-meta.ts'
-import { MessageTable } from '../message-table.ts'
+import { metaBytes } from '../messages/message-meta.ts'
+import { MessageTable } from '../messages/message-table.ts'
 import { type MessageCursor, TableCursor } from './message-cursor.ts'
 import { MessageRing, NO_DEADLINE } from './message-ring.ts'
 import { nearest } from './nearest.ts'

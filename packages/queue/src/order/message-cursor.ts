@@ -1,6 +1,6 @@
 /** Walks through messages in ascending order of their indexes, while they stay as they are. For slow paths. */
-import { MESSAGE_LOGGED, metaBytes } from '../message-meta.ts'
-import type { MessageTable } from '../message-table.ts'
+import { MESSAGE_LOGGED, metaBytes } from '../messages/message-meta.ts'
+import type { MessageTable } from '../messages/message-table.ts'
 
 export interface MessageCursor {
   /** Infinity at the end. */

@@ -3,7 +3,7 @@
  * deadline. Those whose time has come leave holes; the first one is never a hole.
  */
 import type { PositionBatch } from '@warren/kernel'
-import { metaBytes } from '../message-meta.ts'
+import { metaBytes } from '../messages/message-meta.ts'
 
 const SLOTS_INITIAL = 16
 /** 80 KB, which a queue keeps that was busy once; to move so many into a larger ring takes less than 0.1 ms. */

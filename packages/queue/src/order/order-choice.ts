@@ -1,5 +1,5 @@
 /** The order that a queue asks for, when it is made and when it is changed in place. */
-import type { MessageContents } from '../message-contents.ts'
+import type { MessageContents } from '../messages/message-contents.ts'
 import { ArrivalOrder } from './arrival-order.ts'
 import { type GroupOf, GroupOrder } from './groups/group-order.ts'
 import { mergeMessages } from './message-cursor.ts'

@@ -1,7 +1,7 @@
 /** The highest priority first, and by arrival within it. A level costs nothing before its first message. */
 import { assert } from '@warren/kernel'
 import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
-import { metaBytes } from '../message-meta.ts'
+import { metaBytes } from '../messages/message-meta.ts'
 import { ArrivalOrder } from './arrival-order.ts'
 import type { MessageCursor } from './message-cursor.ts'
 import { type MessageRing, NO_DEADLINE } from './message-ring.ts'

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import type { QueueConsumer } from '../../consumers/consumer-groups.ts'
 import type { MachineOutcome } from '../../queue-host.ts'
 import { QueueMachine } from '../../queue-machine.ts'
-import { NO_RULES, type QueueRules } from '../../queue-rules.ts'
+import { NO_RULES, type QueueRules } from '../../lifecycle/queue-rules.ts'
 import { SORTED_MAX } from './group-order.ts'
 
 interface Taker {

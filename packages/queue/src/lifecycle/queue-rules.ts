@@ -1,5 +1,5 @@
 /** What a queue's arguments and policies ask of its machine. `Infinity` where they ask nothing. */
-import type { RetryPauses } from './returns/retry-pauses.ts'
+import type { RetryPauses } from './retry-pauses.ts'
 
 export interface QueueRules {
   /** For messages that come from now on; those that wait keep their deadlines. */

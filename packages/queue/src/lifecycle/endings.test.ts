@@ -1,6 +1,6 @@
 import type { LogIndex } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { Returns } from '../returns/returns.ts'
+import { Returns } from './returns.ts'
 import { Endings } from './endings.ts'
 
 test('how often a message has come back is known until its dead letter is safe', () => {

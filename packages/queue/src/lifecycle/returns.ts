@@ -1,6 +1,6 @@
 /** How often messages have come back from consumers, where a queue's rules ask for that, and what follows from it. */
 import { type LogIndex, NumberMap } from '@warren/kernel'
-import type { QueueRules } from '../queue-rules.ts'
+import type { QueueRules } from './queue-rules.ts'
 import { pauseMs, type RetryPauses } from './retry-pauses.ts'
 
 export interface ReturnsHost {

@@ -3,10 +3,10 @@
  * its way, whatever fails: it is *leaving*, in the order of the ends.
  */
 import { type LogIndex, NumberRing, type Position } from '@warren/kernel'
-import { MESSAGE_LOGGED } from '../message-meta.ts'
-import { MessageTable } from '../message-table.ts'
+import { MESSAGE_LOGGED } from '../messages/message-meta.ts'
+import { MessageTable } from '../messages/message-table.ts'
 import type { GroupOrder } from '../order/groups/group-order.ts'
-import type { Returns } from '../returns/returns.ts'
+import type { Returns } from './returns.ts'
 
 /** Why a message is no longer in its queue. `damaged`: its contents cannot be read any more. */
 export type Ending = DeadEnding | 'acknowledged' | 'purged' | 'deleted' | 'damaged'

@@ -1,9 +1,9 @@
 /** Messages that nobody can be handed now, with what they need when they are ready again. */
 import { PositionTable } from '@warren/kernel'
-import { MessageTable } from './message-table.ts'
-import type { GroupOrder } from './order/groups/group-order.ts'
-import { NO_DEADLINE } from './order/message-ring.ts'
-import type { PriorityOf } from './order/order-choice.ts'
+import { MessageTable } from '../messages/message-table.ts'
+import type { GroupOrder } from '../order/groups/group-order.ts'
+import { NO_DEADLINE } from '../order/message-ring.ts'
+import type { PriorityOf } from '../order/order-choice.ts'
 
 export class ReturnableMessages {
   readonly table = new MessageTable()

@@ -1,5 +1,5 @@
 /** How many messages of a queue may wait, and how large they may be: what is too much is dropped, or refused before it comes. */
-import type { QueueRules } from '../queue-rules.ts'
+import type { QueueRules } from './queue-rules.ts'
 
 const NONE = Number.POSITIVE_INFINITY
 

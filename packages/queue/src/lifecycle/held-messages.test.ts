@@ -1,9 +1,9 @@
 import type { LogIndex, Position } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import type { ConsumerRequest, CreditSource } from './consumers/consumer-groups.ts'
-import { messageMeta } from './message-meta.ts'
-import type { QueueHost } from './queue-host.ts'
-import { QueueMachine } from './queue-machine.ts'
+import type { ConsumerRequest, CreditSource } from '../consumers/consumer-groups.ts'
+import { messageMeta } from '../messages/message-meta.ts'
+import type { QueueHost } from '../queue-host.ts'
+import { QueueMachine } from '../queue-machine.ts'
 
 const HOST: QueueHost<ConsumerRequest<CreditSource>> = { deliver() {}, gone() {}, returned() {} }
 
