@@ -2,9 +2,9 @@
 import type { LogIndex, Position } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueConsumer } from './consumers/consumer-groups.ts'
 import type { EndingHost } from './lifecycle/endings.ts'
+import type { ReturnsHost } from './lifecycle/returns.ts'
 import type { MessageContents } from './messages/message-contents.ts'
 import type { OrderOptions } from './order/order-choice.ts'
-import type { ReturnsHost } from './lifecycle/returns.ts'
 
 /** What the machine has done for it. A call may settle, enqueue or remove a consumer in turn, but not pump. */
 export interface QueueHost<Request extends ConsumerRequest<CreditSource>> extends EndingHost, ReturnsHost {

@@ -2,9 +2,9 @@ import { type LogIndex, NO_TTL, type Position } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { QueueConsumer } from './consumers/consumer-groups.ts'
-import { QueueMachine } from './queue-machine.ts'
 import { NO_RULES, type QueueRules } from './lifecycle/queue-rules.ts'
 import { pauseMs } from './lifecycle/retry-pauses.ts'
+import { QueueMachine } from './queue-machine.ts'
 
 interface Sink {
   readonly id: number

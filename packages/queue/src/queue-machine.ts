@@ -23,6 +23,10 @@ import { DeliveryReach } from './delivery-reach.ts'
 import { Drops } from './lifecycle/drops.ts'
 import { Endings } from './lifecycle/endings.ts'
 import { HeldMessages } from './lifecycle/held-messages.ts'
+import type { QueueRules } from './lifecycle/queue-rules.ts'
+import { RestingMessages } from './lifecycle/resting-messages.ts'
+import { ReturnableMessages } from './lifecycle/returnable-messages.ts'
+import { Returns, TOO_OFTEN } from './lifecycle/returns.ts'
 import { ALL_HERE, type MessageContents } from './messages/message-contents.ts'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, messageMeta } from './messages/message-meta.ts'
 import { NO_GROUP } from './order/groups/group-lines.ts'
@@ -32,10 +36,6 @@ import { chooseOrder, type OrderOptions, type PriorityOf, passOn } from './order
 import type { ReadyOrder } from './order/ready-order.ts'
 import type { QueueCounts } from './queue-counts.ts'
 import type { MachineOutcome, QueueHost, QueueMachineOptions } from './queue-host.ts'
-import type { QueueRules } from './lifecycle/queue-rules.ts'
-import { ReturnableMessages } from './lifecycle/returnable-messages.ts'
-import { RestingMessages } from './lifecycle/resting-messages.ts'
-import { Returns, TOO_OFTEN } from './lifecycle/returns.ts'
 
 /** Of messages that consumers would take, if `reach` allowed them: more are not counted. */
 const APPETITE_MAX = 4096

@@ -25,10 +25,10 @@ import {
   type PublishingDependencies,
 } from '../publishing/internal-publisher.ts'
 import { type DeadLetter, writeDeadLetter } from './dead-letter.ts'
+import { DeadLetterContents } from './dead-letter-contents.ts'
 import { isCycle } from './death-record.ts'
 import { DroppedStore } from './dropped-store.ts'
 import { writeDueMessage } from './due-message.ts'
-import { DeadLetterContents } from './dead-letter-contents.ts'
 
 const RETRY_MS = 1_000
 /** A confirm takes milliseconds. Without one for this long, the messages count as waiting for their target. */
@@ -155,7 +155,13 @@ export class DeadLetterWriter {
     this.#publisher.publish(this.#outgoing(dead, deadLetter, way, bodyBytes, isKept), content.buffer, 0, content.length)
   }
 
-  #outgoing(dead: DeadMessage, deadLetter: DeadLetter, way: DeadLetterRoute, bodyBytes: number, isKept: boolean): OutgoingMessage {
+  #outgoing(
+    dead: DeadMessage,
+    deadLetter: DeadLetter,
+    way: DeadLetterRoute,
+    bodyBytes: number,
+    isKept: boolean,
+  ): OutgoingMessage {
     const reached: QueueUid[] = [...(this.#reached.get(dead.index) ?? [])]
     return {
       ...deadLetter,

@@ -8,7 +8,7 @@ import {
 } from '@warren/codec'
 import { assert } from '@warren/kernel'
 import { keptHeaders, routedHeaders } from '@warren/model'
-import { keysOf, type DeadLetter, type DeadLetterFacts } from './dead-letter.ts'
+import { type DeadLetter, type DeadLetterFacts, keysOf } from './dead-letter.ts'
 
 /** Writes it from the content from `start` to `end` of `source`. */
 export function writeDueMessage(

@@ -2,11 +2,12 @@
  * What a queue lets go although nobody has taken it: messages whose time has come, the first ones of a queue that is too full, and all of a
  * purge. What rests counts as waiting, and goes first, for it has been at the head.
  */
-import { LengthLimits } from './length-limits.ts'
+
 import { MessageRing } from '../order/message-ring.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
-import type { RestingMessages } from './resting-messages.ts'
 import type { Endings } from './endings.ts'
+import { LengthLimits } from './length-limits.ts'
+import type { RestingMessages } from './resting-messages.ts'
 
 /** Dropped in one go at most; whoever asked looks again whether there are more. */
 const DROPS_MAX = 4096

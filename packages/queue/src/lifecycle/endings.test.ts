@@ -1,7 +1,7 @@
 import type { LogIndex } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { Returns } from './returns.ts'
 import { Endings } from './endings.ts'
+import { Returns } from './returns.ts'
 
 test('how often a message has come back is known until its dead letter is safe', () => {
   const told: string[] = []

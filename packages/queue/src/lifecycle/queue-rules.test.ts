@@ -1,8 +1,8 @@
 import { type LogIndex, NO_TTL, type Position } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import type { QueueConsumer } from '../consumers/consumer-groups.ts'
-import type { Ending } from './endings.ts'
 import { QueueMachine } from '../queue-machine.ts'
+import type { Ending } from './endings.ts'
 import { NO_RULES, type QueueRules } from './queue-rules.ts'
 
 interface Taker {

@@ -3,14 +3,14 @@
  * Then they are ready again, at their old places. One whose time to live is over by then ends when it is.
  */
 import type { LogIndex } from '@warren/kernel'
-import type { Ending, Endings } from './endings.ts'
-import type { HeldMessages } from './held-messages.ts'
 import { MESSAGE_REDELIVERED } from '../messages/message-meta.ts'
 import type { GroupOrder } from '../order/groups/group-order.ts'
 import type { PriorityOf } from '../order/order-choice.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
-import { ReturnableMessages } from './returnable-messages.ts'
 import { DueTimes } from './due-times.ts'
+import type { Ending, Endings } from './endings.ts'
+import type { HeldMessages } from './held-messages.ts'
+import { ReturnableMessages } from './returnable-messages.ts'
 import type { Returns } from './returns.ts'
 
 /** At a time: the next ones have their turn a moment later. */

@@ -7,7 +7,7 @@ export function nodeTotals(broker: Broker): NodeTotals {
   return {
     ...broker.channelSums(),
     ...queueSums(broker),
-    messagesPagedOut: broker.directory.messageLog.paging.awayMessages,
+    messagesPagedOut: broker.directory.messageLog.paging.pagedOutMessages,
     diskReads: broker.directory.messageLog.paging.readCount,
     vhostBytes: Array.from(counters.vhostBytes, ([vhost, [received, sent]]) => [vhost, received, sent]),
     logins: counters.logins,

@@ -70,13 +70,13 @@ test('a mirror reads of its leader which publishes it has', () => {
         for (const sequence of sequences.sort((a, b) => a - b)) producer.take(sequence, true)
       }
       const alive = IndexRuns.of([1, 2, 9])
-      const numbers = { mirrorsChangedAt: 77, stream: 3, wallMs: 5 }
+      const numbers = { mirrorsChangedAt: 77, session: 3, wallMs: 5 }
       const notes = [...Array.from(table.producers(), noteOf), ['größe', ''] as const]
       const record = written((writer) =>
         writeMirrorOpen(writer, { uid: UID, epoch: 6 as Epoch }, numbers, alive, table.since, notes),
       )
       const read = readMirrorOpen(record, MIRROR_HEADER_BYTES + 8, record.length)
-      expect(read.stream).toBe(3)
+      expect(read.session).toBe(3)
       expect([...read.alive.firsts, ...read.alive.counts]).toEqual([...alive.firsts, ...alive.counts])
       expect(read.producersSince).toBe(5)
       expect(read.notes).toEqual(notes)

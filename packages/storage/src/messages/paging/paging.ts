@@ -70,7 +70,7 @@ export class Paging {
   }
 
   /** Live messages whose contents are only on disk. O(chunks), a thousand for a gibibyte. */
-  get awayMessages(): number {
+  get pagedOutMessages(): number {
     return this.#memory.pages.countAwayMessages()
   }
 

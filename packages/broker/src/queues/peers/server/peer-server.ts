@@ -184,7 +184,8 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#consumers.clear()
     for (const consumer of consumers) consumer.handle?.lost()
     for (const handle of this.#handingOver.values()) handle.handOver()
-    for (const held of this.#held.values()) this.#served.claims.sessionEnded(held.queue, this.#lane.peer, held.takeAll())
+    for (const held of this.#held.values())
+      this.#served.claims.sessionEnded(held.queue, this.#lane.peer, held.takeAll())
     this.#held.clear()
   }
 
