@@ -5,7 +5,7 @@
 import { type LogIndex, NumberRing, type Position } from '@warren/kernel'
 import { MESSAGE_LOGGED } from '../messages/message-meta.ts'
 import { MessageTable } from '../messages/message-table.ts'
-import type { GroupOrder } from '../order/groups/group-order.ts'
+import type { GroupOrder } from '../order/group-order.ts'
 import type { Returns } from './returns.ts'
 
 /** Why a message is no longer in its queue. `damaged`: its contents cannot be read any more. */

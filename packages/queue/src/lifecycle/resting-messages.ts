@@ -4,7 +4,7 @@
  */
 import type { LogIndex } from '@warren/kernel'
 import { MESSAGE_REDELIVERED } from '../messages/message-meta.ts'
-import type { GroupOrder } from '../order/groups/group-order.ts'
+import type { GroupOrder } from '../order/group-order.ts'
 import type { PriorityOf } from '../order/order-choice.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
 import { DueTimes } from './due-times.ts'

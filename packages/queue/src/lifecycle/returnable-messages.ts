@@ -1,7 +1,7 @@
 /** Messages that nobody can be handed now, with what they need when they are ready again. */
 import { PositionTable } from '@warren/kernel'
 import { MessageTable } from '../messages/message-table.ts'
-import type { GroupOrder } from '../order/groups/group-order.ts'
+import type { GroupOrder } from '../order/group-order.ts'
 import { NO_DEADLINE } from '../order/message-ring.ts'
 import type { PriorityOf } from '../order/order-choice.ts'
 

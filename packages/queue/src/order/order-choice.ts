@@ -1,7 +1,7 @@
 /** The order that a queue asks for, when it is made and when it is changed in place. */
 import type { MessageContents } from '../messages/message-contents.ts'
 import { ArrivalOrder } from './arrival-order.ts'
-import { type GroupOf, GroupOrder } from './groups/group-order.ts'
+import { type GroupOf, GroupOrder } from './group-order.ts'
 import { mergeMessages } from './message-cursor.ts'
 import { NO_DEADLINE } from './message-ring.ts'
 import { PriorityOrder } from './priority-order.ts'

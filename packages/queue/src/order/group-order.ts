@@ -9,9 +9,9 @@
  * delivered until all such messages have been read from disk, because any group might be theirs.
  */
 import { assert, MinHeap, type Position } from '@warren/kernel'
-import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../../consumers/consumer-groups.ts'
-import type { MessageContents } from '../../messages/message-contents.ts'
-import { ArrivalOrder } from '../arrival-order.ts'
+import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
+import type { MessageContents } from '../messages/message-contents.ts'
+import { ArrivalOrder } from './arrival-order.ts'
 import { type Group, GroupLines, type Holder, NO_GROUP } from './group-lines.ts'
 
 /** Looked at together. */

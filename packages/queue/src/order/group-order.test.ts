@@ -1,10 +1,10 @@
 import { type LogIndex, NO_TTL, type Position } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { QueueConsumer } from '../../consumers/consumer-groups.ts'
-import { NO_RULES, type QueueRules } from '../../lifecycle/queue-rules.ts'
-import type { MachineOutcome } from '../../queue-host.ts'
-import { QueueMachine } from '../../queue-machine.ts'
+import type { QueueConsumer } from '../consumers/consumer-groups.ts'
+import { NO_RULES, type QueueRules } from '../lifecycle/queue-rules.ts'
+import type { MachineOutcome } from '../queue-host.ts'
+import { QueueMachine } from '../queue-machine.ts'
 import { SORTED_MAX } from './group-order.ts'
 
 interface Taker {

@@ -9,7 +9,7 @@
  * Numbers only but for one object a group, which is used again.
  */
 import { assert, MinHeap, NumberMap, PositionTable } from '@warren/kernel'
-import type { ConsumerRequest, CreditSource, QueueConsumer } from '../../consumers/consumer-groups.ts'
+import type { ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
 
 export type Holder = QueueConsumer<ConsumerRequest<CreditSource>>
 
