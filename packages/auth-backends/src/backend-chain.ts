@@ -14,7 +14,7 @@ import { Oauth2Backend } from './oauth2/oauth2-backend.ts'
 const HOLDS_MS = 40_000
 const ROUTE_REFRESH_MS = 10_000
 
-export interface BackendChain {
+interface BackendChain {
   readonly steps: readonly BackendStep[]
   close(): void
 }
@@ -63,7 +63,7 @@ const LOGINS_MAX = 10_000
 const SECRET_BYTES = 32
 
 /** Caches a backend's login results, and with them the permissions checked so far. Passwords are stored only as hashes. */
-export class CachedBackend implements AuthBackend {
+class CachedBackend implements AuthBackend {
   readonly #backend: AuthBackend
   readonly #cachesRefusals: boolean
   readonly #secret = randomBytes(SECRET_BYTES)

@@ -20,7 +20,7 @@ export type ClusterHost = MembershipHost &
   MembershipDoubtHost &
   PartitionHost
 
-export interface ClusterHostParts {
+interface ClusterHostParts {
   readonly options: Pick<MetadataServiceOptions, 'self' | 'lanes' | 'clock' | 'timers' | 'random'>
   readonly log: Log
   readonly replica: MetadataReplica
@@ -70,7 +70,7 @@ export function makeClusterHost({ options, replica, watch, ...rest }: ClusterHos
   }
 }
 
-export interface StatusParts {
+interface StatusParts {
   readonly self: NodeId
   readonly replica: MetadataReplica
   readonly partition: PartitionMonitor

@@ -1,29 +1,51 @@
 export type { Configuration as RaftConfiguration, Entry as RaftEntry, Message as RaftMessage } from '@warren/raft'
 export { foundCluster } from './consensus/found-cluster.ts'
 export { endOfHistory } from './consensus/recovered-node.ts'
-export * from './interfaces/control.ts'
-export * from './interfaces/lane.ts'
 export type {
-  ProposeDone,
-  ProposeOutcome,
-  RequestDone,
-  RequestError,
-  RequestHandler,
-  Unavailable,
+  Alarm,
+  Answer,
+  AskError,
+  ControlLanes,
+  ControlListener,
+  ControlMessage,
+  ControlResponse,
+  DisconnectReason,
+  OwnVitals,
+  Peer,
+  PeerAddress,
+  PeerIdentity,
+  Question,
+} from './interfaces/control.ts'
+export { type DataLaneListener, type DataLanes, LANE_BATCH_BYTES_MAX, LANE_ROOM_BYTES } from './interfaces/lane.ts'
+export {
+  type ClusterStatus,
+  DEFAULT_CLUSTER_SETTINGS,
+  type EventsListener,
+  type LocalMember,
+  type MetadataAccess,
+  type ProposeDone,
+  type ProposeOutcome,
+  type RequestDone,
+  type RequestHandler,
+  type Unavailable,
 } from './interfaces/metadata-access.ts'
-export * from './interfaces/metadata-access.ts'
-export * from './interfaces/raft-store.ts'
-export { MemoryRaftStore } from './interfaces/raft-store.ts'
+export { BLANK_RECOVERY, MemoryRaftStore, type RaftRecovery, type RaftStore } from './interfaces/raft-store.ts'
 export type { Unsubscribe } from './interfaces/subscription.ts'
-export type { ForgetError } from './membership/membership-client.ts'
-export * from './membership/membership-client.ts'
-export { type AskMembersError, askMembers } from './membership/membership-client.ts'
-export * from './membership/membership-rules.ts'
+export {
+  type AskMembersError,
+  askMembers,
+  type ForgetError,
+  type JoinError,
+  type Joined,
+  joinCluster,
+  type LeaveError,
+  leaveCluster,
+} from './membership/membership-client.ts'
 export type { DeclaredDown } from './membership/own-standing.ts'
-export { MetadataService, type StartRefusal } from './metadata-service.ts'
+export type { StartRefusal } from './membership/start-up.ts'
+export { MetadataService } from './metadata-service.ts'
 export { encodeLostDefinitions, mergeLostDefinitions } from './partition/lost-definitions.ts'
 export { effectiveHandling, type PartitionHandling } from './partition/partition-handling.ts'
 export type { PartitionEvent } from './partition/partition-news.ts'
-export type { JoinRefusal, LeaveRefusal } from './protocol/membership-messages.ts'
 export type { Superseded } from './protocol/partition-messages.ts'
 export type { MetadataServiceOptions, ProposalFilter } from './service-options.ts'

@@ -48,8 +48,6 @@ import { PeerWatch } from './peers/peer-watch.ts'
 import type { MetadataServiceOptions } from './service-options.ts'
 import { Ticker } from './ticker.ts'
 
-export type { StartRefusal } from './membership/start-up.ts'
-
 const CUT_OFF_TEXT = 'no majority of the disc nodes can be reached'
 const PARTED = { kind: 'unavailable', text: 'the other side of a partition may know of it' } as const
 const NO_VITALS: OwnVitals = { connections: 0, alarms: [] }

@@ -1,7 +1,7 @@
 /** Raft's unit of time, and everybody's here: calls back every so often, and says how often it should have. */
 import type { Clock, Timer, Timers } from '@warren/kernel'
 
-export interface TickerOptions {
+interface TickerOptions {
   readonly clock: Clock
   readonly timers: Timers
   readonly tickMs: number

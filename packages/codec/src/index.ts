@@ -1,29 +1,74 @@
-export * from './bytes/byte-reader.ts'
-export * from './bytes/byte-writer.ts'
-export * from './bytes/decode-error.ts'
-export * from './bytes/integers.ts'
-export * from './content/basic-properties.ts'
-export * from './content/content.ts'
-export * from './content/content-assembler.ts'
-export * from './content/content-rewriter.ts'
+export { ByteReader, bytesEqual } from './bytes/byte-reader.ts'
+export { ByteWriter } from './bytes/byte-writer.ts'
+export type { DecodeError } from './bytes/decode-error.ts'
+export { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from './bytes/integers.ts'
+export { type BasicProperties, decodeProperties, encodeProperties } from './content/basic-properties.ts'
+export {
+  contentBitsOffset,
+  contentBodyBytes,
+  contentBodyOffset,
+  contentExchange,
+  contentHeaderOffset,
+  contentIsPersistent,
+  contentRoutingKey,
+  copyBody,
+  copyBodyPart,
+  encodeBodyFrames,
+  encodeContent,
+  encodeContentHeader,
+  readContentHeaders,
+  readContentProperties,
+} from './content/content.ts'
+export { ContentAssembler } from './content/content-assembler.ts'
+export { rewriteContent } from './content/content-rewriter.ts'
 export * from './content/delivery-writer.ts'
-export * from './content/property-flags.ts'
-export * from './content/property-scan.ts'
-export * from './errors/amqp-error.ts'
-export * from './errors/erlang-binary.ts'
-export * from './errors/protocol-errors.ts'
-export * from './errors/reply-code.ts'
-export * from './frames/frame.ts'
-export type * from './frames/frame-error.ts'
-export * from './frames/frame-scanner.ts'
+export { FLAG_EXPIRATION, FLAG_HEADERS, FLAG_REPLY_TO, FLAG_USER_ID } from './content/property-flags.ts'
+export { PropertyScan } from './content/property-scan.ts'
+export { AmqpError } from './errors/amqp-error.ts'
+export { erlangBinary } from './errors/erlang-binary.ts'
+export {
+  decodeErrorToAmqp,
+  expectedChannelOpen,
+  expectedContentBody,
+  expectedContentHeader,
+  expectedMethodFrame,
+  secondChannelOpen,
+  unexpectedConnectionMethod,
+  unexpectedFrame,
+  unimplementedMethod,
+} from './errors/protocol-errors.ts'
+export { type ErrorScope, ReplyCode, replyScope } from './errors/reply-code.ts'
+export {
+  FRAME_BODY,
+  FRAME_BYTES_DEFAULT,
+  FRAME_BYTES_MIN,
+  FRAME_END,
+  FRAME_HEAD_BYTES,
+  FRAME_HEADER,
+  FRAME_HEARTBEAT,
+  FRAME_METHOD,
+  FRAME_OVERHEAD_BYTES,
+  HEARTBEAT_FRAME,
+} from './frames/frame.ts'
+export type { FrameError } from './frames/frame-error.ts'
+export { FrameScanner } from './frames/frame-scanner.ts'
 export * from './frames/protocol-header.ts'
-export { METHOD_IDS } from './generated/method-codec.ts'
 export * from './generated/method-ids.ts'
 export type * from './generated/method-types.ts'
-export * from './methods/method-codec.ts'
+export { decodeMethod, encodeMethodFrame, hasContent, methodClassId, methodNumber } from './methods/method-codec.ts'
 export * from './methods/publish-reader.ts'
-export * from './methods/settlement.ts'
-export * from './methods/undecodable-method.ts'
+export {
+  isSettlement,
+  NACK_REQUEUE,
+  REJECT_REQUEUE,
+  SETTLEMENT_FRAME_BYTES,
+  SETTLEMENT_MULTIPLE,
+  settlementBits,
+  settlementTag,
+  writeAck,
+  writeNack,
+} from './methods/settlement.ts'
+export { undecodableMethod } from './methods/undecodable-method.ts'
 export * from './tables/field-table.ts'
 export * from './tables/field-table-codec.ts'
 export * from './tables/plain-table.ts'

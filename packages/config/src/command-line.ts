@@ -5,7 +5,7 @@ import { Command, CommanderError, Option } from 'commander'
 import type { SettingsTable } from './schema.ts'
 import type { Family, Setting } from './values/setting.ts'
 
-export type CommandLine =
+type CommandLine =
   | { readonly kind: 'help'; readonly text: string }
   | { readonly kind: 'version' }
   /** The text of each flag that was given, by the setting's field. */

@@ -102,7 +102,7 @@ export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, Tl
 }
 
 /** The inputs of a configuration that are not values of settings. */
-export interface Dependencies {
+interface Dependencies {
   /** The host part of node names on this machine. */
   readonly ownHost: string
   /** Undefined if the user has no home directory. */

@@ -16,7 +16,7 @@ export function readOrCreateCookie(file: string): Result<Buffer, string> {
   return written.ok ? (readCookie(file) ?? fail(`Cookie file ${file} has disappeared`)) : written
 }
 
-export interface GivenCookie {
+interface GivenCookie {
   readonly cookie: string
   readonly file: string
   /** By the operator: then it counts more, when it is there. */

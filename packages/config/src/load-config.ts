@@ -27,13 +27,13 @@ export interface ConfigSources extends FileSources {
   readonly memoryBytes?: number
 }
 
-export type Loaded =
+type Loaded =
   | { readonly kind: 'config'; readonly config: Config }
   | { readonly kind: 'help'; readonly text: string }
   | { readonly kind: 'version' }
 
 /** The node does not start. Each problem is one line for the operator. */
-export interface ConfigRefusal {
+interface ConfigRefusal {
   readonly exitCode: number
   readonly problems: readonly string[]
 }
@@ -56,7 +56,7 @@ export function loadConfig(sources: ConfigSources): Result<Loaded, ConfigRefusal
 }
 
 /** The host name up to the first dot. */
-export function shortHost(hostName: string): string {
+function shortHost(hostName: string): string {
   return hostName.split('.')[0] ?? hostName
 }
 

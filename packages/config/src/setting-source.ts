@@ -173,7 +173,7 @@ function shown(value: string): string {
 }
 
 /** The candidate with the fewest edits, unless more than a third of the word would have to change. */
-export function nearestKey(word: string, candidates: readonly string[]): string | undefined {
+function nearestKey(word: string, candidates: readonly string[]): string | undefined {
   let best: string | undefined
   let bestDistance = Math.floor(Math.max(word.length, 3) / 3) + 1
   for (const candidate of candidates) {

@@ -19,11 +19,6 @@ export type LogIndex = Brand<number, 'LogIndex'>
 export const EPOCH_INDEXES = 2 ** 32
 /** Where a record lies in the message log: chunk number and offset packed in a safe integer. */
 export type Position = Brand<number, 'Position'>
-export type DeliveryTag = Brand<number, 'DeliveryTag'>
-/** The number of a publish on a confirming channel, 1-based. */
-export type PublishSeqNo = Brand<number, 'PublishSeqNo'>
-export type ChannelNumber = Brand<number, 'ChannelNumber'>
-export type ConsumerTag = Brand<string, 'ConsumerTag'>
 export type VhostName = Brand<string, 'VhostName'>
 export type ExchangeName = Brand<string, 'ExchangeName'>
 export type QueueName = Brand<string, 'QueueName'>
@@ -31,7 +26,7 @@ export type RoutingKey = Brand<string, 'RoutingKey'>
 export type UserName = Brand<string, 'UserName'>
 export type PolicyName = Brand<string, 'PolicyName'>
 
-export type NodeNameError =
+type NodeNameError =
   | { readonly kind: 'invalidHead'; readonly text: string }
   | { readonly kind: 'invalidHost'; readonly text: string }
 
@@ -59,4 +54,4 @@ export function nodeHost(name: NodeName): string {
 
 /** A value whose name is part of its type: a `QueueName` does not fit where a `RoutingKey` goes. */
 declare const brand: unique symbol
-export type Brand<Value, Name extends string> = Value & { readonly [brand]: Name }
+type Brand<Value, Name extends string> = Value & { readonly [brand]: Name }

@@ -1,18 +1,36 @@
-export * from './assert.ts'
-export * from './clock.ts'
-export * from './collections/grouped.ts'
-export * from './collections/min-heap.ts'
-export * from './collections/number-map.ts'
-export * from './collections/number-ring.ts'
-export * from './collections/position-table.ts'
-export * from './disk.ts'
+export { assert, assertNever, InvariantError, present } from './assert.ts'
+export type { Clock, Timer, Timers } from './clock.ts'
+export { grouped } from './collections/grouped.ts'
+export { MinHeap } from './collections/min-heap.ts'
+export { NumberMap } from './collections/number-map.ts'
+export { NumberRing } from './collections/number-ring.ts'
+export { type PositionBatch, PositionTable } from './collections/position-table.ts'
+export { type Disk, type DiskDone, type DiskFile, DiskFullError, UnreadableError } from './disk.ts'
 export * from './ids.ts'
-export * from './log.ts'
-export * from './message/message-head.ts'
-export * from './message/message-ref.ts'
-export * from './random.ts'
-export * from './result.ts'
-export * from './text/decode-text.ts'
-export * from './text/exact-json.ts'
-export type { JsonLimits, JsonProblem } from './text/json-scan.ts'
-export * from './text/redact.ts'
+export { type Log, type LogFields, SILENT_LOG } from './log.ts'
+export {
+  contentStartOf,
+  HEAD_ARRIVED,
+  HEAD_HAS_TTL,
+  HEAD_PERSISTENT,
+  headArrival,
+  headBodyBytes,
+  headFlags,
+  headHiddenKeys,
+  headPriority,
+  headRecentDeaths,
+  headTtlMs,
+  isRecord,
+  MESSAGE_HEAD_BYTES_MIN,
+  NO_TTL,
+  RECENT_DEATHS_MAX,
+  writeArrival,
+  writeHead,
+} from './message/message-head.ts'
+export { MessageRef } from './message/message-ref.ts'
+export { type Random, type Secrets, SeededRandom } from './random.ts'
+export { errorMessage, type Failure, fail, ok, type Result } from './result.ts'
+export { decodeText } from './text/decode-text.ts'
+export { type ExactJson, exactJsonInteger, parseJson, parseTrustedJson, stringifyJson } from './text/exact-json.ts'
+export type { JsonProblem } from './text/json-scan.ts'
+export { REDACTED, redact } from './text/redact.ts'

@@ -1,5 +1,5 @@
 /** Expected outcomes are values: deterministic code returns them, and they replicate. */
-export type Ok<T> = { readonly ok: true; readonly value: T }
+type Ok<T> = { readonly ok: true; readonly value: T }
 export type Failure<E> = { readonly ok: false; readonly error: E }
 export type Result<T, E> = Ok<T> | Failure<E>
 

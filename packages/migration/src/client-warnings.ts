@@ -13,7 +13,7 @@ export type ClientWarning = {
 }
 
 /** How clients use one queue on one broker. */
-export interface QueueUse {
+interface QueueUse {
   readonly hasConsumers: boolean
   readonly hasExclusiveConsumer: boolean
   readonly isSingleActive: boolean
@@ -23,7 +23,7 @@ export interface QueueUse {
 }
 
 /** By `keyOf` vhost and queue. */
-export type QueueUses = ReadonlyMap<string, QueueUse>
+type QueueUses = ReadonlyMap<string, QueueUse>
 
 const REMEDY = 'Exclude the queue (--exclude) until its clients have moved.'
 const TEXTS = {

@@ -32,12 +32,11 @@ import { amqpAddressProblem, exclusionBy, type MigrationRequest, queueRules } fr
 import { wayDefinitions } from './state/way-exchanges.ts'
 import { DELAYED_MESSAGES, verifyMigration } from './verify-migration.ts'
 
-export type { MigrationRequest } from './state/migration-request.ts'
 
 /** `queues`: the number of queues whose messages are moved from now on; 0 when the plan has obstacles. */
-export type StartedMigration = { readonly plan: MigrationPlan; readonly goal: Side; readonly queues: number }
+type StartedMigration = { readonly plan: MigrationPlan; readonly goal: Side; readonly queues: number }
 
-export type FinishedMigration = {
+type FinishedMigration = {
   readonly goal: Side
   readonly queues: number
   /** The number of messages moved, if all are known to have arrived; otherwise null. */

@@ -19,7 +19,7 @@ import { type MigrationRequest, unmatchedPatterns } from './state/migration-requ
 import { keyOf } from './state/name-key.ts'
 import { UNROUTED, withoutWays } from './state/way-exchanges.ts'
 
-export type PlannedKind = {
+type PlannedKind = {
   readonly what: string
   readonly count: number
   readonly messages: number

@@ -16,7 +16,7 @@ import { type Arrivals, arrivalsOf } from './verifying/arrivals.ts'
 import { type CarriedSum, carriedSums } from './verifying/carried-sums.ts'
 import { type SoughtSamples, soughtSamples } from './verifying/sought-samples.ts'
 
-export type VerifiedQueue = Pick<MigratedQueue, 'vhost' | 'name' | 'messages_here' | 'messages_there'> & {
+type VerifiedQueue = Pick<MigratedQueue, 'vhost' | 'name' | 'messages_here' | 'messages_there'> & {
   /** Confirmed to the links by the side that got them. */
   readonly carried_here: number
   readonly carried_there: number
@@ -42,7 +42,7 @@ const NUMBERS = [
   'found',
 ] as const
 
-export type MigrationProof = Pick<MigrationStatus, 'from' | 'goal' | 'left'> & {
+type MigrationProof = Pick<MigrationStatus, 'from' | 'goal' | 'left'> & {
   /** What was carried before is not counted. */
   readonly since: number
   readonly queues: readonly VerifiedQueue[]

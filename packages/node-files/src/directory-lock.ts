@@ -19,7 +19,7 @@ import {
 } from './lock-holder.ts'
 import { openLifeSocket, startOf } from './process-life.ts'
 
-export type DirectoryLockError =
+type DirectoryLockError =
   | { readonly kind: 'held'; readonly path: string; readonly holder: LockHolder; readonly life: HolderLife }
   /** The file is not one of ours: a person must look at it. */
   | { readonly kind: 'unreadable'; readonly path: string }

@@ -10,14 +10,14 @@ export const BREAKING_SUFFIX = '.breaking'
 const ATTEMPTS_MAX = 100
 const ATTEMPT_PAUSE_MS = 10
 
-export type FileClaim =
+type FileClaim =
   | { readonly kind: 'claimed' }
   /** `text`: what the holder has written. */
   | { readonly kind: 'held'; readonly text: string }
   /** Others are removing a stale file all the time, or one of them died while it did. */
   | { readonly kind: 'contended' }
 
-export interface FileClaimant {
+interface FileClaimant {
   readonly path: string
   /** Unique to this claim. */
   readonly token: string

@@ -34,7 +34,7 @@ async function textOf(path: string): Promise<string | undefined> {
   }
 }
 
-export interface LifeSocket {
+interface LifeSocket {
   /** Removes the file, too. */
   close(): Promise<void>
 }

@@ -23,7 +23,7 @@ const LOOK_MS = 5000
 const TOUCH_AFTER_MS = 24 * 3_600_000
 const PROBE_MS = 2000
 
-export interface RegistrationOptions {
+interface RegistrationOptions {
   readonly node: RegisteredNode
   readonly directory?: string
   /** Without an entry ctl finds the node by its port only. Called once for each reason. */

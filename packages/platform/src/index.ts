@@ -1,5 +1,4 @@
 /** Node.js adapters: clock, disk, TLS, HTTP client, logging, heap and resources. */
-
 export { diskAdvice, noRoomToStart, troubleText, whenRoom, withPath } from './disk/disk-trouble.ts'
 export { MemoryDisk } from './disk/memory-disk.ts'
 export { NodeDisk } from './disk/node-disk.ts'
@@ -7,7 +6,7 @@ export { CalmCollection, collectGarbage } from './heap/calm-collection.ts'
 export { GrowthAllowance } from './heap/growth-allowance.ts'
 export { inlineMore } from './heap/inlining.ts'
 export { keepYoungGenerationSmall } from './heap/young-generation.ts'
-export { HttpClient, HttpError, type HttpResponse, loggableUrl } from './http/http-client.ts'
+export { HttpClient, HttpError, HttpResponse, loggableUrl } from './http/http-client.ts'
 export { LogControl, type LogSink, NodeNames, openLog } from './logging/logging.ts'
 export { RepeatedLines } from './logging/repeated-lines.ts'
 export { BACKGROUND_TIMERS, NODE_CLOCK, NODE_RANDOM, NODE_SECRETS, NODE_TIMERS } from './node-clock.ts'

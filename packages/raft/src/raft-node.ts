@@ -42,7 +42,7 @@ import { EntryLog } from './state/entry-log.ts'
 import { DEFAULT_RAFT_LIMITS, type RaftLimits } from './state/raft-limits.ts'
 import { RaftState } from './state/raft-state.ts'
 
-export type RaftOptions = {
+type RaftOptions = {
   readonly id: PeerId
   /** As of `snapshotIndex`; for a new group the first configuration, at 0; without members for a server that is to join. */
   readonly configuration: Configuration

@@ -16,7 +16,7 @@ import { GrpcControlLanes } from './lanes/grpc-control-lanes.ts'
 import { GrpcDataLanes } from './lanes/grpc-data-lanes.ts'
 import type { TlsIdentity } from './tls/tls-identity.ts'
 
-export interface PeerEndpointOptions {
+interface PeerEndpointOptions {
   /** Absent: every interface, of IPv4 alone where the system has no IPv6. */
   readonly host: string | undefined
   /** 0: the system chooses, see `port`. */
@@ -149,7 +149,7 @@ const TOLD_MAX = 100
  * Warns about peers with another version of the pattern library. Each node matches policies and permissions by itself,
  * so with different versions the replicas could diverge unnoticed.
  */
-export class PatternCheck {
+class PatternCheck {
   readonly #own: string | undefined
   readonly #log: Log
   /** The versions that have been logged, by node, so that reconnecting does not repeat the warning. */

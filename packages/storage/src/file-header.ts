@@ -25,7 +25,7 @@ const FLAGS_OFFSET = 216
 const FLAG_PASSING = 1
 const TWO_32 = 4294967296
 
-export type FileKind = 'segment' | 'raft'
+type FileKind = 'segment' | 'raft'
 const MAGICS: Readonly<Record<FileKind, number>> = { segment: 0x57534547, raft: 0x57524654 }
 /** Written by this version; all before them are read. */
 const FORMAT_VERSIONS: Readonly<Record<FileKind, number>> = { segment: 2, raft: 1 }
@@ -41,7 +41,7 @@ export interface FileHeader {
   readonly isPassing?: boolean
 }
 
-export type ParsedHeader =
+type ParsedHeader =
   | { readonly kind: 'valid'; readonly header: Required<FileHeader> }
   /** Never used, or given back. */
   | { readonly kind: 'unused' }

@@ -62,7 +62,7 @@ export class Collector {
 /** The body of a collector's successful response (`ExportTraceServiceResponse`), which may still reject spans. */
 import protobuf from 'protobufjs/minimal.js'
 
-export interface PartialSuccess {
+interface PartialSuccess {
   readonly rejectedSpans: number
   readonly errorMessage: string
 }
@@ -74,7 +74,7 @@ const REJECTED_SPANS_TAG = (1 << 3) | 0
 const ERROR_MESSAGE_TAG = (2 << 3) | 2
 
 /** A body that cannot be read reports no rejection: the status has said that the spans were accepted. */
-export function readPartialSuccess(body: Buffer, isJson: boolean): PartialSuccess {
+function readPartialSuccess(body: Buffer, isJson: boolean): PartialSuccess {
   try {
     return isJson ? fromJson(body) : fromProtobuf(body)
   } catch {

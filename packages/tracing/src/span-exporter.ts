@@ -22,12 +22,12 @@ const QUOTED_LENGTH_MAX = 200
 /** How long a stopping node tries to send the remaining spans. */
 const FAREWELL_MS = 2_000
 
-export interface SpanCounts {
+interface SpanCounts {
   readonly sent: number
   readonly lost: number
 }
 
-export interface SpanExporterOptions {
+interface SpanExporterOptions {
   readonly config: TracingConfig
   readonly sender: Sender
   readonly log: Log

@@ -13,7 +13,7 @@ import { evaluate } from './query.ts'
 /** Searches in flight on one connection. OpenLDAP closes an anonymous connection that has more than 100. */
 const PARALLEL_QUERIES = 32
 
-export interface AccountOptions {
+interface AccountOptions {
   readonly pool: LdapPool
   readonly dn: string
   /** The identity that runs the queries; undefined means anonymous. */

@@ -15,7 +15,7 @@ export interface Directory {
   attribute(entry: string, name: string): Promise<readonly string[]>
 }
 
-export interface QueryContext {
+interface QueryContext {
   readonly variables: Variables
   readonly groupBase: string
   readonly directory: Directory

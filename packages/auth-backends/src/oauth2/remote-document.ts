@@ -21,7 +21,7 @@ export function providerClient(tls: OutgoingTls): HttpClient {
   return new HttpClient(tls, LIMITS)
 }
 
-export interface RemoteDocumentOptions<Value> extends Pick<BackendDependencies, 'clock' | 'log'> {
+interface RemoteDocumentOptions<Value> extends Pick<BackendDependencies, 'clock' | 'log'> {
   readonly client: HttpClient
   readonly address: () => string | Promise<string>
   /** Throws if the document is unusable, in which case the previous one is kept. */

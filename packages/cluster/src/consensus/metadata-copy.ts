@@ -11,7 +11,7 @@ import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
 import type { RestoreSteps } from './raft-driver.ts'
 import { isBlank, lineagesOf } from './recovered-node.ts'
 
-export interface MetadataCopyOptions {
+interface MetadataCopyOptions {
   readonly node: RaftNode
   readonly recovery: RaftRecovery
   /** Which history a blank node is to follow. */
@@ -21,7 +21,7 @@ export interface MetadataCopyOptions {
   readonly log: Log
 }
 
-export interface AppliedProposal {
+interface AppliedProposal {
   readonly proposal: Proposal
   readonly applied: Applied
 }

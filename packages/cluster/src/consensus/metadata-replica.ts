@@ -36,7 +36,7 @@ import { ReadBarrier } from './read-barrier.ts'
 import { raftNodeOf } from './recovered-node.ts'
 import { type Answer, Visibility } from './visibility/visibility.ts'
 
-export interface MetadataReplicaOptions {
+interface MetadataReplicaOptions {
   readonly self: LocalMember
   readonly store: RaftStore
   readonly recovery: RaftRecovery

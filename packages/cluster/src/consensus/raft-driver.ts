@@ -37,7 +37,7 @@ export interface RestoreSteps {
   step(): boolean
 }
 
-export interface RaftDriverOptions {
+interface RaftDriverOptions {
   readonly node: RaftNode
   readonly store: RaftStore
   readonly host: RaftDriverHost

@@ -8,7 +8,7 @@ import type { BarrierDone } from '../interfaces/metadata-access.ts'
 
 type Waiter = { readonly deadlineMs: number; readonly done: BarrierDone }
 
-export interface ReadBarrierOptions {
+interface ReadBarrierOptions {
   /** Begins a round; false when there is no leader to ask at the moment. */
   readonly ask: (context: number) => boolean
   readonly retryMs: number

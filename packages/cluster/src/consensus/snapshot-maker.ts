@@ -12,7 +12,7 @@ export interface SnapshotParts {
   next(): Uint8Array | undefined
 }
 
-export interface SnapshotMakerOptions {
+interface SnapshotMakerOptions {
   readonly node: RaftNode
   readonly store: RaftStore
   readonly timers: Timers

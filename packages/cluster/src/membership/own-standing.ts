@@ -4,7 +4,7 @@ import type { Metadata } from '@warren/model'
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
 
-export interface OwnStandingOptions {
+interface OwnStandingOptions {
   readonly self: LocalMember
   readonly metadata: () => Metadata
   readonly log: Log

@@ -44,7 +44,7 @@ function decodeLostDefinitions(bytes: Uint8Array): Result<readonly MergeDefiniti
   return ok(definitions)
 }
 
-export interface MergeOptions {
+interface MergeOptions {
   readonly access: Pick<MetadataAccess, 'propose'>
   readonly bytes: Uint8Array
   readonly timers: Timers
@@ -54,7 +54,7 @@ export interface MergeOptions {
 }
 
 /** merged: all are as they can be; how many of them had yet to be made. unavailable: some could not be proposed. */
-export type MergeResult = { readonly kind: 'merged'; readonly changed: number } | { readonly kind: 'unavailable' }
+type MergeResult = { readonly kind: 'merged'; readonly changed: number } | { readonly kind: 'unavailable' }
 
 /** What others rest on comes first; of each kind many at a time. `done` once. */
 export function mergeLostDefinitions(options: MergeOptions, done: (result: MergeResult) => void): void {

@@ -7,7 +7,7 @@ import type { StartUp } from '../membership/start-up.ts'
 import type { Superseded } from '../protocol/partition-messages.ts'
 import type { PartitionEvents } from './partition-monitor.ts'
 
-export interface PartitionNewsOptions {
+interface PartitionNewsOptions {
   readonly self: LocalMember
   readonly standing: OwnStanding
   readonly startUp: () => StartUp | undefined

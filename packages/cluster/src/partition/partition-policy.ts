@@ -21,7 +21,7 @@ export interface PartitionView {
   readonly hearsOthers: boolean
 }
 
-export type PartitionAction = 'pause' | 'resume' | 'goAlone'
+type PartitionAction = 'pause' | 'resume' | 'goAlone'
 
 /** The last to be missed are missed a moment after the first. */
 const SETTLE_MS = 300

@@ -86,7 +86,7 @@ export class QuorumLossAdvice {
 }
 
 /** They run: to force a start beside them would be to make two clusters of one. */
-export function sameVersionText(names: readonly string[]): string {
+function sameVersionText(names: readonly string[]): string {
   const runs = names.length === 1 ? 'runs' : 'run'
   return `${names.join(' and ')} ${runs} with another version of Warren: stop all nodes, then start all of them with the same one`
 }

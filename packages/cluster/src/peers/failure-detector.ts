@@ -14,7 +14,7 @@ export type PeerInput =
   | { readonly kind: 'refused'; readonly node: NodeId }
   | { readonly kind: 'tick' }
 
-export type PeerEffect =
+type PeerEffect =
   | { readonly kind: 'peerUp'; readonly node: NodeId; readonly incarnation: number }
   | { readonly kind: 'peerSuspected'; readonly node: NodeId; readonly silentMs: number }
 

@@ -15,7 +15,7 @@ type Contact = {
   readonly movedFrom?: PeerAddress | undefined
 }
 
-export interface PeerChanges {
+interface PeerChanges {
   readonly added: readonly NodeId[]
   readonly removed: readonly NodeId[]
 }

@@ -4,7 +4,7 @@ import type { ControlLanes, ControlMessage } from '../interfaces/control.ts'
 import type { RequestDone, RequestError, RequestHandler } from '../interfaces/metadata-access.ts'
 
 export type RequestId = number
-export interface PeerRequestsOptions {
+interface PeerRequestsOptions {
   readonly self: NodeId
   readonly lanes: ControlLanes
   readonly clock: Clock

@@ -30,7 +30,7 @@ import { FailureDetector, type PeerInput } from './failure-detector.ts'
 import { PeerBook } from './peer-book.ts'
 import { PeerRequests } from './peer-requests.ts'
 
-export interface PeerWatchOptions {
+interface PeerWatchOptions {
   readonly self: LocalMember
   readonly contacts: readonly Peer[]
   /** The replica as it is now. */

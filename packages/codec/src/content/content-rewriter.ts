@@ -9,7 +9,7 @@ import { contentBitsOffset, contentBodyOffset, contentRoutingKeyOffset, headersO
 import { FLAG_EXPIRATION, FLAG_HEADERS } from './property-flags.ts'
 import { PropertyScan } from './property-scan.ts'
 
-export interface ContentChanges {
+interface ContentChanges {
   readonly exchange?: string | undefined
   readonly routingKey?: string | undefined
   /** In place of those that it has, if it has any. */

@@ -5,7 +5,7 @@ import { type ErrorScope, type ReplyCode, replyName, replyScope } from './reply-
 const REPLY_TEXT_BYTES_MAX = 255 // A short string.
 const REPLY_TEXT_BYTES_KEPT = 252 // RabbitMQ keeps this many and appends three dots.
 
-export interface AmqpErrorOptions {
+interface AmqpErrorOptions {
   /** Default: the scope the protocol gives the code. */
   readonly scope?: ErrorScope
   /** The method that failed; 0 and 0 for errors of a frame. */

@@ -5,7 +5,7 @@ import { unexpectedFrame } from '../errors/protocol-errors.ts'
 import { ReplyCode } from '../errors/reply-code.ts'
 import { FRAME_OVERHEAD_BYTES } from './frame.ts'
 
-export type FrameErrorKind = 'frameTooLarge' | 'invalidEndMarker' | 'unknownFrame' | 'unexpectedHeartbeat'
+type FrameErrorKind = 'frameTooLarge' | 'invalidEndMarker' | 'unknownFrame' | 'unexpectedHeartbeat'
 
 export interface FrameError {
   readonly kind: FrameErrorKind

@@ -25,7 +25,7 @@ export function readErlangFile({ file, text }: ConfigFile, problems: string[]): 
   })
 }
 
-export interface MergedSettings {
+interface MergedSettings {
   readonly entries: readonly ConfigEntry[]
   readonly decrypter: ConfigDecrypter
   /** `rabbitmq_shovel.shovels`, decrypted. It has no equivalent in `rabbitmq.conf`. */

@@ -11,7 +11,7 @@ const FLAG = /^(?:-[A-Za-z]|\+)/
 /** Docker Compose's list syntax and `--env-file` keep the quotes of `NAME="-rabbit heartbeat 30"` in the value. */
 const QUOTED_WHOLE = /^(["'])([-+].*)\1$/s
 
-export interface ErlangArguments {
+interface ErlangArguments {
   /** Flags for the VM are settings of the application `erl`, with their arguments as the value. */
   readonly settings: readonly ErlangSetting[]
   /** The argument of `-setcookie`. */

@@ -16,7 +16,7 @@ export interface ErlangSetting {
   readonly value: ErlangTerm
 }
 
-export interface Translation {
+interface Translation {
   readonly entries: readonly ConfigEntry[]
   /** Keys and key prefixes of `rabbitmq.conf` that the setting overrides as a whole. */
   readonly overrides: readonly string[]

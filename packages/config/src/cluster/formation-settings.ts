@@ -151,7 +151,7 @@ const NUMBERED = /^([^@]+@[^.]*-)(\d+)(.*)$/
  * pod with the first ordinal forms the cluster. It contacts the second, so that it rejoins after losing its disk.
  * Returns undefined if the node name has no ordinal.
  */
-export function statefulSetPeers(self: NodeName, first: number): readonly NodeName[] | undefined {
+function statefulSetPeers(self: NodeName, first: number): readonly NodeName[] | undefined {
   const [, head = '', number, tail = ''] = NUMBERED.exec(self) ?? []
   if (number === undefined) return undefined
   const [founder, second] = [first, first + 1].map((ordinal) => `${head}${ordinal}${tail}` as NodeName) // As valid as `self`.

@@ -7,8 +7,8 @@ import { fail, ok, type Result } from '@warren/kernel'
  * rounded. `fun m:f/1` is the tuple `{fun, m, f, 1}`.
  */
 export type ErlangTerm = string | number | readonly ErlangTerm[] | ErlangTuple | ErlangMap
-export type ErlangTuple = { readonly tuple: readonly ErlangTerm[] }
-export type ErlangMap = { readonly map: readonly (readonly [key: ErlangTerm, value: ErlangTerm])[] }
+type ErlangTuple = { readonly tuple: readonly ErlangTerm[] }
+type ErlangMap = { readonly map: readonly (readonly [key: ErlangTerm, value: ErlangTerm])[] }
 
 /** Real files nest about ten levels deep. The limit keeps the recursion far from the end of the stack. */
 export const TERM_DEPTH_MAX = 100

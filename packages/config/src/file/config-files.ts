@@ -26,7 +26,7 @@ export interface ConfigFile {
   readonly text: string
 }
 
-export interface ConfigFilesContent {
+interface ConfigFilesContent {
   /** One entry per key: the last one given. */
   readonly entries: readonly ConfigEntry[]
   /** Files in the classic format (`rabbitmq.config`), which are read like `advanced.config`. */

@@ -3,7 +3,7 @@
  * keep spaces and `#` in a value, and three single quotes keep line breaks too. `include other.conf` names other files.
  * An error never quotes a value, which may be a password.
  */
-export interface FileEntry {
+interface FileEntry {
   readonly key: string
   readonly value: string
   /** 1-based. */
@@ -11,17 +11,17 @@ export interface FileEntry {
 }
 
 /** Names a file, or several with `*` in the last part of the path. */
-export interface Include {
+interface Include {
   readonly include: string
   readonly line: number
 }
 
-export interface FileProblem {
+interface FileProblem {
   readonly line: number
   readonly text: string
 }
 
-export interface ConfigText {
+interface ConfigText {
   /** In the order of the file. A repeated key appears each time. */
   readonly statements: readonly (FileEntry | Include)[]
   readonly problems: readonly FileProblem[]

@@ -115,7 +115,7 @@ export function backendsOf(
 }
 
 /** Restrictions on logins and on the HTTP API that do not belong to one authentication backend. */
-export function accessSettings() {
+function accessSettings() {
   const flag = (key: string, text: string) => single({ key, type: BOOLEAN, default: false, text })
   return {
     refusesHttpPasswords: flag(

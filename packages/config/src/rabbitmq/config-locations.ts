@@ -4,7 +4,7 @@ import type { FileSources } from '../file/config-files.ts'
 import { isAbsent } from '../file/file-system.ts'
 
 /** Paths as the operator wrote them. Only `main` has to exist. */
-export interface ConfigLocations {
+interface ConfigLocations {
   readonly main: string | undefined
   /** A directory or a pattern for files that override the main file. */
   readonly additional: string | undefined

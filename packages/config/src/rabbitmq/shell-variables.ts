@@ -1,6 +1,6 @@
 /** Reads the variable assignments of `rabbitmq-env.conf`. RabbitMQ runs the file in a shell; Warren runs nothing. */
 
-export interface ShellVariables {
+interface ShellVariables {
   /** Undefined for a value that needs a shell: it runs a command, or depends on a condition. */
   readonly values: ReadonlyMap<string, string | undefined>
   /** The lines that read another file (`.` or `source`), and the line of a quote that is not closed. */

@@ -11,7 +11,7 @@ import { readShellVariables } from './shell-variables.ts'
 type Environment = FileSources['environment']
 type Sources = FileSources & { readonly hostName: string }
 
-export interface RabbitmqVariables {
+interface RabbitmqVariables {
   /** The process environment plus the variables from files, in the form that the settings expect. */
   readonly environment: Environment
   /** Variables whose key depends on their value. */

@@ -6,7 +6,7 @@ import { optional, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, PORT, type SettingType, text, wholeNumber, withWords } from '../values/setting-type.ts'
 
 /** `none` disables the listener. */
-export type HttpPort = number | 'none'
+type HttpPort = number | 'none'
 
 const HTTP_PORT: SettingType<HttpPort> = {
   right: `${PORT.right}, or none`,

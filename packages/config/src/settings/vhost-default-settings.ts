@@ -97,7 +97,7 @@ export interface VhostDefaults {
   readonly users: readonly DefaultUser[]
 }
 
-export interface DefaultPolicy {
+interface DefaultPolicy {
   readonly vhostPattern: string
   readonly name: PolicyName
   readonly pattern: string
@@ -106,7 +106,7 @@ export interface DefaultPolicy {
   readonly definition: string
 }
 
-export interface DefaultUser {
+interface DefaultUser {
   readonly vhostPattern: string
   readonly name: UserName
   /** Undefined: the user cannot log in with a password. */

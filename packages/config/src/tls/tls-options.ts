@@ -70,7 +70,7 @@ export interface TlsConfig {
   readonly hosts?: ReadonlyMap<string, HostFiles> | undefined
 }
 
-export type HostFiles = Pick<TlsConfig, 'certFile' | 'keyFile'>
+type HostFiles = Pick<TlsConfig, 'certFile' | 'keyFile'>
 
 type Prefixed<Name extends string, Fields> = { [Field in keyof Fields as `${Name}${Field & string}`]: Fields[Field] }
 

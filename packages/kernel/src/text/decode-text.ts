@@ -4,7 +4,7 @@ import { positionOf } from './text-position.ts'
 
 type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
 
-export interface EncodingProblem {
+interface EncodingProblem {
   readonly line: number
   /** For the user: names the encoding and the line. */
   readonly message: string

@@ -20,7 +20,7 @@ export type ExactJson =
  * The depth is above that of any field table inside a document, so the table's own limit is the one reported. The
  * number of values allows definitions with several hundred thousand queues and bindings.
  */
-export const JSON_LIMITS: JsonLimits = { depthMax: 128, valuesMax: 5_000_000, costlyMax: 2_000_000 }
+const JSON_LIMITS: JsonLimits = { depthMax: 128, valuesMax: 5_000_000, costlyMax: 2_000_000 }
 
 /** 2^53 has 16 digits. Text without such a run of digits needs no reviver, which is several times slower. */
 const LONG_DIGIT_RUN = /\d{16}/

@@ -46,13 +46,13 @@ export class BacklogTurns {
 }
 
 /** Messages by `keyOf` vhost and queue. */
-export type Backlogs = ReadonlyMap<string, number>
+type Backlogs = ReadonlyMap<string, number>
 
 /** RabbitMQ on two cores delivers this many messages in a third of a second. */
 const UNDER_WAY_MAX = 4_000
 const PREFETCH_MIN = 20
 /** The default prefetch count of a shovel. A queue with no more messages than this is moved at once. */
-export const SHORT_MAX = 1_000
+const SHORT_MAX = 1_000
 
 /**
  * How many unacknowledged messages the shovel of each queue without consumers may take from RabbitMQ. Clients' requests

@@ -194,7 +194,7 @@ function leftOutText(item: JsonObject, error: DomainError): string {
   return domainErrorText(error).text
 }
 
-export interface PolicySetting {
+interface PolicySetting {
   /** The release of RabbitMQ; undefined for a file that Warren exported. */
   readonly version: string | undefined
   readonly isOperatorPolicy: boolean
@@ -206,7 +206,7 @@ export interface PolicySetting {
  * Prepares a policy of RabbitMQ for a migration: removes the keys that Warren refuses, and translates the rest.
  * `policies` is empty if the policy is skipped.
  */
-export function adaptPolicy(item: JsonObject, { version, isOperatorPolicy, refusal }: PolicySetting): TranslatedPolicy {
+function adaptPolicy(item: JsonObject, { version, isOperatorPolicy, refusal }: PolicySetting): TranslatedPolicy {
   if (item['apply-to'] === 'streams')
     return { policies: [], changes: ['applies to streams, which Warren does not have'] }
   const { policy, changes } = withoutRefused(item, refusal)

@@ -42,7 +42,7 @@ export interface OldConsumer {
 }
 
 /** An exchange of the delayed-message plugin. Its messages are in no queue. */
-export interface DelayedExchange extends NamedQueue {
+interface DelayedExchange extends NamedQueue {
   readonly messages: number
 }
 

@@ -18,7 +18,7 @@ export interface CarriedSum {
   readonly samples: readonly BodySample[]
 }
 
-export interface CarriedSums {
+interface CarriedSums {
   readonly sums: readonly CarriedSum[]
   /** Nothing from before is counted. */
   readonly sinceMs: number

@@ -8,7 +8,7 @@ import { nowUs, STAMP_BYTES, stampRun, stampUs } from './stamp.ts'
 const CHANNEL = 1
 const ACKS_INITIAL = 64
 
-export interface ConsumerOptions {
+interface ConsumerOptions {
   readonly queues: readonly string[]
   readonly autoAck: boolean
   readonly prefetch: number

@@ -13,7 +13,7 @@ import { nowUs } from './stamp.ts'
 const CHANNEL = 1
 const WRITE_BYTES_MAX = 65536 // One write fills a socket buffer's worth, so that its time stamp is still true when it leaves.
 
-export interface PublisherOptions extends Omit<PublishRingOptions, 'channel' | 'frameBytesMax'> {
+interface PublisherOptions extends Omit<PublishRingOptions, 'channel' | 'frameBytesMax'> {
   /** 0: no confirms. */
   readonly confirmWindow: number
   /** Messages a second; 0: as many as go. */

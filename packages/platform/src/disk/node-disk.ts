@@ -322,7 +322,7 @@ function hasCode(error: unknown, code: string): boolean {
 type DiskWork = { readonly count: number; readonly bytes: number; readonly tookMs: number }
 
 /** Counts disk operations since the process started. Durations include the wait for a thread. */
-export class DiskCounts {
+class DiskCounts {
   readonly reads = new WorkCount()
   readonly writes = new WorkCount()
   readonly syncs = new WorkCount()

@@ -48,7 +48,7 @@ export class NodeNames {
   }
 }
 
-export interface LogOptions {
+interface LogOptions {
   /** A fixed level. Use `control` for one that may change. */
   readonly level?: LogLevel
   readonly control?: LogControl
@@ -174,7 +174,7 @@ const LINES_MAX = 2_000
 const LENGTH_MAX = 4_096
 
 /** The last lines of the log, for operators who ask the node for them and cannot read its standard output. */
-export class RecentLines {
+class RecentLines {
   readonly #lines: string[] = []
   /** The slot of the next line, once the buffer is full. */
   #at = 0

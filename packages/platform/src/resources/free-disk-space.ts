@@ -2,7 +2,7 @@
 import type { StatsFs } from 'node:fs'
 import { statfs } from 'node:fs/promises'
 
-export interface FreeDiskSpace {
+interface FreeDiskSpace {
   /** Free bytes that an unprivileged process can use. */
   readonly availableBytes: number
   /** Includes the blocks that are reserved for root. */

@@ -16,7 +16,7 @@ const SECONDS_KEPT = 60
 /** Worth a line in the log: no single turn of a healthy node takes this long. */
 const STALL_MS = 100
 
-export interface LoopDelays {
+interface LoopDelays {
   /** The longest delay of each second, newest last; at most a minute. */
   readonly maxMsBySecond: readonly number[]
   /**

@@ -8,7 +8,7 @@
  */
 import type { Log } from '@warren/kernel'
 
-export interface FenceOptions {
+interface FenceOptions {
   /** Milliseconds. Several, for a machine that sleeps stops one and not the other; a false alarm costs a question. */
   readonly clocks: readonly (() => number)[]
   /** Not running for longer than this may have gone unnoticed here, and noticed elsewhere. */

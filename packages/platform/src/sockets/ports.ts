@@ -12,7 +12,7 @@ import type { Log } from '@warren/kernel'
 const PATIENCE_MS = 70_000
 const TRY_AGAIN_MS = 500
 
-export interface PortWait {
+interface PortWait {
   /** Undefined: every interface. */
   readonly host: string | undefined
   readonly port: number

@@ -21,7 +21,7 @@ export function guardedOptions({ current, config, hosts }: CertificateKeeper, ha
 }
 
 /** The details of an accepted connection. */
-export interface Accepted {
+interface Accepted {
   /** Includes the port. */
   readonly address: string
   /** Read before TLS began. */
@@ -108,7 +108,7 @@ const CERTIFICATE_FAILURES: Readonly<Record<string, string>> = {
 }
 
 /** Explains why the TLS handshake with a client failed, based on the error codes of OpenSSL and Node. */
-export function brokenHandshakeText(error: NodeJS.ErrnoException, socket: TLSSocket): string {
+function brokenHandshakeText(error: NodeJS.ErrnoException, socket: TLSSocket): string {
   const judged: unknown = socket.authorizationError // A code, whatever the type says.
   if (typeof judged === 'string') return certificateText(judged)
   const code = error.code ?? error.message
@@ -116,7 +116,7 @@ export function brokenHandshakeText(error: NodeJS.ErrnoException, socket: TLSSoc
 }
 
 /** Checks the client's certificate after the handshake. Returns the reason for rejecting it, if there is one. */
-export function clientRefusal(socket: TLSSocket, config: TlsConfig): string | undefined {
+function clientRefusal(socket: TLSSocket, config: TlsConfig): string | undefined {
   if (!config.asksCertificate) return undefined
   const certificate = socket.getPeerX509Certificate()
   // A resumed session counts as authorized even if its first connection sent no certificate.

@@ -5,8 +5,8 @@
  */
 import type { PeerId } from '../protocol/configuration.ts'
 
-export type PendingRead = { readonly context: number; readonly asker: PeerId }
-export type ReleasedRead = PendingRead & { readonly index: number }
+type PendingRead = { readonly context: number; readonly asker: PeerId }
+type ReleasedRead = PendingRead & { readonly index: number }
 
 type Round = { readonly number: number; readonly index: number; readonly reads: readonly PendingRead[] }
 

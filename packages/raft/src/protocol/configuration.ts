@@ -29,10 +29,6 @@ export function isVoter(configuration: Configuration, peer: PeerId): boolean {
   return configuration.voters.includes(peer)
 }
 
-export function isMember(configuration: Configuration, peer: PeerId): boolean {
-  return configuration.voters.includes(peer) || configuration.learners.includes(peer)
-}
-
 /** How many voters make a majority. */
 export function quorumOf(configuration: Configuration): number {
   return (configuration.voters.length >>> 1) + 1

@@ -112,7 +112,7 @@ export type InstallSnapshotReply = Header<'installSnapshotReply'> & {
 }
 
 /** The leader hands over: campaign at once (dissertation §3.10). */
-export type TimeoutNow = Header<'timeoutNow'>
+type TimeoutNow = Header<'timeoutNow'>
 
 /** A follower asks for a read barrier. `context` is the asker's own number. */
 export type ReadIndex = Header<'readIndex'> & { readonly context: number }

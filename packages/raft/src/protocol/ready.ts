@@ -42,7 +42,7 @@ export type Ready = {
   readonly snapshotNeeded: boolean
 }
 
-export type NotLeader = { readonly kind: 'notLeader'; readonly leader: PeerId | undefined }
+type NotLeader = { readonly kind: 'notLeader'; readonly leader: PeerId | undefined }
 
 /** `tooManyPending` and `transferring` pass: try again a little later. */
 export type ProposeError =

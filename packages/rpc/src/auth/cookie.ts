@@ -12,7 +12,7 @@ import {
   timingSafeEqual,
 } from 'node:crypto'
 
-export type ProofRole = 'dialer' | 'listener'
+type ProofRole = 'dialer' | 'listener'
 
 const CIPHER = 'aes-256-gcm'
 const KEY_BYTES = 32

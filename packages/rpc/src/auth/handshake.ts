@@ -18,8 +18,8 @@ import type { Cookie } from './cookie.ts'
  * that raises it goes on speaking the one before, so that the nodes of a cluster can be upgraded one by one. But for 3: messages come with
  * heads, in the log and between nodes, and who does not know them can neither send nor take any. ctl has nothing to do with that.
  */
-export const PROTOCOL_VERSION = 3
-export const OLDEST_VERSION = 3
+const PROTOCOL_VERSION = 3
+const OLDEST_VERSION = 3
 const OLDEST_VERSION_OF_CTL = 2
 export type Purpose = 'control' | 'data' | 'ask' | 'ctl'
 const PURPOSES: readonly Purpose[] = ['control', 'data', 'ask', 'ctl']
@@ -31,7 +31,7 @@ export type HandshakeError =
   | { readonly kind: 'wrongNode'; readonly text: string }
   | { readonly kind: 'malformed'; readonly text: string }
 
-export const COOKIE_MISMATCH_TEXT = 'cookie mismatch'
+const COOKIE_MISMATCH_TEXT = 'cookie mismatch'
 export const SAME_VERSION_TEXT =
   'they cannot be in one cluster. Stop all nodes, then start all of them with the same version of Warren; their data stays'
 const NONCE_BYTES = 32
@@ -41,7 +41,7 @@ export const HELLO_BYTES_MAX = 4096
 
 const { Envelope } = warren.peer
 
-export interface DialerOptions {
+interface DialerOptions {
   readonly cookie: Cookie
   readonly purpose: Purpose
   readonly self: PeerIdentity
@@ -50,7 +50,7 @@ export interface DialerOptions {
   readonly nonce: Uint8Array
 }
 
-export type DialerStep =
+type DialerStep =
   | { readonly kind: 'send'; readonly message: Buffer }
   | { readonly kind: 'open'; readonly peer: PeerIdentity }
 
@@ -106,7 +106,7 @@ export type ListenerStep =
       readonly id: string
     }
 
-export interface ListenerOptions {
+interface ListenerOptions {
   readonly cookie: Cookie
   readonly self: PeerIdentity
   readonly nonce: Uint8Array

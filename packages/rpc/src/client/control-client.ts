@@ -9,7 +9,7 @@ import { type ByteStream, EXECUTE_PATH } from '../streams/byte-stream.ts'
 import type { TlsIdentity } from '../tls/tls-identity.ts'
 
 /** The command ran and failed there: what to print and the exit code, decided by the server. */
-export interface CommandFailed {
+interface CommandFailed {
   readonly kind: 'commandFailed'
   readonly exitCode: number
   readonly text: string

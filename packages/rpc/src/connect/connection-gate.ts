@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net'
 
-export interface ConnectionGateOptions {
+interface ConnectionGateOptions {
   readonly unprovenMax: number
   readonly unprovenMs: number
 }

@@ -25,7 +25,7 @@ export type DialError =
   /** One side uses TLS and the other does not, or a certificate was not accepted. */
   | { readonly kind: 'tlsMismatch'; readonly text: string }
 
-export interface DialedListener {
+interface DialedListener {
   /** Handshake done. From here on messages go to `stream.listener`, which the callee sets now. `id` is known to both ends. */
   onOpen(stream: ByteStream, peer: PeerIdentity, id: string): void
   /** The attempt came to nothing; not called after `onOpen`. */

@@ -8,7 +8,7 @@ import { status } from '@grpc/grpc-js'
 import { endHeaders, GRPC_CONTENT_TYPE, ServerStream } from '../streams/server-stream.ts'
 import { SESSION_MEGABYTES_MAX, WINDOW_BYTES } from './http2-connect.ts'
 
-export interface GrpcServerOptions {
+interface GrpcServerOptions {
   readonly messageBytesMax: number
   readonly streamsPerConnectionMax: number
   /** By path; each sets `stream.listener` before it returns. */

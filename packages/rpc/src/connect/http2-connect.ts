@@ -11,7 +11,7 @@ export const WINDOW_BYTES = 4 * 1024 * 1024
 /** Node counts what waits to be written, too; that has its own bounds. */
 export const SESSION_MEGABYTES_MAX = 2048
 
-export interface ConnectOptions {
+interface ConnectOptions {
   readonly address: PeerAddress
   readonly tls?: TlsIdentity | undefined
   readonly tlsHost?: string | undefined

@@ -31,7 +31,7 @@ export interface OpenedStream {
   readonly id: string
 }
 
-export interface PeerListenerOptions {
+interface PeerListenerOptions {
   /** Absent: every interface. */
   readonly host: string | undefined
   /** 0: the system chooses. */
@@ -224,7 +224,7 @@ const HTTP2_REFUSAL = Buffer.concat([
  * Tells TLS from plain connections by the first byte. Calls `take` with the socket as if nothing had been read, or
  * `refuse` if the connection is of the wrong kind, in which case the peer gets a refusal in its own protocol.
  */
-export function lookAtFirstBytes(
+function lookAtFirstBytes(
   socket: Socket,
   options: { readonly isTls: boolean; readonly take: (socket: Socket) => void; readonly refuse: () => void },
 ): void {

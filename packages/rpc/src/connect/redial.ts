@@ -5,7 +5,7 @@ import type { Log } from '@warren/kernel'
 import type { ByteStream, StreamEnd } from '../streams/byte-stream.ts'
 import { type DialError, type Dialing, type DialOptions, dial } from './dial.ts'
 
-export interface RedialListener {
+interface RedialListener {
   /** The callee sets `onMessage` by returning it. */
   onOpen(stream: ByteStream, peer: PeerIdentity, id: string): (message: Buffer) => void
   /** The open stream ended. */
@@ -13,7 +13,7 @@ export interface RedialListener {
   onFailed(reason: DisconnectReason): void
 }
 
-export interface RedialOptions {
+interface RedialOptions {
   readonly dialOptions: () => Omit<DialOptions, 'listener' | 'timeoutMs'>
   /** For the log: whom we dial. */
   readonly peerName: string

@@ -8,7 +8,7 @@ import { findRegisteredNode } from '@warren/node-files'
 /** This very machine, as members of a cluster on one machine call it. */
 const LOOPBACK = /^(?:localhost|127\.[\d.]+|::1)$/
 
-export interface OwnPlace {
+interface OwnPlace {
   /** As the others call it: the part of our name behind the @. */
   readonly host: string
   readonly clusterPort: number

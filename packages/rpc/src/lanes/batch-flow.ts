@@ -80,7 +80,7 @@ export class BatchSender {
 }
 
 // An eighth of the window: the sender never stalls for want of acknowledgements, and they stay rare.
-export const ACKNOWLEDGE_BYTES = 1024 * 1024
+const ACKNOWLEDGE_BYTES = 1024 * 1024
 
 /** Unpacks batches from their messages and acknowledges the bytes received. */
 export class BatchReceiver {

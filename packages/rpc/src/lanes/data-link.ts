@@ -24,7 +24,7 @@ type Session = { readonly sender: BatchSender; readonly receiver: BatchReceiver 
 
 const { BatchAnswer } = warren.peer
 
-export interface DataLinkOptions {
+interface DataLinkOptions {
   readonly peer: NodeId
   readonly listener: () => DataLaneListener | undefined
   readonly log: Log

@@ -19,7 +19,7 @@ import { Whereabouts } from '../connect/whereabouts.ts'
 import { type ByteStream, CONTROL_PATH, MESSAGE_BYTES_MAX } from '../streams/byte-stream.ts'
 import { decodeControl, encodeControl } from '../wire/control-wire.ts'
 
-export interface GrpcControlLanesOptions {
+interface GrpcControlLanesOptions {
   readonly dialOptions: () => Pick<DialOptions, 'cookie' | 'tls' | 'self' | 'keepaliveMs' | 'queue'>
   /** Our own inter-node port. */
   readonly port: () => number

@@ -7,7 +7,7 @@ import { type ByteStream, DATA_PATH } from '../streams/byte-stream.ts'
 import { WINDOW_BYTES } from './batch-flow.ts'
 import { DataLink } from './data-link.ts'
 
-export interface GrpcDataLanesOptions {
+interface GrpcDataLanesOptions {
   readonly dialOptions: () => Pick<DialOptions, 'cookie' | 'tls' | 'self' | 'keepaliveMs' | 'queue'>
   readonly log: Log
   readonly windowBytes?: number

@@ -13,7 +13,7 @@ const CHANNEL_OPTIONS: ChannelOptions = {
   'grpc.enable_channelz': 0,
 }
 
-export interface CallOptions {
+interface CallOptions {
   readonly address: PeerAddress
   readonly path: string
   readonly tls: TlsIdentity | undefined

@@ -4,7 +4,7 @@ import { checkServerIdentity } from 'node:tls'
 import type { TlsFiles } from './tls-files.ts'
 import { hostMismatchText, oneLine } from './tls-texts.ts'
 
-export interface CheckedParts {
+interface CheckedParts {
   readonly files: TlsFiles
   readonly authorities: readonly X509Certificate[]
   readonly chain: readonly X509Certificate[]

@@ -17,7 +17,7 @@ export interface TlsFiles {
   readonly checksHost: boolean
 }
 
-export interface TlsFilesUse {
+interface TlsFilesUse {
   /** Our own host, when others dial us: our certificate has to be for it. */
   readonly ownHost?: string
   readonly nowMs: number

@@ -19,7 +19,7 @@ import { ENDED_HANDSHAKE_TEXT, hostMismatchText, refusedDialerText } from './tls
 const HANDSHAKE_MS = 5000 // As long as a listener has patience.
 const LOOPBACK = /^(?:127\.|::1$)/
 
-export interface TlsIdentityParts {
+interface TlsIdentityParts {
   /** PEM, as all of them. */
   readonly authorities: readonly string[]
   readonly chain: string
@@ -30,7 +30,7 @@ export interface TlsIdentityParts {
   readonly ownHost: string | undefined
 }
 
-export interface TlsAcceptor {
+interface TlsAcceptor {
   /** Takes over a connection that was accepted and not read from, or whose bytes were put back. */
   accept(socket: Socket): void
 }

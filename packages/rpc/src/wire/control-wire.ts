@@ -5,7 +5,7 @@ import { warren } from '../generated/peer.js'
 import { raftFromWire, raftToWire } from './raft-wire.ts'
 
 /** A question on its own stream, and the answer to it. */
-export type AskMessage =
+type AskMessage =
   | { readonly kind: 'ask'; readonly name: string; readonly payload: Uint8Array }
   | { readonly kind: 'answer'; readonly result: ControlResponse }
 

@@ -79,7 +79,7 @@ export interface ApplicationOptions {
 }
 
 /** superseded: the cluster went on in another history; its Raft state has to go before the next start. */
-export type ApplicationRefusal =
+type ApplicationRefusal =
   | StartRefusal
   /** `metadata`: as the history that is to be left had it at its end. */
   | ({ readonly kind: 'superseded'; readonly metadata: Metadata } & Superseded)

@@ -22,7 +22,7 @@ export interface RaftSource {
   close(): Promise<void>
 }
 
-export interface RaftSourceOptions {
+interface RaftSourceOptions {
   readonly disk: Disk
   readonly self: LocalMember
   /** It has joined a cluster: whatever it needs to know comes from there. */

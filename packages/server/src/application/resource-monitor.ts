@@ -31,14 +31,14 @@ export interface Stores {
   readonly lacksRoom: boolean
 }
 
-export interface OtherNodes {
+interface OtherNodes {
   /** The alarms of the reachable members. */
   alarms(): ReadonlySet<Alarm>
   /** Called when this node's own alarms have changed. */
   tell(): void
 }
 
-export interface ResourceMonitorOptions {
+interface ResourceMonitorOptions {
   readonly limits: ResourceLimits
   readonly broker: Pick<Broker, 'setAlarm'>
   readonly stores: Stores

@@ -12,7 +12,7 @@ const WAITING_MAX = 100_000
 /** The files reveal who uses the broker. */
 const OWNER_ONLY = { mode: 0o600 }
 
-export interface LineFilesOptions {
+interface LineFilesOptions {
   readonly directory: string
   readonly log: Log
   /** Names the files in warnings: `HTTP log`. */

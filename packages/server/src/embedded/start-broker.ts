@@ -178,7 +178,7 @@ async function onDisk(directory: string, log: Log): Promise<NodeFiles> {
 const FILE = 'settings'
 
 /** Builds the configuration without reading the machine's files or variables. Throws with one sentence per problem. */
-export function embeddedConfig(
+function embeddedConfig(
   { host = HOST, settings = {}, log = 'silent' }: BrokerOptions,
   { name, port, httpPort, directory, clusterPort }: Place,
 ): Config {

@@ -20,7 +20,7 @@ export interface FormationHost {
 }
 
 /** `joined`: with these members, this node among them. */
-export type Formed =
+type Formed =
   | { readonly kind: 'founder' }
   | { readonly kind: 'joined'; readonly members: readonly Peer[]; readonly lineage: Lineage }
 

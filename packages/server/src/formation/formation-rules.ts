@@ -30,7 +30,7 @@ export interface FormationFacts {
   readonly retryLimit: number
 }
 
-export type FormationStep =
+type FormationStep =
   | { readonly kind: 'found'; readonly without: readonly NodeName[] }
   /** Through the first of them that lets us. */
   | { readonly kind: 'join'; readonly through: readonly PeerAddress[] }

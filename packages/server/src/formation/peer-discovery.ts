@@ -9,7 +9,7 @@ export interface NameService {
   hostNames(address: string): Promise<readonly string[]>
 }
 
-export const SYSTEM_NAMES: NameService = {
+const SYSTEM_NAMES: NameService = {
   addresses: async (hostname) =>
     (await dns.lookup(hostname, { all: true })).map(({ address }: LookupAddress) => address),
   hostNames: (address) => dns.reverse(address),

@@ -7,7 +7,7 @@ import type { PeerState } from './formation-rules.ts'
 
 const PROBE_MS = 2_000
 
-export interface ProbeOptions {
+interface ProbeOptions {
   readonly cookie: Uint8Array
   readonly tls: TlsIdentity | undefined
   readonly self: NodeName

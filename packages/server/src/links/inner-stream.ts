@@ -18,7 +18,7 @@ const NOBODY: Principal = {
   },
 }
 
-export type Connect = (client: InnerClient) => ClientLink | undefined
+type Connect = (client: InnerClient) => ClientLink | undefined
 
 export class InnerStream implements ByteStream {
   readonly #link: ClientLink | undefined

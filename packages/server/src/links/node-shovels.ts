@@ -21,7 +21,7 @@ import { SocketStream } from './socket-stream.ts'
 /** Clients may declare thousands of queues a second. */
 const TOPOLOGY_MS = 200
 
-export interface NodeShovelsOptions {
+interface NodeShovelsOptions {
   readonly metadata: MetadataService
   readonly broker: Broker
   readonly self: NodeId
@@ -151,7 +151,7 @@ function dialed(owner: StreamOwner, dial: () => ByteStream): ByteStream {
 }
 
 /** Runs a task once for many requests. */
-export class DueTurn {
+class DueTurn {
   readonly #work: () => void
   #timer: NodeJS.Timeout | undefined
   #dueMs = Number.POSITIVE_INFINITY

@@ -10,7 +10,7 @@ import { type Identity, isBlank } from './identity.ts'
 import type { IdentityKeeper } from './identity-keeper.ts'
 import { askToJoin } from './membership-requests.ts'
 
-export interface FormingNode {
+interface FormingNode {
   readonly config: Config
   readonly identity: IdentityKeeper
   readonly member: (identity: Identity) => LocalMember

@@ -107,12 +107,12 @@ export class IdentityKeeper {
   }
 }
 
-export function sameContacts(a: readonly Peer[], b: readonly Peer[]): boolean {
+function sameContacts(a: readonly Peer[], b: readonly Peer[]): boolean {
   return JSON.stringify(a) === JSON.stringify(b)
 }
 
 /** The last disc node of a cluster may not leave it. */
-export function isOnlyDiscNode(metadata: Metadata, self: NodeId): boolean {
+function isOnlyDiscNode(metadata: Metadata, self: NodeId): boolean {
   let isDisc = false
   for (const { id, role } of metadata.members()) {
     if (role !== 'disc') continue

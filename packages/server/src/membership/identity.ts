@@ -27,7 +27,7 @@ export interface Identity {
   readonly mustWipe?: boolean
 }
 
-export class IdentityError extends Error {
+class IdentityError extends Error {
   override readonly name = 'IdentityError'
 }
 

@@ -14,7 +14,7 @@ import type { IdentityKeeper } from './identity-keeper.ts'
 import { type InterNode, localMember } from './inter-node.ts'
 import { join, joinAny, leave, updateContacts } from './membership-requests.ts'
 
-export interface OwnMembershipOptions {
+interface OwnMembershipOptions {
   readonly config: Config
   readonly interNode: InterNode
   readonly log: Log

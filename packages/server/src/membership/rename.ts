@@ -46,7 +46,7 @@ export function takeOwnName(service: MetadataService, name: NodeName, log: Log):
   })
 }
 
-export function renamedIdentity(identity: Identity, renames: Renames): Identity {
+function renamedIdentity(identity: Identity, renames: Renames): Identity {
   return {
     ...identity,
     name: renamed(identity.name, renames),

@@ -17,7 +17,7 @@ function accessLog(directory: string, log: Log): (line: string) => void {
 const MANAGEMENT_PORT = 15_672
 const METRICS_PORT = 15_692
 
-export interface HttpPorts {
+interface HttpPorts {
   close(): void
 }
 

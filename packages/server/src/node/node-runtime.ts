@@ -49,7 +49,7 @@ import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
 import { applyConfiguredTopology } from './load-definitions.ts'
 
-export interface NodeRuntimeOptions extends IdentityFiles, Pick<ApplicationOptions, 'clientTls' | 'noteLogin'> {
+interface NodeRuntimeOptions extends IdentityFiles, Pick<ApplicationOptions, 'clientTls' | 'noteLogin'> {
   readonly config: Config
   readonly environment: { readonly [key: string]: Json }
   readonly cookie: CookieControl

@@ -23,7 +23,7 @@ import { applyConfiguredTopology } from './load-definitions.ts'
 import { NodeRuntime } from './node-runtime.ts'
 import { EXIT_UNAVAILABLE, StartError } from './start-error.ts'
 
-export interface NodeDependencies extends Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
+interface NodeDependencies extends Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
   readonly config: Config
   readonly disk: Disk
   readonly cookie: Uint8Array
@@ -165,7 +165,7 @@ const GUEST_PASSWORD = 'guest'
  * At a cluster's first start, logs a link that creates an administrator from another machine. Returns undefined if the
  * configuration already defines the users, or if there is no HTTP port.
  */
-export function invite(
+function invite(
   node: NodeControl,
   config: Wishes,
   { listeners, log }: { readonly listeners: readonly ListenerSnapshot[]; readonly log: Log },

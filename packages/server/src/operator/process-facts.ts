@@ -11,7 +11,7 @@ import type { Application } from '../application/application.ts'
 import { diskFreeLimitBytes, memoryLimitBytes, type ResourceLimits } from '../application/resource-monitor.ts'
 import { shownKeptAside } from '../partitions/kept-aside.ts'
 
-export interface SnapshotSources {
+interface SnapshotSources {
   readonly config: Config
   readonly disk: Disk
   /** Undefined while it is stopped. */

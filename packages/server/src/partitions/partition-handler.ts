@@ -8,7 +8,7 @@ import { errorMessage, type Log } from '@warren/kernel'
 import { Fence, NODE_CLOCK } from '@warren/platform'
 import type { ClientListeners } from '../listeners/client-listeners.ts'
 
-export interface PartitionHandlerOptions {
+interface PartitionHandlerOptions {
   readonly metadata: MetadataService
   readonly broker: Broker
   readonly fence: Fence
@@ -70,7 +70,7 @@ export class PartitionHandler {
 /** After a freeze, the other nodes are reconnected within this time. */
 const HEARD_MS = 3_000
 
-export interface FenceOptions {
+interface FenceOptions {
   readonly self: LocalMember
   readonly config: Config
   readonly log: Log

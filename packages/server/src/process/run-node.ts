@@ -222,7 +222,7 @@ const NOTIFY_TIMEOUT_MS = 30_000
  * Reports readiness to a systemd unit with `Type=notify`. Node.js has no Unix datagram sockets, so systemd's own tool
  * sends the message, and the unit needs `NotifyAccess=all`.
  */
-export function notifySystemdReady(log: Log): void {
+function notifySystemdReady(log: Log): void {
   if (!process.env['NOTIFY_SOCKET']) return
   execFile('systemd-notify', ['--ready'], { timeout: NOTIFY_TIMEOUT_MS }, (error) => {
     if (error !== null) log.error('systemd was not notified that the node is ready', { reason: error.message })

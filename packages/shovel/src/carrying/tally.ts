@@ -13,7 +13,7 @@ const HASHED_BYTES_MAX = 65_536
 const FNV_START = 0x811c9dc5
 const FNV_FACTOR = 0x01000193
 
-export class BodySamples {
+class BodySamples {
   #seen = 0
   #next = 1
   #taken = 0

@@ -4,7 +4,7 @@ import type { AckMode, Declaration } from '../parameters/shovel-parameter.ts'
 import type { ClientConnection } from './client-connection.ts'
 import { Refused } from './refused.ts'
 
-export interface Consumer {
+interface Consumer {
   readonly queue: string
   readonly ackMode: AckMode
   readonly prefetch: number

@@ -9,7 +9,7 @@ import { type FederationLinkStatus, type FederationParts, type LinkSubject, upst
 import { QueueRun } from './queue-run.ts'
 import { UPSTREAM, UPSTREAM_PATTERN, UPSTREAM_SET, upstreamsOf } from './upstream-parameter.ts'
 
-export interface FederationLinksOptions extends FederationParts {
+interface FederationLinksOptions extends FederationParts {
   metadata(): Metadata
   /** False while clients are turned away. */
   mayRun(): boolean

@@ -20,7 +20,7 @@ export interface Cluster {
   readonly vhost: string
 }
 
-export interface ExchangeStation {
+interface ExchangeStation {
   readonly uri: string
   readonly exchange: string
   readonly from: Cluster
@@ -45,7 +45,7 @@ export function receivedFromExchange(
   return { ...properties, headers: withFirst(headers, RECEIVED_FROM, entry) }
 }
 
-export interface QueueStation {
+interface QueueStation {
   readonly uri: string
   readonly queue: string
 }

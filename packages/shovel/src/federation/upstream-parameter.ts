@@ -75,7 +75,7 @@ export function upstreamSetFaults(name: string, value: Json): readonly string[] 
 }
 
 /** `own`: of an upstream without faults; `asked`: what a set has for it. */
-export function readUpstream(name: string, own: JsonObject, asked: JsonObject = {}): Upstream {
+function readUpstream(name: string, own: JsonObject, asked: JsonObject = {}): Upstream {
   const value = (key: string): Json | undefined => asked[key] ?? own[key]
   const text = (key: string): string | undefined => {
     const field = value(key)

@@ -22,7 +22,7 @@ export const ACK_MODES = ['no-ack', 'on-publish', 'on-confirm'] as const
 export type AckMode = (typeof ACK_MODES)[number]
 
 /** From a queue, or from an exchange through a queue of its own. */
-export type ShovelOrigin =
+type ShovelOrigin =
   | { readonly kind: 'queue'; readonly queue: string; readonly arguments: JsonObject; readonly isPredeclared: boolean }
   | { readonly kind: 'exchange'; readonly exchange: string; readonly routingKey: string }
 

@@ -6,7 +6,7 @@ import type { Timer, Timers } from '@warren/kernel'
 import type { QueueCounts } from '../client/channel-calls.ts'
 import type { OnDemand } from '../parameters/shovel-parameter.ts'
 
-export interface DemandEnds {
+interface DemandEnds {
   /** False while messages are in flight or a broker blocks the shovel: a poll might not be answered in time. */
   isIdle(): boolean
   source(): Promise<QueueCounts>

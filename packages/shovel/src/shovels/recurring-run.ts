@@ -1,7 +1,7 @@
 /** Something that works until it is interrupted, and after a pause again: a shovel, a federation link. */
 import type { Clock, Timer, Timers } from '@warren/kernel'
 
-export type Life<Facts> =
+type Life<Facts> =
   | { readonly kind: 'starting' }
   | { readonly kind: 'running'; readonly facts: Facts }
   | { readonly kind: 'terminated'; readonly reason: string }
@@ -16,7 +16,7 @@ export interface RunNews<Facts> {
   interrupted(reason: string): void
 }
 
-export interface RecurringOptions<Facts, Begun extends Run> {
+interface RecurringOptions<Facts, Begun extends Run> {
   readonly timers: Timers
   readonly clock: Clock
   /** Before it is tried again; 0: it is not. */

@@ -28,7 +28,7 @@ export interface ShovelIdentity {
   readonly name: string
 }
 
-export interface RunOwner {
+interface RunOwner {
   running(sourceAddress: string, destinationAddress: string): void
   /** It keeps a message for its next attempt at the destination (C5). */
   waiting(reason: string): void

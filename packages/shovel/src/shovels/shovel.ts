@@ -11,7 +11,7 @@ interface Ends {
   readonly destination: string
 }
 
-export interface ShovelOwner {
+interface ShovelOwner {
   /** Keeps counting across runs. */
   readonly tally: Tally
   /** Called when the shovel has moved all the messages that it was meant to. */

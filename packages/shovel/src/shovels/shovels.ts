@@ -13,7 +13,7 @@ import type { ShovelStatus } from './shovel.ts'
 import { Shovel } from './shovel.ts'
 import { type CarriedReport, Tallies } from './tallies.ts'
 
-export interface ShovelsOptions extends LinkParts {
+interface ShovelsOptions extends LinkParts {
   readonly self: NodeId
   readonly staticShovels?: readonly StaticShovel[]
   metadata(): Metadata

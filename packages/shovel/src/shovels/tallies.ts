@@ -5,7 +5,7 @@ import { Tally } from '../carrying/tally.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 import type { ShovelIdentity } from './shovel-run.ts'
 
-export type CarriedCounts = {
+type CarriedCounts = {
   readonly vhost: string
   readonly name: string
   /** Into this cluster. */

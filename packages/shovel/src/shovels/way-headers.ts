@@ -5,7 +5,7 @@ import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 const WAY = 'x-shovelled'
 const TIME = 'x-shovelled-timestamp'
 
-export interface WayStation {
+interface WayStation {
   readonly clusterName: string
   readonly vhost: string
   readonly name: string

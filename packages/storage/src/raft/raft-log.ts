@@ -25,7 +25,7 @@ import { RaftState } from './raft-state.ts'
  */
 const ROOM_BYTES = 1024 * 1024
 
-export interface RaftLogOptions {
+interface RaftLogOptions {
   /** Whose log this is; checked when it is opened. */
   readonly nodeId?: string
   /** A random number below 2^32, another one each time. */
@@ -36,7 +36,7 @@ export interface RaftLogOptions {
   readonly roomBytes?: number
 }
 
-export interface RecoveredRaft {
+interface RecoveredRaft {
   readonly log: RaftLog
   readonly hardState: RaftHardState
   /** Contiguous, from the one after the snapshot (from 1 without) on. */

@@ -7,7 +7,7 @@
  *
  * configuration: u32 bytes, then u16 voters | u16 learners | each u16 length and UTF-8. Length 0 stands for none.
  */
-export interface RaftConfiguration {
+interface RaftConfiguration {
   readonly voters: readonly string[]
   readonly learners: readonly string[]
 }

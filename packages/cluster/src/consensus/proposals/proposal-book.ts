@@ -23,7 +23,7 @@ export interface PendingProposal {
 }
 
 /** Proposals that went to the leader in one request. */
-export interface SentBatch {
+interface SentBatch {
   readonly request: RequestId
   unsettled: number
 }

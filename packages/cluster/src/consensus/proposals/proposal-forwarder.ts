@@ -12,7 +12,7 @@ import type { RaftNode } from '@warren/raft'
 import type { PeerRequests } from '../../peers/peer-requests.ts'
 import type { PendingProposal, ProposalBook } from './proposal-book.ts'
 
-export interface ProposalForwarderOptions {
+interface ProposalForwarderOptions {
   readonly node: RaftNode
   readonly book: ProposalBook
   readonly requests: PeerRequests
@@ -28,7 +28,7 @@ export interface ProposalForwarderOptions {
   readonly retryMs: number
 }
 
-export const PROPOSE_REQUEST = 'raft.propose'
+const PROPOSE_REQUEST = 'raft.propose'
 const BATCH_BYTES_MAX = 256 * 1024 // One proposal always fits; more than this would hold up heartbeats behind it.
 const ANSWER_TIMEOUT_MS = 2000 // The leader answers long before, so this means a lost message or a stalled leader.
 const COMMITTED_SOON_MS = 500
@@ -184,7 +184,7 @@ export function decodeBatch(payload: Uint8Array): Result<readonly Uint8Array[], 
   return ok(proposals)
 }
 
-export function encodeBatchAnswer(appended: number): Uint8Array {
+function encodeBatchAnswer(appended: number): Uint8Array {
   const answer = Buffer.allocUnsafe(4)
   answer.writeUInt32BE(appended, 0)
   return answer

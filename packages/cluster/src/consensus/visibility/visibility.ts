@@ -28,7 +28,7 @@ import type { BarrierDone, Unavailable } from '../../interfaces/metadata-access.
 import { LeaseBook, type Stamp } from './lease-book.ts'
 
 /** The local replica. */
-export interface SeenReplica {
+interface SeenReplica {
   readonly node: RaftNode
   readonly metadata: Metadata
   readonly lineage: Lineage
@@ -38,7 +38,7 @@ export interface SeenReplica {
   barrier(done: BarrierDone): void
 }
 
-export interface VisibilityOptions {
+interface VisibilityOptions {
   readonly self: { readonly id: NodeId; readonly incarnation: Incarnation }
   readonly replica: SeenReplica
   readonly clock: Clock
@@ -292,12 +292,12 @@ export class Visibility {
 }
 
 /** Called once, without an error if the change is visible everywhere. */
-export type SeenDone = (error?: Unavailable) => void
+type SeenDone = (error?: Unavailable) => void
 
 type Held = { readonly index: number; readonly deadlineMs: number; readonly done: SeenDone }
 
 /** Responses that wait until their change is visible on every node, in log order. */
-export class HeldAnswers {
+class HeldAnswers {
   #held: Held[] = []
 
   /** The lowest and the highest index that is awaited, or 0 if there is none. */

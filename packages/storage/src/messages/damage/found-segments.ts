@@ -7,7 +7,7 @@ import { type Segment, segmentOf } from '../segments/segment.ts'
 import { type SegmentFile, type SegmentFiles, sync, write } from '../segments/segment-files.ts'
 import { findLostHeader } from './lost-header.ts'
 
-export interface SegmentSearch {
+interface SegmentSearch {
   readonly files: SegmentFiles
   readonly nodeId: string
   readonly crc32: Crc32

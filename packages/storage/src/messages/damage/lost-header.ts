@@ -16,14 +16,14 @@ import type { SegmentFile } from '../segments/segment-files.ts'
 /** Looked through for a whole block, of each spare file too at each start: a millisecond or two. */
 const SOUGHT_BYTES = 4 * 1024 * 1024
 
-export interface HeaderlessFile {
+interface HeaderlessFile {
   readonly file: SegmentFile
   /** Else all that is known is that the header is wrong. */
   readonly isZeroed: boolean
   readonly hasSummary: boolean
 }
 
-export interface HeaderSearch {
+interface HeaderSearch {
   /** Of the other files. */
   readonly whole: readonly FileHeader[]
   readonly nodeId: string

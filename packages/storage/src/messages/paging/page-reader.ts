@@ -22,7 +22,7 @@ const READS_MAX = 2
 /** Of a chunk, before what cannot be read is given up. */
 const FAILED_READS_MAX = 5
 
-export interface PageReaderOptions {
+interface PageReaderOptions {
   readonly files: SegmentFiles
   readonly memory: MessageMemory
   readonly damage: DamagedMessages

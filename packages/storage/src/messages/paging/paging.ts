@@ -27,7 +27,7 @@ const NUMBERS_PER_PAGE = 4
 /** The minimum size of a message without its body. */
 const ENTRY_BYTES = 96
 
-export interface PagingOptions {
+interface PagingOptions {
   readonly files: SegmentFiles
   readonly memory: MessageMemory
   readonly damage: DamagedMessages
@@ -174,7 +174,7 @@ const STRIDE_MAX = 64
 const PASSAGES_MAX = 32
 
 /** One sequential scan. */
-export interface Passage {
+interface Passage {
   /** Number of the chunk that was asked for last. */
   latest: number
 }
@@ -183,7 +183,7 @@ export interface Passage {
  * Detects sequential scans of the log from the pages that are requested: a mirror being synchronised, an operator
  * browsing or moving a queue, or many messages expiring at once. Each scan will soon need the following pages.
  */
-export class Passages {
+class Passages {
   /** The most recently continued scans are last. */
   readonly #passages: Passage[] = []
 

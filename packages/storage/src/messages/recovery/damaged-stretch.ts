@@ -17,7 +17,7 @@ import {
   viewOf,
 } from '../entries/entry.ts'
 
-export interface Stretch {
+interface Stretch {
   readonly bytes: Buffer
   readonly owner: BlockOwner
   readonly from: number

@@ -18,7 +18,7 @@ import type { RecoveredQueues } from './recovered-queues.ts'
 import { locationOffset, type RecoveryScan } from './recovery-scan.ts'
 import { loadSummarized } from './summary-load.ts'
 
-export interface LoadedMessages {
+interface LoadedMessages {
   readonly recovered: RecoveredQueues
   /** Position -> references beyond the first. */
   readonly extraReferences: NumberMap

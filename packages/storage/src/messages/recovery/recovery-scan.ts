@@ -43,7 +43,7 @@ export function locationOffset(location: number): number {
 /** A queue's next message has an index that is higher by less, but for one of a new epoch. */
 const LIKELY_SPAN = 2 ** 24
 
-export interface UnreadableStretch {
+interface UnreadableStretch {
   readonly file: string
   readonly offset: number
   readonly bytes: number

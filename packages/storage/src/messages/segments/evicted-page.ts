@@ -10,7 +10,7 @@ import type { PageLocation } from './page-location.ts'
 import type { PassingFile } from './passing-files.ts'
 import type { Segment } from './segment.ts'
 
-export interface EvictedPageFacts {
+interface EvictedPageFacts {
   /** As of a chunk in memory. */
   readonly number: number
   readonly segment: Segment | undefined

@@ -29,7 +29,7 @@ export interface LocatedMessage {
 }
 
 /** `bytesMax`: it is no longer; `seed`: of its checksum. */
-export interface DiskSpot {
+interface DiskSpot {
   readonly file: SegmentFile
   readonly offset: number
   readonly bytesMax: number
@@ -41,7 +41,7 @@ export interface DiskPlace {
   readonly offset: number
 }
 
-export interface MessageMemoryOptions {
+interface MessageMemoryOptions {
   readonly pages: PageStore
   /** Position -> references beyond the first. */
   readonly extraReferences: NumberMap

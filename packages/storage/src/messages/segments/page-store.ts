@@ -11,7 +11,7 @@ import { SLAB_PAGES, Slab } from './slab.ts'
 /** Offsets take the low 22 bits of a position: chunks are at most 4 MiB, but for those of a single record. */
 const PAGE_SPAN = 4194304
 /** A record above this has a chunk of its own, so that it does not leave the rest of a common one unused. */
-export const POOLED_RECORD_BYTES_MAX = 65536
+const POOLED_RECORD_BYTES_MAX = 65536
 /** Free chunks that are kept at least: fresh pages cost more than the copy into them. */
 const RESIDENT_PAGES_MIN = 32
 /** Calls of `letGo` in a row that found some to spare before it does anything: a backlog comes and goes within seconds. */

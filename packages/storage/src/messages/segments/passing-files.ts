@@ -10,7 +10,7 @@ import type { Page } from './page.ts'
 import { PageLocation } from './page-location.ts'
 import type { PassingSegment, SegmentFile, SegmentFiles } from './segment-files.ts'
 
-export interface PassingFilesOptions {
+interface PassingFilesOptions {
   readonly files: SegmentFiles
   /** The chunk may leave memory from now on, unless it has become useless. */
   written(page: Page): void

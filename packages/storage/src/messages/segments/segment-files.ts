@@ -31,7 +31,7 @@ export interface PassingSegment {
   readonly owner: BlockOwner
 }
 
-export interface SegmentFilesOptions {
+interface SegmentFilesOptions {
   readonly disk: Disk
   readonly crc32: Crc32
   readonly log: Log

@@ -1,7 +1,7 @@
 /** The notes of all queues: small facts by key, of which the last value counts; and in which segment the log says so last. */
 import type { QueueUid } from '@warren/kernel'
 
-export interface Note {
+interface Note {
   readonly value: string
   segmentId: number
 }

@@ -50,7 +50,7 @@ const MEMORY_BYTES_PER_STEP = 1024 * 1024
 /** True only when it is certain that the queue no longer holds this index: its messages were settled, or it is deleted. */
 export type IsSettled = (uid: QueueUid, index: LogIndex) => boolean
 
-export interface CompactionOptions {
+interface CompactionOptions {
   readonly memory: MessageMemory
   readonly blocks: BlockQueue
   /** In use, oldest first. */

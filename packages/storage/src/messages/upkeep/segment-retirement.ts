@@ -14,7 +14,7 @@ import { DiskFullError } from '@warren/kernel'
 import type { Segment } from '../segments/segment.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
 
-export interface SegmentRetirementOptions {
+interface SegmentRetirementOptions {
   readonly files: SegmentFiles
   /** In use, oldest first. */
   readonly segments: readonly Segment[]

@@ -15,7 +15,7 @@ const CALM_CALLS = 2
 /** Looked at in one step: about a millisecond. */
 const PAGES_PER_STEP = 8
 
-export interface SummariesOptions {
+interface SummariesOptions {
   readonly files: SegmentFiles
   readonly queues: QueueTable
   /** In use, oldest first; the last one is being filled. */

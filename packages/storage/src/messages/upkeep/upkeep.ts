@@ -16,7 +16,7 @@ import { Compaction, type IsSettled } from './compaction.ts'
 import type { SegmentRetirement } from './segment-retirement.ts'
 import { Summaries } from './summaries.ts'
 
-export interface UpkeepOptions {
+interface UpkeepOptions {
   readonly sizes: Pick<MessageLogOptions, 'diskSlackBytes' | 'memorySlackBytes'>
   readonly opened: OpenedLog
   readonly memory: MessageMemory
@@ -98,7 +98,7 @@ const NOTHING = new Float64Array(0)
  * Appends an empty entry once the log has been idle for a while. Recovery treats a damaged last block as torn and cuts
  * it. With another block behind it, damage to confirmed messages is recognised as damage.
  */
-export class LastBlock {
+class LastBlock {
   readonly #blocks: BlockQueue
   readonly #entries: QueueEntries
   /** The append sequence at the previous call. */

@@ -17,7 +17,7 @@ import type { SegmentFiles } from '../segments/segment-files.ts'
 /** Bounds the checksum of one write to about a millisecond of the event loop. A larger entry has a block of its own. */
 const BLOCK_BYTES_MAX = 8 * 1024 * 1024
 
-export class Extent {
+class Extent {
   readonly page: Page
   readonly start: number
   end: number

@@ -17,7 +17,7 @@ import type { Segment } from '../segments/segment.ts'
 import type { SegmentFile, SegmentFiles } from '../segments/segment-files.ts'
 import type { Block, BlockQueue } from './block-queue.ts'
 
-export interface GroupCommitOptions {
+interface GroupCommitOptions {
   readonly files: SegmentFiles
   readonly blocks: BlockQueue
   /** The sequence of the last block on disk. */

@@ -20,7 +20,7 @@ import type { BlockQueue } from './block-queue.ts'
 const RANGES_MAX = 4096
 const NO_RANGES = new Float64Array(0)
 
-export interface QueueEntriesOptions {
+interface QueueEntriesOptions {
   readonly memory: MessageMemory
   readonly blocks: BlockQueue
   readonly queues: QueueTable

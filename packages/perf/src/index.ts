@@ -1,7 +1,0 @@
-export { LoadError } from './client/load-error.ts'
-export { LoadRun } from './load/load-run.ts'
-export type { LoadOptions } from './options/load-options.ts'
-export { parseOptions } from './options/parse-options.ts'
-export { Histogram } from './report/histogram.ts'
-export { Measurements } from './report/measurements.ts'
-export type { Report } from './report/report.ts'
