@@ -32,7 +32,6 @@ import { amqpAddressProblem, exclusionBy, type MigrationRequest, queueRules } fr
 import { wayDefinitions } from './state/way-exchanges.ts'
 import { DELAYED_MESSAGES, verifyMigration } from './verify-migration.ts'
 
-
 /** `queues`: the number of queues whose messages are moved from now on; 0 when the plan has obstacles. */
 type StartedMigration = { readonly plan: MigrationPlan; readonly goal: Side; readonly queues: number }
 
