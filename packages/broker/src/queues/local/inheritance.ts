@@ -13,7 +13,7 @@ import { DELIVERED_NOTE, type QueueNotes } from '../notes/queue-notes.ts'
 import { recallReturns, seenOf } from '../notes/return-notes.ts'
 import { TTL_NOTE, TtlEras } from '../notes/ttl-eras.ts'
 import { ofThisOrder } from './pump/delivery-notes.ts'
-import { PRIORITIES_NOTE } from './pump/message-order.ts'
+import { PRIORITIES_NOTE } from './pump/machine-settings.ts'
 
 export interface InheritingQueue {
   readonly record: QueueRecord
