@@ -1,4 +1,4 @@
-/** What a channel can do with a queue, wherever it lives. Implemented by `LocalQueue` and `RemoteQueue`. */
+/** What a client can do with a queue, on whichever node its leader is. Implemented by `LocalQueue` and `RemoteQueue`. */
 import type { FieldTable } from '@warren/codec'
 import type { LogIndex, Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -88,7 +88,7 @@ export interface ConsumerFacts {
 export interface QueueStatistics {
   readonly messagesReady: number
   readonly messagesUnacknowledged: number
-  /** Those that came back, and rest before they are ready again. Absent where an older node leads. */
+  /** Requeued messages that wait for their retry delay. */
   readonly messagesDelayed?: number
   /** Dead-lettered messages that wait here because a target queue is full or unavailable. Absent for none. */
   readonly messagesDeadLettered?: number

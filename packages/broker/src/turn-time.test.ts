@@ -1,7 +1,6 @@
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { Turn } from './turn.ts'
-import { TurnTime } from './turn-time.ts'
+import { Turn, TurnTime } from './turn.ts'
 
 test('a clock that was looked at is looked at again in the next round of the event loop', () => {
   const clock = new ManualTime()

@@ -3,7 +3,7 @@
  * marks what it touched; `run` then does each kind of work once, in the order in which one feeds the next: queues pump
  * (filling outboxes and lanes), the log starts its write, trackers write their confirms, lanes and outboxes send.
  */
-import type { Timers } from '@warren/kernel'
+import type { Clock, Timers } from '@warren/kernel'
 
 /** Messages that a queue or a replica drops in one turn, which takes a few milliseconds. */
 export const DROPPED_MAX = 65_536
@@ -201,5 +201,44 @@ class MarkedList {
       member.flush()
     }
     members.length = 0
+  }
+}
+
+/** The clock, read once for all that is handled together: a look at it costs a tenth of a message. */
+export class TurnTime {
+  readonly #turn: Turn
+  readonly #clock: Clock
+  #round = -1
+  #nowMs = 0
+  #wallMs = 0
+
+  constructor(turn: Turn, clock: Clock) {
+    this.#turn = turn
+    this.#clock = clock
+  }
+
+  /** As `Clock.nowMs`. */
+  get nowMs(): number {
+    if (this.#turn.round !== this.#round) this.#look()
+    return this.#nowMs
+  }
+
+  /** As `Clock.wallMs`. */
+  get wallMs(): number {
+    if (this.#turn.round !== this.#round) this.#look()
+    return this.#wallMs
+  }
+
+  /** How far the clock has come since `wallMs`. */
+  get passedMs(): number {
+    const { wallMs } = this
+    return Math.max(0, this.#clock.wallMs() - wallMs)
+  }
+
+  #look(): void {
+    this.#round = this.#turn.round
+    this.#nowMs = this.#clock.nowMs()
+    this.#wallMs = this.#clock.wallMs()
+    this.#turn.request() // The round ends even if nothing is marked in it.
   }
 }

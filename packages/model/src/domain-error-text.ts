@@ -4,7 +4,7 @@ import { assertNever } from '@warren/kernel'
 import { policyProblemsText } from './policies/policy-problem.ts'
 import type { ArgumentDetail, DomainError, EntityFacts } from './schema/domain-error.ts'
 
-export interface DomainErrorText {
+interface DomainErrorText {
   readonly code: ReplyCode
   readonly scope: ErrorScope
   /** Without the code's name in front, which AmqpError adds. */

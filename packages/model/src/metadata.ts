@@ -77,7 +77,7 @@ export interface Applied {
 }
 
 /** Undefined until everything is there. */
-export interface MetadataRestoring {
+interface MetadataRestoring {
   next(): Metadata | undefined
 }
 

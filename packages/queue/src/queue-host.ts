@@ -3,7 +3,7 @@ import type { LogIndex, Position } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueConsumer } from './consumers/consumer-groups.ts'
 import type { EndingHost } from './lifecycle/endings.ts'
 import type { ReturnsHost } from './lifecycle/returns.ts'
-import type { MessageContents } from './messages/message-contents.ts'
+import type { MessageContents } from './messages/message-table.ts'
 import type { OrderOptions } from './order/order-choice.ts'
 
 /** What the machine has done for it. A call may settle, enqueue or remove a consumer in turn, but not pump. */
@@ -23,4 +23,20 @@ export interface QueueMachineOptions<Request extends ConsumerRequest<CreditSourc
   readonly host: QueueHost<Request>
   /** Absent: all are here. */
   readonly contents?: MessageContents
+}
+
+/** Counted since the queue was opened. */
+export interface QueueCounts {
+  published: number
+  /** Of them, those that are in the log under this queue's name. */
+  logged: number
+  delivered: number
+  /** Of `delivered`, those that needed no acknowledgement. */
+  deliveredNoAck: number
+  redelivered: number
+  got: number
+  /** Of `got`, those that needed no acknowledgement. They count as `acknowledged` too. */
+  gotNoAck: number
+  getsEmpty: number
+  acknowledged: number
 }

@@ -2,8 +2,7 @@ import { type LogIndex, NO_TTL, type Position } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { QueueConsumer } from './consumers/consumer-groups.ts'
-import { NO_RULES, type QueueRules } from './lifecycle/queue-rules.ts'
-import { pauseMs } from './lifecycle/retry-pauses.ts'
+import { NO_RULES, pauseMs, type QueueRules } from './lifecycle/queue-rules.ts'
 import { QueueMachine } from './queue-machine.ts'
 
 interface Sink {

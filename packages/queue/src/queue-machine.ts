@@ -27,15 +27,14 @@ import type { QueueRules } from './lifecycle/queue-rules.ts'
 import { RestingMessages } from './lifecycle/resting-messages.ts'
 import { ReturnableMessages } from './lifecycle/returnable-messages.ts'
 import { Returns, TOO_OFTEN } from './lifecycle/returns.ts'
-import { ALL_HERE, type MessageContents } from './messages/message-contents.ts'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, messageMeta } from './messages/message-meta.ts'
+import { ALL_HERE, type MessageContents } from './messages/message-table.ts'
 import { NO_GROUP } from './order/group-lines.ts'
 import type { GroupOrder } from './order/group-order.ts'
 import { NO_DEADLINE } from './order/message-ring.ts'
 import { chooseOrder, type OrderOptions, type PriorityOf, passOn } from './order/order-choice.ts'
 import type { ReadyOrder } from './order/ready-order.ts'
-import type { QueueCounts } from './queue-counts.ts'
-import type { MachineOutcome, QueueHost, QueueMachineOptions } from './queue-host.ts'
+import type { MachineOutcome, QueueCounts, QueueHost, QueueMachineOptions } from './queue-host.ts'
 
 /** Of messages that consumers would take, if `reach` allowed them: more are not counted. */
 const APPETITE_MAX = 4096

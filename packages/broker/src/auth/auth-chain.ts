@@ -6,7 +6,7 @@ import type { Attempt, AuthBackend, BackendAnswer, BackendStep } from './backend
 import { joinedRights, metadataRights } from './joined-rights.ts'
 import type { Principal } from './principal.ts'
 
-export interface LoginSource {
+interface LoginSource {
   readonly metadata: Metadata
   barrier(done: () => void): void
 }

@@ -7,7 +7,12 @@ import { fail, ok, type Result, type UserName } from '@warren/kernel'
 import type { Metadata, UserRecord } from '@warren/model'
 import { LRUCache } from 'lru-cache'
 import type { Credentials } from './credentials.ts'
-import type { PasswordHash } from './password-hash.ts'
+
+/** The check of a password as a port: hashing is a matter of the platform. */
+export interface PasswordHash {
+  /** Whether `password` (as the client sent it) belongs to `storedHash` (base64 of salt and SHA-256). Constant time. */
+  verify(storedHash: string, password: string): boolean
+}
 
 const VERIFIED_MAX = 1_000
 
@@ -74,6 +79,6 @@ export function loginErrorText(mechanism: string, error: LoginError): string {
 }
 
 /** 127.0.0.0/8, ::1, and the former mapped into IPv6. */
-export function isLoopback(host: string): boolean {
+function isLoopback(host: string): boolean {
   return host === '::1' || /^(::ffff:)?127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(host)
 }

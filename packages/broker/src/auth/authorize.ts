@@ -13,7 +13,7 @@ export interface RequiredPermission {
   readonly name: string
 }
 
-export type PublishRefusal = 'accessRefused' | 'noExchange' | 'internal' | 'topicAccessRefused'
+type PublishRefusal = 'accessRefused' | 'noExchange' | 'internal' | 'topicAccessRefused'
 
 /** The first of `required` that the user lacks. */
 export function missingPermission(

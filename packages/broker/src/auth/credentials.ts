@@ -15,7 +15,7 @@ export interface Credentials {
   readonly password: string
 }
 
-export type CredentialsError =
+type CredentialsError =
   | { readonly kind: 'unknownMechanism'; readonly mechanism: string }
   | { readonly kind: 'malformedResponse'; readonly mechanism: string }
   /** LOGIN and PASSWORD are there, but not both are longstr. */

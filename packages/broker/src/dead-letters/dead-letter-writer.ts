@@ -24,11 +24,10 @@ import {
   type OutgoingMessage,
   type PublishingDependencies,
 } from '../publishing/internal-publisher.ts'
-import { type DeadLetter, writeDeadLetter } from './dead-letter.ts'
+import { type DeadLetter, type DeadLetterSource, writeDeadLetter, writeDueMessage } from './dead-letter.ts'
 import { DeadLetterContents } from './dead-letter-contents.ts'
 import { isCycle } from './death-record.ts'
 import { DroppedStore } from './dropped-store.ts'
-import { writeDueMessage } from './due-message.ts'
 
 const RETRY_MS = 1_000
 /** A confirm takes milliseconds. Without one for this long, the messages count as waiting for their target. */
@@ -36,13 +35,6 @@ const STALLED_MS = 1_000
 /** In one turn: a few milliseconds. */
 const DEAD_LETTERS_AT_ONCE = 256
 const DEFAULT_EXCHANGE = '' as ExchangeName
-
-/** A queue that dead-letters. */
-export interface DeadLetterSource {
-  readonly record: QueueRecord
-  /** Something was written, or let go. */
-  mark(): void
-}
 
 /** Where a dead letter goes, whatever its content says. */
 type DeadLetterRoute = Pick<OutgoingMessage, 'exchange' | 'routingKey' | 'extraKeys' | 'ttlMs'>

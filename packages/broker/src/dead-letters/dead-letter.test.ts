@@ -13,9 +13,8 @@ import {
 } from '@warren/codec'
 import type { ExchangeName, QueueName, RoutingKey } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { type DeadLetterFacts, writeDeadLetter } from './dead-letter.ts'
+import { type DeadLetterFacts, writeDeadLetter, writeDueMessage } from './dead-letter.ts'
 import { type DeathHistory, isCycle } from './death-record.ts'
-import { writeDueMessage } from './due-message.ts'
 
 /** As measured on RabbitMQ 3.10.8, where nothing else is said. */
 function die(facts: Partial<DeadLetterFacts> = {}, properties: BasicProperties = {}, routingKey = 'key') {

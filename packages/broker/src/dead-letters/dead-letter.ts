@@ -7,13 +7,22 @@ import {
   type FieldTable,
   fieldInteger,
   readAcceptedHeaders,
+  readContentHeaders,
   readContentProperties,
   rewriteContent,
   tableLookup,
 } from '@warren/codec'
 import { assert, type ExchangeName, type QueueName, type RoutingKey } from '@warren/kernel'
+import { keptHeaders, type QueueRecord, routedHeaders } from '@warren/model'
 import type { DeadEnding } from '@warren/queue'
 import { type DeathHistory, type DeathReason, withDeath } from './death-record.ts'
+
+/** A queue that dead-letters. */
+export interface DeadLetterSource {
+  readonly record: QueueRecord
+  /** Something was written, or let go. */
+  mark(): void
+}
 
 const REASONS: Readonly<Record<DeadEnding, DeathReason>> = {
   rejected: 'rejected',
@@ -85,7 +94,47 @@ function withDelayRestored(entry: FieldEntry): FieldEntry {
 }
 
 /** Those in a header that names more keys. */
-export function keysOf(headers: FieldTable, name: string): readonly string[] {
+function keysOf(headers: FieldTable, name: string): readonly string[] {
   const value = tableLookup(headers, name)
   return value?.type === 'array' ? value.value.flatMap((key) => (key.type === 'longstr' ? [key.value] : [])) : []
+}
+
+const DELIVERY_COUNT = 'x-delivery-count'
+
+/** Writes the content from `start` to `end` of `source` with that count in its headers. */
+export function writeWithDeliveryCount(
+  source: Buffer,
+  start: number,
+  end: number,
+  count: number,
+  writer: ByteWriter,
+): void {
+  const headers = readContentHeaders(source, start, readAcceptedHeaders)
+  assert(headers.ok, 'only well-formed publishes become content')
+  const others = headers.value.filter(({ name }) => name !== DELIVERY_COUNT)
+  const counted = [...others, { name: DELIVERY_COUNT, value: { type: 'long', value: count } as const }]
+  rewriteContent(source, start, end, { headers: counted }, writer)
+}
+
+/** Writes it from the content from `start` to `end` of `source`. */
+/** The message that an exchange has kept until its time has come, as it goes on. */
+export function writeDueMessage(
+  source: Buffer,
+  start: number,
+  end: number,
+  { hiddenKeys, recentDeaths }: Pick<DeadLetterFacts, 'hiddenKeys' | 'recentDeaths'>,
+  writer: ByteWriter,
+): DeadLetter {
+  const read = readContentHeaders(source, start, readAcceptedHeaders)
+  assert(read.ok, 'only well-formed publishes become content')
+  const headers = keptHeaders(read.value)
+  rewriteContent(source, start, end, { headers }, writer)
+  const extraKeys = [...keysOf(headers, 'CC'), ...hiddenKeys]
+  return {
+    routingKey: contentRoutingKey(source, start),
+    extraKeys,
+    hiddenKeys,
+    headers: routedHeaders(headers),
+    recentDeaths,
+  }
 }

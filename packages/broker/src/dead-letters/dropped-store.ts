@@ -12,13 +12,13 @@ import {
   type PolicyDefinition,
   type QueueRecord,
 } from '@warren/model'
-import type { DeadLetterSource } from './dead-letter-writer.ts'
+import type { DeadLetterSource } from './dead-letter.ts'
 
 const RETRY_MS = 1_000
 /** Ten years, the limit of a message TTL. Policies are not checked against it. */
 const KEPT_MS_MAX = 315_360_000_000
 
-export interface DroppedStoreDependencies {
+interface DroppedStoreDependencies {
   readonly metadata: MetadataAccess
   readonly timers: Timers
   readonly log: Log

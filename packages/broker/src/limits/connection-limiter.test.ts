@@ -3,8 +3,7 @@ import { FEATURE_FLAG_NAMES as featureFlags, LIMITS_NAME, VHOST_LIMITS } from '@
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { type NodeMetadata, SharedMetadata } from '../../test-support/shared-metadata.ts'
-import { ConnectionLimiter } from './connection-limiter.ts'
-import type { LimitSlot } from './limit-slot.ts'
+import { ConnectionLimiter, type LimitSlot } from './connection-limiter.ts'
 import { LimitTable } from './limit-table.ts'
 
 const NODES = ['a', 'b', 'c']

@@ -10,7 +10,6 @@
 import type { MetadataAccess } from '@warren/cluster'
 import type { NodeId, Timers } from '@warren/kernel'
 import { answerMembers, askMembers } from './ask-members.ts'
-import { LimitSlot } from './limit-slot.ts'
 import type { LimitOwner, LimitTable } from './limit-table.ts'
 
 export interface Place extends LimitOwner {
@@ -23,9 +22,9 @@ export interface FullPlace {
   readonly max: number
 }
 
-export type Entered = (full: FullPlace | undefined) => void
+type Entered = (full: FullPlace | undefined) => void
 
-export interface ConnectionLimiterOptions {
+interface ConnectionLimiterOptions {
   readonly nodeId: NodeId
   readonly metadata: MetadataAccess
   readonly limits: LimitTable
@@ -187,4 +186,42 @@ function keyOf({ what, kind, name }: Place): string {
 function withdraw({ asking }: Taken, stay: LimitSlot): void {
   const at = asking.indexOf(stay)
   if (at >= 0) asking.splice(at, 1)
+}
+
+/** One connection, or one channel, where it counts: for its vhost, for its user. */
+export class LimitSlot {
+  readonly places: readonly Place[]
+  /** For the limiter: the slot has been granted. */
+  isHeld = false
+  /** For the limiter: somebody who goes first has come since the other nodes were asked. */
+  isOvertaken = false
+  readonly #connectionLimiter: ConnectionLimiter
+  #hasEnded = false
+
+  constructor(connectionLimiter: ConnectionLimiter, places: readonly Place[]) {
+    this.#connectionLimiter = connectionLimiter
+    this.places = places
+  }
+
+  get hasEnded(): boolean {
+    return this.#hasEnded
+  }
+
+  /** Goes in if none of the places is limited; else `enter` has to ask. */
+  enterFreely(): boolean {
+    this.isHeld = this.#connectionLimiter.enterFreely(this)
+    return this.isHeld
+  }
+
+  /** `done` is called once, perhaps during the call, unless `leave` comes before: with the limit that is in the way, if there is one. */
+  enter(done: Entered): void {
+    this.#connectionLimiter.enter(this, done)
+  }
+
+  /** Idempotent. */
+  leave(): void {
+    if (this.#hasEnded) return
+    this.#hasEnded = true
+    this.#connectionLimiter.release(this)
+  }
 }

@@ -3,7 +3,7 @@ import type { MetadataAccess } from '@warren/cluster'
 import { limitIn, type MetadataEvent, USER_LIMITS, VHOST_LIMITS } from '@warren/model'
 
 /** Infinity where there is none. */
-export interface OwnerLimits {
+interface OwnerLimits {
   readonly connections: number
   readonly channels: number
   /** Of all its publishers together. */

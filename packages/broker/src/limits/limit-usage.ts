@@ -15,7 +15,7 @@ export interface OwnerUsage extends LimitOwner {
   lengthBytes: number
 }
 
-export interface UsageSources {
+interface UsageSources {
   readonly connectionLimiter: ConnectionLimiter
   readonly meters: PublishMeters
   readonly queues: Iterable<HoldingQueue>

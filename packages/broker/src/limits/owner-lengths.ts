@@ -19,7 +19,7 @@ export interface HoldingQueue {
   readonly heldBytes: number
 }
 
-export interface OwnerLengthsOptions {
+interface OwnerLengthsOptions {
   readonly kind: LimitOwner['kind']
   readonly nodeId: NodeId
   readonly metadata: MetadataAccess
@@ -42,7 +42,7 @@ interface Length {
   isAsked: boolean
 }
 
-export class OwnerLengths {
+class OwnerLengths {
   readonly #options: OwnerLengthsOptions
   readonly #lengths = new Map<string, Length>()
   #asking: Timer | undefined = undefined

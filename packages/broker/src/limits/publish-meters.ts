@@ -9,7 +9,7 @@ import { answerMembers, askMembers, type MemberAnswer } from './ask-members.ts'
 import { isSet, type LimitOwner, type LimitTable } from './limit-table.ts'
 import { type MeterRates, PublishMeter } from './publish-meter.ts'
 
-export interface PublishMetersOptions {
+interface PublishMetersOptions {
   readonly nodeId: NodeId
   readonly metadata: MetadataAccess
   readonly limits: LimitTable

@@ -30,12 +30,12 @@ const CLAIM_WAIT_MS = 20_000
 const POLL_MS = 50
 
 /** A channel of this node. */
-export interface DeliveryHolder {
+interface DeliveryHolder {
   /** Adds its unacknowledged deliveries from that queue to `claims`, and settles them through `queue` from now on. */
   claim(queue: QueueHandle, claims: Claim[]): void
 }
 
-export interface DeliveryClaimsOptions {
+interface DeliveryClaimsOptions {
   readonly nodeId: NodeId
   readonly metadata: MetadataAccess
   readonly clock: Clock

@@ -40,7 +40,7 @@ import {
 /** What a leader delivers here until it knows that this node mirrors its queue no more, or that it is deleted, refers to the replica. */
 const LEAVE_MS = 5_000
 
-export interface MirrorRegistryOptions {
+interface MirrorRegistryOptions {
   readonly nodeId: NodeId
   readonly metadata: MetadataAccess
   readonly messageLog: MessageLog

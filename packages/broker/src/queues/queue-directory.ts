@@ -37,7 +37,7 @@ import { UnclaimedMessages } from './unclaimed-messages.ts'
 /** How often the message log is let give up what is mostly dead. */
 const MAINTENANCE_MS = 1_000
 
-export interface QueueDirectoryOptions {
+interface QueueDirectoryOptions {
   readonly nodeId: NodeId
   /** This start of the node: what the metadata says of an earlier one is over. Absent: it has been announced. */
   readonly incarnation?: number

@@ -36,48 +36,26 @@ export interface QueueParts {
 }
 
 export class QueueRoles {
-  readonly #nodeId: NodeId
-  readonly #metadata: MetadataAccess
-  readonly #leadership: OwnLeadership
-  readonly #messageLog: MessageLog
-  readonly #log: Log
-  readonly #links: PeerConnections
-  readonly #mirrors: MirrorRegistry
-  readonly #publisher: LocalPublisher
-  readonly #resendBuffers: ResendBuffers
-  readonly #local: LocalQueues
-  readonly #remote: RemoteQueues
-  readonly #unclaimed: UnclaimedMessages
-  readonly #changed: () => void
+  readonly #parts: QueueParts
 
   constructor(parts: QueueParts) {
-    this.#nodeId = parts.nodeId
-    this.#metadata = parts.metadata
-    this.#leadership = parts.leadership
-    this.#messageLog = parts.messageLog
-    this.#log = parts.log
-    this.#links = parts.links
-    this.#mirrors = parts.mirrors
-    this.#publisher = parts.publisher
-    this.#resendBuffers = parts.resendBuffers
-    this.#local = parts.local
-    this.#remote = parts.remote
-    this.#unclaimed = parts.unclaimed
-    this.#changed = parts.changed
+    this.#parts = parts
   }
 
   /** As most of thousands, which need no object each when a node starts, or ever: nothing of it is here, and nobody here uses it. */
   isIdle({ uid, mirrors }: QueueRecord): boolean {
-    const known = this.#local.find(uid) ?? this.#unclaimed.find(uid) ?? this.#mirrors.replica(uid)
-    return mirrors.length === 0 && (known ?? this.#resendBuffers.find(uid)) === undefined && !this.#remote.has(uid)
+    const { resendBuffers, local, remote, unclaimed } = this.#parts
+    const known = local.find(uid) ?? unclaimed.find(uid) ?? this.#parts.mirrors.replica(uid)
+    return mirrors.length === 0 && (known ?? resendBuffers.find(uid)) === undefined && !remote.has(uid)
   }
 
   /** In the order in which the metadata has them. */
   onEvent(event: MetadataEvent): void {
+    const { nodeId, metadata, leadership, links, mirrors, local } = this.#parts
     switch (event.kind) {
       case 'queueDeclared':
-        if (!this.#leadership.covers(event.queue)) break
-        this.#local.renew(event.queue)
+        if (!leadership.covers(event.queue)) break
+        local.renew(event.queue)
         if (!this.isIdle(event.queue)) this.openLocal(event.queue)
         break
       case 'queueChanged':
@@ -87,22 +65,22 @@ export class QueueRoles {
         this.#remove(event.queue.uid, event.reason === 'memberRemoved' || event.reason === 'nodeDown')
         break
       case 'bound':
-        this.#local.history.bound(event.binding)
+        local.history.bound(event.binding)
         break
       case 'vhostDeleted':
         this.#removeGone(false)
         break
       case 'nodeUp':
-        if (event.member.id === this.#nodeId) this.#renewAll()
-        this.#mirrors.forgetProducers(event.member.id, event.member.incarnation)
+        if (event.member.id === nodeId) this.#renewAll()
+        mirrors.forgetProducers(event.member.id, event.member.incarnation)
         this.#updateAlone(event.member.id)
         break
       case 'nodeDown': // Unless the next event says that it is back, or removed.
-        if (this.#metadata.metadata.member(event.member.id) === event.member) this.#updateAlone(event.member.id)
+        if (metadata.metadata.member(event.member.id) === event.member) this.#updateAlone(event.member.id)
         break
       case 'memberRemoved':
-        this.#links.forget(event.member.id)
-        this.#mirrors.forgetProducers(event.member.id, Number.POSITIVE_INFINITY)
+        links.forget(event.member.id)
+        mirrors.forgetProducers(event.member.id, Number.POSITIVE_INFINITY)
         break
       default:
         break
@@ -111,8 +89,9 @@ export class QueueRoles {
 
   /** Queues that live alone have no events of their own when their node comes or goes. `any`: after a restore. */
   #updateAlone(node: NodeId | 'any'): void {
-    for (const uid of new Set([...this.#inUse(), ...this.#unclaimed.uids(), ...this.#mirrors.uids()])) {
-      const record = this.#metadata.metadata.queueByUid(uid)
+    const { metadata, mirrors, unclaimed } = this.#parts
+    for (const uid of new Set([...this.#inUse(), ...unclaimed.uids(), ...mirrors.uids()])) {
+      const record = metadata.metadata.queueByUid(uid)
       if (record === undefined || !livesAlone(record)) continue
       if (node === 'any' || node === record.leader) this.#update(record, node === 'any')
     }
@@ -120,102 +99,110 @@ export class QueueRoles {
 
   /** One that this node leads. */
   openLocal(record: QueueRecord): LocalQueue {
-    const known = this.#local.find(record.uid)
+    const { mirrors, resendBuffers, local, unclaimed, changed } = this.#parts
+    const known = local.find(record.uid)
     if (known !== undefined) return known
-    const recovered = this.#unclaimed.claim(record.uid)
-    const queue = this.#local.open(record, recovered, this.#mirrors.release(record.uid))
-    this.#resendBuffers.update(record) // What waits for this leader comes before all else.
-    this.#changed()
+    const recovered = unclaimed.claim(record.uid)
+    const queue = local.open(record, recovered, mirrors.release(record.uid))
+    resendBuffers.update(record) // What waits for this leader comes before all else.
+    changed()
     return queue
   }
 
   /** `isRestored`: it may be of another history than what is known here. */
   #update(record: QueueRecord, isRestored = false): void {
-    if (this.#leadership.covers(record)) this.#local.renew(record)
-    this.#mirrors.parted.consider(record)
+    const { metadata, leadership, mirrors, resendBuffers, local } = this.#parts
+    if (leadership.covers(record)) local.renew(record)
+    mirrors.parted.consider(record)
     if (this.isIdle(record)) return
     this.#updateQueue(record, isRestored)
     // A leader that is back within one command was down for no time: what waits for it goes on waiting.
-    this.#resendBuffers.update(this.#metadata.metadata.queueByUid(record.uid) ?? record)
+    resendBuffers.update(metadata.metadata.queueByUid(record.uid) ?? record)
   }
 
   #updateQueue(record: QueueRecord, isRestored: boolean): void {
-    const isLedHere = record.leader === this.#nodeId
-    const local = this.#local.find(record.uid)
-    if (isRestored) this.#mirrors.replica(record.uid)?.doubt()
+    const { nodeId, leadership, messageLog, log, mirrors, publisher, resendBuffers, remote, unclaimed, changed } =
+      this.#parts
+    const isLedHere = record.leader === nodeId
+    const local = this.#parts.local.find(record.uid)
+    if (isRestored) mirrors.replica(record.uid)?.doubt()
     if (local !== undefined && isLedHere) {
       local.update(record)
       return
     }
-    if (isLedHere && !this.#leadership.covers(record)) return
+    if (isLedHere && !leadership.covers(record)) return
     if (local !== undefined) {
-      this.#log.warn('queue leads elsewhere now', { vhost: record.vhost, queue: record.name, to: record.leader })
-      this.#local.release(local)
-      if (!isRestored) handOn(local, record, this.#resendBuffers, this.#messageLog, this.#publisher.time.wallMs)
-      if (record.mirrors.includes(this.#nodeId) || record.parted.includes(this.#nodeId)) this.#demote(local, record)
+      log.warn('queue leads elsewhere now', { vhost: record.vhost, queue: record.name, to: record.leader })
+      this.#parts.local.release(local)
+      if (!isRestored) handOn(local, record, resendBuffers, messageLog, publisher.time.wallMs)
+      if (record.mirrors.includes(nodeId) || record.parted.includes(nodeId)) this.#demote(local, record)
       else this.#closeLocal(local, 'ownerDown')
     } else if (!isLedHere) {
-      if (record.mirrors.includes(this.#nodeId)) this.#mirrors.replica(record.uid)?.follow(record)
-      else this.#mirrors.leave(record)
+      if (record.mirrors.includes(nodeId)) mirrors.replica(record.uid)?.follow(record)
+      else mirrors.leave(record)
     } else {
-      this.#remote.cameHere(record.uid)
+      remote.cameHere(record.uid)
       this.openLocal(record)
     }
-    this.#remote.update(record)
-    if (this.#leadership.isAnnounced) this.#unclaimed.releaseIfStray(record, this.#nodeId)
-    this.#changed()
+    remote.update(record)
+    if (leadership.isAnnounced) unclaimed.releaseIfStray(record, nodeId)
+    changed()
   }
 
   /** `isLost`: nobody has deleted it. */
   #remove(uid: QueueUid, isLost: boolean): void {
-    const local = this.#local.find(uid)
+    const { mirrors, resendBuffers, remote, unclaimed, changed } = this.#parts
+    const local = this.#parts.local.find(uid)
     if (local !== undefined) this.#closeLocal(local, 'queueDeleted')
-    this.#mirrors.deleted(uid)
-    this.#remote.forget(uid)
-    this.#resendBuffers.forget(uid, isLost)
-    this.#unclaimed.release(uid)
-    this.#changed()
+    mirrors.deleted(uid)
+    remote.forget(uid)
+    resendBuffers.forget(uid, isLost)
+    unclaimed.release(uid)
+    changed()
   }
 
   #demote(local: LocalQueue, record: QueueRecord): void {
-    local.demote(this.#mirrors.hold(record))
-    this.#links.queueClosed(local.uid)
+    local.demote(this.#parts.mirrors.hold(record))
+    this.#parts.links.queueClosed(local.uid)
   }
 
   #closeLocal(local: LocalQueue, reason: 'queueDeleted' | 'ownerDown'): void {
-    this.#local.close(local, reason)
-    this.#links.queueClosed(local.uid)
+    this.#parts.local.close(local, reason)
+    this.#parts.links.queueClosed(local.uid)
   }
 
   /** Makes queues and handles fit the metadata, whatever was known before. */
   reconcile(): void {
-    for (const record of this.#metadata.metadata.queuesNotAlone()) this.#update(record, true)
+    const { metadata, links, changed } = this.#parts
+    for (const record of metadata.metadata.queuesNotAlone()) this.#update(record, true)
     this.#updateAlone('any')
     this.#renewAll()
     this.#removeGone(true) // Why, nobody tells.
-    this.#changed()
-    this.#links.metadataAdvanced()
+    changed()
+    links.metadataAdvanced()
   }
 
   /** Leases begin anew with the node. */
   #renewAll(): void {
-    for (const record of this.#metadata.metadata.queues()) {
-      if (record.settings.expiresMs !== undefined && this.#leadership.covers(record)) this.#local.renew(record)
+    const { metadata, leadership, local } = this.#parts
+    for (const record of metadata.metadata.queues()) {
+      if (record.settings.expiresMs !== undefined && leadership.covers(record)) local.renew(record)
     }
   }
 
   #removeGone(isLost: boolean): void {
+    const { metadata, mirrors, unclaimed } = this.#parts
     for (const uid of this.#inUse()) if (!this.#isKnown(uid)) this.#remove(uid, isLost)
-    const others = [...this.#unclaimed.uids(), ...this.#mirrors.uids()]
-    for (const uid of others)
-      if (!this.#isKnown(uid) && !this.#metadata.metadata.mayComeYet(uid)) this.#remove(uid, isLost)
+    const others = [...unclaimed.uids(), ...mirrors.uids()]
+    for (const uid of others) if (!this.#isKnown(uid) && !metadata.metadata.mayComeYet(uid)) this.#remove(uid, isLost)
   }
 
   #inUse(): readonly QueueUid[] {
-    return [...this.#local.uids(), ...this.#remote.uids(), ...this.#resendBuffers.uids()]
+    const { resendBuffers, local, remote } = this.#parts
+    return [...local.uids(), ...remote.uids(), ...resendBuffers.uids()]
   }
 
   #isKnown(uid: QueueUid): boolean {
-    return this.#metadata.metadata.queueByUid(uid) !== undefined
+    return this.#parts.metadata.metadata.queueByUid(uid) !== undefined
   }
 }

@@ -1,6 +1,6 @@
 /**
  * A queue that another node leads, seen through the link to it. Made anew for each session: what was delivered in an older
- * one has been requeued by the leader, so an older handle's settlements go nowhere (Link, I3), and it takes no more
+ * one has been requeued by the leader, so an older handle's settlements go nowhere (PeerClient, I3), and it takes no more
  * messages, for they could not be settled through it. All else it passes on.
  */
 import type { ByteReader } from '@warren/codec'
@@ -43,7 +43,7 @@ import {
 } from './wire/peer-codec.ts'
 
 /** Shared by all handles of one queue. */
-export interface RemoteQueueFacts {
+interface RemoteQueueFacts {
   record: QueueRecord
   /** Where publishes go, if it is, or was, mirrored (ResendBuffer, K4). */
   resendBuffer: ResendBuffer | undefined

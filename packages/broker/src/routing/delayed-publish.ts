@@ -1,6 +1,6 @@
 /**
  * A publish of which some queues are those of exchanges that delay it: there it waits for its time as others wait to expire (model's
- * own-queue.ts). So its time to live is another there than in the queues that get it at once, and the message is handed on twice.
+ * names.ts). So its time to live is another there than in the queues that get it at once, and the message is handed on twice.
  */
 import { type MessageRef, NO_TTL } from '@warren/kernel'
 import { isDelayQueue } from '@warren/model'

@@ -39,7 +39,7 @@ export interface Route {
   readonly directoryGeneration: number
 }
 
-export interface RouteSource {
+interface RouteSource {
   /** Read anew each time: a snapshot replaces it. */
   readonly metadata: { readonly metadata: Metadata }
   readonly directory: { readonly generation: number; get(record: QueueRecord): QueueHandle }

@@ -17,7 +17,7 @@ import { KeptStore } from './kept-store.ts'
 import { forgetHistory, type LostHistory, type LostQueue, readLostHistory, writeHistory } from './lost-history.ts'
 import { planSalvage, type SalvagePlan, type Sides } from './salvage-plan.ts'
 
-export interface KeepAsideOptions {
+interface KeepAsideOptions {
   /** The data directory. */
   readonly disk: Disk
   readonly crc32: Crc32

@@ -41,7 +41,7 @@ export interface PartedMirror {
   readonly incarnation: number
 }
 
-export interface HistoryToLeave {
+interface HistoryToLeave {
   readonly self: NodeId
   readonly lineage: Lineage
   readonly incarnation: number

@@ -9,7 +9,7 @@ import type { SalvagePort } from './salvage-port.ts'
 import { toIndexRuns } from './salvage-question.ts'
 import type { SalvageWindow } from './salvage-window.ts'
 
-export interface PublishKeptOptions {
+interface PublishKeptOptions {
   readonly entry: KeptEntry
   /** Of the attempt before, begun again: it knows what was confirmed behind something that was refused. */
   readonly window: SalvageWindow

@@ -16,11 +16,11 @@ const RUNS_MAX = 1_000
  * `of`. Only who follows the history `lineage` may answer: another one's queue may hold other messages, and who has not left the
  * lost history yet knows nothing of what it will keep.
  */
-export type SalvageQuestion =
+type SalvageQuestion =
   | { readonly kind: 'held'; readonly lineage: number; readonly uid: QueueUid; readonly runs: Runs }
   | { readonly kind: 'published'; readonly lineage: number; readonly of: number; readonly uid: QueueUid }
 
-export interface HeldAnswer {
+interface HeldAnswer {
   /** Null: the queue does not lead there, or its mirrors do not follow. */
   readonly held: Runs | null
 }

@@ -8,7 +8,7 @@ import { QueueTrends } from './queue-trends.ts'
 const WAIT_BOUNDS_MS = [10, 100, 1_000, 10_000, 60_000, 600_000, 3_600_000, 86_400_000]
 
 /** Messages that have ended so. */
-export type DeadCounts = Record<DeadEnding, number>
+type DeadCounts = Record<DeadEnding, number>
 export type DeadByType = Readonly<Record<QueueType, DeadCounts>>
 
 export class NodeCounts {

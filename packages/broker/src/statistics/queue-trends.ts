@@ -24,7 +24,7 @@ export interface QueueTrend {
   readonly deserted: { readonly forMs: number; readonly channelName: string; readonly user: string } | undefined
 }
 
-export interface TrendingQueue {
+interface TrendingQueue {
   readonly uid: QueueUid
   numbers(): QueueStatistics
   /** At once: it is here. */

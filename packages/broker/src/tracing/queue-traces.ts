@@ -16,7 +16,7 @@ import type { Attributes } from './span.ts'
 import { readTraceContext, type TraceContext } from './trace-context.ts'
 import type { Tracer } from './tracer.ts'
 
-export interface TracedQueue {
+interface TracedQueue {
   readonly record: QueueRecord
   /** Hands the message to the consumer. */
   deliver(consumer: QueueConsumer<LocalRequest>, index: LogIndex, position: Position, redelivered: boolean): void

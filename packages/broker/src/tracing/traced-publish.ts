@@ -13,7 +13,7 @@ import type { SampledMessage, Tracer } from './tracer.ts'
 /** Of a message that goes to thousands the first ones tell enough. */
 const QUEUES_TOLD_MAX = 16
 
-export interface PublishFacts {
+interface PublishFacts {
   /** Content in wire form, during the call only. */
   readonly source: Buffer
   readonly start: number

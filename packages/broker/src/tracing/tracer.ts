@@ -20,7 +20,7 @@ export interface SampledMessage {
   readonly headers: FieldTable | undefined
 }
 
-export interface TracerOptions {
+interface TracerOptions {
   readonly clock: Clock
   readonly random: Random
   readonly sink: SpanSink

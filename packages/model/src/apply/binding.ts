@@ -4,10 +4,10 @@ import { bindingIdentity } from '../routing/graph/binding-identity.ts'
 import type { BindingNode, ExchangeNode, QueueNode } from '../routing/graph/node.ts'
 import { invalidWeight } from '../routing/matchers/consistent-hash-matcher.ts'
 import { invalidXMatch } from '../routing/matchers/headers-matcher.ts'
-import { invalidLocalBinding } from '../routing/matchers/local-random-matcher.ts'
 import type { Bind, Unbind } from '../schema/command.ts'
+import type { LocalBindingProblem } from '../schema/domain-error.ts'
 import { DEFAULT_EXCHANGE, ownQueueName } from '../schema/names.ts'
-import type { BindingRecord, ExchangeRecord } from '../schema/record.ts'
+import type { BindingRecord, ExchangeRecord, QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, homeNodeDown, isOthers, keep, locked, notFound, refuse } from '../state/decision.ts'
 import type { MetadataState } from '../state/state.ts'
@@ -108,4 +108,11 @@ function concernsDefaultExchange(command: Bind | Unbind): boolean {
 /** Asked only when a binding of it was removed: one that never had any stays. */
 function isDone(exchange: ExchangeNode): boolean {
   return exchange.record.autoDelete && exchange.outbound === 0
+}
+
+/** RabbitMQ's rule: only classic queues can be bound, and only with an empty key. */
+function invalidLocalBinding(key: string, queue: QueueRecord | undefined): LocalBindingProblem | undefined {
+  if (key !== '') return 'nonEmptyKey'
+  if (queue === undefined) return 'notQueue'
+  return queue.settings.type === 'classic' ? undefined : 'notClassic'
 }

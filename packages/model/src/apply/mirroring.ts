@@ -7,7 +7,7 @@
  *
  * To shrink the set is always safe, for the leader holds everything. It is a change also when the mirror is not in the set: once it
  * is applied, no proposal to grow the set that was made before it takes effect, so that the leader need not wait for that any more.
- * Who was in the set and mirrors the queue no more says in the same way that it lets go what it has (mirroring/parted.ts).
+ * Who was in the set and mirrors the queue no more says in the same way that it lets go what it has (state/parted.ts).
  */
 
 import type { AddReplica, GrowSyncSet, RemoveReplica, ShrinkSyncSet, TransferLeader } from '../schema/command.ts'

@@ -50,7 +50,7 @@ export function queueLimitReached(state: MetadataState, vhost: VhostName, name: 
  * The exchange `amq.rabbitmq.event` exists in a vhost while that vhost has the parameter `event-exchange`. Clients cannot
  * declare or delete it, because its name is reserved: events reveal users and objects of every vhost.
  */
-export function addEventExchange(target: Change, vhost: VhostName): void {
+function addEventExchange(target: Change, vhost: VhostName): void {
   const { featureFlags, policies, vhosts } = target.state
   // Without the flag an older member may be applying this command, and would only store the parameter.
   if (!featureFlags.has(RABBITMQ_4_DEFINITIONS.name)) return
@@ -71,7 +71,7 @@ export function addEventExchange(target: Change, vhost: VhostName): void {
   })
 }
 
-export function removeEventExchange(target: Change, vhost: VhostName): void {
+function removeEventExchange(target: Change, vhost: VhostName): void {
   const exchange = target.state.vhosts.get(vhost)?.exchanges.get(EVENT_EXCHANGE)
   if (exchange !== undefined) removeExchange(target, exchange)
 }

@@ -31,9 +31,9 @@ const UNDELAYABLE_TYPES: ReadonlySet<string> = new Set<ExchangeType>([
 const HASH_PROPERTIES: readonly string[] = ['correlation_id', 'message_id', 'timestamp'] satisfies MessageProperty[]
 
 /** Those that choose bindings. */
-export type RoutingType = Exclude<ExchangeType, 'x-delayed-message'>
+type RoutingType = Exclude<ExchangeType, 'x-delayed-message'>
 
-export type ExchangeArgumentProblem =
+type ExchangeArgumentProblem =
   | { readonly kind: 'invalidArgumentType'; readonly argument: string; readonly type: string }
   | { readonly kind: 'twoHashArguments' }
   | { readonly kind: 'invalidHashProperty'; readonly property: string }

@@ -2,7 +2,7 @@
 import type { Epoch } from '@warren/kernel'
 import type { EpochRecord, QueueRecord } from '../schema/record.ts'
 
-export interface CommonEpoch {
+interface CommonEpoch {
   /** The last that both histories had: what was numbered in it, or before it, is the same message in both. Perhaps one too early. */
   readonly epoch: Epoch
   /** Whom the second history had lead after it, as far as is known; undefined: nobody, the epoch goes on there. */

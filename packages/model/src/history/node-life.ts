@@ -16,7 +16,7 @@ export function livesAlone({ durable, mirrors, parted, settings, syncSet }: Queu
 }
 
 /** When a node last came up. */
-export interface NodeStart {
+interface NodeStart {
   /** The Raft index of its `nodeUp`. */
   readonly index: number
   /** The same in all histories. */

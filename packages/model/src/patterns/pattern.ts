@@ -14,7 +14,7 @@ export interface Pattern {
   readonly isBeyondRe2: boolean
 }
 
-export interface PatternError {
+interface PatternError {
   readonly kind: 'invalidPattern'
   readonly pattern: string
   readonly reason: string

@@ -21,7 +21,7 @@ export interface ExplainedMessage {
   readonly properties: FieldTable
 }
 
-export interface RouteStep {
+interface RouteStep {
   readonly exchange: ExchangeName
   /** Undefined for the way to an alternate exchange, and for a queue that the default exchange finds by its name. */
   readonly binding: BindingRecord | undefined

@@ -13,12 +13,9 @@ import { ConsistentHashMatcher } from './matchers/consistent-hash-matcher.ts'
 import { DefaultMatcher } from './matchers/default-matcher.ts'
 import { DelayedMatcher } from './matchers/delayed-matcher.ts'
 import { DirectMatcher } from './matchers/direct-matcher.ts'
-import { FanoutMatcher } from './matchers/list-matcher.ts'
 import { HeadersMatcher } from './matchers/headers-matcher.ts'
-import { LocalRandomMatcher } from './matchers/local-random-matcher.ts'
+import { allAndHistory, ListMatcher, localRandomChoice, randomChoice } from './matchers/list-matcher.ts'
 import { ModulusHashMatcher } from './matchers/modulus-hash-matcher.ts'
-import { RandomMatcher } from './matchers/random-matcher.ts'
-import { RecentHistoryMatcher } from './matchers/recent-history-matcher.ts'
 import { TopicMatcher } from './matchers/topic-matcher.ts'
 
 /** Shared by all vhosts of one state, so that no number comes twice, not even in a vhost that was deleted and made again. */
@@ -172,7 +169,7 @@ export class VhostTopology {
         return new DirectMatcher()
       case 'fanout':
       case 'x-message-deduplication': // Queues look at the ids.
-        return new FanoutMatcher()
+        return new ListMatcher()
       case 'topic':
         return new TopicMatcher()
       case 'headers':
@@ -182,11 +179,11 @@ export class VhostTopology {
       case 'x-modulus-hash':
         return new ModulusHashMatcher()
       case 'x-random':
-        return new RandomMatcher()
+        return new ListMatcher(randomChoice())
       case 'x-local-random':
-        return new LocalRandomMatcher()
+        return new ListMatcher(localRandomChoice())
       case 'x-recent-history':
-        return new RecentHistoryMatcher(this.queues, historyQueueName(record.name))
+        return new ListMatcher(allAndHistory(this.queues, historyQueueName(record.name)))
       default:
         return assertNever(type)
     }

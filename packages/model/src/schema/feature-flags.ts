@@ -14,136 +14,95 @@ export interface FeatureFlag {
   readonly commands: readonly Command['kind'][]
 }
 
+function stableFlag(name: string, description: string, commands: FeatureFlag['commands'] = []): FeatureFlag {
+  return { name, description, stability: 'stable', commands }
+}
+
 /** Without it nobody goes on by itself, not even when an operator says so: older members could not read that it did. */
 export const FORCED_LINEAGE_FLAG = 'forced_lineage'
 
 /** Policies with `ha-mode` need it: where a member cannot hold mirrors, no policy promises any. */
-export const MIRRORED_QUEUES: FeatureFlag = {
-  name: 'mirrored_queues',
-  description: 'Queues have mirrors where a policy says so',
-  stability: 'stable',
-  commands: ['growSyncSet', 'shrinkSyncSet', 'transferLeader'],
-}
+export const MIRRORED_QUEUES = stableFlag('mirrored_queues', 'Queues have mirrors where a policy says so', [
+  'growSyncSet',
+  'shrinkSyncSet',
+  'transferLeader',
+])
 
 /** Without it no node can be drained: older members would go on placing replicas on it. */
-const MAINTENANCE_MODE: FeatureFlag = {
-  name: 'maintenance_mode_status',
-  description: 'Maintenance mode status',
-  stability: 'stable',
-  commands: ['setDraining'],
-}
+const MAINTENANCE_MODE = stableFlag('maintenance_mode_status', 'Maintenance mode status', ['setDraining'])
 
-/** Members that decide who leads next have to decide alike: see mirroring/parted.ts and apply/cluster.ts. */
-export const REPLICA_SUCCESSION: FeatureFlag = {
-  name: 'replica_succession',
-  description: 'A queue that has lost all replicas in step waits for the one that was so last',
-  stability: 'stable',
-  commands: [],
-}
+/** Members that decide who leads next have to decide alike: see state/parted.ts and apply/cluster.ts. */
+export const REPLICA_SUCCESSION = stableFlag(
+  'replica_succession',
+  'A queue that has lost all replicas in step waits for the one that was so last',
+)
 
 /** Older members say nothing of what they have applied: nobody can wait for them. */
 export const SEEN_CHANGES_FLAG = 'seen_changes'
-export const MERGED_DEFINITIONS: FeatureFlag = {
-  name: 'merged_definitions',
-  description: 'What only the losing side of a partition has defined is made again',
-  stability: 'stable',
-  commands: ['mergeDefinition', 'settleDefinitions'],
-}
+export const MERGED_DEFINITIONS = stableFlag(
+  'merged_definitions',
+  'What only the losing side of a partition has defined is made again',
+  ['mergeDefinition', 'settleDefinitions'],
+)
 
-const OPERATOR_POLICIES: FeatureFlag = {
-  name: 'operator_policies',
-  description: 'Operator policies limit queues whatever the policies of their users say',
-  stability: 'stable',
-  commands: ['setOperatorPolicy', 'clearOperatorPolicy'],
-}
+const OPERATOR_POLICIES = stableFlag(
+  'operator_policies',
+  'Operator policies limit queues whatever the policies of their users say',
+  ['setOperatorPolicy', 'clearOperatorPolicy'],
+)
 
 /** Older members refuse what declares one, and would promote replicas that lack what was confirmed. */
-export const QUORUM_QUEUES: FeatureFlag = {
-  name: 'quorum_queue',
-  description: 'Support queues of type quorum',
-  stability: 'stable',
-  commands: ['addReplica', 'removeReplica'],
-}
+export const QUORUM_QUEUES = stableFlag('quorum_queue', 'Support queues of type quorum', [
+  'addReplica',
+  'removeReplica',
+])
 
 /** Older members would delete the queue whatever the command says beside its name. */
-export const FENCED_DELETIONS: FeatureFlag = {
-  name: 'fenced_deletions',
-  description: 'A queue that was found unused is left alone if another node leads it by now',
-  stability: 'stable',
-  commands: [],
-}
+export const FENCED_DELETIONS = stableFlag(
+  'fenced_deletions',
+  'A queue that was found unused is left alone if another node leads it by now',
+)
 
 /** Older members do not know where such an exchange sends a message. */
-export const EXCHANGE_TYPES: FeatureFlag = {
-  name: 'exchange_types',
-  description: 'Exchanges choose one of their bindings by a hash or at random',
-  stability: 'stable',
-  commands: [],
-}
+export const EXCHANGE_TYPES = stableFlag(
+  'exchange_types',
+  'Exchanges choose one of their bindings by a hash or at random',
+)
 
 /** Likewise, nor that it has to wait. */
-export const DELAYED_EXCHANGE: FeatureFlag = {
-  name: 'delayed_exchange',
-  description: 'Exchanges of type x-delayed-message send a message when its time has come',
-  stability: 'stable',
-  commands: [],
-}
+export const DELAYED_EXCHANGE = stableFlag(
+  'delayed_exchange',
+  'Exchanges of type x-delayed-message send a message when its time has come',
+)
 
 /** Older members would refuse policies that have its keys, and take wrong arguments. */
-export const DELAYED_RETRY: FeatureFlag = {
-  name: 'delayed_retry',
-  description: 'Messages that come back rest for a while, longer each time',
-  stability: 'stable',
-  commands: [],
-}
+export const DELAYED_RETRY = stableFlag('delayed_retry', 'Messages that come back rest for a while, longer each time')
 
 /** Older members would refuse policies that have its keys, and would have their policies apply to the queues that it makes. */
-export const DROPPED_RETENTION: FeatureFlag = {
-  name: 'dropped_retention',
-  description: 'What queues drop is kept for a while',
-  stability: 'stable',
-  commands: [],
-}
+export const DROPPED_RETENTION = stableFlag('dropped_retention', 'What queues drop is kept for a while')
 
 /** Older members would hand out the messages of a group to several consumers. */
-export const MESSAGE_GROUPS: FeatureFlag = {
-  name: 'message_groups',
-  description: 'Messages of one group are at one consumer at a time',
-  stability: 'stable',
-  commands: [],
-}
+export const MESSAGE_GROUPS = stableFlag('message_groups', 'Messages of one group are at one consumer at a time')
 
 /** Older members would refuse policies that have its key. */
-export const MESSAGE_TRACES: FeatureFlag = {
-  name: 'message_traces',
-  description: 'OpenTelemetry spans tell of the messages of queues',
-  stability: 'stable',
-  commands: [],
-}
+export const MESSAGE_TRACES = stableFlag('message_traces', 'OpenTelemetry spans tell of the messages of queues')
 
 /** Older members would know the queue by its old name, and refuse who declares it as it is. */
-export const CHANGED_QUEUES: FeatureFlag = {
-  name: 'changed_queues',
-  description: 'Queues change their name, type and arguments in place',
-  stability: 'stable',
-  commands: ['changeQueue'],
-}
+const CHANGED_QUEUES = stableFlag('changed_queues', 'Queues change their name, type and arguments in place', [
+  'changeQueue',
+])
 
 /** Likewise, nor whom it has been sent to before. */
-export const DEDUPLICATION_EXCHANGE: FeatureFlag = {
-  name: 'deduplication_exchange',
-  description: 'Exchanges of type x-message-deduplication send a message once to each queue',
-  stability: 'stable',
-  commands: [],
-}
+export const DEDUPLICATION_EXCHANGE = stableFlag(
+  'deduplication_exchange',
+  'Exchanges of type x-message-deduplication send a message once to each queue',
+)
 
 /** Older members would not keep it. */
-const QUEUE_DECLARERS: FeatureFlag = {
-  name: 'queue_declarers',
-  description: 'Queues know which user has declared them, whose limits then count',
-  stability: 'stable',
-  commands: [],
-}
+const QUEUE_DECLARERS = stableFlag(
+  'queue_declarers',
+  'Queues know which user has declared them, whose limits then count',
+)
 
 /** What a command that declares a queue says of its user. */
 export function declarer(enabled: ReadonlySet<string>, user: UserName): { readonly user?: UserName } {
@@ -151,12 +110,10 @@ export function declarer(enabled: ReadonlySet<string>, user: UserName): { readon
 }
 
 /** Older members would not record the user on the exchange's internal queue. */
-const EXCHANGE_DECLARERS: FeatureFlag = {
-  name: 'exchange_declarers',
-  description: 'Delayed messages count against the limits of the user who declared the exchange',
-  stability: 'stable',
-  commands: [],
-}
+const EXCHANGE_DECLARERS = stableFlag(
+  'exchange_declarers',
+  'Delayed messages count against the limits of the user who declared the exchange',
+)
 
 /** The `user` field of a command that declares an exchange. */
 export function exchangeDeclarer(enabled: ReadonlySet<string>, user: UserName): { readonly user?: UserName } {
@@ -164,100 +121,61 @@ export function exchangeDeclarer(enabled: ReadonlySet<string>, user: UserName): 
 }
 
 /** Without it a pattern that RE2 does not know is refused: older members could not compile it. */
-export const LOOK_AROUND: FeatureFlag = {
-  name: 'look_around',
-  description: 'Patterns of permissions and policies may look ahead and behind',
-  stability: 'stable',
-  commands: [],
-}
+export const LOOK_AROUND = stableFlag('look_around', 'Patterns of permissions and policies may look ahead and behind')
 
 /** Older members keep the parameters of shovels, and would never run one that is theirs. */
-export const SHOVELS: FeatureFlag = {
-  name: 'shovels',
-  description: 'Shovels carry messages between brokers',
-  stability: 'stable',
-  commands: [],
-}
+export const SHOVELS = stableFlag('shovels', 'Shovels carry messages between brokers')
 
 /** Older members take no policy that has upstreams. */
-export const FEDERATION: FeatureFlag = {
-  name: 'federation',
-  description: 'Exchanges and queues get messages from other clusters',
-  stability: 'stable',
-  commands: [],
-}
+export const FEDERATION = stableFlag('federation', 'Exchanges and queues get messages from other clusters')
 
 /** Older members would refuse that a drained node leads, while the others agree. */
-export const RESCUED_MESSAGES: FeatureFlag = {
-  name: 'rescued_messages',
-  description: 'A drained node leads a queue if it alone has messages that are damaged elsewhere',
-  stability: 'stable',
-  commands: [],
-}
+export const RESCUED_MESSAGES = stableFlag(
+  'rescued_messages',
+  'A drained node leads a queue if it alone has messages that are damaged elsewhere',
+)
 
 /** Older members would refuse such policies, while the others take them. */
-export const NEWER_POLICIES: FeatureFlag = {
-  name: 'newer_policies',
-  description: 'Policies may be for one type of queue, name upstreams by a pattern, and have target-group-size',
-  stability: 'stable',
-  commands: [],
-}
+export const NEWER_POLICIES = stableFlag(
+  'newer_policies',
+  'Policies may be for one type of queue, name upstreams by a pattern, and have target-group-size',
+)
 
 /** Older members would refuse these policy values and the exchange type, and would not create the event exchange. */
-export const RABBITMQ_4_DEFINITIONS: FeatureFlag = {
-  name: 'rabbitmq_4_definitions',
-  description: 'Policy values of RabbitMQ 4, exchanges of type x-local-random, and the event exchange',
-  stability: 'stable',
-  commands: [],
-}
+export const RABBITMQ_4_DEFINITIONS = stableFlag(
+  'rabbitmq_4_definitions',
+  'Policy values of RabbitMQ 4, exchanges of type x-local-random, and the event exchange',
+)
 
 /** Older members would refuse a policy that has the key, while the others accept it. */
-export const MESSAGE_GROUP_POLICY: FeatureFlag = {
-  name: 'message_group_policy',
-  description: 'Policies can set message-group-key',
-  stability: 'stable',
-  commands: [],
-}
+export const MESSAGE_GROUP_POLICY = stableFlag('message_group_policy', 'Policies can set message-group-key')
 
 /** Older members would not remember a `changeQueue` for a later merge, and would ignore `DeclareQueue.former`. */
-export const PORTABLE_QUEUE_CHANGES: FeatureFlag = {
-  name: 'portable_queue_changes',
-  description: 'Changes of a queue in place survive a lost partition, and the export and import of definitions',
-  stability: 'stable',
-  commands: [],
-}
+export const PORTABLE_QUEUE_CHANGES = stableFlag(
+  'portable_queue_changes',
+  'Changes of a queue in place survive a lost partition, and the export and import of definitions',
+)
 
 /** All that this software supports. A flag is never removed or renamed: clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
-  {
-    name: 'cluster_member_rename',
-    description: 'Members take the name that rename_cluster_node has given them',
-    stability: 'stable',
-    commands: ['renameMember'],
-  },
-  {
-    name: FORCED_LINEAGE_FLAG,
-    description: 'A cluster that was forced to go on without a majority is told from the one it came from',
-    stability: 'stable',
-    commands: ['startLineage'],
-  },
-  {
-    name: 'policies',
-    description: 'Policies set the arguments of queues and exchanges by their names',
-    stability: 'stable',
-    commands: ['setPolicy', 'clearPolicy'],
-  },
+  stableFlag('cluster_member_rename', 'Members take the name that rename_cluster_node has given them', [
+    'renameMember',
+  ]),
+  stableFlag(
+    FORCED_LINEAGE_FLAG,
+    'A cluster that was forced to go on without a majority is told from the one it came from',
+    ['startLineage'],
+  ),
+  stableFlag('policies', 'Policies set the arguments of queues and exchanges by their names', [
+    'setPolicy',
+    'clearPolicy',
+  ]),
   MIRRORED_QUEUES,
   MAINTENANCE_MODE,
   OPERATOR_POLICIES,
   LOOK_AROUND,
   REPLICA_SUCCESSION,
-  {
-    name: SEEN_CHANGES_FLAG,
-    description: 'A change is answered once every node that serves clients shows it',
-    stability: 'stable',
-    commands: [],
-  },
+  stableFlag(SEEN_CHANGES_FLAG, 'A change is answered once every node that serves clients shows it'),
   MERGED_DEFINITIONS,
   QUORUM_QUEUES,
   EXCHANGE_TYPES,
@@ -278,12 +196,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   NEWER_POLICIES,
   PORTABLE_QUEUE_CHANGES,
   RABBITMQ_4_DEFINITIONS,
-  {
-    name: 'parameters',
-    description: 'Runtime parameters and limits of vhosts and users',
-    stability: 'stable',
-    commands: ['setParameter', 'clearParameter'],
-  },
+  stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
 ]
 
 export const FEATURE_FLAG_NAMES: readonly string[] = FEATURE_FLAGS.map(({ name }) => name)

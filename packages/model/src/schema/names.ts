@@ -4,7 +4,7 @@ import type { ExchangeRecord, ExchangeType } from './record.ts'
 
 /** A short string's length is one octet (AMQP 0-9-1 §4.2.5.3). */
 export const NAME_BYTES_MAX = 255
-export const RESERVED_PREFIX = 'amq.'
+const RESERVED_PREFIX = 'amq.'
 export const DEFAULT_EXCHANGE = '' as ExchangeName
 
 /** RabbitMQ drops carriage returns and line feeds from names on declare, delete and bind. */

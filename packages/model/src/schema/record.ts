@@ -56,7 +56,7 @@ export interface DeduplicationSettings {
 /** Streams are refused. */
 export type QueueType = 'classic' | 'quorum'
 
-export type QueueOverflow = 'drop-head' | 'reject-publish' | 'reject-publish-dlx'
+type QueueOverflow = 'drop-head' | 'reject-publish' | 'reject-publish-dlx'
 
 /** Where the replicas of a queue are to be, and what they promise. */
 export type MirroringSettings = MirrorPlaces & {
@@ -118,7 +118,7 @@ export interface KeepDroppedSettings {
   readonly bytesMax: number | undefined
 }
 
-export type RetryType = RetrySettings['type'] | 'disabled'
+type RetryType = RetrySettings['type'] | 'disabled'
 
 /** The first pause, and how the others grow (RabbitMQ, Quorum Queues: Delayed Retry). */
 export interface RetrySettings {
@@ -156,9 +156,9 @@ export interface QueueRecord {
   readonly mirrorsChangedAt: number
   /** Replicas that hold everything confirmed, the leader among them, oldest first. */
   readonly syncSet: readonly NodeId[]
-  /** Members that were in the sync set before, and may still have what they had then: the last to leave it last. See mirroring/parted.ts. */
+  /** Members that were in the sync set before, and may still have what they had then: the last to leave it last. See state/parted.ts. */
   readonly parted: readonly NodeId[]
-  /** Replicas of a quorum queue that have all that was ever confirmed, whether they run or not: see mirroring/quorum.ts. */
+  /** Replicas of a quorum queue that have all that was ever confirmed, whether they run or not: see schema/quorum.ts. */
   readonly quorum: readonly NodeId[]
   /** `down`: its leader's node is not running and no synchronised mirror could take over. */
   readonly state: 'running' | 'down'

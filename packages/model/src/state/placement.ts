@@ -81,7 +81,7 @@ export function promote(state: MetadataState, queue: QueueRecord, succession: Su
   }
 }
 
-export interface Succession {
+interface Succession {
   readonly successor: NodeId
   readonly index: number
 }

@@ -10,7 +10,7 @@ import type { PermissionRecord, TopicPermissionRecord } from '../schema/record.t
 export type Access = 'configure' | 'write' | 'read'
 
 /** What it looks up; the metadata state. */
-export interface PermissionSource {
+interface PermissionSource {
   readonly permissionGeneration: number
   permission(user: UserName, vhost: VhostName): PermissionRecord | undefined
   topicPermission(user: UserName, vhost: VhostName, exchange: ExchangeName): TopicPermissionRecord | undefined

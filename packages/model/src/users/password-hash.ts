@@ -1,7 +1,7 @@
 /** RabbitMQ's salted hash (its Passwords guide): base64 of 4 bytes of salt and SHA-256 of salt and password. */
 
 /** SHA-256 as a port: 32 bytes. */
-export type Sha256 = (bytes: Uint8Array) => Uint8Array
+type Sha256 = (bytes: Uint8Array) => Uint8Array
 
 export const SALT_BYTES = 4
 const DIGEST_BYTES = 32

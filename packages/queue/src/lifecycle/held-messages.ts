@@ -1,18 +1,23 @@
 /** All messages of a queue, wherever they are in it: for its mirrors, its log and whoever looks into it. */
 import type { LogIndex, Position } from '@warren/kernel'
-import type { MessageContents } from '../messages/message-contents.ts'
 import { MESSAGE_REDELIVERED } from '../messages/message-meta.ts'
-import type { MessageTable } from '../messages/message-table.ts'
-import { type LoggedSums, type MessageCursor, mergeMessages, mergeRuns, TableCursor } from '../order/message-cursor.ts'
+import type { MessageContents, MessageTable } from '../messages/message-table.ts'
+import {
+  type LoggedSums,
+  type MessageCursor,
+  mergeMessages,
+  mergeRuns,
+  nearest,
+  TableCursor,
+} from '../order/message-cursor.ts'
 import { NO_DEADLINE } from '../order/message-ring.ts'
-import { nearest } from '../order/nearest.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
 import type { Endings } from './endings.ts'
 import type { RestingMessages } from './resting-messages.ts'
 import type { ReturnableMessages } from './returnable-messages.ts'
 
 /** `unacked`: handed out; `leaving`: it has ended, and its dead letter is under way; `delayed`: it came back, and rests. */
-export type HeldState = 'ready' | 'unacked' | 'leaving' | 'delayed'
+type HeldState = 'ready' | 'unacked' | 'leaving' | 'delayed'
 const OTHER_STATES = ['unacked', 'leaving', 'delayed'] as const satisfies readonly HeldState[]
 
 const SOUGHT_AT_ONCE = 4096

@@ -1,5 +1,4 @@
 /** What a queue's arguments and policies ask of its machine. `Infinity` where they ask nothing. */
-import type { RetryPauses } from './retry-pauses.ts'
 
 export interface QueueRules {
   /** For messages that come from now on; those that wait keep their deadlines. */
@@ -26,4 +25,21 @@ export const NO_RULES: QueueRules = {
   isDeadLettering: false,
   returnsMax: undefined,
   pauses: undefined,
+}
+
+export interface RetryPauses {
+  /** Which ones rest: `failed` are those that were rejected or lost with their consumer, `returned` those that were given back. */
+  readonly type: 'all' | 'failed' | 'returned'
+  readonly firstMs: number
+  readonly longestMs: number
+  /** Each pause is so many times as long as the one before it. Undefined: each is longer by the first one. */
+  readonly multiplier: number | undefined
+}
+
+/** After so many returns, at least one. 0: none. */
+export function pauseMs({ type, ...pauses }: RetryPauses, returns: number, isFailed: boolean): number {
+  if (type !== 'all' && (type === 'failed') !== isFailed) return 0
+  const { firstMs, longestMs, multiplier } = pauses
+  const growth = multiplier === undefined ? returns : multiplier ** (returns - 1)
+  return Math.min(firstMs * growth, longestMs)
 }

@@ -1,7 +1,7 @@
 /** How often messages have come back from consumers, where a queue's rules ask for that, and what follows from it. */
 import { type LogIndex, NumberMap } from '@warren/kernel'
 import type { QueueRules } from './queue-rules.ts'
-import { pauseMs, type RetryPauses } from './retry-pauses.ts'
+import { pauseMs, type RetryPauses } from './queue-rules.ts'
 
 export interface ReturnsHost {
   /** It has come back so often, and rests for so long: to be remembered wherever the message is. 0: no more. */

@@ -1,4 +1,4 @@
-import { type PositionBatch, PositionTable } from '@warren/kernel'
+import { type Position, type PositionBatch, PositionTable } from '@warren/kernel'
 import { metaBytes } from './message-meta.ts'
 
 /** Messages by index: those handed out and not settled, those that came back, and all of a replica. */
@@ -34,3 +34,12 @@ export class MessageTable extends PositionTable {
     return super.takeAll()
   }
 }
+
+/** Where contents are: what is paged out goes to nobody before its host has brought it back. */
+export interface MessageContents {
+  /** Whether any are paged out. */
+  readonly hasPagedOut: boolean
+  isHere(position: Position): boolean
+}
+
+export const ALL_HERE: MessageContents = { hasPagedOut: false, isHere: () => true }

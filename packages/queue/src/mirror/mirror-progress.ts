@@ -13,7 +13,7 @@ import { SlicePace } from './slice-pace.ts'
  * missing ones are sent. closing: all were sent, its word that they are durable is awaited. streaming: it has everything, but
  * for what is on its way.
  */
-export type MirrorPhase = 'closed' | 'comparing' | 'draining' | 'filling' | 'closing' | 'streaming'
+type MirrorPhase = 'closed' | 'comparing' | 'draining' | 'filling' | 'closing' | 'streaming'
 
 export class MirrorProgress {
   #phase: MirrorPhase = 'closed'

@@ -10,7 +10,7 @@
  */
 import { assert, MinHeap, type Position } from '@warren/kernel'
 import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
-import type { MessageContents } from '../messages/message-contents.ts'
+import type { MessageContents } from '../messages/message-table.ts'
 import { ArrivalOrder } from './arrival-order.ts'
 import { type Group, GroupLines, type Holder, NO_GROUP } from './group-lines.ts'
 

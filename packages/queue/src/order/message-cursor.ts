@@ -95,3 +95,9 @@ function merge(cursors: readonly MessageCursor[], pass: (cursor: MessageCursor, 
     pass(first, end)
   }
 }
+
+/** The first `max` indexes of several lists that are each ascending, or descending if `isBackwards`. */
+export function nearest(places: readonly (readonly number[])[], isBackwards: boolean, max: number): number[] {
+  const sorted = places.flat().sort((one, other) => (isBackwards ? other - one : one - other))
+  return sorted.slice(0, max)
+}

@@ -1,5 +1,5 @@
 /** The order that a queue asks for, when it is made and when it is changed in place. */
-import type { MessageContents } from '../messages/message-contents.ts'
+import type { MessageContents } from '../messages/message-table.ts'
 import { ArrivalOrder } from './arrival-order.ts'
 import { type GroupOf, GroupOrder } from './group-order.ts'
 import { mergeMessages } from './message-cursor.ts'
@@ -21,7 +21,7 @@ export interface OrderOptions {
 /** The priority of the message that lies there: what its publisher said. */
 export type PriorityOf = (position: number) => number
 
-export interface ChosenOrder {
+interface ChosenOrder {
   readonly ready: ReadyOrder
   /** `ready` itself, if it has groups. */
   readonly groups: GroupOrder | undefined

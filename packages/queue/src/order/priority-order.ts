@@ -4,8 +4,8 @@ import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } fro
 import { metaBytes } from '../messages/message-meta.ts'
 import { ArrivalOrder } from './arrival-order.ts'
 import type { MessageCursor } from './message-cursor.ts'
+import { nearest } from './message-cursor.ts'
 import { type MessageRing, NO_DEADLINE } from './message-ring.ts'
-import { nearest } from './nearest.ts'
 import type { ReadyOrder } from './ready-order.ts'
 
 export class PriorityOrder implements ReadyOrder {

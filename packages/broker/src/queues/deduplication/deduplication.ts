@@ -5,11 +5,10 @@
 import { contentExchange, readContentHeaders } from '@warren/codec'
 import type { LogIndex, MessageRef } from '@warren/kernel'
 import type { DeduplicationSettings, QueueRecord } from '@warren/model'
-import type { TurnTime } from '../../turn-time.ts'
+import type { TurnTime } from '../../turn.ts'
 import type { DeduplicatingExchanges, ExchangesOnTheWay } from './deduplicating-exchanges.ts'
-import type { IdBudget } from './id-budget.ts'
 import { idTtlMs, isDeadLetteredOrMoved, isForeignDeadLetter, messageId } from './message-id.ts'
-import { FOR_EVER, type SeeingQueue, type SeenBefore, SeenIds, seenNotes } from './seen-ids.ts'
+import { FOR_EVER, type IdBudget, type SeeingQueue, type SeenBefore, SeenIds, seenNotes } from './seen-ids.ts'
 
 export interface DeduplicatingQueue extends SeeingQueue {
   readonly record: QueueRecord

@@ -10,14 +10,14 @@
  * S3 There are as many notes as ids at the most: a new id takes the place of one that is over, or of the oldest once there is no room.
  * S4 After a purge an id stands for a message that is still there, and for nothing else: one note says up to which index.
  */
-import { type LogIndex, NumberRing } from '@warren/kernel'
+import { type Log, type LogIndex, NumberRing } from '@warren/kernel'
 import type { Note } from '../notes/queue-notes.ts'
 
 const PREFIX = 'id '
 /** S4. */
 const VOID = 'ids-void'
 /** Each takes some 400 octets of memory, and its own length twice. */
-export const IDS_MAX = 1_000_000
+const IDS_MAX = 1_000_000
 /** Instead of a time: as long as there is room. */
 export const FOR_EVER = Number.POSITIVE_INFINITY
 /** Of the oldest, with each new one: so that they become fewer again. */
@@ -26,7 +26,7 @@ const LOOKED_AT = 2
 const TRANSIENT = '~'
 const SURE = '+'
 
-export interface SeenId {
+interface SeenId {
   readonly id: string
   /** Of its message. */
   readonly index: LogIndex
@@ -169,7 +169,7 @@ export class SeenIds {
   }
 }
 
-export interface SeenNote {
+interface SeenNote {
   readonly slot: number
   readonly text: string
 }
@@ -216,5 +216,38 @@ function readSeen(text: string): SeenId & { readonly isSure: boolean } {
     isSure,
     untilMs: until === '-' ? FOR_EVER : Number(until),
     id: text.slice(afterTime + 1),
+  }
+}
+
+/** They take some 800 MB. */
+const NODE_IDS_MAX = 2_000_000
+/** They are counted anew after so many new ones. */
+const IDS_BETWEEN = 4096
+
+/** How many ids the queues of a node may remember together, whatever each of them is told: beyond it a new one takes the place of its queue's oldest. */
+export class IdBudget {
+  readonly #count: () => number
+  readonly #log: Log
+  readonly #max: number
+  #left = 0
+  #isSpent = false
+
+  /** `count`: of those that are remembered now. */
+  constructor(count: () => number, log: Log, max = NODE_IDS_MAX) {
+    this.#count = count
+    this.#log = log
+    this.#max = max
+  }
+
+  /** To be asked for each new id. */
+  isSpent(): boolean {
+    this.#left -= 1
+    if (this.#left > 0) return this.#isSpent
+    this.#left = IDS_BETWEEN
+    const before = this.#isSpent
+    this.#isSpent = this.#count() + IDS_BETWEEN > this.#max
+    if (this.#isSpent && !before)
+      this.#log.warn('ids of messages are forgotten early: there are too many', { max: this.#max })
+    return this.#isSpent
   }
 }

@@ -1,4 +1,4 @@
-/** Whether a queue takes a message: asked in this one place by channels, other nodes and resends alike, before anything is written. */
+/** Decides whether a queue accepts a message. Every publish comes through here before anything is written. */
 import type { MessageRef } from '@warren/kernel'
 import { isBelowMinimum, type QueueRecord } from '@warren/model'
 import { RefusedSources } from '../../dead-letters/refused-sources.ts'
@@ -10,8 +10,8 @@ import {
 import type { SeenBefore } from '../deduplication/seen-ids.ts'
 
 /**
- * `refusedAndDeadLettered`: it is written nevertheless, for its dead letter. `unsafe`: too few replicas would have it; whoever waits for a
- * confirm will try again. `duplicate`: the queue has had it, so for its publisher it is taken.
+ * `refusedAndDeadLettered`: the message is still written, to be dead-lettered. `unsafe`: too few replicas are in sync, so
+ * the publisher must retry. `duplicate`: the queue already had the message, which is confirmed.
  */
 export type Admittance = 'taken' | 'duplicate' | 'refused' | 'refusedAndDeadLettered' | 'unsafe'
 
@@ -36,7 +36,7 @@ export interface SeenFacts {
   readonly idsRemembered?: number
 }
 
-export interface AdmittingQueue extends DeduplicatingQueue {
+interface AdmittingQueue extends DeduplicatingQueue {
   readonly machine: { isFullFor(bodyBytes: number): boolean }
   /** Hands out what somebody can take: then it may be full no more. */
   deliverNow(): void

@@ -6,7 +6,7 @@ import type { QueueMachine } from '@warren/queue'
 import { MESSAGE_REDELIVERED, MESSAGE_TIMED } from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { LocalRequest } from '../../queue-operations.ts'
-import type { TurnTime } from '../../turn-time.ts'
+import type { TurnTime } from '../../turn.ts'
 import { recoveredBatches } from '../mirror/recover-messages.ts'
 import type { Replica } from '../mirror/replica.ts'
 import { DELIVERED_NOTE, type QueueNotes } from '../notes/queue-notes.ts'
@@ -15,7 +15,7 @@ import { TTL_NOTE, TtlEras } from '../notes/ttl-eras.ts'
 import { ofThisOrder } from './pump/delivery-notes.ts'
 import { PRIORITIES_NOTE } from './pump/machine-settings.ts'
 
-export interface InheritingQueue {
+interface InheritingQueue {
   readonly record: QueueRecord
   readonly nextIndex: LogIndex
   readonly notes: QueueNotes

@@ -14,13 +14,13 @@ import { RepeatedPublish } from '../../confirm-parts.ts'
 import { FlowGate, type GateWaiter } from '../../flow-gate.ts'
 import { PendingParts } from '../../pending-parts.ts'
 import type { Turn } from '../../turn.ts'
-import { TurnTime } from '../../turn-time.ts'
+import { TurnTime } from '../../turn.ts'
 import type { LocalQueue } from './local-queue.ts'
 
 export class LocalPublisher {
-  /** Shut while the log has too much that is not synced. */
+  /** Shut while the log has too many unsynced bytes. */
   readonly #logGate = new FlowGate()
-  /** By the mirror's node: shut while the lane to it has no room; for those who publish to queues that wait for it. */
+  /** By node. Shut while the lane to an in-sync mirror on that node is congested. */
   readonly #mirrorGates = new Map<NodeId, FlowGate>()
   readonly #messageLog: MessageLog
   readonly #turn: Turn
@@ -168,7 +168,7 @@ export class LocalPublisher {
     if (this.#logGate.isShut && this.#messageLog.unsyncedBytes <= this.#unsyncedBytesMax / 2) this.#logGate.open()
   }
 
-  /** What has to open before more is published like the publish just made. */
+  /** The gate at which the publisher of the last message must wait, if any. */
   get shutGate(): FlowGate | undefined {
     if (this.#logGate.isShut) return this.#logGate
     return this.#fullMirror?.isShut === true ? this.#fullMirror : undefined
@@ -179,12 +179,12 @@ export class LocalPublisher {
     for (const gate of this.#mirrorGates.values()) gate.forget(waiter)
   }
 
-  /** The lane to that node has room, or has gone. */
+  /** The lane to that node is writable again, or has closed. */
   mirrorHasRoom(node: NodeId): void {
     this.#mirrorGates.get(node)?.open()
   }
 
-  /** Mirrors may be waited for no more: who finds a lane full shuts its gate again. */
+  /** Opens all gates, because a mirror may have left the sync set. The next publish to a congested lane shuts its gate again. */
   considerMirrors(): void {
     for (const gate of this.#mirrorGates.values()) gate.open()
   }

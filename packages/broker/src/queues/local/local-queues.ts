@@ -1,4 +1,4 @@
-/** The queues that this node leads, as far as they have something to do, and what they need from around them. */
+/** The open queues that this node leads, and the services that they share. */
 import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, fail, type Log, type NodeId, type QueueUid, type Result, type Timers } from '@warren/kernel'
 import { FENCED_DELETIONS, type QueueRecord } from '@warren/model'
@@ -11,10 +11,9 @@ import type { PublishingDependencies } from '../../publishing/internal-publisher
 import type { CancelReason, QueueError } from '../../queue-operations.ts'
 import { NodeCounts } from '../../statistics/node-counts.ts'
 import type { Tracer } from '../../tracing/tracer.ts'
-import type { Turn } from '../../turn.ts'
-import type { TurnTime } from '../../turn-time.ts'
+import type { Turn, TurnTime } from '../../turn.ts'
 import { DeduplicatingExchanges } from '../deduplication/deduplicating-exchanges.ts'
-import { IdBudget } from '../deduplication/id-budget.ts'
+import { IdBudget } from '../deduplication/seen-ids.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { Replica } from '../mirror/replica.ts'
 import type { Room } from './admission.ts'
@@ -27,7 +26,7 @@ import { conditionsOf, deletionResult } from './queue-deletion.ts'
 
 const TREND_MS = 1_000
 
-export interface LocalQueuesOptions {
+interface LocalQueuesOptions {
   readonly nodeId: NodeId
   readonly limits: LimitTable
   readonly metadata: MetadataAccess
@@ -64,10 +63,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   readonly deduplicating: DeduplicatingExchanges
   readonly idBudget: IdBudget
   readonly history: BindingHistory
-  readonly #publisher: LocalPublisher
-  readonly #collectClaims: (queue: LocalQueue) => void
-  readonly #metadata: MetadataAccess
-  readonly #opened: (uid: QueueUid) => LocalQueue | undefined
+  readonly #options: LocalQueuesOptions
   readonly #queues = new Map<QueueUid, LocalQueue>()
   readonly counts = new NodeCounts()
   #isStopped = false
@@ -83,16 +79,13 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
     this.watchEndings = options.watchEndings
     this.tracer = options.tracer
     this.time = options.publisher.time
-    this.#publisher = options.publisher
-    this.#collectClaims = options.collectClaims
+    this.#options = options
     this.times = new QueueTimes(options.clock, options.timers, this)
     this.room = new LengthLimits({ ...options, queues: () => this.all() })
     this.deduplicating = new DeduplicatingExchanges(options.metadata, () => {
       for (const queue of this.all()) queue.admission.prune()
     })
     this.idBudget = new IdBudget(() => this.#idCount(), options.log)
-    this.#metadata = options.metadata
-    this.#opened = options.openQueue
     this.history = new BindingHistory(options.publishing, options.openQueue)
     this.#watch()
   }
@@ -109,22 +102,22 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
     return this.#queues.keys()
   }
 
-  /** With what the log has recovered of it, or the replica that it was here until now. */
+  /** Opens a queue with the messages that the log recovered, or with those of its replica on this node. */
   open(record: QueueRecord, recovered: RecoveredQueue | undefined, replica: Replica | undefined): LocalQueue {
     const queue = new LocalQueue(record, this, recovered, replica)
     this.#queues.set(record.uid, queue)
-    if (recovered !== undefined || replica !== undefined) this.#collectClaims(queue)
+    if (recovered !== undefined || replica !== undefined) this.#options.collectClaims(queue)
     return queue
   }
 
-  /** One that has been deleted: answers that it is gone, and lets messages vanish. Mirrors that it had hear nothing of it. */
+  /** A handle for a deleted queue. It answers `notFound`, discards publishes, and sends nothing to former mirrors. */
   gone(record: QueueRecord): LocalQueue {
     const queue = new LocalQueue({ ...record, mirrors: [] }, this, undefined)
     queue.close('queueDeleted')
     return queue
   }
 
-  /** It is not one of them any more. */
+  /** Removes the queue from the open ones, without closing it. */
   release(queue: LocalQueue): void {
     if (!this.#queues.delete(queue.uid)) return
     const { published, diskWrites } = queue.numbers()
@@ -144,7 +137,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   }
 
   leaseEnded(uid: QueueUid): void {
-    this.#opened(uid)?.leaseEnded()
+    this.#options.openQueue(uid)?.leaseEnded()
   }
 
   renew({ uid, settings }: QueueRecord): void {
@@ -152,11 +145,11 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   }
 
   awaitDurable(sequence: number, tracker: ConfirmParts, seqNo: number): void {
-    this.#publisher.awaitDurable(sequence, tracker, seqNo)
+    this.#options.publisher.awaitDurable(sequence, tracker, seqNo)
   }
 
   awaitId(): void {
-    this.#publisher.hasId = true
+    this.#options.publisher.hasId = true
   }
 
   #idCount(): number {
@@ -166,21 +159,24 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   }
 
   refresh(done: () => void): void {
-    this.#metadata.barrier(done)
+    this.#options.metadata.barrier(done)
   }
 
   deleteRecord(record: QueueRecord, cause: DeletionCause, done: (result: Result<void, QueueError>) => void): void {
-    // Consumers that go because the node stops take no auto-delete queue with them.
+    // An auto-delete queue must survive when its consumers go because the node stops.
     if (this.#isStopped) {
       done(fail({ kind: 'ownerDown' }))
       return
     }
     const { vhost, name, uid } = record
-    const isFenced = this.#metadata.metadata.featureFlags.has(FENCED_DELETIONS.name)
+    const isFenced = this.#options.metadata.metadata.featureFlags.has(FENCED_DELETIONS.name)
     const conditions = isFenced ? conditionsOf(record, cause) : {}
-    this.#metadata.propose({ kind: 'deleteQueue', vhost, name, uid, force: false, ...conditions }, (outcome) => {
-      done(deletionResult(outcome, !this.#queues.has(uid)))
-    })
+    this.#options.metadata.propose(
+      { kind: 'deleteQueue', vhost, name, uid, force: false, ...conditions },
+      (outcome) => {
+        done(deletionResult(outcome, !this.#queues.has(uid)))
+      },
+    )
   }
 
   #watch(): void {

@@ -22,7 +22,7 @@ export interface MoveTarget {
 /** `absent`: it neither waits nor rests in the queue; `skipped`: there was no target for it; `refused`: no queue has taken it, or not each one. */
 export type MoveOutcome = 'moved' | 'absent' | 'skipped' | 'refused'
 
-export interface MovingQueue {
+interface MovingQueue {
   readonly record: QueueRecord
   readonly machine: {
     pull(index: LogIndex): boolean
@@ -32,7 +32,7 @@ export interface MovingQueue {
   peek(): MessagePeek
 }
 
-export interface MoveRequest {
+interface MoveRequest {
   readonly index: LogIndex
   /** It stays where it is, too. */
   readonly isCopy: boolean

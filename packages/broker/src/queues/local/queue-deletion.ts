@@ -23,7 +23,7 @@ export type DeletionCause = 'wanted' | 'unused' | 'expired'
 
 type Done = (result: Result<void, QueueError>) => void
 
-export interface DeletableQueue {
+interface DeletableQueue {
   readonly record: QueueRecord
   readonly isClosed: boolean
   /** `isAbandoned`: the queue had consumers, and has none now. */

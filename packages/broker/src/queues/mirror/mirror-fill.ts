@@ -16,7 +16,7 @@ const SLICE_BYTES = 262_144
 /** What it costs to find out that a message has been settled meanwhile. */
 const GONE_BYTES = 32
 
-export interface FilledQueue extends MirrorHeader {
+interface FilledQueue extends MirrorHeader {
   positionOf(index: LogIndex): Position | undefined
 }
 

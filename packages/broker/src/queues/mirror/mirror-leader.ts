@@ -62,11 +62,6 @@ export class MirrorLeader {
     return this.#safe.value
   }
 
-  /** Replicas in step, this one included, as committed. */
-  get inSyncCount(): number {
-    return this.#queue.record.syncSet.length
-  }
-
   /** That replica has everything up to here. */
   reachedBy(node: NodeId): number {
     if (node === this.#host.nodeId) return Number.POSITIVE_INFINITY // Its own log is awaited apart.

@@ -1,5 +1,5 @@
 /**
- * Queues that this node has had in step and mirrors no more. It is counted on for them (model's mirroring/parted.ts) as long as their leader may
+ * Queues that this node has had in step and mirrors no more. It is counted on for them (model's state/parted.ts) as long as their leader may
  * have died without anybody knowing. So it asks the leader, says that it lets go what it has only when that one, alive, has answered, and does so
  * when that is decided. A leader that is replaced meanwhile is asked anew, for what is said in an epoch that is over is refused.
  */
@@ -8,7 +8,7 @@ import type { Command, Metadata, QueueRecord } from '@warren/model'
 import { KIND_MIRROR_LEAVE, KIND_MIRROR_MAY_LEAVE, writeMirrorNumbers } from '../wire/mirror-codec.ts'
 import type { MirrorLane } from './mirrored-queue.ts'
 
-export interface PartedReplicasOptions {
+interface PartedReplicasOptions {
   readonly nodeId: NodeId
   readonly metadata: () => Metadata
   /** Undefined while there is none. */

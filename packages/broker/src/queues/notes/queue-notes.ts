@@ -7,14 +7,14 @@ import { type ProducerNote, type ProducerTable, producerKey, producerText, readP
 import type { MessageLog, Notes } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
 
-/** How far deliveries have come (local/delivery-notes.ts): the epoch of the leader whose word it is, and what `DeliveryReach` reads. */
+/** How far deliveries have come (local/pump/delivery-notes.ts): the epoch of the leader whose word it is, and what `DeliveryReach` reads. */
 export const DELIVERED_NOTE = 'delivered'
 
 /** An empty text forgets the key. */
 export type Note = readonly [key: string, text: string]
 
 /** What they are logged with; a leader's surroundings, and a replica's. */
-export interface NoteDependencies {
+interface NoteDependencies {
   readonly messageLog: MessageLog
   readonly turn: Turn
 }

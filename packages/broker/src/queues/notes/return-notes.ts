@@ -2,17 +2,17 @@
 import type { LogIndex } from '@warren/kernel'
 import type { QueueMachine } from '@warren/queue'
 import type { LocalRequest } from '../../queue-operations.ts'
-import type { TurnTime } from '../../turn-time.ts'
+import type { TurnTime } from '../../turn.ts'
 import type { Note, QueueNotes } from './queue-notes.ts'
 
 const RETURNS_NOTE = 'returns '
 
-/** The key of the note that tells how often the message has come back. */
+/** The key of the note that counts the requeues of a message. */
 export function returnsNote(index: LogIndex): string {
   return RETURNS_NOTE + index
 }
 
-/** What it says: how often, and of a message that rests until when (ms since 1970), and its group (0 for none). */
+/** The note's text: the count and, during a retry delay, its end (ms since 1970) and the message's group (0 for none). */
 export function returnsText(returns: number, untilMs: number, group: number): string {
   return untilMs === 0 ? String(returns) : `${returns} ${Math.ceil(untilMs)} ${group}`
 }
@@ -25,14 +25,14 @@ export function inMirrorTime(note: Note, aheadMs: number): Note {
   return untilMs === 0 ? note : [key, returnsText(returns, untilMs + aheadMs, group)]
 }
 
-/** Those that have come back, or that another leader had handed out before this queue got them. */
+/** The messages that were requeued, or that an earlier leader delivered. */
 export function seenOf(notes: QueueNotes): ReadonlySet<number> {
   return new Set(notes.startingWith(RETURNS_NOTE).map(([key]) => Number(key.slice(RETURNS_NOTE.length))))
 }
 
 /**
- * How often messages that are here have come back; the notes of others are forgotten. Those that rested go on with that, by the clocks of those
- * who had them: no longer than the queue lets any rest.
+ * Restores the requeue counts of the queue's messages, and deletes the notes of messages that are gone. A retry delay
+ * continues by the previous leader's clock, but never for longer than the queue's longest delay.
  */
 export function recallReturns(machine: QueueMachine<LocalRequest>, notes: QueueNotes, time: TurnTime): void {
   const { nowMs, wallMs } = time

@@ -35,7 +35,7 @@ export interface PeerConnectionOptions {
 }
 
 /** Publishes that are kept until they are answered. */
-export interface ResendRecords {
+interface ResendRecords {
   behindPublishes(uid: QueueUid, action: () => void): void
   /** The session with the node has begun or ended. */
   laneChanged(peer: NodeId): void

@@ -4,7 +4,7 @@ import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
 import { BatchSlabs } from '../wire/batch-slabs.ts'
 import { PeerConnection, type PeerConnectionOptions } from './peer-connection.ts'
 
-export type PeerConnectionsOptions = Omit<PeerConnectionOptions, 'peer' | 'slabs'>
+type PeerConnectionsOptions = Omit<PeerConnectionOptions, 'peer' | 'slabs'>
 
 export class PeerConnections implements DataLaneListener {
   readonly #options: PeerConnectionsOptions

@@ -2,8 +2,7 @@ import { MessageRef, NO_TTL } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ConfirmParts } from '../../confirm-parts.ts'
-import { KeptPublishes } from './kept-publishes.ts'
-import { SlabPool } from './slab-pool.ts'
+import { KeptPublishes, SlabPool } from './kept-publishes.ts'
 
 const TRACKER: ConfirmParts = { expect: () => {}, partDone: () => {}, partFailed: () => {} }
 /** From one that fits many times into a slab to those that need one for themselves. */

@@ -2,20 +2,20 @@
 import { readU32, readU64 } from '@warren/codec'
 import type { Log, NodeId, QueueUid, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { TurnTime } from '../../turn-time.ts'
+import type { TurnTime } from '../../turn.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
 import { readProduced } from '../wire/resend-codec.ts'
+import { SlabPool } from './kept-publishes.ts'
 import { ResendBuffer } from './resend-buffer.ts'
-import { SlabPool } from './slab-pool.ts'
 
 /** Kept by all resend buffers; from here on publishers wait. */
 const KEPT_BYTES_MAX = 33_554_432
 /** Publishes beyond this fail: their publishers read on although the gate is shut, or there are very many of them. */
 const KEPT_BYTES_LIMIT = 134_217_728
 
-export interface ResendBuffersOptions {
+interface ResendBuffersOptions {
   readonly nodeId: NodeId
   readonly incarnation: number
   readonly publisher: LocalPublisher
@@ -51,9 +51,6 @@ export class ResendBuffers {
     this.log = options.log
   }
 
-  get keptBytes(): number {
-    return this.#keptBytes
-  }
   /** Publishers are to wait. */
   get isFull(): boolean {
     return this.#isFull

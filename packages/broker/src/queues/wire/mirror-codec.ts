@@ -1,5 +1,5 @@
 /**
- * The records between a queue's leader and its mirrors, on the same lanes as the others (link-codec.ts). Each names the queue
+ * The records between a queue's leader and its mirrors, on the same lanes as the others (peer-codec.ts). Each names the queue
  * and the leader's epoch; one of an epoch that is over is dropped.
  *
  * To a mirror:
@@ -54,7 +54,7 @@ export interface MirrorHeader {
 }
 
 /** Begins a record: `bodyBytes` after the header, from the offset that is returned on. The caller ends it. */
-export function beginMirrorRecord(writer: BatchWriter, kind: number, header: MirrorHeader, bodyBytes: number): number {
+function beginMirrorRecord(writer: BatchWriter, kind: number, header: MirrorHeader, bodyBytes: number): number {
   writer.begin(kind, MIRROR_HEADER_BYTES + bodyBytes)
   writeU64(writer.buffer, writer.offset, header.uid)
   writeU32(writer.buffer, writer.offset + 8, header.epoch)

@@ -6,8 +6,7 @@
  *
  * To the owner of a queue:
  *   publish     u64 sequence, 0 without answer | u16 count | count x u64 uid | record: head and content (kernel's message-head.ts)
- *   settle      u64 uid | u8 outcome | u32 count | count x (u64 first, u32 length) | u8 1 behind a requeue that is a release: older nodes
- *               do not read on
+ *   settle      u64 uid | u8 outcome | u32 count | count x (u64 first, u32 length) | u8 1 behind a requeue that is a release
  *   credit      u32 consumer | u32 messages | u32 bytes: taken by the sink, so that as much may follow
  *   consume     request | u32 consumer | u8 flags (bit 0 no_ack, bit 1 exclusive) | i32 priority | u32 prefetch | names | table
  *   cancel      request | u32 consumer | optionally u8 1: its successor waits for a second cancel. Older nodes do not read on
@@ -30,7 +29,7 @@
 import { type ByteReader, type ByteWriter, encodeTable, type FieldTable, readTable } from '@warren/codec'
 import { assertNever, type LogIndex } from '@warren/kernel'
 import type { MachineOutcome } from '@warren/queue'
-import type { CancelReason, Claim, ConsumerFacts, QueueError, QueueStatistics } from '../../queue-operations.ts'
+import type { Claim, ConsumerFacts, QueueError, QueueStatistics } from '../../queue-operations.ts'
 
 /** 2: messages come with their heads. */
 export const PEER_PROTOCOL_VERSION = 2
@@ -79,11 +78,7 @@ export const DELETE_IF_EMPTY = 2
 /** Ranges per record, so that a record stays below `RECORD_BODY_BYTES_MAX`. */
 export const RANGES_PER_RECORD_MAX = 4096
 
-/** Whether a record is for the leader of a queue, or comes from it. */
-export function readCancelReason(buffer: Buffer, start: number, end: number): CancelReason {
-  return end - start > 4 && buffer[start + 4] === 1 ? 'ownerDown' : 'queueDeleted' // Older nodes do not say.
-}
-
+/** Whether a record goes to the leader of a queue, or comes from it. */
 export function isForLeader(kind: number): boolean {
   return kind === KIND_PUBLISH || kind === KIND_SETTLE || kind === KIND_CREDIT || kind >= KIND_CONSUME
 }
@@ -233,7 +228,7 @@ export function readStatistics(reader: ByteReader): QueueStatistics {
     acknowledged: reader.u64(),
     redelivered: reader.u64(),
     got: reader.u64(),
-    messagesDelayed: reader.remaining > 0 ? reader.u64() : 0, // Older nodes do not say.
+    messagesDelayed: reader.u64(),
   }
 }
 

@@ -50,7 +50,7 @@ export interface PeerLaneListener {
   writable(): void
 }
 
-export interface PeerLaneOptions {
+interface PeerLaneOptions {
   readonly slabs: BatchSlabs
   readonly peer: NodeId
   readonly lanes: DataLanes

@@ -1,6 +1,6 @@
 /**
  * Checks that a record from a peer has the layout of its kind, before any handler reads it. The handlers read fixed offsets and
- * loop over counts without checks of their own. The layouts are in link-codec.ts, mirror-codec.ts and resend-codec.ts.
+ * loop over counts without checks of their own. The layouts are in peer-codec.ts, mirror-codec.ts and resend-codec.ts.
  *
  * A later version may append fields and add kinds, so lengths are minimums and an unknown kind passes. Message properties are
  * not parsed again: the node that accepted the publish has validated them.
@@ -74,7 +74,6 @@ function fixedBytes(kind: number): number {
     case link.KIND_FLOW:
       return 1
     case link.KIND_CANCELLED:
-      return 4
     case link.KIND_REPLY:
       return 5
     case link.KIND_CREDIT:

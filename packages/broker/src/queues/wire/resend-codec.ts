@@ -1,5 +1,5 @@
 /**
- * Publishes that are kept by the node that sends them until they are answered, on the same lanes as the other records (link-codec.ts).
+ * Publishes that are kept by the node that sends them until they are answered, on the same lanes as the other records (peer-codec.ts).
  *
  * To the leader of a mirrored queue:
  *   produce    u64 uid | u32 epoch | u32 incarnation of the producer | u64 sequence | u32 epoch in which it was sent first | u8 flags

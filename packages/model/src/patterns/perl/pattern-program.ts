@@ -9,7 +9,7 @@ export type Check =
   | { readonly kind: 'look'; readonly program: Program; readonly isNegative: boolean }
 
 /** Goes on at `to` once a character of the set has been taken. */
-export interface Take {
+interface Take {
   readonly state: number
   /** Index in the program's sets. */
   readonly set: number

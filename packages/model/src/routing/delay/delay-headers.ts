@@ -3,9 +3,9 @@ import { type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@wa
 import { parseIsoTime } from './iso-time.ts'
 
 /** Milliseconds, as a number or as text; from 0 down there is no delay (the plugin of RabbitMQ that had this type first). */
-export const DELAY = 'x-delay'
+const DELAY = 'x-delay'
 /** A timestamp, milliseconds since 1970 as a number or as text, or ISO 8601 text. `x-delay` takes precedence. */
-export const DELIVER_AT = 'x-deliver-at'
+const DELIVER_AT = 'x-deliver-at'
 /** Half a century: what is more is meant to stay for ever. */
 const DELAY_MS_MAX = 50 * 366 * 24 * 3_600_000
 const NUMBER = /^\s*[+-]?\d+\s*$/

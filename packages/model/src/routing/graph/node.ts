@@ -9,7 +9,7 @@ import type { BindingDestination, BindingRecord, ExchangeRecord, QueueRecord } f
 import type { SlotList } from './slot-list.ts'
 
 /** The bindings that lead somewhere, by `bindingIdentity`, in order of creation. */
-export type InboundBindings = Map<string, BindingNode>
+type InboundBindings = Map<string, BindingNode>
 
 /** Small without bindings: there may be thousands that only the default exchange leads to. */
 export class QueueNode {

@@ -4,7 +4,7 @@ import { assert, type QueueName } from '@warren/kernel'
 import { servedResource } from '../../schema/names.ts'
 import type { BindingNode, Matcher, QueueNode, RouteVisitor } from '../graph/node.ts'
 
-export interface NamedQueues {
+interface NamedQueues {
   queue(name: QueueName): QueueNode | undefined
 }
 

@@ -338,6 +338,7 @@ export class DeliveryNotes implements ConfirmParts {
   }
 }
 
+/** Names the delivery order that a note refers to, because progress in one order says nothing about another. */
 function orderWord({ former }: QueueRecord): string {
   const { reorderedAt = 0 } = former ?? {}
   return reorderedAt === 0 ? '' : ` @${reorderedAt}`

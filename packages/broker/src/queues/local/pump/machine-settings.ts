@@ -28,7 +28,7 @@ export function orderOf({ name, settings }: QueueRecord, messageLog: MessageLog)
   }
 }
 
-/** As its publisher said, whether the queue has had priorities by then or not. */
+/** Reads the priority that the publisher gave a message, even if the queue had no priorities then. */
 export function priorityIn(messageLog: MessageLog): (position: number) => number {
   return (position) => {
     messageLog.readHead(position as Position) // The queue holds it.
@@ -36,7 +36,7 @@ export function priorityIn(messageLog: MessageLog): (position: number) => number
   }
 }
 
-/** 0 for a message without the header. Two texts have the same number once in four thousand million times: then they are one group. */
+/** A message's group as a number, 0 without the header. Two keys with the same 32-bit hash form one group. */
 function groupBy(header: string, messageLog: MessageLog): (position: number) => number {
   return (position) => {
     messageLog.locate(position as Position)
@@ -50,7 +50,7 @@ function groupBy(header: string, messageLog: MessageLog): (position: number) => 
   }
 }
 
-/** What the queue machine is to do. */
+/** The settings that the queue machine enforces. */
 export function rulesOf(record: QueueRecord): QueueRules {
   const { settings } = record
   return {

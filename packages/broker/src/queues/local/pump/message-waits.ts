@@ -4,7 +4,7 @@ import type { QueueMachine } from '@warren/queue'
 import type { LocatedMessage, MessageLog } from '@warren/storage'
 import type { LocalRequest } from '../../../queue-operations.ts'
 import type { NodeCounts } from '../../../statistics/node-counts.ts'
-import type { TurnTime } from '../../../turn-time.ts'
+import type { TurnTime } from '../../../turn.ts'
 
 /** Contents leave memory by the chunk, whatever queue they are of: so it is not counted, but looked up for so many, evenly spread. */
 const SAMPLES_MAX = 64

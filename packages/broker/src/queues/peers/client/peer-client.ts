@@ -41,7 +41,7 @@ import type { MachineOutcome } from '@warren/queue'
 import type { ConfirmParts } from '../../../confirm-parts.ts'
 import { FlowGate } from '../../../flow-gate.ts'
 import type { ConsumeOptions, QueueError } from '../../../queue-operations.ts'
-import { type OutgoingSettles, writeRecord } from '../../wire/outgoing-settles.ts'
+import { type OutgoingSettles, PeerSettles, writeRecord } from '../../wire/outgoing-settles.ts'
 import {
   KIND_CANCEL,
   KIND_CANCELLED,
@@ -57,13 +57,11 @@ import {
   PUBLISH_HEADER_BYTES,
   RANGE_BYTES,
   RANGES_HEADER_BYTES,
-  readCancelReason,
   UID_BYTES,
   writeConsume,
 } from '../../wire/peer-codec.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
 import { AnsweredRequest, GetRequest, PeerRequests, type PendingRequest, REQUEST_TIMEOUT_MS } from './peer-requests.ts'
-import { PeerSettles } from './peer-settles.ts'
 import { type ConsumeDone, type ConsumerPeer, type LocatesReplicated, RemoteConsumer } from './remote-consumer.ts'
 import { RemotePublishes } from './remote-publishes.ts'
 
@@ -71,7 +69,7 @@ import { RemotePublishes } from './remote-publishes.ts'
 const WAITING_BYTES_MAX = 134_217_728
 const LEADER_DOWN: QueueError = { kind: 'ownerDown' }
 
-export interface PeerClientOptions {
+interface PeerClientOptions {
   readonly lane: PeerLane
   readonly clock: Clock
   readonly timers: Timers
@@ -128,10 +126,6 @@ export class PeerClient implements ConsumerPeer {
   }
   get requestCount(): number {
     return this.#requests.size
-  }
-  /** Publishes that the peer has not settled, roughly: settled ones between them count. */
-  get unsettledSpan(): number {
-    return this.#publishes.span
   }
 
   /** Adds a queue to the publish that follows. */
@@ -298,7 +292,7 @@ export class PeerClient implements ConsumerPeer {
         return true
       case KIND_CANCELLED: {
         const id = readU32(buffer, start)
-        this.#consumers.get(id)?.ended(readCancelReason(buffer, start, end))
+        this.#consumers.get(id)?.ended(buffer[start + 4] === 1 ? 'ownerDown' : 'queueDeleted')
         this.#consumers.delete(id)
         return true
       }

@@ -38,7 +38,7 @@ export class AnsweredRequest implements PendingRequest {
   }
 }
 
-/** basic.get: the reply carries the message. Layout behind the uid: see `gotReply` in link-codec.ts. */
+/** basic.get: the reply carries the message. Layout behind the uid: see `gotReply` in peer-codec.ts. */
 export class GetRequest implements PendingRequest {
   readonly #done: (result: Result<GotMessage | undefined, QueueError>) => void
   readonly #taken: ((index: LogIndex) => void) | undefined

@@ -96,10 +96,6 @@ export class RemoteConsumer implements ConsumerHandle {
     this.#messagesMax = options.prefetch === 0 ? UNLIMITED_MESSAGES : options.prefetch
   }
 
-  get stashedCount(): number {
-    return this.#stash.length - this.#stashHead
-  }
-
   /** Hot. The record of a delivery. */
   delivered(record: Buffer, start: number, end: number, isOwned: boolean): void {
     const index = readU64(record, start + 4) as LogIndex

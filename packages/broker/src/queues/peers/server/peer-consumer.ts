@@ -18,7 +18,7 @@ import type { PeerLane } from '../../wire/peer-lane.ts'
 import { isCreditedWhenTaken, WINDOW_BYTES, WINDOW_MESSAGES } from '../client/remote-consumer.ts'
 import type { HeldMessages } from './held-messages.ts'
 
-export interface PeerConsumerOptions {
+interface PeerConsumerOptions {
   readonly record: ConsumeRecord
   readonly lane: PeerLane
   readonly held: HeldMessages

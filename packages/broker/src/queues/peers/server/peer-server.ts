@@ -73,7 +73,7 @@ export interface ServedQueues {
   isYetToCome(uid: QueueUid): boolean
 }
 
-export interface PeerServerOptions {
+interface PeerServerOptions {
   readonly lane: PeerLane
   readonly served: ServedQueues
   readonly publisher: LocalPublisher

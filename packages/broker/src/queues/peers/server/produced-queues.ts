@@ -24,7 +24,7 @@ export interface LedQueues {
   isOver(node: NodeId, incarnation: number): boolean
 }
 
-export interface ProducedQueuesOptions {
+interface ProducedQueuesOptions {
   readonly lane: PeerLane
   readonly served: LedQueues
   readonly publisher: LocalPublisher

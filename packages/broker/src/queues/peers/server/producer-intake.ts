@@ -11,7 +11,7 @@ import type { LocalQueue } from '../../local/local-queue.ts'
 import { PRODUCE_CONFIRMED, PRODUCE_HAD, PRODUCE_LATE, PRODUCE_REDELIVERED } from '../../wire/resend-codec.ts'
 import { PublishParts } from './publish-parts.ts'
 
-export interface ProducerIntakeOptions {
+interface ProducerIntakeOptions {
   readonly queue: LocalQueue
   readonly producer: Producer
   readonly publisher: LocalPublisher
