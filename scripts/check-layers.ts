@@ -18,11 +18,11 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   broker: ['kernel', 'codec', 'model', 'queue', 'storage', 'cluster'],
   shovel: ['kernel', 'codec', 'model'],
   session: ['kernel', 'codec', 'model', 'storage', 'cluster', 'broker'],
-  amqp: ['kernel', 'codec', 'model', 'storage', 'cluster', 'broker', 'session'],
-  operations: ['kernel', 'codec', 'model', 'cluster', 'broker', 'shovel'],
+  amqp: ['kernel', 'codec', 'model', 'session'],
+  operations: ['kernel', 'codec', 'model', 'cluster', 'broker', 'session', 'shovel'],
   console: [],
   migration: ['kernel', 'codec', 'model', 'broker', 'shovel', 'operations', 'platform'],
-  management: ['kernel', 'codec', 'model', 'broker', 'operations', 'migration', 'console'],
+  management: ['kernel', 'codec', 'model', 'broker', 'session', 'amqp', 'operations', 'migration', 'console'],
   rpc: ['node-files', 'kernel', 'cluster', 'broker'],
   ctl: ['node-files', 'config/plugins', 'kernel', 'rpc/client'],
   perf: ['kernel', 'codec'],
@@ -100,7 +100,7 @@ const WITH_NODE_MODULES = new Set([
   'node-files',
 ])
 /** Temporary: packages that still have folder cycles. Remove a package once it has none, and never add one. */
-const WITH_FOLDER_CYCLES = new Set<string>(['amqp', 'control', 'ctl', 'management', 'operations'])
+const WITH_FOLDER_CYCLES = new Set<string>(['control', 'ctl', 'management', 'operations'])
 /** Only the simulator's command line and its tests touch the operating system. */
 const NODE_MODULE_FILES = new Set(['packages/sim/src/main.ts'])
 /** `.arbitrary.ts`: generators of random values for property tests. */

@@ -1,5 +1,2 @@
-export type { AlarmKind, Transport } from '@warren/session'
-export { type BrokerConfig, DEFAULT_BROKER_CONFIG } from '@warren/session'
-export { Broker, type BrokerOptions } from './broker.ts'
-export type { BrokerCounters } from './broker-counters.ts'
-export { Connection } from './connection/connection.ts'
+export { AMQP_0_9_1 } from './connection/connection.ts'
+export { toAmqpError } from './session-errors.ts'

@@ -12,12 +12,13 @@ import {
   type VhostName,
 } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES as featureFlags } from '@warren/model'
+import { Broker } from '@warren/session'
 import { MessageLog } from '@warren/storage'
 import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import { LaneNetwork } from '../../broker/test-support/lane-network.ts'
 import { type NodeMetadata, SharedMetadata } from '../../broker/test-support/shared-metadata.ts'
 import { type BrokerConfig, DEFAULT_BROKER_CONFIG } from '../../session/src/node/broker-config.ts'
-import { Broker } from '../src/broker.ts'
+import { AMQP_0_9_1 } from '../src/index.ts'
 import { TestClient } from './test-client.ts'
 import { TestTransport } from './test-transport.ts'
 
@@ -68,7 +69,7 @@ export class BrokerCluster {
   /** A TCP connection, nothing sent yet. */
   connect(name = 'a', peerHost?: string): TestClient {
     const transport = new TestTransport(this.time, peerHost)
-    const client = new TestClient(this, this.node(name).broker.accept(transport), transport)
+    const client = new TestClient(this, AMQP_0_9_1.accept(transport, this.node(name).broker), transport)
     this.#clients.push(client)
     return client
   }

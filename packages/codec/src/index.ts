@@ -4,6 +4,7 @@ export type { DecodeError } from './bytes/decode-error.ts'
 export { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from './bytes/integers.ts'
 export { type BasicProperties, decodeProperties, encodeProperties } from './content/basic-properties.ts'
 export {
+  type ContentParts,
   contentBitsOffset,
   contentBodyBytes,
   contentBodyOffset,
@@ -24,7 +25,7 @@ export { rewriteContent } from './content/content-rewriter.ts'
 export * from './content/delivery-writer.ts'
 export { FLAG_EXPIRATION, FLAG_HEADERS, FLAG_REPLY_TO, FLAG_USER_ID } from './content/property-flags.ts'
 export { PropertyScan } from './content/property-scan.ts'
-export { AmqpError } from './errors/amqp-error.ts'
+export { AmqpError, replyText } from './errors/amqp-error.ts'
 export { erlangBinary } from './errors/erlang-binary.ts'
 export {
   decodeErrorToAmqp,

@@ -112,7 +112,7 @@ export class FakeApp implements AppControl {
   admit(): ReturnType<AppControl['admit']> {
     return fail({ kind: 'unknownUser', user: '' })
   }
-  connect(): undefined {}
+  readonly servingBroker = undefined
   totals(): ReturnType<AppControl['totals']> {
     throw new Error('not asked by control commands')
   }

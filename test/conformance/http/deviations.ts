@@ -154,11 +154,6 @@ export const DEVIATIONS: readonly Deviation[] = [
       /^(?:GET \/nodes\/nope|GET \/connections\/nope\/channels|GET \/(?:queues|exchanges)\/%2F\/nope\/bindings|POST \/bindings\/.* xx$|POST \/definitions \{"queues":5|DELETE \/connections\/username\/guest as bob|POST .*"count":-1)/,
     at: /./,
   },
-  {
-    why: 'calls that go through AMQP log in there too',
-    request: /^GET \/auth\/attempts/,
-    at: /^body(?:\.length|\[\]\.protocol)$/,
-  },
   { why: 'no more columns than were asked for', request: /columns=node,object_totals/, at: /^body\.object_totals\./ },
   {
     why: 'what a definition leaves out has its usual value',

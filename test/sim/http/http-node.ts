@@ -1,17 +1,16 @@
 /**
- * One start of a node's application as programs meet it over HTTP: the endpoints of the API, their client inside the process, the tokens and the
+ * One start of a node's application as programs meet it over HTTP: the endpoints of the API, their sessions, the tokens and the
  * whole broker are the real ones. What is left out is the HTTP server in front of them, with its logins.
  */
 import { EventEmitter } from 'node:events'
-import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/amqp'
 import { fail, type NodeId, type NodeName, ok, type Timers } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { type AppControl, type PeerQuery, TakenMessages } from '@warren/operations'
+import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/session'
 import type { MirrorNode, QueueParts } from '@warren/sim'
 import type { Call } from '../../../packages/management/src/http/call.ts'
 import { HttpRefusal } from '../../../packages/management/src/http/refusal.ts'
 import { CLIENT_MESSAGE_ROUTES } from '../../../packages/management/src/routes/messages/client-routes.ts'
-import { connectInside } from '../../../packages/server/src/listeners/inner-transport.ts'
 
 export interface Request {
   readonly method: 'POST' | 'DELETE'
@@ -40,7 +39,7 @@ export class HttpNode {
   serving = 0
   readonly #name: NodeName
   readonly #metadata: QueueParts['metadata']
-  readonly #app: Pick<AppControl, 'timers' | 'taken' | 'connect' | 'metadata' | 'askPeer'>
+  readonly #app: Pick<AppControl, 'timers' | 'taken' | 'servingBroker' | 'metadata' | 'askPeer'>
   #isOver = false
 
   constructor({ id, incarnation, process }: MirrorNode, parts: QueueParts) {
@@ -63,7 +62,7 @@ export class HttpNode {
     this.#app = {
       timers,
       taken,
-      connect: (client) => connectInside(this.broker, client, timers),
+      servingBroker: this.broker,
       askPeer: (peer, query, timeoutMs) => this.#askPeer(peer, query, timeoutMs),
       get metadata() {
         return metadata.metadata
@@ -95,7 +94,7 @@ export class HttpNode {
       vhost: '/',
       request: { socket, method },
       query: new URLSearchParams(),
-      visitor: { user: { name: user, tags: [] }, password: undefined, peerHost: '127.0.0.1' },
+      visitor: { user: { name: user, tags: [] }, peerHost: '127.0.0.1' },
       raw: Buffer.from(JSON.stringify(body)),
     } as unknown as Call // All that these endpoints ask of it.
     const respond = async (): Promise<Response> => {

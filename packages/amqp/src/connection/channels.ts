@@ -1,32 +1,48 @@
-/** The channels of one connection by number. */
-import type { LimitSlot } from '@warren/broker'
-import { AmqpError, ReplyCode } from '@warren/codec'
-import type { BrokerContext } from '../broker-context.ts'
-import type { Channel } from '../channel/channel.ts'
-import { releaseConsumers } from '../channel/delivering/release-consumers.ts'
-import { nodeChannelLimitReached } from '../errors/limit-errors.ts'
-import type { Handshake } from './handshake/handshake.ts'
+/** The channels of an open connection by number. */
+import {
+  AmqpError,
+  CHANNEL_OPEN,
+  expectedChannelOpen,
+  expectedMethodFrame,
+  FRAME_METHOD,
+  type FrameScanner,
+  type Method,
+  ReplyCode,
+  readMethodId,
+  undecodableMethod,
+} from '@warren/codec'
+import type { Timer } from '@warren/kernel'
+import { type Broker, type ClientConnection, type Outbox, type Session, whenAll } from '@warren/session'
+import { Channel, type ChannelHost } from '../channel/channel.ts'
 
-type ChannelDependencies = Pick<
-  BrokerContext,
-  'config' | 'counters' | 'connectionLimiter' | 'events' | 'metadata' | 'nodeId'
->
+export type ChannelsOptions = Omit<ChannelHost, 'receive' | 'remove'> & { readonly channelMax: number }
 
-export class Channels {
+export class Channels implements ChannelHost {
+  readonly services: Broker['services']
+  readonly client: ClientConnection
+  readonly session: Session
+  readonly outbox: Outbox
+  readonly frameBytesMax: number
+  readonly takesConsumerCancel: boolean
+  readonly write: (channelNumber: number, method: Method) => void
+  readonly raise: (error: unknown, channelNumber: number) => void
+  readonly #channelMax: number
   readonly #byNumber = new Map<number, Channel>()
-  readonly #stays = new Map<number, LimitSlot>()
-  readonly #broker: ChannelDependencies
-  readonly #handshake: Pick<Handshake, 'tuning' | 'user'>
-  /** The one of the last frame: most frames follow one of the same channel. */
+  /** The channel of the previous frame, which most frames share. */
   #last: Channel | undefined = undefined
+  /** The deadline of `finish`. */
+  #finishing: Timer | undefined = undefined
 
-  constructor(broker: ChannelDependencies, handshake: Pick<Handshake, 'tuning' | 'user'>) {
-    this.#broker = broker
-    this.#handshake = handshake
-  }
-
-  get count(): number {
-    return this.#byNumber.size
+  constructor(options: ChannelsOptions) {
+    this.services = options.services
+    this.client = options.client
+    this.session = options.session
+    this.outbox = options.outbox
+    this.frameBytesMax = options.frameBytesMax
+    this.takesConsumerCancel = options.takesConsumerCancel
+    this.write = options.write
+    this.raise = options.raise
+    this.#channelMax = options.channelMax
   }
 
   get(number: number): Channel | undefined {
@@ -37,60 +53,61 @@ export class Channels {
     return channel
   }
 
-  /** Only the count is limited, not the number itself (RabbitMQ). */
-  checkLimit(): void {
-    const { channelMax } = this.#handshake.tuning
-    if (channelMax > 0 && this.#byNumber.size >= channelMax) {
-      throw new AmqpError(
-        ReplyCode.notAllowed,
-        `number of channels opened (${this.#byNumber.size}) has reached the negotiated channel_max (${channelMax})`,
-      )
-    }
-    const { config, counters, metadata, nodeId } = this.#broker
-    const { channelsPerNodeMax: max } = config
-    if (max === undefined || counters.channelsOpened - counters.channelsClosed < max) return
-    throw nodeChannelLimitReached(metadata.metadata.member(nodeId)?.name ?? nodeId, max)
-  }
-
-  /** One more, which counts for the user. */
-  arrive(): LimitSlot {
-    return this.#broker.connectionLimiter.arrive([{ what: 'channels', kind: 'user', name: this.#handshake.user }])
-  }
-
-  add(channel: Channel, stay: LimitSlot): void {
-    this.#byNumber.set(channel.number, channel)
-    this.#stays.set(channel.number, stay)
-    this.#broker.counters.channelsOpened += 1
-    this.#broker.events.channel('created', channel)
+  /** Takes a frame for a channel other than 0. Throws the error that ends the channel or the connection. */
+  receive(scanner: FrameScanner): void {
+    const channel = this.get(scanner.channel)
+    if (channel === undefined) this.#open(scanner)
+    else channel.receive(scanner)
   }
 
   remove(number: number): void {
-    const channel = this.#byNumber.get(number)
-    if (channel !== undefined) this.#closed(channel)
     this.#byNumber.delete(number)
-    this.#stays.get(number)?.leave()
-    this.#stays.delete(number)
     if (this.#last?.number === number) this.#last = undefined
   }
 
-  all(): IterableIterator<Channel> {
-    return this.#byNumber.values()
+  outputDrained(): void {
+    for (const channel of this.#byNumber.values()) channel.outputDrained()
   }
 
-  /** Ends all of them; `done` is called when their queues know. */
-  terminate(done: () => void): void {
-    const channels = Array.from(this.#byNumber.values())
-    for (const channel of channels) this.#closed(channel)
-    for (const stay of this.#stays.values()) stay.leave()
+  /** Lets the channels carry out what they have received, within the close timeout. No `done` follows `terminate`. */
+  finish(done: () => void): void {
+    const { timers, config } = this.services
+    const finished = (): void => {
+      if (this.#finishing === undefined) return
+      this.#finishing.cancel()
+      this.#finishing = undefined
+      done()
+    }
+    this.#finishing = timers.after(config.closeTimeoutMs, finished)
+    whenAll(Array.from(this.#byNumber.values()), (channel, idle) => channel.whenIdle(idle), finished)
+  }
+
+  /** The connection ends. The caller closes the session, which aborts its channels together. */
+  terminate(): void {
+    this.#finishing?.cancel()
+    this.#finishing = undefined
+    for (const channel of this.#byNumber.values()) channel.terminate()
     this.#byNumber.clear()
-    this.#stays.clear()
     this.#last = undefined
-    for (const channel of channels) channel.terminate()
-    releaseConsumers(channels, done)
   }
 
-  #closed(channel: Channel): void {
-    this.#broker.counters.channelClosed(channel)
-    this.#broker.events.channel('closed', channel)
+  #open(scanner: FrameScanner): void {
+    const { buffer, payloadStart, payloadEnd, channel: number } = scanner
+    const id = scanner.type === FRAME_METHOD ? readMethodId(buffer, payloadStart, payloadEnd) : 0
+    if (scanner.type === FRAME_METHOD && id === 0) {
+      throw undecodableMethod({ kind: 'truncated' }, buffer, payloadStart, payloadEnd)
+    }
+    // As in RabbitMQ, channel_max limits the count and not the channel number.
+    const { size } = this.#byNumber
+    if (this.#channelMax > 0 && size >= this.#channelMax) {
+      const text = `number of channels opened (${size}) has reached the negotiated channel_max (${this.#channelMax})`
+      throw new AmqpError(ReplyCode.notAllowed, text)
+    }
+    if (scanner.type !== FRAME_METHOD) throw expectedMethodFrame()
+    if (id !== CHANNEL_OPEN) throw expectedChannelOpen().withMethod(id >>> 16, id & 0xffff)
+    this.session.admitChannel((create) => {
+      this.#byNumber.set(number, new Channel(this, number, create))
+      this.write(number, { kind: 'channel.open-ok' })
+    })
   }
 }

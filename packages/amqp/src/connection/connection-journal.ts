@@ -1,10 +1,10 @@
 /** The log's lines about one connection, each with the names that an operator searches for. */
 import type { Log } from '@warren/kernel'
-import { foreignProtocol } from './handshake/foreign-protocol.ts'
-import type { Handshake } from './handshake/handshake.ts'
+import type { ClientConnection } from '@warren/session'
+import { foreignProtocol } from './foreign-protocol.ts'
 
 export interface ConnectionEnd {
-  /** The client said no farewell. */
+  /** The client did not send connection.close. */
   readonly wasRunning: boolean
   /** It has sent at least one octet. */
   readonly hasSpoken: boolean
@@ -16,12 +16,12 @@ export interface ConnectionEnd {
 export class ConnectionJournal {
   readonly #log: Log
   readonly #connection: string
-  readonly #handshake: Handshake
+  readonly #client: ClientConnection
 
-  constructor(log: Log, connection: string, handshake: Handshake) {
+  constructor(log: Log, client: ClientConnection) {
     this.#log = log
-    this.#connection = connection
-    this.#handshake = handshake
+    this.#connection = client.name
+    this.#client = client
   }
 
   foreignProtocol(bytes: Buffer): void {
@@ -40,8 +40,8 @@ export class ConnectionJournal {
     this.#log.info('connection opened', this.#names())
   }
 
-  missedHeartbeats(): void {
-    const timeout = `${this.#handshake.tuning.heartbeatSeconds}s`
+  missedHeartbeats(heartbeatSeconds: number): void {
+    const timeout = `${heartbeatSeconds}s`
     this.#log.error('missed heartbeats from client', { connection: this.#connection, timeout })
   }
 
@@ -49,7 +49,7 @@ export class ConnectionJournal {
     this.#log.error('connection error', { ...this.#names(), reason })
   }
 
-  /** By a fault of this program. */
+  /** An unexpected exception. */
   crashed(error: unknown): void {
     this.#log.error('connection crashed', { connection: this.#connection, error })
   }
@@ -63,7 +63,7 @@ export class ConnectionJournal {
   }
 
   #names(): { readonly connection: string; readonly user: string; readonly vhost: string } {
-    const { user, vhost } = this.#handshake
+    const { user, vhost } = this.#client.facts()
     return { connection: this.#connection, user, vhost }
   }
 }

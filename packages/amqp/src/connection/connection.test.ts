@@ -10,6 +10,7 @@ import {
   startOk,
 } from '../../test-support/test-client.ts'
 import { TestTransport } from '../../test-support/test-transport.ts'
+import { AMQP_0_9_1 } from './connection.ts'
 
 test('a client logs in, opens and closes', async () => {
   const cluster = await BrokerCluster.open()
@@ -63,7 +64,7 @@ test('a stopping broker does not wait for clients that have taken their leave', 
 test('connections without a socket have names of their own, by which they can be told and closed', async () => {
   const cluster = await BrokerCluster.open()
   const { broker } = cluster.node()
-  const names = [1, 2].map(() => broker.accept(new TestTransport(cluster.time, '127.0.0.1', 0)).name)
+  const names = [1, 2].map(() => AMQP_0_9_1.accept(new TestTransport(cluster.time, '127.0.0.1', 0), broker).name)
   expect(new Set(names).size).toBe(2)
   for (const name of names) expect(name).toMatch(/^<[^ ]+\.\d+\.\d+\.0>$/)
 })

@@ -8,9 +8,9 @@
  * N4 While the broker itself holds reading, a silent client is not taken for dead.
  * N5 After close-ok the socket is the client's to close: what it has on its way then meets no reset. That wait is bounded as well.
  */
-import type { ConnectionFacts, TransportFacts } from '@warren/broker'
 import {
   AmqpError,
+  CONNECTION_OPEN,
   decodeMethod,
   encodeMethodFrame,
   FRAME_HEARTBEAT,
@@ -27,193 +27,206 @@ import {
   unexpectedFrame,
 } from '@warren/codec'
 import { InvariantError } from '@warren/kernel'
-import type { Transport } from '@warren/session'
-import { Liveness, Outbox, Reading } from '@warren/session'
-import type { BrokerContext } from '../broker-context.ts'
-import { type ConnectionStage, connectionFacts } from './connection-facts.ts'
+import {
+  type Broker,
+  type ClientConnection,
+  type ConnectionSink,
+  Liveness,
+  type Outbox,
+  type Protocol,
+  type ProtocolConnection,
+  type ProtocolFacts,
+  type Session,
+  type SessionError,
+  type Transport,
+} from '@warren/session'
+import { toAmqpError } from '../session-errors.ts'
+import { Channels } from './channels.ts'
 import { ConnectionJournal } from './connection-journal.ts'
 import { FrameIntake } from './frame-intake.ts'
-import { Handshake, type HandshakeHost } from './handshake/handshake.ts'
-import type { Tuning } from './handshake/tuning.ts'
-import { OpenConnection } from './open-connection.ts'
+import { Handshake, type HandshakeHost } from './handshake.ts'
+import type { Tuning } from './tuning.ts'
 
 /** After a frame that cannot be read the client's close-ok cannot either: RabbitMQ drops the socket about then. */
 const UNREADABLE_CLOSE_MS = 3_000
 
-export class Connection implements HandshakeHost {
-  readonly serial: number
-  readonly name: string
-  readonly peerHost: string
-  readonly #broker: BrokerContext
+export const AMQP_0_9_1 = {
+  name: 'amqp',
+  metricsLabel: 'amqp091',
+  title: 'AMQP 0-9-1',
+  accept: (transport: Transport, broker: Broker): Connection => new Connection(broker, transport),
+} satisfies Protocol
+
+/** `finishing`: the client has closed, and the channels still carry out what they received before. */
+type ConnectionState = 'header' | 'handshake' | 'running' | 'finishing' | 'closing' | 'closed'
+
+export class Connection implements ProtocolConnection, ConnectionSink, HandshakeHost {
+  readonly output: Outbox
+  readonly #services: Broker['services']
   readonly #transport: Transport
-  readonly #outbox: Outbox
-  readonly #reading: Reading
+  readonly #client: ClientConnection
   readonly #liveness: Liveness
   readonly #intake: FrameIntake
   readonly #handshake: Handshake
-  readonly #gone: (connection: Connection) => void
-  readonly #connectedAtMs: number
   readonly #journal: ConnectionJournal
-  #state: ConnectionStage = 'header'
+  #state: ConnectionState = 'header'
   #isTransportClosed = false
   /** From connection.open-ok on. */
-  #session: OpenConnection | undefined = undefined
+  #channels: Channels | undefined = undefined
 
-  /** `gone` is called once, when the transport has closed and what was received is carried out. */
-  constructor(broker: BrokerContext, transport: Transport, gone: (connection: Connection) => void) {
-    this.#broker = broker
+  constructor(broker: Broker, transport: Transport) {
+    const { clock, config, log } = broker.services
+    this.#services = broker.services
     this.#transport = transport
-    this.#gone = gone
-    this.serial = broker.nextSerial()
-    this.name = nameOf(transport.facts, broker, this.serial)
-    this.peerHost = transport.facts.peerHost
-    this.#outbox = new Outbox(transport, broker.turn, broker.outboxPool, () => this.#session?.drained())
-    this.#reading = new Reading(transport)
-    this.#liveness = new Liveness(broker.clock.nowMs(), broker.config.handshakeTimeoutMs)
-    this.#handshake = new Handshake(broker, this, transport)
-    this.#journal = new ConnectionJournal(broker.log, this.name, this.#handshake)
+    this.output = broker.createOutbox(transport, () => this.#channels?.outputDrained())
+    this.#client = broker.connect(AMQP_0_9_1, transport, this)
+    this.#liveness = new Liveness(clock.nowMs(), config.handshakeTimeoutMs)
+    this.#handshake = new Handshake(broker, this.#client, this)
+    this.#journal = new ConnectionJournal(log, this.#client)
     this.#intake = new FrameIntake({
-      loginFrameBytesMax: broker.config.initialFrameMax,
-      frameBytesMax: Math.max(broker.config.initialFrameMax, broker.config.frameMax),
+      loginFrameBytesMax: config.initialFrameMax,
+      frameBytesMax: Math.max(config.initialFrameMax, config.frameMax),
       greeted: (outcome, bytes) => this.#greeted(outcome, bytes),
       dispatch: (scanner) => this.#dispatch(scanner),
     })
-    this.#connectedAtMs = broker.clock.wallMs()
   }
 
-  /** Undefined before connection.open-ok. */
-  get session(): OpenConnection | undefined {
-    return this.#session
+  get name(): string {
+    return this.#client.name
   }
 
-  /** Bytes from the transport: `chunk` from 0 to `length`, not kept beyond the call. */
   receive(chunk: Buffer, length: number): void {
     if (this.#state === 'closed') return
     this.#intake.receive(chunk, length)
     const { error } = this.#intake
     if (error !== undefined) this.#raise(error.amqpError, 0)
-    this.#broker.turn.handled(length)
+    this.#client.inputHandled(length)
   }
 
-  /** The transport has closed, whoever did it. Exactly once. */
   transportClosed(error?: Error): void {
     this.#journal.ended({
       wasRunning: this.#state === 'running',
       hasSpoken: this.#intake.receivedBytes > 0,
-      wasOpen: this.#session !== undefined,
+      wasOpen: this.#channels !== undefined,
       error,
     })
     this.#isTransportClosed = true
     this.#liveness.setHeartbeat(0)
     this.#liveness.setDeadline(undefined)
-    this.#outbox.close()
-    this.#reading.releaseAll()
+    this.output.close()
+    this.#client.reading.releaseAll()
     if (this.#state === 'finishing') return
-    if (this.#state === 'running' && this.#session?.isBlocked !== true) this.#finish()
+    if (this.#state === 'running' && this.#channels?.session.isBlocked !== true) this.#finish()
     else this.#leave()
   }
 
   /** Ends the connection with 320 `CONNECTION_FORCED - <reason>`. */
   forceClose(reason: string): void {
-    if (this.#session === undefined) this.#transport.destroy()
+    if (this.#channels === undefined) this.#transport.destroy()
     else if (this.#state === 'closed') this.#transport.end()
     else this.#raise(new AmqpError(ReplyCode.connectionForced, reason), 0)
   }
 
-  /** Gives up what is still to be sent or awaited. */
-  destroy(): void {
-    this.#transport.destroy()
-  }
-
-  /** Called regularly for all connections of the node. Whether it has closed a client that was too slow. */
   tick(nowMs: number, stallMs: number): boolean {
     const outcome = this.#liveness.check({
       nowMs,
       stallMs,
       hasReceived: this.#intake.hasReceived,
-      hasSent: this.#outbox.hasSent,
-      isReadingHeld: this.#reading.isHeld,
+      hasSent: this.output.hasSent,
+      isReadingHeld: this.#client.reading.isHeld,
     })
     this.#intake.hasReceived = false
-    this.#outbox.hasSent = false
+    this.output.hasSent = false
     if (outcome === 'nothing') return false
     if (outcome === 'heartbeatDue') {
-      this.#outbox.append(HEARTBEAT_FRAME)
+      this.output.append(HEARTBEAT_FRAME)
       return false
     }
-    if (outcome === 'peerDead') this.#journal.missedHeartbeats()
+    if (outcome === 'peerDead') this.#journal.missedHeartbeats(this.#handshake.tuning.heartbeatSeconds)
     else if (this.#state === 'header' || this.#state === 'handshake') this.#journal.handshakeTimedOut()
     this.#transport.destroy()
     return true
   }
 
-  facts(): ConnectionFacts {
-    return connectionFacts({
-      serial: this.serial,
-      name: this.name,
-      stage: this.#state,
-      connectedAtMs: this.#connectedAtMs,
-      handshake: this.#handshake,
-      session: this.#session,
-      intake: this.#intake,
-      outbox: this.#outbox,
-      transport: this.#transport.facts,
-      isInFlow: this.#reading.isInFlow,
-      alarms: this.#broker.alarms,
-    })
+  facts(): ProtocolFacts {
+    const { output } = this
+    const { state, tuning, clientProperties } = this.#handshake
+    const own = this.#state
+    return {
+      state: own === 'header' || own === 'handshake' ? state : own === 'finishing' ? 'closing' : own,
+      ...tuning,
+      clientProperties,
+      receivedBytes: this.#intake.receivedBytes,
+      receivedCount: this.#intake.receivedChunks,
+      sentBytes: output.sentBytes,
+      sentCount: output.sentPackets,
+      sendPending: output.inFlightBytes + output.offset,
+    }
   }
 
-  reply(method: Method): void {
-    const { writer } = this.#broker
-    writer.reset()
-    encodeMethodFrame(method, 0, writer)
-    this.#outbox.append(writer.view())
-  }
-
-  pause(until: (resume: () => void) => void, action: () => void): void {
-    this.#intake.hold()
-    this.#reading.hold()
-    until(() => {
-      this.#reading.release()
-      if (this.#state !== 'handshake' && this.#state !== 'running') return
-      try {
-        action()
-      } catch (error) {
-        this.#raise(error, 0)
+  refused(error: SessionError): void {
+    if (error.kind === 'loginRefused') {
+      if (error.isSilent || !this.#handshake.isCapable('authentication_failure_close')) {
+        this.#refuseSilently(error.reason)
+        return
       }
-      this.#intake.resume()
-    })
+      this.#services.log.error(error.reason, { peer: this.#transport.facts.peerHost })
+    }
+    const methodId = this.#handshake.state === 'opening' ? CONNECTION_OPEN : 0
+    this.#raise(
+      error.kind === 'internal' ? error.cause : toAmqpError(error).withMethod(methodId >>> 16, methodId & 0xffff),
+      0,
+    )
+  }
+
+  holdInput(): void {
+    this.#intake.hold()
+  }
+
+  resumeInput(): void {
+    this.#intake.resume()
+  }
+
+  blocked(reason: string | undefined): void {
+    if (!this.#handshake.isCapable('connection.blocked')) return
+    this.write(0, reason === undefined ? { kind: 'connection.unblocked' } : { kind: 'connection.blocked', reason })
+  }
+
+  write(channelNumber: number, method: Method): void {
+    const { writer } = this.#services
+    writer.reset()
+    encodeMethodFrame(method, channelNumber, writer)
+    this.output.append(writer.view())
   }
 
   tuned(tuning: Tuning): void {
-    this.#intake.frameBytesMax = tuning.frameMax === 0 ? this.#broker.config.messageBytesMax : tuning.frameMax
+    this.#intake.frameBytesMax = tuning.frameMax === 0 ? this.#services.config.messageBytesMax : tuning.frameMax
     this.#liveness.setHeartbeat(tuning.heartbeatSeconds)
   }
 
-  opened(): void {
+  opened(session: Session): void {
     this.#state = 'running'
-    this.#transport.loggedIn?.()
     this.#liveness.setDeadline(undefined)
-    this.#session = new OpenConnection({
-      broker: this.#broker,
-      serial: this.serial,
-      name: this.name,
-      ownerId: `${this.#broker.nodeId}:${this.#broker.incarnation}:${this.serial}`,
-      handshake: this.#handshake,
+    this.#channels = new Channels({
+      services: this.#services,
+      client: this.#client,
+      session,
+      outbox: this.output,
       frameBytesMax: this.#intake.frameBytesMax,
-      outbox: this.#outbox,
-      reading: this.#reading,
-      intake: this.#intake,
+      channelMax: this.#handshake.tuning.channelMax,
+      takesConsumerCancel: this.#handshake.isCapable('consumer_cancel_notify'),
+      write: (channelNumber, method) => this.write(channelNumber, method),
       raise: (error, channelNumber) => this.#raise(error, channelNumber),
     })
     this.#journal.opened()
-    this.#broker.events.connection('created', this)
   }
 
-  refuseSilently(reason: string): void {
+  /** Closes after a delay and without a response, which slows down password guessing. */
+  #refuseSilently(reason: string): void {
+    this.#client.close()
     this.#journal.handshakeFailed(reason)
     this.#state = 'closed'
-    this.#liveness.setDeadline(this.#broker.clock.nowMs() + this.#broker.config.silentCloseDelayMs)
+    this.#liveness.setDeadline(this.#services.clock.nowMs() + this.#services.config.silentCloseDelayMs)
   }
 
   #greeted(outcome: ProtocolHeaderOutcome, bytes: Buffer): void {
@@ -223,7 +236,7 @@ export class Connection implements HandshakeHost {
     } else {
       this.#journal.foreignProtocol(bytes)
       // The version this server speaks, as the protocol asks for (AMQP 0-9-1 §2.2.4).
-      this.#outbox.append(PROTOCOL_HEADER)
+      this.output.append(PROTOCOL_HEADER)
       this.#end()
     }
   }
@@ -232,7 +245,7 @@ export class Connection implements HandshakeHost {
     if (scanner.type === FRAME_HEARTBEAT) return
     const number = scanner.channel
     try {
-      if (number !== 0 && this.#state === 'running') this.#session?.receive(scanner)
+      if (number !== 0 && this.#state === 'running') this.#channels?.receive(scanner)
       else if (this.#state === 'running' || this.#state === 'handshake') this.#connectionFrame(scanner)
       else if (this.#state === 'closing' && number === 0) this.#frameWhileClosing(scanner)
     } catch (error) {
@@ -256,7 +269,9 @@ export class Connection implements HandshakeHost {
         this.#closeForClient()
         return
       case 'connection.update-secret':
-        this.#handshake.renewSecret(method.newSecret)
+        this.#client.renewSecret(Buffer.from(method.newSecret).toString(), () =>
+          this.write(0, { kind: 'connection.update-secret-ok' }),
+        )
         return
       default:
         throw unexpectedConnectionMethod('running').withMethod(id >>> 16, id & 0xffff)
@@ -268,28 +283,28 @@ export class Connection implements HandshakeHost {
     const decoded = decodeMethod(scanner.buffer, scanner.payloadStart, scanner.payloadEnd)
     if (!decoded.ok) return
     const { kind } = decoded.value
-    if (kind === 'connection.close') this.#sayGoodbye()
+    if (kind === 'connection.close') this.#confirmClose()
     else if (kind === 'connection.close-ok') this.#end()
   }
 
   /** The client leaves: its exclusive queues and auto-delete queues are gone before it is told so (RabbitMQ). */
   #closeForClient(): void {
-    this.#beginClosing(this.#broker.config.closeTimeoutMs)
+    this.#beginClosing(this.#services.config.closeTimeoutMs)
     this.#finish()
   }
 
   /** N5 */
-  #sayGoodbye(): void {
-    this.reply({ kind: 'connection.close-ok' })
+  #confirmClose(): void {
+    this.write(0, { kind: 'connection.close-ok' })
     this.#state = 'closed'
-    this.#liveness.setDeadline(this.#broker.clock.nowMs() + this.#closeWaitMs)
+    this.#liveness.setDeadline(this.#services.clock.nowMs() + this.#closeWaitMs)
   }
 
   #finish(): void {
     this.#state = 'finishing'
-    this.#session?.finish(() => {
+    this.#channels?.finish(() => {
       if (this.#isTransportClosed) this.#leave()
-      else this.#session?.end(() => this.#closed())
+      else this.#closeSession(() => this.#closed())
     })
   }
 
@@ -299,15 +314,19 @@ export class Connection implements HandshakeHost {
       this.#leave()
       return
     }
-    this.#sayGoodbye()
+    this.#confirmClose()
   }
 
   /** The transport has closed, and nothing is left to do. */
   #leave(): void {
     this.#state = 'closed'
-    this.#handshake.leave()
-    this.#session?.end(() => {})
-    this.#gone(this)
+    this.#channels?.terminate()
+    this.#client.release()
+  }
+
+  #closeSession(done?: () => void): void {
+    this.#channels?.terminate()
+    this.#client.close(done)
   }
 
   #raise(error: unknown, channelNumber: number): void {
@@ -318,7 +337,7 @@ export class Connection implements HandshakeHost {
       this.#fail(new AmqpError(ReplyCode.internalError))
       return
     }
-    const channel = channelNumber === 0 ? undefined : this.#session?.channels.get(channelNumber)
+    const channel = channelNumber === 0 ? undefined : this.#channels?.get(channelNumber)
     if (channel === undefined) this.#fail(error.asConnectionError())
     else if (error.scope === 'channel') channel.fail(error)
     else this.#fail(channel.blame(error))
@@ -330,7 +349,7 @@ export class Connection implements HandshakeHost {
     const { state } = this.#handshake
     const isTold = code === ReplyCode.accessRefused || code === ReplyCode.notAllowed
     if ((state === 'starting' || state === 'tuning') && !isTold) {
-      this.refuseSilently(text)
+      this.#refuseSilently(text)
       return
     }
     this.#journal.failed(text)
@@ -339,14 +358,14 @@ export class Connection implements HandshakeHost {
       this.#leave()
       return
     }
-    this.#session?.end(() => {})
-    this.reply({ kind: 'connection.close', replyCode: code, replyText: text, classId, methodId })
+    this.#closeSession()
+    this.write(0, { kind: 'connection.close', replyCode: code, replyText: text, classId, methodId })
     this.#intake.free()
   }
 
   /** How long a client may take for its part of a close (RabbitMQ). */
   get #closeWaitMs(): number {
-    const { closeTimeoutMs } = this.#broker.config
+    const { closeTimeoutMs } = this.#services.config
     const { heartbeatSeconds } = this.#handshake.tuning
     return heartbeatSeconds === 0 ? closeTimeoutMs : Math.min(heartbeatSeconds * 1000, closeTimeoutMs)
   }
@@ -354,23 +373,16 @@ export class Connection implements HandshakeHost {
   #beginClosing(waitMs: number): void {
     this.#state = 'closing'
     this.#liveness.setHeartbeat(0)
-    this.#liveness.setDeadline(this.#broker.clock.nowMs() + waitMs)
-    this.#reading.releaseAll()
+    this.#liveness.setDeadline(this.#services.clock.nowMs() + waitMs)
+    this.#client.reading.releaseAll()
   }
 
-  /** Sends what is written, then closes; the deadline sees to it that this ends. */
+  /** Sends what is written, then closes; the deadline bounds the wait. */
   #end(): void {
     this.#state = 'closed'
     this.#liveness.setHeartbeat(0)
-    this.#liveness.setDeadline(this.#broker.clock.nowMs() + this.#broker.config.closeTimeoutMs)
-    this.#outbox.flush()
+    this.#liveness.setDeadline(this.#services.clock.nowMs() + this.#services.config.closeTimeoutMs)
+    this.output.flush()
     this.#transport.end()
   }
-}
-
-/** One without a socket is named after its node and number, as RabbitMQ does with direct connections: no other has that. */
-function nameOf({ peerHost, peerPort, host, port }: TransportFacts, broker: BrokerContext, serial: number): string {
-  if (peerPort > 0) return `${peerHost}:${peerPort} -> ${host}:${port}`
-  const { nodeId, incarnation, metadata } = broker
-  return `<${metadata.metadata.member(nodeId)?.name ?? nodeId}.${incarnation}.${serial}.0>`
 }

@@ -1,6 +1,6 @@
 /** That somebody has logged in, or tried to: for whoever keeps a record of it. */
 export interface LoginFact {
-  readonly protocol: 'amqp' | 'http'
+  readonly protocol: string
   readonly user: string
   /** Its address, with the port if that is known. */
   readonly peer: string

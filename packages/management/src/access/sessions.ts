@@ -95,7 +95,7 @@ export class Sessions {
     demandConsole(request)
     const peerHost = request.socket.remoteAddress ?? ''
     const admitted = app.admit(user.name, peerHost)
-    return admitted.ok ? { user: admitted.value, password: undefined, peerHost } : undefined
+    return admitted.ok ? { user: admitted.value, peerHost } : undefined
   }
 
   /** Returns the `set-cookie` header if the request's token was refreshed. */

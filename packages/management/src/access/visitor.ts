@@ -8,8 +8,6 @@ import { HttpRefusal, notAuthorised } from '../http/refusal.ts'
 
 export interface Visitor {
   readonly user: Principal
-  /** Undefined for a console session. */
-  readonly password: string | undefined
   readonly peerHost: string
 }
 
@@ -43,7 +41,7 @@ export async function visitorOf(
   if (login.ok) {
     const user = login.value
     if (user.rights !== undefined) await lookUpVhosts(app, user, user.rights)
-    return { user, password: credentials.password, peerHost }
+    return { user, peerHost }
   }
   if (login.error.kind === 'loopbackOnly') throw notAuthorised('User can only log in via localhost')
   throw new HttpRefusal(401, { error: 'not_authorized', reason: 'Login failed' }, CHALLENGE)

@@ -4,7 +4,6 @@ import type { ExchangeName, QueueName } from '@warren/kernel'
 import type { BindingRecord, ExchangeRecord, Json } from '@warren/model'
 import { EXCHANGE_COLUMNS, gatherRows } from '@warren/operations'
 import { z } from 'zod'
-import { asUser } from '../amqp/as-user.ts'
 import { bindingJson, defaultBindingJson, isKeyOf, propertiesKey, quoted, quotedKey } from '../answers/binding-json.ts'
 import { isWanted, selected, withColumns } from '../answers/selection.ts'
 import { type Answer, CREATED, DONE, json, list } from '../http/answer.ts'
@@ -20,6 +19,7 @@ import {
 } from '../http/endpoint.ts'
 import { notFound } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
+import { requestAsUser } from '../messaging/as-user.ts'
 import { exchangeName, exchangeOf, vhostsOf } from './queue-lookup.ts'
 import { flag, tableOf } from './queue-routes.ts'
 
@@ -133,26 +133,22 @@ async function showExchange(call: Call): Promise<Answer> {
 async function declareExchange(call: Call, body: JsonObject): Promise<Answer> {
   const name = exchangeName(parameter(call, 'name'))
   const exists = call.app.metadata.exchange(call.vhost, name) !== undefined
-  await asUser(call, (session) =>
-    session.call({
-      kind: 'exchange.declare',
-      exchange: name,
-      passive: false,
-      noWait: false,
-      arguments: tableOf(body),
-      durable: flag(body, 'durable'),
-      autoDelete: flag(body, 'auto_delete'),
-      internal: flag(body, 'internal'),
-      type: textOf(body['type'] ?? 'direct', 'type'),
-    }),
-  )
+  const spec = {
+    exchange: name,
+    arguments: tableOf(body),
+    durable: flag(body, 'durable'),
+    autoDelete: flag(body, 'auto_delete'),
+    internal: flag(body, 'internal'),
+    type: textOf(body['type'] ?? 'direct', 'type'),
+  }
+  await requestAsUser(call, spec, (channel, done) => channel.declareExchange(spec, done))
   return exists ? DONE : CREATED
 }
 
 async function deleteExchange(call: Call): Promise<Answer> {
   const { name } = exchangeOf(call)
   const ifUnused = call.query.get('if-unused') === 'true'
-  await asUser(call, (session) => session.call({ kind: 'exchange.delete', exchange: name, ifUnused, noWait: false }))
+  await requestAsUser(call, {}, (channel, done) => channel.deleteExchange({ exchange: name, ifUnused }, done))
   return DONE
 }
 
@@ -227,14 +223,9 @@ async function bind(call: Call, body: JsonObject): Promise<Answer> {
   const destination = parameter(call, 'destination')
   const routingKey = textOf(body['routing_key'], 'routing_key')
   const table = tableOf(body)
-  const rest = { routingKey, noWait: false, arguments: table }
-  await asUser(call, (session) =>
-    session.call(
-      kind === 'queue'
-        ? { kind: 'queue.bind', queue: destination, exchange: source, ...rest }
-        : { kind: 'exchange.bind', destination, source, ...rest },
-    ),
-  )
+  const names = kind === 'queue' ? { queue: destination, exchange: source } : { destination, source }
+  const binding = { source, destination: { kind, name: destination }, routingKey, arguments: table }
+  await requestAsUser(call, { ...names, routingKey }, (channel, done) => channel.changeBinding('bind', binding, done))
   const key = propertiesKey({ routingKey: routingKey as BindingRecord['routingKey'], arguments: table }) // Bound with it.
   return { kind: 'empty', status: 201, headers: { location: `${quoted(destination)}/${quotedKey(key)}` } }
 }
@@ -255,20 +246,7 @@ function showBinding(call: Call): Answer {
 }
 
 async function unbind(call: Call): Promise<Answer> {
-  const { source, destination, routingKey, arguments: table } = bindingOf(call)
-  await asUser(call, (session) =>
-    session.call(
-      destination.kind === 'queue'
-        ? { kind: 'queue.unbind', queue: destination.name, exchange: source, routingKey, arguments: table }
-        : {
-            kind: 'exchange.unbind',
-            destination: destination.name,
-            source,
-            routingKey,
-            noWait: false,
-            arguments: table,
-          },
-    ),
-  )
+  const binding = bindingOf(call)
+  await requestAsUser(call, {}, (channel, done) => channel.changeBinding('unbind', binding, done))
   return DONE
 }

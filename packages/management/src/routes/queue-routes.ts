@@ -15,7 +15,6 @@ import {
   queueOwner,
 } from '@warren/operations'
 import { z } from 'zod'
-import { asUser } from '../amqp/as-user.ts'
 import { bindingJson, defaultBindingJson } from '../answers/binding-json.ts'
 import { queueConsumerJson } from '../answers/live-json.ts'
 import { readTable } from '../answers/properties-json.ts'
@@ -46,6 +45,7 @@ import {
 import { demandPermissions } from '../http/permissions.ts'
 import { badRequest, unavailable } from '../http/refusal.ts'
 import { isObject, type JsonObject, textOf } from '../http/request-body.ts'
+import { requestAsUser } from '../messaging/as-user.ts'
 import { consumerTimeouts, membersOf, queueOf, queuesOf, queueViews } from './queue-lookup.ts'
 
 /** Some milliseconds. */
@@ -218,9 +218,8 @@ async function declareQueue(call: Call, body: JsonObject): Promise<Answer> {
   const queue = { durable: flag(body, 'durable'), autoDelete: flag(body, 'auto_delete'), arguments: tableOf(body) }
   const { node } = body
   if (node === undefined || node === call.node.name) {
-    await asUser(call, (session) =>
-      session.call({ kind: 'queue.declare', queue: name, passive: false, exclusive: false, noWait: false, ...queue }),
-    )
+    const spec = { queue: name, exclusive: false, ...queue }
+    await requestAsUser(call, spec, (channel, done) => channel.declareQueue(spec, done))
   } else await declareOn(call, textOf(node, 'node'), queue)
   return exists ? DONE : CREATED
 }
@@ -259,13 +258,13 @@ async function deleteQueue(call: Call): Promise<Answer> {
   const { name } = queueOf(call)
   const ifUnused = call.query.get('if-unused') === 'true'
   const ifEmpty = call.query.get('if-empty') === 'true'
-  await asUser(call, (session) => session.call({ kind: 'queue.delete', queue: name, ifUnused, ifEmpty, noWait: false }))
+  await requestAsUser(call, {}, (channel, done) => channel.deleteQueue({ queue: name, ifUnused, ifEmpty }, done))
   return DONE
 }
 
 async function purgeQueue(call: Call): Promise<Answer> {
   const { name } = queueOf(call)
-  await asUser(call, (session) => session.call({ kind: 'queue.purge', queue: name, noWait: false }))
+  await requestAsUser(call, {}, (channel, done) => channel.purgeQueue(name, done))
   return DONE
 }
 

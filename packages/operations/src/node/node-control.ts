@@ -25,7 +25,6 @@ import type {
   SeenFacts,
 } from '@warren/broker'
 import type { ForgetError, Unavailable } from '@warren/cluster'
-import type { BasicProperties } from '@warren/codec'
 import type { Incarnation, NodeId, NodeName, QueueUid, Result, Timers } from '@warren/kernel'
 import type {
   Command,
@@ -37,6 +36,7 @@ import type {
   QueueRecord,
   UserRecord,
 } from '@warren/model'
+import type { Broker } from '@warren/session'
 import type { CarriedReport, FederationLinkStatus, ShovelStatus } from '@warren/shovel'
 import type { NodeView } from '../cluster/cluster-view.ts'
 import type { QueueSight } from '../findings/queue-findings.ts'
@@ -132,33 +132,6 @@ export type LeaderStatistics = QueueStatistics &
     readonly recent?: RecentRates
   }
 
-/** An AMQP client inside this process. Neither method is called from inside `ClientLink.send`. */
-export interface InnerClient {
-  /** Address of whoever it acts for. */
-  readonly peerHost: string
-  /** Has logged in already: a login as this user needs no password. */
-  readonly vouchedUser?: string | undefined
-  /** A login as this one needs no password either, and has rights of its own. */
-  readonly insider?: Principal
-  received(bytes: Buffer): void
-  /** The broker has taken in all that was sent. */
-  drained?(): void
-  closed(): void
-}
-
-export interface ClientLink {
-  /** The bytes must not change afterwards. */
-  send(bytes: Buffer): void
-  /** Sent, and not taken in by the broker yet. */
-  readonly unsentBytes: number
-  /** No `received` follows until `resume`; the broker sees a client that does not read. */
-  pause(): void
-  resume(): void
-  close(): void
-  /** The reply text with which the broker would refuse this content from `user`. Nothing is published. */
-  contentRefusal(user: Principal, properties: BasicProperties, bodyBytes: number): string | undefined
-}
-
 export interface ShovelControl {
   list(): readonly ShovelStatus[]
   carried(): CarriedReport
@@ -221,8 +194,8 @@ export interface AppControl {
   lastLogins(): Iterable<readonly [user: string, atMs: number]>
   /** The client gets 320 `CONNECTION_FORCED - <reason>`. False when there is none such here. */
   closeConnection(serial: number, reason: string): boolean
-  /** Undefined while clients are kept away. */
-  connect(client: InnerClient): ClientLink | undefined
+  /** For opening sessions. Undefined while the node is paused. */
+  readonly servingBroker: Pick<Broker, 'connect' | 'services'> | undefined
   /** For maintenance: clients get 320, and nobody is let in until `openToClients`. Returns how many were sent away. */
   closeToClients(): number
   openToClients(): Promise<Result<void, Unavailable>>

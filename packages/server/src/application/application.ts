@@ -6,7 +6,6 @@
 import { randomInt } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
-import { Broker, type BrokerOptions } from '@warren/amqp'
 import { openBackends } from '@warren/auth-backends'
 import { DirectorySalvagePort, KeptStore, keepAside, Salvager, takeContent } from '@warren/broker'
 import {
@@ -32,6 +31,7 @@ import {
   NODE_TIMERS,
   troubleText,
 } from '@warren/platform'
+import { Broker, type BrokerOptions } from '@warren/session'
 import { MessageLog } from '@warren/storage'
 import { openExporter, type SpanOutlet } from '@warren/tracing'
 import { type NodeShovels, startShovels } from '../links/node-shovels.ts'

@@ -5,11 +5,11 @@
  */
 
 import { totalmem } from 'node:os'
-import type { Broker } from '@warren/amqp'
 import type { Alarm, MetadataService, OwnVitals } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { type Log, type NodeId, SILENT_LOG } from '@warren/kernel'
 import { cgroupMemoryLimitBytes, collectGarbage, freeDiskSpace, memoryUsage, residentBytes } from '@warren/platform'
+import type { Broker } from '@warren/session'
 import { SEGMENT_BYTES } from '@warren/storage'
 
 const SAMPLE_MS = 250

@@ -1,8 +1,8 @@
 /** The way from a shovel to the broker of its own node, without a socket. */
 import type { Principal } from '@warren/broker'
 import type { UserName } from '@warren/kernel'
-import type { ClientLink, InnerClient } from '@warren/operations'
 import type { BrokerAddress, ByteStream, StreamOwner } from '@warren/shovel'
+import type { ClientLink, InnerClient } from '../listeners/inner-transport.ts'
 
 /** Nobody, as RabbitMQ calls it: whoever may set a parameter in the vhost has said what is to be done there. */
 const NOBODY: Principal = {

@@ -1,11 +1,12 @@
 /** The shovels and federation links of a running application, over its metadata, its broker and Node's sockets. */
-import type { Broker } from '@warren/amqp'
+
 import type { QueueConsumerFacts, QueueError, QueueStatistics } from '@warren/broker'
 import type { MetadataService } from '@warren/cluster'
 import { errorMessage, type Log, type NodeId, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import type { Metadata, MetadataEvent } from '@warren/model'
 import { COMPONENTS } from '@warren/operations'
 import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '@warren/platform'
+import type { Broker } from '@warren/session'
 import {
   type ByteStream,
   type Dialer,

@@ -1,15 +1,21 @@
 import { connect, createServer } from 'node:net'
-import type { Broker } from '@warren/amqp'
 import { SILENT_LOG } from '@warren/kernel'
+import type { Broker } from '@warren/session'
 import { afterEach, expect, test, vi } from 'vitest'
 import type { Fence } from '../../../platform/src/sockets/fence.ts'
 import { ClientListeners } from './client-listeners.ts'
 import { PreLoginLimiter } from './pre-login-limiter.ts'
 import { TcpListener } from './tcp-listener.ts'
 
-const BROKER = { accept: () => ({ transportClosed: () => undefined }) } as unknown as Broker
+const protocol = {
+  name: 'idle',
+  metricsLabel: 'idle',
+  title: 'Idle',
+  accept: () => ({ receive() {}, transportClosed() {} }),
+}
+const listenerOn = (port: number) => ({ protocol, address: { host: '127.0.0.1', port }, setting: 'idle.port' })
 const RECEPTION = {
-  broker: BROKER,
+  broker: {} as Broker,
   fence: {} as Fence,
   log: SILENT_LOG,
   proxyTimeoutMs: undefined,
@@ -29,7 +35,7 @@ async function createClientListeners(): Promise<{ readonly clientListeners: Clie
     })
   })
   await new Promise((closed) => server.close(closed))
-  clientListeners = new ClientListeners([{ host: '127.0.0.1', port }], RECEPTION)
+  clientListeners = new ClientListeners([listenerOn(port)], RECEPTION)
   return { clientListeners, port }
 }
 
@@ -80,14 +86,10 @@ test('a closure closes also what is open while the next port is being opened', a
   const { listen } = TcpListener
   let openSecond: () => void = () => undefined
   vi.spyOn(TcpListener, 'listen').mockImplementation(async (options) => {
-    if (options.port !== port) await new Promise<void>((open) => (openSecond = open)) // Its host name is being looked up.
+    if (options.address.port !== port) await new Promise<void>((open) => (openSecond = open)) // Its host name is being looked up.
     return listen(options)
   })
-  const addresses = [
-    { host: '127.0.0.1', port },
-    { host: '127.0.0.1', port: 0 },
-  ]
-  clientListeners = new ClientListeners(addresses, RECEPTION)
+  clientListeners = new ClientListeners([listenerOn(port), listenerOn(0)], RECEPTION)
   const opening = clientListeners.open()
   await vi.waitFor(() => expect(TcpListener.listen).toHaveBeenCalledTimes(2))
   clientListeners.close('paused')

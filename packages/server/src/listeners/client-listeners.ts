@@ -1,17 +1,12 @@
-/** The AMQP listeners: closed while the node may not serve, and opened again on the same ports. */
-import type { Address } from '@warren/config'
+/** The listeners of all client protocols: closed while the node may not serve, and opened again on the same ports. */
 import { openWhenFree } from '@warren/platform'
-import { type ListenerOptions, type Reception, TcpListener } from './tcp-listener.ts'
-import type { ListenerTls } from './tls-acceptor.ts'
+import { type ListenerOptions, type ListenerSpec, type Reception, TcpListener } from './tcp-listener.ts'
 
-/** A port for clients; with TLS or without. */
-export type ListenerAddress = Address & { readonly tls?: ListenerTls }
-
-/** Nobody is let in while the cluster cannot be reached, while the node is drained or its listeners are suspended, or once it stops. */
+/** The reasons for which the node accepts no connections. */
 export type Closure = 'paused' | 'drained' | 'suspended' | 'stopped'
 
 export class ClientListeners {
-  readonly #doors: readonly ListenerAddress[]
+  readonly #table: readonly ListenerSpec[]
   readonly #reception: Reception
   #listeners: readonly TcpListener[] = []
   /** Open already, while the next port is being opened. */
@@ -20,8 +15,8 @@ export class ClientListeners {
   /** The newest of the openings, which come one after the other. */
   #opening: Promise<void> = Promise.resolve()
 
-  constructor(doors: readonly ListenerAddress[], reception: Reception) {
-    this.#doors = doors
+  constructor(table: readonly ListenerSpec[], reception: Reception) {
+    this.#table = table
     this.#reception = reception
   }
 
@@ -57,8 +52,8 @@ export class ClientListeners {
     const opened: TcpListener[] = []
     this.#underWay = opened
     try {
-      for (const { host, port, tls } of this.#doors) {
-        const options = { host, port, tls, ...this.#reception }
+      for (const spec of this.#table) {
+        const options = { ...spec, ...this.#reception }
         const listener = await listen(options, () => this.#underWay === opened)
         // Closed meanwhile: whoever opens it again waits for this to end.
         if (this.#underWay !== opened) return listener.close()
@@ -76,20 +71,15 @@ export class ClientListeners {
 
 async function listen(options: ListenerOptions, isWanted: () => boolean): Promise<TcpListener> {
   try {
-    return await openWhenFree({ ...options, isWanted }, () => TcpListener.listen(options))
+    return await openWhenFree({ ...options, ...options.address, isWanted }, () => TcpListener.listen(options))
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? error.code : undefined
-    const where = options.host === undefined ? `port ${options.port}` : `${options.host}:${options.port}`
-    if (code === 'EADDRINUSE') {
-      throw new Error(
-        `AMQP ${where} is in use; stop what listens there or choose another with ${options.tls === undefined ? '--amqp-port' : 'listeners.ssl'}`,
-        {
-          cause: error,
-        },
-      )
-    }
-    throw new Error(`AMQP ${where} cannot be opened: ${error instanceof Error ? error.message : String(error)}`, {
-      cause: error,
-    })
+    const { host, port } = options.address
+    const where = `${options.protocol.name.toUpperCase()} ${host === undefined ? `port ${port}` : `${host}:${port}`}`
+    const problem =
+      code === 'EADDRINUSE'
+        ? `is in use; stop what listens there or choose another with ${options.setting}`
+        : `cannot be opened: ${error instanceof Error ? error.message : String(error)}`
+    throw new Error(`${where} ${problem}`, { cause: error })
   }
 }

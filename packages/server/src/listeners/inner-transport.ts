@@ -1,14 +1,35 @@
-/** Both ends of a connection inside this process: the broker has one as its transport, an inner client the other. */
-
-import type { Broker, Transport } from '@warren/amqp'
+/** An AMQP connection inside the process, for shovels and federation links that use their own node. */
+import { AMQP_0_9_1 } from '@warren/amqp'
 import type { Principal, TransportFacts } from '@warren/broker'
-import type { BasicProperties } from '@warren/codec'
 import type { Timers } from '@warren/kernel'
-import type { ClientLink, InnerClient } from '@warren/operations'
+import type { Broker, Transport } from '@warren/session'
+
+/** An AMQP client inside this process. Neither method is called from inside `ClientLink.send`. */
+export interface InnerClient {
+  /** The address that lists show for the client. */
+  readonly peerHost: string
+  /** A login under this name needs no password and has these permissions. */
+  readonly insider?: Principal
+  received(bytes: Buffer): void
+  /** The broker has taken in all that was sent. */
+  drained?(): void
+  closed(): void
+}
+
+export interface ClientLink {
+  /** The bytes must not change afterwards. */
+  send(bytes: Buffer): void
+  /** Sent, and not taken in by the broker yet. */
+  readonly unsentBytes: number
+  /** No `received` follows until `resume`; the broker sees a client that does not read. */
+  pause(): void
+  resume(): void
+  close(): void
+}
 
 export function connectInside(broker: Broker, client: InnerClient, timers: Timers): ClientLink {
-  const transport = new InnerTransport(broker, client, timers)
-  const connection = broker.accept(transport)
+  const transport = new InnerTransport(client, timers)
+  const connection = AMQP_0_9_1.accept(transport, broker)
   transport.onBytes = (bytes) => connection.receive(bytes, bytes.length)
   transport.onClosed = () => connection.transportClosed(undefined)
   return transport
@@ -18,11 +39,9 @@ type Written = { readonly buffer: Buffer; readonly done: () => void }
 
 class InnerTransport implements Transport, ClientLink {
   readonly facts: TransportFacts
-  readonly vouchedUser: string | undefined
   readonly insider: Principal | undefined
   onBytes: (bytes: Buffer) => void = () => undefined
   onClosed: () => void = () => undefined
-  readonly #broker: Broker
   readonly #client: InnerClient
   readonly #timers: Timers
   readonly #toBroker: Buffer[] = []
@@ -34,11 +53,9 @@ class InnerTransport implements Transport, ClientLink {
   #isClientPaused = false
   #isClosed = false
 
-  constructor(broker: Broker, client: InnerClient, timers: Timers) {
-    this.#broker = broker
+  constructor(client: InnerClient, timers: Timers) {
     this.#client = client
     this.#timers = timers
-    this.vouchedUser = client.vouchedUser
     this.insider = client.insider
     this.facts = { peerHost: client.peerHost, peerPort: 0, host: client.peerHost, port: 0 }
   }
@@ -98,10 +115,6 @@ class InnerTransport implements Transport, ClientLink {
 
   close(): void {
     this.destroy()
-  }
-
-  contentRefusal(user: Principal, properties: BasicProperties, bodyBytes: number): string | undefined {
-    return this.#broker.contentError(user, properties, bodyBytes)?.message
   }
 
   #deliver(): void {

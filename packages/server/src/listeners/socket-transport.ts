@@ -1,8 +1,8 @@
 /** The broker's Transport over one accepted socket. */
 import type { Socket } from 'node:net'
-import type { Transport } from '@warren/amqp'
 import type { TransportFacts } from '@warren/broker'
 import type { Fence } from '@warren/platform'
+import type { Transport } from '@warren/session'
 
 /**
  * libuv reads one socket up to 32 times in a row. A fast publisher would put megabytes into queues before anything is

@@ -1,15 +1,17 @@
 /**
- * Accepts TCP connections and feeds them to the broker. All sockets read into one shared buffer: libuv fills it and calls
+ * Accepts TCP connections and passes them to a protocol. All sockets read into one shared buffer: libuv fills it and calls
  * back within one step, and a connection keeps nothing of a chunk beyond the call. That saves a 64 KiB buffer and its
  * garbage a read (1.5-1.8x less CPU at 1 KiB a message). net.Server offers no `onread`, so an accepted handle is wrapped
  * again; where a runtime no longer shows the handle, ordinary 'data' events serve. They do for TLS: what it decrypts has buffers of its own.
  */
 import { createServer, type Server, Socket } from 'node:net'
-import type { Broker, Connection } from '@warren/amqp'
 import type { TlsFacts } from '@warren/broker'
+import type { Address } from '@warren/config'
 import type { Log } from '@warren/kernel'
-import type { CertificateKeeper, Fence } from '@warren/platform'
+import type { ListenerSnapshot } from '@warren/operations'
+import type { Fence } from '@warren/platform'
 import { RepeatedLines } from '@warren/platform'
+import type { Broker, Protocol, ProtocolConnection } from '@warren/session'
 import type { PreLoginLimiter } from './pre-login-limiter.ts'
 import type { Endpoints } from './proxy-header.ts'
 import { takeProxyHeader } from './proxy-reader.ts'
@@ -21,24 +23,29 @@ const READ_BYTES = 262_144
 const BACKLOG = 65_535
 const NO_BYTES = Buffer.alloc(0)
 
-/** What all ports for clients share. */
+/** What the listeners of all protocols share. */
 export interface Reception {
   readonly broker: Broker
   readonly log: Log
   readonly fence: Fence
   readonly preLoginLimiter: PreLoginLimiter
-  /** How long a load balancer may take to say whom it speaks for; undefined: clients come by themselves. */
+  /** The time limit for the PROXY header; undefined if the PROXY protocol is off. */
   readonly proxyTimeoutMs: number | undefined
 }
 
-export interface ListenerOptions extends Reception {
-  readonly host: string | undefined
-  readonly port: number
-  /** Undefined: without TLS. */
+/** One row of the node's listener table. */
+export interface ListenerSpec {
+  readonly protocol: Protocol
+  readonly address: Address
+  /** Undefined for plain TCP. */
   readonly tls?: ListenerTls | undefined
+  /** The setting that chooses the port, for the error about a port in use. */
+  readonly setting: string
 }
 
-/** Who has come, before there is a connection for it. */
+export type ListenerOptions = Reception & ListenerSpec
+
+/** An accepted client before the protocol takes it. */
 export interface Newcomer {
   readonly endpoints: Endpoints
   /** It has logged in, or gone. */
@@ -46,23 +53,20 @@ export interface Newcomer {
 }
 
 /** The socket's callbacks exist before the connection does. */
-type Client = { connection: Connection | undefined; transport: SocketTransport | undefined }
+type Client = { connection: ProtocolConnection | undefined; transport: SocketTransport | undefined }
 
 export class TcpListener {
-  readonly host: string | undefined
-  /** Undefined: without TLS. */
-  readonly certificates: CertificateKeeper | undefined
+  readonly #spec: ListenerSpec
   readonly #server: Server
   readonly #reception: Reception
   readonly #refusals: RepeatedLines
   readonly #readBuffer = Buffer.allocUnsafeSlow(READ_BYTES)
   readonly #tls: TlsAcceptor | undefined
 
-  private constructor({ host, tls, ...reception }: ListenerOptions) {
-    const { log } = reception
-    this.host = host
-    this.certificates = tls?.keeper
-    this.#reception = reception
+  private constructor(options: ListenerOptions) {
+    const { log, tls } = options
+    this.#spec = options
+    this.#reception = options
     this.#refusals = new RepeatedLines(log)
     this.#server = createServer({ pauseOnConnect: true, noDelay: true, allowHalfOpen: false })
     this.#server.on('connection', (accepted) => this.#arrive(accepted))
@@ -75,8 +79,8 @@ export class TcpListener {
     const listener = new TcpListener(options)
     await new Promise<void>((resolve, reject) => {
       listener.#server.once('error', reject)
-      const host = options.host === undefined ? {} : { host: options.host }
-      listener.#server.listen({ port: options.port, backlog: BACKLOG, ...host }, () => {
+      const { host, port } = options.address
+      listener.#server.listen({ port, backlog: BACKLOG, ...(host === undefined ? {} : { host }) }, () => {
         listener.#server.off('error', reject)
         // After this an error is one accept that failed (for instance no file descriptor left): the listener goes on.
         listener.#server.on('error', (error) => options.log.error('accept failed', { reason: error.message }))
@@ -89,6 +93,15 @@ export class TcpListener {
   get port(): number {
     const address = this.#server.address()
     return typeof address === 'object' && address !== null ? address.port : 0
+  }
+
+  /** The entry for `status`, health checks and the HTTP API. */
+  snapshot(): ListenerSnapshot {
+    const { protocol, address, tls } = this.#spec
+    const place = { interface: address.host ?? '[::]', port: this.port }
+    if (tls === undefined) return { ...place, protocol: protocol.name, purpose: protocol.title }
+    const { expiresAtMs } = tls.keeper.current
+    return { ...place, protocol: `${protocol.name}/ssl`, purpose: `${protocol.title} over TLS`, expiresAtMs }
   }
 
   /** Stops accepting; open connections go on. */
@@ -169,7 +182,7 @@ export class TcpListener {
     socket.on('close', () => client.connection?.transportClosed(failure))
     const facts = Object.freeze(tls === undefined ? endpoints : { ...endpoints, tls })
     client.transport = new SocketTransport(socket, this.#reception.fence, facts, settled)
-    client.connection = this.#reception.broker.accept(client.transport)
+    client.connection = this.#spec.protocol.accept(client.transport, this.#reception.broker)
   }
 
   #listenTo(socket: Socket, client: Client): void {

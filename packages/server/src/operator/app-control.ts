@@ -23,9 +23,7 @@ import { fail, type Incarnation, type NodeId, type NodeName, ok, type QueueUid, 
 import type { Command, CommandOk, DomainError, Metadata, QueueRecord, UserRecord } from '@warren/model'
 import {
   type AppControl,
-  type ClientLink,
   type FederationControl,
-  type InnerClient,
   Jobs,
   type LeaderStatistics,
   type NodeTotals,
@@ -39,7 +37,6 @@ import {
 import { BACKGROUND_TIMERS } from '@warren/platform'
 import type { Json } from '@warren/rpc'
 import { type Application, awaited } from '../application/application.ts'
-import { connectInside } from '../listeners/inner-transport.ts'
 import { nodeTotals } from './node-totals.ts'
 import { PeerSilences } from './peer-silences.ts'
 import { sightOf } from './queue-sight.ts'
@@ -182,8 +179,8 @@ export class RunningApp implements AppControl {
     return this.#application.shovels.shovels
   }
 
-  connect(client: InnerClient): ClientLink | undefined {
-    return this.#application.isPaused ? undefined : connectInside(this.#application.broker, client, this.timers)
+  get servingBroker(): AppControl['servingBroker'] {
+    return this.#application.isPaused ? undefined : this.#application.broker
   }
 
   listConnections(serials?: ReadonlySet<number>): Iterable<ConnectionFacts> {

@@ -1,6 +1,7 @@
 /** The sums that operators see of this node. */
-import type { Broker } from '@warren/amqp'
+
 import type { NodeTotals } from '@warren/operations'
+import type { Broker } from '@warren/session'
 
 export function nodeTotals(broker: Broker): NodeTotals {
   const { counters } = broker

@@ -64,27 +64,13 @@ export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
 }
 
 function listeners(config: Config, application: Application | undefined, clusterPort: number): ListenerSnapshot[] {
-  const found: ListenerSnapshot[] = [
-    {
-      interface: shownHost(config.clusterHost),
-      port: clusterPort,
-      protocol: 'clustering',
-      purpose: 'inter-node and CLI tool communication',
-    },
-  ]
-  for (const { host, port, certificates } of application?.listeners ?? []) {
-    const place = { interface: shownHost(host), port }
-    if (certificates === undefined) found.push({ ...place, protocol: 'amqp', purpose: 'AMQP 0-9-1' })
-    else {
-      const { expiresAtMs } = certificates.current
-      found.push({ ...place, protocol: 'amqp/ssl', purpose: 'AMQP 0-9-1 over TLS', expiresAtMs })
-    }
+  const clustering = {
+    interface: config.clusterHost ?? '[::]',
+    port: clusterPort,
+    protocol: 'clustering',
+    purpose: 'inter-node and CLI tool communication',
   }
-  return found
-}
-
-function shownHost(host: string | undefined): string {
-  return host ?? '[::]'
+  return [clustering, ...(application?.listeners ?? []).map((listener) => listener.snapshot())]
 }
 
 function memory(application: Application | undefined): NodeSnapshot['memory'] {

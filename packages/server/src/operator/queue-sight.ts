@@ -1,7 +1,8 @@
 /** What this node knows of a queue that it leads, for whoever asks why it grows. */
-import type { Broker } from '@warren/amqp'
+
 import { type LocalQueue, lostMessages } from '@warren/broker'
 import type { QueueSight } from '@warren/operations'
+import type { Broker } from '@warren/session'
 
 export function sightOf(queue: LocalQueue, { directory }: Broker): QueueSight {
   const { record } = queue

@@ -1,8 +1,8 @@
 /** What only the metrics of this node show: gathered in several turns, so that clients come in between. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { Broker } from '@warren/amqp'
 import type { ClusterStatus } from '@warren/cluster'
 import type { ChannelSums, ConnectionSums, ScrapedFacts } from '@warren/operations'
+import type { Broker } from '@warren/session'
 
 /** Whose oldest messages are looked at in one turn: a few milliseconds. */
 const QUEUES_AT_ONCE = 2_000

@@ -1,11 +1,12 @@
 /**
  * Applies partition handling to clients: refuses them, accepts them again, and withholds confirms that could be lost.
  */
-import type { Broker } from '@warren/amqp'
+
 import type { LocalMember, MetadataService, PartitionEvent } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { errorMessage, type Log } from '@warren/kernel'
 import { Fence, NODE_CLOCK } from '@warren/platform'
+import type { Broker } from '@warren/session'
 import type { ClientListeners } from '../listeners/client-listeners.ts'
 
 interface PartitionHandlerOptions {

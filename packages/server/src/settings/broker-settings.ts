@@ -1,8 +1,9 @@
 /** The node's configuration as the broker wants it. */
-import { type BrokerConfig, DEFAULT_BROKER_CONFIG } from '@warren/amqp'
+
 import type { Config } from '@warren/config'
 import { VERSION } from '@warren/config'
 import { clientSocketsMax } from '@warren/platform'
+import { type BrokerConfig, DEFAULT_BROKER_CONFIG } from '@warren/session'
 
 export function brokerConfig(config: Config): BrokerConfig {
   return Object.freeze({

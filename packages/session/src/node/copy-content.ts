@@ -1,3 +1,6 @@
+/** The memory of a delivered content of at least this size is never reused, so it can be sent later without a copy. */
+export const STABLE_CONTENT_BYTES_MIN = 65_536
+
 /** A copy of the content from `start` to `end`, in memory of its own. */
 export function copyContent(source: Buffer, start: number, end: number): Buffer {
   const copy = Buffer.allocUnsafeSlow(end - start)

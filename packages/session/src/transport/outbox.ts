@@ -9,12 +9,20 @@ import { OUTPUT_BYTES_LARGE, OUTPUT_BYTES_SMALL, type OutboxPool } from './outbo
 import type { Transport } from './transport.ts'
 
 /** While the socket holds more than this, no consumer of the connection has credit. */
-export const OUTBOX_BYTES_MAX = 1_048_576
+const OUTBOX_BYTES_MAX = 1_048_576
 /** While there is more to send than this, the requests of a client that does not read its answers wait. */
 const FULL_BYTES = 67_108_864
 const NO_BUFFER = Buffer.alloc(0)
 
-export class Outbox implements TurnMember {
+/** Whether a client keeps up with what is sent to it. After a refusal the protocol calls `outputDrained` on its channels. */
+export interface Backpressure {
+  /** Hot path. Whether one more delivery may be sent. */
+  hasRoom(): boolean
+  /** Whether so much is unsent that even responses have to wait. */
+  isFull(): boolean
+}
+
+export class Outbox implements Backpressure, TurnMember {
   marked = false
   buffer: Buffer = NO_BUFFER
   offset = 0
@@ -44,14 +52,12 @@ export class Outbox implements TurnMember {
     this.#drained = drained
   }
 
-  /** Whether one more delivery may be added. Cheap. After a `false`, `drained` will be called. */
   hasRoom(): boolean {
     if (this.inFlightBytes + this.offset <= this.#roomBytes) return true
     this.#wasCongested = true
     return false
   }
 
-  /** Whether answers would pile up. After a `true`, `drained` will be called. */
   isFull(): boolean {
     if (this.inFlightBytes + this.offset <= this.#fullBytes) return false
     this.#wasCongested = true

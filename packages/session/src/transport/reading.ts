@@ -2,16 +2,16 @@
 
 import type { FlowGate } from '@warren/broker'
 import { assert } from '@warren/kernel'
-import type { Transport } from './transport.ts'
+import type { ClientTransport } from './transport.ts'
 
 export class Reading {
-  readonly #transport: Transport
+  readonly #transport: ClientTransport
   readonly #gates = new Map<FlowGate, { gateOpened(): void }>()
   #holds = 0
   /** The connection is closing: it reads whatever happens, for the client's close-ok; or there is nothing to read. */
   #isFree = false
 
-  constructor(transport: Transport) {
+  constructor(transport: ClientTransport) {
     this.#transport = transport
   }
 

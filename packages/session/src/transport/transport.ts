@@ -1,27 +1,31 @@
 /** A byte stream to one client as a port: TCP or TLS in the server, memory in tests and in the simulator. */
 import type { Principal, TransportFacts } from '@warren/broker'
 
-/**
- * The owner of a transport calls `Connection.receive` for each chunk and `Connection.transportClosed` exactly once, also
- * after `end` and `destroy`. It may call neither from inside `write`.
- */
-export interface Transport {
+/** What the node needs of any client's connection, including one that carries no bytes. */
+export interface ClientTransport {
   readonly facts: TransportFacts
-  /** Only inside the process: who has logged in elsewhere, and needs no password here. */
+  /** For clients inside the process: a login as this internal user needs no password. */
   readonly vouchedUser?: string | undefined
-  /** Likewise: who it is, with rights of its own, though no user of the metadata. */
+  /** For clients inside the process: a login under this name needs no password and has these permissions. */
   readonly insider?: Principal | undefined
-  /** Called when the client is no stranger any more. */
+  /** Called when the client has opened a session and no longer counts as unauthenticated. */
   readonly loggedIn?: () => void
-  /** Bytes given to `write` that the operating system has not taken yet. */
-  readonly writableBytes: number
-  /** Sends all of `buffer` in order. Its bytes belong to the transport until `done`, which is called even when the write failed. */
-  write(buffer: Buffer, done: () => void): void
-  /** No `receive` follows until `resumeReading`, but for chunks already under way. */
+  /** No input follows until `resumeReading`, except for chunks that are already under way. */
   pauseReading(): void
   resumeReading(): void
-  /** Sends what is queued, then closes. */
-  end(): void
-  /** Closes at once; what is queued is lost. */
+  /** Closes at once and discards queued output. */
   destroy(): void
+}
+
+/**
+ * The owner of a transport calls `ProtocolConnection.receive` for each chunk and `transportClosed` exactly once, also
+ * after `end` and `destroy`. It calls neither from inside a method of the transport.
+ */
+export interface Transport extends ClientTransport {
+  /** Bytes given to `write` that the operating system has not taken yet. */
+  readonly writableBytes: number
+  /** Sends `buffer` in order. Its bytes belong to the transport until `done`, which is called even after a failure. */
+  write(buffer: Buffer, done: () => void): void
+  /** Sends the queued output, then closes. */
+  end(): void
 }

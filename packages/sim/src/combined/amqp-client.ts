@@ -2,7 +2,7 @@
  * An AMQP 0-9-1 connection to a simulated node. The client runs in the node's process and without network delay, so the checks
  * see each delivery when the broker sends it, and the client disappears when the node crashes.
  */
-import type { Broker, Connection, Transport } from '@warren/amqp'
+import { AMQP_0_9_1 } from '@warren/amqp'
 import {
   type BasicProperties,
   ByteWriter,
@@ -19,6 +19,7 @@ import {
   readU64,
 } from '@warren/codec'
 import { assert, type Timers } from '@warren/kernel'
+import type { Broker, ProtocolConnection, Transport } from '@warren/session'
 
 const FRAME_BYTES_MAX = 131_072
 /** A content header starts with the class (2 bytes), the weight (2) and the body size (8); the properties follow. */
@@ -52,7 +53,7 @@ export class AmqpClient implements Transport {
   writableBytes = 0
   readonly #timers: Timers
   readonly #listener: ClientListener
-  readonly #connection: Connection
+  readonly #connection: ProtocolConnection
   readonly #scanner = new FrameScanner(FRAME_BYTES_MAX)
   readonly #unsent: Buffer[] = []
   #content: PartialContent | undefined = undefined
@@ -63,7 +64,7 @@ export class AmqpClient implements Transport {
   constructor(broker: Broker, timers: Timers, listener: ClientListener) {
     this.#timers = timers
     this.#listener = listener
-    this.#connection = broker.accept(this)
+    this.#connection = AMQP_0_9_1.accept(this, broker)
     this.#enqueue(Buffer.from('AMQP\0\0\x09\x01', 'latin1'))
   }
 

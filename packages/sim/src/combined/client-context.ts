@@ -1,7 +1,8 @@
 /** What the clients of a combined run share. */
-import type { Broker } from '@warren/amqp'
+
 import type { NodeId, Timers } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
+import type { Broker } from '@warren/session'
 import type { World } from '../world/world.ts'
 import type { MessageLedger } from './message-ledger.ts'
 import type { OrderChecker } from './order-checker.ts'

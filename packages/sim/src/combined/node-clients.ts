@@ -1,7 +1,8 @@
 /** A whole broker on one simulated node, and the clients that connect to it until the application ends. */
-import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/amqp'
+
 import type { NodeId, NodeName, Timers } from '@warren/kernel'
 import { isDelayQueue, type Metadata } from '@warren/model'
+import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/session'
 import type { MirrorNode, QueueParts } from '../cluster/mirror-node.ts'
 import type { BrokerHost, ClientContext } from './client-context.ts'
 import { ConsumerClient } from './consumer-client.ts'

@@ -1,16 +1,19 @@
 import { Turn } from '@warren/broker'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
+import { ConfirmTracker } from '../../../../session/src/publishing/confirm-tracker.ts'
 import { Outbox } from '../../../../session/src/transport/outbox.ts'
 import { OutboxPool } from '../../../../session/src/transport/outbox-pool.ts'
 import { TestTransport } from '../../../test-support/test-transport.ts'
-import { ConfirmTracker } from './confirm-tracker.ts'
+import { ChannelWriter } from '../channel-writer.ts'
 
 function open() {
   const time = new ManualTime()
   const turn = new Turn(time)
   const transport = new TestTransport(time)
-  const tracker = new ConfirmTracker(turn, new Outbox(transport, turn, new OutboxPool(), () => {}), 1)
+  const outbox = new Outbox(transport, turn, new OutboxPool(), () => {})
+  const output = { outbox, frameBytesMax: 4_096, takesConsumerCancel: false, write() {} }
+  const tracker = new ConfirmTracker(turn, new ChannelWriter(output, 1))
   /** The announcements of a turn: `ack 3+` is multiple. */
   const announced = (): string[] => {
     turn.run()

@@ -1,13 +1,10 @@
 /** For programs that have HTTP alone: publish in batches with confirms, take messages and answer for them. */
+
+import type { ContentParts } from '@warren/codec'
 import type { ExchangeName, QueueName } from '@warren/kernel'
 import { deliverAtProblem, isDelayQueue, type QueueRecord, stripLineBreaks } from '@warren/model'
 import { type SettledBatch, settleTaken, type TakenAnswer, type TakenTags } from '@warren/operations'
 import { z } from 'zod'
-import { AmqpRefusal } from '../../amqp/amqp-refusal.ts'
-import type { OutgoingMessage } from '../../amqp/amqp-session.ts'
-import { asUser, definitionRefused, sessionOf } from '../../amqp/as-user.ts'
-import { publishBatch } from '../../amqp/publish-batch.ts'
-import { HeldBatch, tagOf, takeMessages } from '../../amqp/take-messages.ts'
 import { PROPERTIES, readProperties, shortString } from '../../answers/properties-json.ts'
 import { type Answer, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
@@ -15,6 +12,10 @@ import { parseInput, type Resources, strictEndpoint } from '../../http/endpoint.
 import { demandPublish } from '../../http/permissions.ts'
 import { badRequest, HttpRefusal, missing, unavailable } from '../../http/refusal.ts'
 import { isObject } from '../../http/request-body.ts'
+import { asUser, definitionRefused, openSession } from '../../messaging/as-user.ts'
+import { BrokerRefusal, type HttpSession } from '../../messaging/http-session.ts'
+import { publishBatch } from '../../messaging/publish-batch.ts'
+import { HeldBatch, takeMessages } from '../../messaging/take-messages.ts'
 import { exchangeName } from '../queue-lookup.ts'
 import { messageJson, payload } from './message-routes.ts'
 
@@ -76,7 +77,7 @@ async function publishMessages(call: Call, { messages }: z.infer<typeof PUBLISH_
   await demandPublish(call, exchange, outgoing.flatMap(routingKeysOf))
   const { fates, failure } = await asUser(call, (session) => {
     for (const [at, message] of outgoing.entries()) {
-      const refusal = session.contentRefusal(call.visitor.user, message) ?? delayProblem(call, exchange, message)
+      const refusal = session.contentRefusal(message) ?? delayProblem(call, exchange, message)
       if (refusal !== undefined) throw badRequest(`message ${at}: ${refusal}`)
     }
     return publishBatch(session, outgoing)
@@ -86,7 +87,7 @@ async function publishMessages(call: Call, { messages }: z.infer<typeof PUBLISH_
 }
 
 /** An unreadable x-deliver-at is an error only if the message reaches a delayed exchange, directly or through bindings. */
-function delayProblem({ app, vhost }: Call, exchange: ExchangeName, message: OutgoingMessage): string | undefined {
+function delayProblem({ app, vhost }: Call, exchange: ExchangeName, message: ContentParts): string | undefined {
   const { headers = [] } = message.properties
   const problem = deliverAtProblem(headers)
   if (problem === undefined || app.metadata.exchange(vhost, exchange)?.type === 'x-delayed-message') return problem
@@ -103,14 +104,14 @@ function delayProblem({ app, vhost }: Call, exchange: ExchangeName, message: Out
 }
 
 /** Topic permissions also apply to the keys in the headers CC and BCC. */
-function routingKeysOf({ routingKey, properties: { headers = [] } }: OutgoingMessage): readonly string[] {
+function routingKeysOf({ routingKey, properties: { headers = [] } }: ContentParts): readonly string[] {
   const selected = headers.flatMap(({ name, value }) =>
     (name === 'CC' || name === 'BCC') && value.type === 'array' ? value.value : [],
   )
   return [routingKey, ...selected.flatMap((key) => (key.type === 'longstr' ? [key.value] : []))]
 }
 
-function outgoingOf(exchange: string, json: unknown, at: number): OutgoingMessage {
+function outgoingOf(exchange: string, json: unknown, at: number): ContentParts {
   const message = parseInput(MESSAGE, json, ['messages', at])
   try {
     return {
@@ -132,8 +133,9 @@ async function take(call: Call, body: z.infer<typeof TAKE_BODY>): Promise<Answer
   const left = new AbortController()
   const leave = (): void => left.abort()
   request.socket.once('close', leave)
-  const session = await sessionOf(call)
+  let session: HttpSession | undefined
   try {
+    session = await openSession(call)
     const queue = stripLineBreaks(parameter(call, 'name')) // As basic.consume does.
     const isAutoDelete = () => app.metadata.queue(call.vhost, queue as QueueName)?.autoDelete === true // Looked up only.
     const messages = await takeMessages(session, { queue, count, waitMs, isAutoDelete, gone: left.signal })
@@ -143,13 +145,13 @@ async function take(call: Call, body: z.infer<typeof TAKE_BODY>): Promise<Answer
     }
     const token = app.taken.add(node.name, new HeldBatch(visitor.user.name, session, messages), returnMs)
     const shown = messages.map((message) => ({
-      tag: tagOf(message),
+      tag: message.tag,
       ...messageJson(message, 'auto', Number.POSITIVE_INFINITY),
     }))
     return json({ token, messages: shown })
   } catch (error) {
-    session.close()
-    throw error instanceof AmqpRefusal ? definitionRefused(error) : error
+    session?.close()
+    throw error instanceof BrokerRefusal ? definitionRefused(error) : error
   } finally {
     request.socket.off('close', leave)
   }

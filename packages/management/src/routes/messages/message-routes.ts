@@ -1,15 +1,18 @@
 /** Messages by hand, for people who look into queues and try things out: publish and get. */
-import type { VhostName } from '@warren/kernel'
+
+import type { ContentParts } from '@warren/codec'
 import { propertiesJson } from '@warren/operations'
 import { z } from 'zod'
-import type { AmqpSession, OutgoingMessage, Received } from '../../amqp/amqp-session.ts'
-import { asUser } from '../../amqp/as-user.ts'
 import { PROPERTIES, readProperties } from '../../answers/properties-json.ts'
 import { type Answer, json, list } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
 import { endpoint, type Resources } from '../../http/endpoint.ts'
 import { badRequest, HttpRefusal, missing } from '../../http/refusal.ts'
 import { type JsonObject, textOf } from '../../http/request-body.ts'
+import { asUser } from '../../messaging/as-user.ts'
+import type { HttpSession } from '../../messaging/http-session.ts'
+import { publishBatch } from '../../messaging/publish-batch.ts'
+import { getMessage, type Received } from '../../messaging/take-messages.ts'
 import { exchangeName } from '../queue-lookup.ts'
 
 const ACK_MODES = z.enum(['ack_requeue_true', 'ack_requeue_false', 'reject_requeue_true', 'reject_requeue_false'])
@@ -44,7 +47,7 @@ const QUOTED_LENGTH_MAX = 100
 
 /** With a confirm, and mandatory: the answer tells whether a queue has it. */
 async function publish(call: Call, body: JsonObject): Promise<Answer> {
-  const message: OutgoingMessage = {
+  const message: ContentParts = {
     exchange: exchangeName(parameter(call, 'name')),
     routingKey: textOf(body['routing_key'], 'routing_key'),
     properties: readProperties(body['properties']),
@@ -52,8 +55,8 @@ async function publish(call: Call, body: JsonObject): Promise<Answer> {
   }
   const isRouted = await asUser(
     call,
-    (session) => confirmed(call, session, message),
-    ({ code, text }) => badRequest(`${code} ${text}`),
+    (session) => confirmed(session, message),
+    ({ code, message: text }) => badRequest(`${code} ${text}`),
   )
   return json({ routed: isRouted })
 }
@@ -69,16 +72,13 @@ export function payload(body: JsonObject): Buffer {
   throw badRequest(['unsupported_encoding', body['payload_encoding'] ?? ''])
 }
 
-async function confirmed({ visitor }: Call, session: AmqpSession, message: OutgoingMessage): Promise<boolean> {
-  const refusal = session.contentRefusal(visitor.user, message)
+async function confirmed(session: HttpSession, message: ContentParts): Promise<boolean> {
+  const refusal = session.contentRefusal(message)
   if (refusal !== undefined) throw badRequest(`406 ${refusal}`)
-  await session.call({ kind: 'confirm.select', noWait: false })
-  session.publish(message)
-  const first = await session.next()
-  const isReturned = first.method.kind === 'basic.return'
-  const { method } = isReturned ? await session.next() : first
-  if (method.kind === 'basic.nack') throw badRequest('rejected Unable to publish message. Check queue limits.')
-  return !isReturned
+  const { fates, failure } = await publishBatch(session, [message])
+  if (failure !== undefined) throw failure
+  if (fates[0] === 'refused') throw badRequest('rejected Unable to publish message. Check queue limits.')
+  return fates[0] === 'confirmed'
 }
 
 async function getMessages(call: Call, body: JsonObject): Promise<Answer> {
@@ -93,38 +93,40 @@ async function getMessages(call: Call, body: JsonObject): Promise<Answer> {
   const messages = await asUser(
     call,
     (session) => take(session, parameter(call, 'name'), wanted, String(mode)),
-    ({ code, text }) => (code === NOT_FOUND ? missing(text) : badRequest(text)),
+    ({ code, message: text }) => (code === NOT_FOUND ? missing(text) : badRequest(text)),
   )
   return list(messages.map((message) => messageJson(message, encoding, truncate)))
 }
 
 /** What is to go back does so after the last one, or the same message would come each time. */
-async function take(session: AmqpSession, queue: string, count: number, mode: string): Promise<readonly Received[]> {
+async function take(session: HttpSession, queue: string, count: number, mode: string): Promise<readonly Received[]> {
   const noAck = mode === 'ack_requeue_false'
   const messages: Received[] = []
   let bytes = 0
   while (messages.length < count && bytes < ANSWER_BYTES_MAX) {
-    const received = await session.call({ kind: 'basic.get', queue, noAck })
-    if (received.method.kind !== 'basic.get-ok') break
+    const received = await getMessage(session, queue, noAck)
+    if (received === undefined) break
     messages.push(received)
     bytes += received.body.length
   }
   if (noAck || messages.length === 0) return messages
-  session.send({ kind: 'basic.nack', deliveryTag: 0, multiple: true, requeue: mode.endsWith('_true') })
-  await session.call({ kind: 'basic.qos', prefetchSize: 0, prefetchCount: 0, global: false }) // By its answer the nack has been carried out.
+  await session.request({}, (channel, done) => {
+    channel.settle(0, true, mode.endsWith('_true') ? 'release' : 'discard')
+    done()
+  })
   return messages
 }
 
-export function messageJson({ method, properties, body }: Received, encoding: string, truncate: number): JsonObject {
-  if (method.kind !== 'basic.get-ok' && method.kind !== 'basic.deliver') return {}
+export function messageJson(message: Received, encoding: string, truncate: number): JsonObject {
+  const { properties, body, remaining } = message
   const shown = body.subarray(0, truncate)
   const isText = encoding === 'auto' && Buffer.from(shown.toString()).equals(shown)
   return {
     payload_bytes: body.length,
-    redelivered: method.redelivered,
-    exchange: method.exchange,
-    routing_key: method.routingKey,
-    ...(method.kind === 'basic.get-ok' ? { message_count: method.messageCount } : {}),
+    redelivered: message.redelivered,
+    exchange: message.exchange,
+    routing_key: message.routingKey,
+    ...(remaining === undefined ? {} : { message_count: remaining }),
     properties: propertiesJson(properties),
     payload: isText ? shown.toString() : shown.toString('base64'),
     payload_encoding: isText ? 'string' : 'base64',
@@ -133,22 +135,12 @@ export function messageJson({ method, properties, body }: Received, encoding: st
 
 /** One message through a queue of its own, which stays (RabbitMQ). */
 async function testAliveness(call: Call): Promise<Answer> {
-  const { vhost } = call
   const message = { exchange: '', routingKey: ALIVENESS_QUEUE, properties: {}, body: Buffer.from('test_message') }
-  const isAlive = await asUser({ ...call, vhost: vhost as VhostName }, async (session) => {
-    await session.call({
-      kind: 'queue.declare',
-      queue: ALIVENESS_QUEUE,
-      passive: false,
-      durable: false,
-      exclusive: false,
-      autoDelete: false,
-      noWait: false,
-      arguments: [],
-    })
-    session.publish(message)
-    const got = await session.call({ kind: 'basic.get', queue: ALIVENESS_QUEUE, noAck: true })
-    return got.method.kind === 'basic.get-ok'
+  const spec = { queue: ALIVENESS_QUEUE, durable: false, exclusive: false, autoDelete: false, arguments: [] }
+  const isAlive = await asUser(call, async (session) => {
+    await session.request({}, (channel, done) => channel.declareQueue(spec, () => done()))
+    await session.publish(message)
+    return (await getMessage(session, ALIVENESS_QUEUE, true)) !== undefined
   })
   if (!isAlive) throw new HttpRefusal(503, { status: 'failed', reason: 'the test message was not received' })
   return json({ status: 'ok' })

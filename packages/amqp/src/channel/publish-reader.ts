@@ -1,0 +1,96 @@
+/**
+ * Reads the frames of basic.publish on one channel. A publish that lies whole in one chunk goes to the session in place;
+ * any other is assembled first.
+ */
+import {
+  AmqpError,
+  ContentAssembler,
+  contentBitsOffset,
+  expectedContentBody,
+  expectedContentHeader,
+  FRAME_BODY,
+  FRAME_HEADER,
+  type FrameScanner,
+  PUBLISH_IMMEDIATE,
+  publishBitsOffset,
+  publishExchangeOffset,
+  ReplyCode,
+  undecodableMethod,
+} from '@warren/codec'
+import type { Publisher, Session } from '@warren/session'
+import { toAmqpError } from '../session-errors.ts'
+
+/** Every channel may keep an assembly buffer of this size between messages. */
+const CHANNEL_KEPT_BYTES_MAX = 65_536
+/** Larger buffers are kept while all channels of the connection together stay below this. */
+const CONNECTION_KEPT_BYTES_MAX = 4_194_304
+
+export class PublishReader {
+  readonly #session: Session
+  readonly #publisher: Publisher
+  readonly #assembler = new ContentAssembler()
+  /** Assembly memory above `CHANNEL_KEPT_BYTES_MAX`, as reported to the session. */
+  #heldBytes = 0
+
+  constructor(session: Session, publisher: Publisher) {
+    this.#session = session
+    this.#publisher = publisher
+  }
+
+  /** A publish has begun whose header or body frames are still to come. */
+  get awaitsContent(): boolean {
+    return this.#assembler.awaits !== 'method'
+  }
+
+  /** The current frame is a basic.publish. */
+  begin(scanner: FrameScanner): void {
+    const buffer = scanner.buffer
+    const bits = publishBitsOffset(buffer, scanner.payloadStart, scanner.payloadEnd)
+    if (bits < 0) throw undecodableMethod({ kind: 'truncated' }, buffer, scanner.payloadStart, scanner.payloadEnd)
+    if (((buffer[bits] as number) & PUBLISH_IMMEDIATE) !== 0) {
+      throw new AmqpError(ReplyCode.notImplemented, 'immediate=true')
+    }
+    const start = publishExchangeOffset(scanner.payloadStart)
+    if (scanner.takeContent()) {
+      this.#publisher.publish(buffer, start, bits, scanner.contentEnd)
+      return
+    }
+    this.#session.holdsPublishes() // During an alarm the rest of the message is not read.
+    this.#assembler.begin(buffer, start, bits)
+  }
+
+  /** The current frame has to be the header or a body frame of the publish that has begun. */
+  content(scanner: FrameScanner): void {
+    const assembler = this.#assembler
+    this.#session.holdsPublishes()
+    if (assembler.awaits === 'header') {
+      if (scanner.type !== FRAME_HEADER) throw expectedContentHeader()
+      const error = assembler.header(scanner.buffer, scanner.payloadStart, scanner.payloadEnd)
+      if (error !== undefined) throw error
+      if (!this.#publisher.admitBody(assembler.bodyBytes)) return
+    } else {
+      if (scanner.type !== FRAME_BODY) throw expectedContentBody()
+      const error = assembler.body(scanner.buffer, scanner.payloadStart, scanner.payloadEnd)
+      if (error !== undefined) throw error
+    }
+    this.#accountForAssembly()
+    if (!assembler.isComplete) return
+    const { buffer, length } = assembler
+    this.#publisher.publish(buffer, 0, contentBitsOffset(buffer, 0), length)
+    if (buffer.length > CHANNEL_KEPT_BYTES_MAX && this.#session.heldBytes > CONNECTION_KEPT_BYTES_MAX) this.abandon()
+  }
+
+  /** Discards an incomplete publish and frees the assembly buffer. */
+  abandon(): void {
+    this.#assembler.abandon()
+    this.#accountForAssembly()
+  }
+
+  #accountForAssembly(): void {
+    const held = Math.max(0, this.#assembler.buffer.length - CHANNEL_KEPT_BYTES_MAX)
+    if (held === this.#heldBytes) return
+    const error = this.#session.holdBytes(held - this.#heldBytes)
+    this.#heldBytes = held
+    if (error !== undefined) throw toAmqpError(error)
+  }
+}

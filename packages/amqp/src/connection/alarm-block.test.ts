@@ -1,0 +1,134 @@
+/** Nothing is taken in during an alarm, however it was sent; in the end all of it comes in order. */
+import type { Method } from '@warren/codec'
+import { expect, test } from 'vitest'
+import { BrokerCluster } from '../../test-support/broker-cluster.ts'
+import { methodFrame, publishFrames, queueDeclare, type TestClient } from '../../test-support/test-client.ts'
+
+const GET: Method = { kind: 'basic.get', queue: 'q', noAck: true }
+
+/** The clients are connected before the alarm, `late` ones come during it. */
+async function open() {
+  const cluster = await BrokerCluster.open()
+  const { broker } = cluster.node()
+  const [client, reader] = [await cluster.open(), await cluster.open()]
+  for (const each of [client, reader]) for (const channel of [1, 2]) await each.channel(channel)
+  await client.declareQueue(1, 'q')
+  const bodies = async (): Promise<readonly string[]> => {
+    const found: string[] = []
+    for (;;) {
+      const { method, body } = await reader.call(1, GET)
+      if (method.kind !== 'basic.get-ok') return found
+      found.push(body.toString())
+    }
+  }
+  return { cluster, broker, client, bodies }
+}
+
+async function publisher(cluster: BrokerCluster): Promise<TestClient> {
+  const client = await cluster.open()
+  await client.channel(1)
+  client.send(1, { kind: 'confirm.select', noWait: true })
+  return client
+}
+
+test('of many connections that publish once during an alarm none gets anything in', async () => {
+  const { cluster, broker, bodies } = await open()
+  broker.setAlarm('disk', true)
+  const late = await Promise.all(Array.from({ length: 5 }, () => publisher(cluster)))
+  for (const [i, client] of late.entries()) client.publish(1, 'q', `${i}`, { properties: { deliveryMode: 2 } })
+  for (const client of late) expect(await client.kinds()).toEqual(['connection.blocked'])
+  const blocked = broker.listConnections().flatMap((facts) => facts.blocked ?? [])
+  expect(blocked.map(({ reason }) => reason)).toEqual(Array(5).fill('low on disk'))
+  expect(await bodies()).toEqual([])
+  late[0]?.vanish()
+  await cluster.quiet()
+  broker.setAlarm('disk', false)
+  for (const client of late.slice(1)) expect(await client.kinds()).toEqual(['connection.unblocked', 'basic.ack'])
+  expect(await bodies()).toEqual(['1', '2', '3', '4'])
+})
+
+test('what was read in one go with a publish waits behind it, on all channels', async () => {
+  const { broker, client, bodies } = await open()
+  broker.setAlarm('memory', true)
+  client.bytes(
+    Buffer.concat([
+      publishFrames(1, 'q', 'a'),
+      publishFrames(2, 'q', 'b'),
+      publishFrames(1, 'q', 'c'),
+      methodFrame(2, queueDeclare('q')),
+      publishFrames(2, 'q', 'd'),
+    ]),
+  )
+  expect(await client.kinds()).toEqual(['connection.blocked'])
+  expect(await bodies()).toEqual([])
+  broker.setAlarm('memory', false)
+  const answers = (await client.all()).map(({ method }) => method)
+  expect(answers).toMatchObject([{ kind: 'connection.unblocked' }, { kind: 'queue.declare-ok', messageCount: 3 }])
+  expect(await bodies()).toEqual(['a', 'b', 'c', 'd'])
+})
+
+test('a message that comes in pieces is not read to its end', async () => {
+  const { broker, client, bodies } = await open()
+  const octets = publishFrames(1, 'q', Buffer.alloc(100_000, 'x'), { frameMax: 50_000 })
+  client.bytes(octets.subarray(0, 60_000))
+  broker.setAlarm('memory', true)
+  expect(await client.kinds()).toEqual([])
+  client.bytes(octets.subarray(60_000))
+  expect([await client.kinds(), client.transport.isPaused]).toEqual([['connection.blocked'], true])
+  expect(await bodies()).toEqual([])
+  broker.setAlarm('memory', false)
+  expect((await bodies()).map((body) => body.length)).toEqual([100_000])
+})
+
+test('publishes that waited for another answer when the alarm came are held back as well', async () => {
+  const { cluster, broker, client, bodies } = await open()
+  cluster.node().metadata.isLagging = true
+  client.bytes(Buffer.concat([methodFrame(1, queueDeclare('other')), publishFrames(1, 'q', 'a')]))
+  broker.setAlarm('memory', true)
+  cluster.node().metadata.isLagging = false
+  expect(await client.kinds()).toEqual(['queue.declare-ok', 'connection.blocked'])
+  expect(await bodies()).toEqual([])
+  broker.setAlarm('memory', false)
+  expect(await bodies()).toEqual(['a'])
+})
+
+test('an alarm that comes back holds back what has not been taken in yet', async () => {
+  const { broker, client, bodies } = await open()
+  broker.setAlarm('memory', true)
+  client.bytes(Buffer.concat([publishFrames(1, 'q', 'a'), publishFrames(1, 'q', 'b')]))
+  broker.setAlarm('memory', false)
+  broker.setAlarm('memory', true)
+  client.publish(1, 'q', 'c')
+  await client.all()
+  expect(await bodies()).toEqual(['a', 'b'])
+  broker.setAlarm('memory', false)
+  expect(await bodies()).toEqual(['c'])
+})
+
+test('a connection that is blocked can be closed from here', async () => {
+  const { broker, client } = await open()
+  broker.setAlarm('memory', true)
+  client.publish(1, 'q', 'a')
+  await client.all()
+  broker.closeConnections('bye')
+  expect(await client.kinds()).toEqual(['connection.close'])
+  client.send(0, { kind: 'connection.close-ok' })
+  await client.all()
+  expect(client.isClosed).toBe(true)
+})
+
+test('a transaction is committed during an alarm, but gets no more publishes', async () => {
+  const { broker, client, bodies } = await open()
+  await client.call(1, { kind: 'tx.select' })
+  client.publish(1, 'q', 'a')
+  await client.all()
+  broker.setAlarm('memory', true)
+  expect((await client.call(1, { kind: 'tx.commit' })).method.kind).toBe('tx.commit-ok')
+  client.publish(1, 'q', 'b')
+  client.send(1, { kind: 'tx.commit' })
+  expect(await client.kinds()).toEqual(['connection.blocked'])
+  expect(await bodies()).toEqual(['a'])
+  broker.setAlarm('memory', false)
+  expect(await client.kinds()).toEqual(['connection.unblocked', 'tx.commit-ok'])
+  expect(await bodies()).toEqual(['b'])
+})

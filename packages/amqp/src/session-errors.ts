@@ -1,0 +1,134 @@
+/** The table from a `SessionError` to its reply code and RabbitMQ 3.10's text. The model has the table for its errors. */
+import { AmqpError, decodeErrorToAmqp, ReplyCode } from '@warren/codec'
+import { type DomainError, domainErrorText, entityText, type QueueRecord } from '@warren/model'
+import type { SessionError } from '@warren/session'
+
+type OwnError = Exclude<SessionError, DomainError | { kind: 'malformedContent' | 'unverified' }>
+type Reply<Error> = readonly [code: ReplyCode, text: (error: Error) => string | undefined]
+
+const { accessRefused, notAllowed, notFound, notImplemented, preconditionFailed } = ReplyCode
+
+const REPLIES: { readonly [Kind in OwnError['kind']]: Reply<OwnError & { kind: Kind }> } = {
+  loginRefused: [
+    accessRefused,
+    ({ mechanism }) =>
+      `Login was refused using authentication mechanism ${mechanism}. For details see the broker logfile.`,
+  ],
+  secretRefused: [notAllowed, ({ reason }) => `the new secret was refused: ${reason}`],
+  vhostAccessRefused: [notAllowed, ({ vhost, user }) => `access to vhost '${vhost}' refused for user '${user}'`],
+  vhostConnectionLimit: [
+    notAllowed,
+    ({ vhost, user, max }) =>
+      `access to vhost '${vhost}' refused for user '${user}': connection limit (${max}) is reached`,
+  ],
+  userConnectionLimit: [
+    notAllowed,
+    ({ user, max }) => `connection refused for user '${user}': user connection limit (${max}) is reached`,
+  ],
+  userChannelLimit: [
+    notAllowed,
+    ({ user, max }) =>
+      `number of channels opened for user '${user}' has reached the maximum allowed user limit of (${max})`,
+  ],
+  nodeChannelLimit: [
+    notAllowed,
+    ({ node, max }) => `number of channels opened on node '${node}' has reached the maximum allowed limit of (${max})`,
+  ],
+  bufferLimit: [
+    ReplyCode.resourceError,
+    ({ max }) => `unfinished messages of a connection take more than ${max} octets`,
+  ],
+  internal: [ReplyCode.internalError, () => undefined],
+
+  timedOut: [
+    notFound,
+    ({ subject, reason }) =>
+      `failed to perform operation on ${subject} due to timeout${reason === undefined ? '' : ` (${reason})`}`,
+  ],
+  leaderDown: [
+    notFound,
+    ({ queue, node }) =>
+      `home node '${node}' of ${queue.durable ? 'durable ' : ''}${queueText(queue)} is down or inaccessible`,
+  ],
+  exclusiveUse: [accessRefused, ({ queue }) => `${queueText(queue)} in exclusive use`],
+  globalPrefetchUnsupported: [notImplemented, ({ queue }) => `${queueText(queue)} does not support global qos`],
+  conditionalDeleteUnsupported: [
+    notImplemented,
+    ({ queue, ifUnused }) =>
+      `cannot delete ${queueText(queue)}. queue.delete operations with ${ifUnused ? 'if-unused' : 'if-empty'} ` +
+      `flag set are not supported by ${queue.settings.type} queues`,
+  ],
+
+  internalExchange: [
+    accessRefused,
+    ({ exchange, vhost }) => `cannot publish to internal exchange '${exchange}' in vhost '${vhost}'`,
+  ],
+  messageTooLarge: [
+    preconditionFailed,
+    ({ bytes, max }) => `message size ${bytes} is larger than configured max size ${max}`,
+  ],
+  userIdMismatch: [
+    preconditionFailed,
+    ({ userId, user }) => `user_id property set to '${userId}' but authenticated user was '${user}'`,
+  ],
+  invalidExpiration: [
+    preconditionFailed,
+    ({ expiration, problem }) => `invalid expiration '${expiration}': ${problem}`,
+  ],
+  invalidDeliverAt: [preconditionFailed, ({ problem }) => problem],
+  invalidKeyHeader: [
+    preconditionFailed,
+    ({ header, type }) => `invalid message: {unacceptable_type_in_header,"${header}",${type}}`,
+  ],
+  tooManyRoutingKeys: [preconditionFailed, ({ max }) => `CC and BCC have more than ${max} routing keys`],
+  noReplyConsumer: [preconditionFailed, () => 'fast reply consumer does not exist'],
+  notTransactional: [preconditionFailed, () => 'channel is not transactional'],
+  alreadyTransactional: [preconditionFailed, () => 'cannot switch from tx to confirm mode'],
+  alreadyConfirming: [preconditionFailed, () => 'cannot switch from confirm to tx mode'],
+  partialCommit: [preconditionFailed, () => 'partial tx completion'],
+
+  consumerTagInUse: [notAllowed, ({ tag }) => `attempt to reuse consumer tag '${tag}'`],
+  consumerLimit: [notAllowed, ({ max }) => `reached maximum (${max}) of consumers per channel`],
+  replyConsumerAcknowledges: [preconditionFailed, () => 'reply consumer cannot acknowledge'],
+  replyConsumerExists: [preconditionFailed, () => 'reply consumer already set'],
+  unknownDeliveryTag: [preconditionFailed, ({ tag }) => `unknown delivery tag ${tag}`],
+  deliveryTimedOut: [
+    preconditionFailed,
+    ({ channel, timeoutMs }) =>
+      `delivery acknowledgement on channel ${channel} timed out. Timeout value used: ${timeoutMs} ms. ` +
+      'This timeout value can be configured, see consumers doc guide to learn more',
+  ],
+  accessRevoked: [
+    accessRefused,
+    ({ queue, vhost, user }) =>
+      `access to ${queue === undefined ? '' : `queue '${queue}' in `}vhost '${vhost}' ` +
+      `has expired or was revoked for user '${user}'`,
+  ],
+  groupsReassigned: [
+    preconditionFailed,
+    ({ queue }) =>
+      `the leader of ${queueText(queue)} is unreachable: the message groups of this channel are reassigned`,
+  ],
+}
+
+export function toAmqpError(error: SessionError): AmqpError {
+  if (error.kind === 'malformedContent') return decodeErrorToAmqp(error.error)
+  if (error.kind === 'unverified') {
+    const { code, explanation } = toAmqpError(error.error)
+    return new AmqpError(code, `${explanation}, as far as this node knows (${error.reason})`)
+  }
+  if (isOwnError(error)) {
+    const [code, text] = REPLIES[error.kind] as Reply<OwnError> // The row of a kind takes the errors of that kind.
+    return new AmqpError(code, text(error))
+  }
+  const { code, text } = domainErrorText(error)
+  return new AmqpError(code, text)
+}
+
+function isOwnError(error: SessionError): error is OwnError {
+  return error.kind in REPLIES
+}
+
+function queueText({ name, vhost }: QueueRecord): string {
+  return entityText({ entity: 'queue', name, vhost })
+}

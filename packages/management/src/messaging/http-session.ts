@@ -1,0 +1,226 @@
+/**
+ * A session with one channel for the user of an HTTP request, with promises in place of callbacks. It has the same
+ * permissions, limits and errors as any client, and is listed as a connection while it is open.
+ */
+import { toAmqpError } from '@warren/amqp'
+import type { Principal } from '@warren/broker'
+import {
+  ByteWriter,
+  type ContentParts,
+  contentBitsOffset,
+  encodeContent,
+  encodeContentHeader,
+  FRAME_BYTES_DEFAULT,
+  longstr,
+  PUBLISH_MANDATORY,
+  ReplyCode,
+  replyText,
+} from '@warren/codec'
+import { present, type Timers } from '@warren/kernel'
+import type { AppControl } from '@warren/operations'
+import type { ClientConnection, ConnectionSink, Session, SessionChannel, SessionError } from '@warren/session'
+
+const HTTP = { name: 'http', metricsLabel: 'http' }
+const SHORT_BYTES_MAX = 255
+/** The broker has its own deadlines for other nodes, but an alarm can block a publish indefinitely. */
+const RESPONSE_MS = 30_000
+const NO_TRAFFIC = { receivedBytes: 0, receivedCount: 0, sentBytes: 0, sentCount: 0, sendPending: 0 }
+const CLIENT_PROPERTIES = [{ name: 'product', value: longstr('Warren HTTP API') }]
+
+/** The HTTP API reports the broker's errors with AMQP's reply codes and texts, as RabbitMQ does. */
+export class BrokerRefusal extends Error {
+  override readonly name = 'BrokerRefusal'
+  readonly code: number
+
+  constructor(code: number, text: string) {
+    super(text)
+    this.code = code
+  }
+}
+
+export interface HttpLogin {
+  readonly user: Principal
+  readonly vhost: string
+  readonly peerHost: string
+}
+
+type ServingBroker = NonNullable<AppControl['servingBroker']>
+
+export class HttpSession {
+  /** The sequence numbers of the publishes that were returned as unroutable. */
+  readonly returned = new Set<number>()
+  readonly #timers: Timers
+  readonly #connection: ClientConnection
+  /** Properties must fit one frame, or AMQP clients could not receive them. */
+  readonly #frameMax: number
+  #session: Session | undefined
+  #channel: SessionChannel | undefined
+  #failure: BrokerRefusal | undefined
+  #isPaused = false
+  /** Re-evaluates the condition of the current `until`. */
+  #check: (() => void) | undefined
+
+  private constructor(broker: ServingBroker, peerHost: string) {
+    const { timers, config } = broker.services
+    this.#timers = timers
+    this.#frameMax = Math.min(config.frameMax || FRAME_BYTES_DEFAULT, FRAME_BYTES_DEFAULT)
+    const pause = (isPaused: boolean): void => {
+      this.#isPaused = isPaused
+      this.notify()
+    }
+    const transport = {
+      facts: { peerHost, peerPort: 0, host: peerHost, port: 0 },
+      pauseReading: () => pause(true),
+      resumeReading: () => pause(false),
+      destroy: () => this.#end('the broker closed the connection'),
+    }
+    const tuning = { channelMax: config.channelMax, frameMax: this.#frameMax, heartbeatSeconds: 0 }
+    const sink: ConnectionSink = {
+      output: { hasRoom: () => true, isFull: () => false },
+      refused: (error) => this.#refused(error),
+      // No input is buffered here, so pausing the transport is enough.
+      holdInput() {},
+      resumeInput() {},
+      blocked() {},
+      forceClose: (reason) => this.#end(replyText(ReplyCode.connectionForced, reason)),
+      tick: () => false,
+      facts: () => ({ state: 'running', clientProperties: CLIENT_PROPERTIES, ...tuning, ...NO_TRAFFIC }),
+    }
+    this.#connection = broker.connect(HTTP, transport, sink)
+  }
+
+  /** The caller closes the session. This and the other asynchronous methods reject with a `BrokerRefusal`. */
+  static async open({ servingBroker }: AppControl, login: HttpLogin): Promise<HttpSession> {
+    if (servingBroker === undefined)
+      throw new BrokerRefusal(
+        ReplyCode.connectionForced,
+        'CONNECTION_FORCED - the node does not accept client connections',
+      )
+    const session = new HttpSession(servingBroker, login.peerHost)
+    try {
+      await session.#open(login)
+      return session
+    } catch (error) {
+      session.close()
+      throw error
+    }
+  }
+
+  /** Requeues the unacknowledged messages. */
+  close(): void {
+    this.#failure ??= new BrokerRefusal(ReplyCode.connectionForced, 'the broker closed the connection')
+    this.#connection.release()
+  }
+
+  /** Makes one request on the channel. `names` are checked against the length limit first. */
+  request<Value = void>(
+    names: object,
+    run: (channel: SessionChannel, done: (value: Value) => void) => void,
+  ): Promise<Value> {
+    checkLengths(names)
+    return this.#call((done) => run(present(this.#channel, 'an open session has a channel'), done))
+  }
+
+  /** Why the broker would refuse the content of this message; undefined if it would accept it. */
+  contentRefusal({ properties, body }: ContentParts): string | undefined {
+    const header = new ByteWriter()
+    encodeContentHeader(properties, body.length, 0, header)
+    if (header.length > this.#frameMax) return `properties and headers exceed the limit of ${this.#frameMax} bytes`
+    const error = this.#session?.checkContent(properties, body.length)
+    return error === undefined ? undefined : toAmqpError(error).text
+  }
+
+  /** Publishes as mandatory. It resolves once the broker has taken the message, which may be before it is routed. */
+  async publish(message: ContentParts): Promise<void> {
+    const { exchange, routingKey, properties } = message
+    checkLengths({ exchange, routingKey, ...properties })
+    const writer = new ByteWriter()
+    encodeContent(message, writer)
+    const bits = contentBitsOffset(writer.buffer, 0)
+    writer.buffer[bits] = PUBLISH_MANDATORY
+    await this.#whenReady(() => this.#channel?.publisher.publish(writer.buffer, 0, bits, writer.length))
+  }
+
+  /** Call it when the condition of `until` may have changed. */
+  notify(): void {
+    this.#check?.()
+  }
+
+  /** Waits until `isDone`. A timeout ends the session. */
+  async until(isDone: () => boolean): Promise<void> {
+    if (await this.within(RESPONSE_MS, isDone)) return
+    this.#end(`the broker did not respond within ${RESPONSE_MS} ms`)
+    throw this.#failure
+  }
+
+  /** Resolves to whether `isDone` became true in time. One caller waits at a time. */
+  within(waitMs: number, isDone: () => boolean): Promise<boolean> {
+    return new Promise((resolve, reject) => {
+      const late = this.#timers.after(waitMs, () => resolve(false))
+      this.#check = () => {
+        if (isDone()) resolve(true)
+        else if (this.#failure !== undefined) reject(this.#failure)
+        else return
+        late.cancel()
+      }
+      this.#check()
+    })
+  }
+
+  async #open({ user, vhost }: HttpLogin): Promise<void> {
+    checkLengths({ virtualHost: vhost })
+    this.#connection.assumeUser('PLAIN', user)
+    const session = await this.#call<Session>((done) => this.#connection.openSession(vhost, done))
+    this.#session = session
+    const sink = {
+      ready: () => this.notify(),
+      refused: (error: SessionError) => this.#refused(error),
+      aborted: (error: SessionError) => this.#refused(error),
+      returned: (seqNo: number) => void this.returned.add(seqNo),
+    }
+    this.#channel = await this.#call<SessionChannel>((done) => session.admitChannel((create) => done(create(1, sink))))
+  }
+
+  async #call<Value>(start: (done: (value: Value) => void) => void): Promise<Value> {
+    const results: Value[] = []
+    await this.#whenReady(() =>
+      start((value) => {
+        results.push(value)
+        this.notify()
+      }),
+    )
+    await this.until(() => results.length > 0)
+    return results[0] as Value // The array is not empty.
+  }
+
+  /** Runs `action` in the same step as the check, because the session can end between two steps. */
+  async #whenReady(action: () => void): Promise<void> {
+    const isReady = (): boolean => this.#failure === undefined && !this.#isPaused && this.#channel?.isBusy !== true
+    while (!isReady()) await this.until(isReady)
+    action()
+  }
+
+  /** As in AMQP, any error ends the channel. Aborting it first announces the confirms that have already settled. */
+  #refused(error: SessionError): void {
+    const { code, text } = toAmqpError(error)
+    this.#channel?.abort()
+    this.#failure ??= new BrokerRefusal(code, text)
+    this.notify()
+  }
+
+  #end(text: string): void {
+    this.#channel?.abort()
+    this.#failure ??= new BrokerRefusal(ReplyCode.connectionForced, text)
+    this.notify()
+    this.#timers.soon(() => this.close())
+  }
+}
+
+/** Names and keys are short strings (AMQP 0-9-1 §4.2.5.3); a truncated one would name something else. */
+function checkLengths(fields: object): void {
+  for (const [name, value] of Object.entries(fields)) {
+    const bytes = typeof value === 'string' ? Buffer.byteLength(value) : 0
+    if (bytes > SHORT_BYTES_MAX)
+      throw new BrokerRefusal(400, `${name} should be less than 255 bytes, actually was ${bytes}\n`)
+  }
+}

@@ -1,0 +1,163 @@
+/** Takes messages from a queue, waits for the first if it is empty, and holds them until the client settles them. */
+import {
+  type BasicProperties,
+  contentExchange,
+  contentRoutingKey,
+  copyBody,
+  readContentProperties,
+} from '@warren/codec'
+import type { TakenAnswer, TakenBatch, TakenTags } from '@warren/operations'
+import type { HttpSession } from './http-session.ts'
+
+/** Bodies in one batch: it ends with the message that goes beyond. */
+const BATCH_BYTES_MAX = 16 * 1024 ** 2
+const CONSUMER = 'http'
+const POLL_MS = 200
+
+export interface Received {
+  readonly tag: number
+  readonly redelivered: boolean
+  readonly exchange: string
+  readonly routingKey: string
+  readonly properties: BasicProperties
+  readonly body: Buffer
+  /** The ready messages left in the queue; unknown for a message that was delivered to a consumer. */
+  readonly remaining?: number
+}
+
+interface TakeOptions {
+  readonly queue: string
+  readonly count: number
+  readonly waitMs: number
+  /** Cancelling a consumer would delete the queue, so the queue is polled instead. */
+  readonly isAutoDelete: () => boolean
+  /** Aborted when the client has disconnected. */
+  readonly gone: AbortSignal
+}
+
+/** Resolves to undefined if the queue is empty. */
+export function getMessage(session: HttpSession, queue: string, noAck: boolean): Promise<Received | undefined> {
+  return session.request<Received | undefined>({ queue }, (channel, done) =>
+    channel.get(queue, noAck, (got, tag) => {
+      if (got === undefined) done(undefined)
+      else
+        done({ ...read(tag, got.redelivered, got.source, got.contentStart, got.contentEnd), remaining: got.remaining })
+    }),
+  )
+}
+
+export async function takeMessages(session: HttpSession, options: TakeOptions): Promise<readonly Received[]> {
+  const { waitMs, gone } = options
+  const messages = await getMessages(session, options, [])
+  if (messages.length > 0 || waitMs === 0 || gone.aborted) return messages
+  gone.addEventListener('abort', () => session.notify())
+  return options.isAutoDelete() ? pollMessages(session, options) : awaitMessages(session, options)
+}
+
+async function awaitMessages(session: HttpSession, options: TakeOptions): Promise<readonly Received[]> {
+  const { queue, waitMs, gone } = options
+  const delivered: Received[] = []
+  let isCancelled = false
+  const sink = {
+    deliver(tag: number, redelivered: boolean, source: Buffer, start: number, end: number): void {
+      delivered.push(read(tag, redelivered, source, start, end))
+      session.notify()
+    },
+    cancelled(): void {
+      isCancelled = true
+      session.notify()
+    },
+  }
+  await session.request({}, (channel, done) => {
+    channel.setPrefetch(1, false)
+    channel.subscribe({ queue, consumerTag: CONSUMER, noAck: false, exclusive: false, arguments: [] }, sink, done)
+  })
+  await session.within(waitMs, () => delivered.length > 0 || isCancelled || gone.aborted)
+  await session.request({}, (channel, done) => channel.cancel(CONSUMER, done)) // A message may still arrive before `done`.
+  return delivered.length === 0 ? [] : getMessages(session, options, delivered)
+}
+
+async function pollMessages(session: HttpSession, options: TakeOptions): Promise<readonly Received[]> {
+  const { waitMs, gone } = options
+  for (let leftMs = waitMs; leftMs > 0; leftMs -= POLL_MS) {
+    if (await session.within(Math.min(POLL_MS, leftMs), () => gone.aborted)) break
+    const messages = await getMessages(session, options, [])
+    if (messages.length > 0) return messages
+  }
+  return []
+}
+
+/** Appends the ready messages to `taken`, up to the limits of a batch. */
+async function getMessages(
+  session: HttpSession,
+  { queue, count }: TakeOptions,
+  taken: readonly Received[],
+): Promise<readonly Received[]> {
+  const messages = [...taken]
+  let bytes = taken.reduce((sum, { body }) => sum + body.length, 0)
+  while (messages.length < count && bytes < BATCH_BYTES_MAX) {
+    const received = await getMessage(session, queue, false)
+    if (received === undefined) break
+    messages.push(received)
+    bytes += received.body.length
+  }
+  return messages
+}
+
+function read(tag: number, redelivered: boolean, source: Buffer, start: number, end: number): Received {
+  const properties = readContentProperties(source, start)
+  return {
+    tag,
+    redelivered,
+    exchange: contentExchange(source, start),
+    routingKey: contentRoutingKey(source, start),
+    properties: properties.ok ? properties.value : {},
+    body: copyBody(source, start, end),
+  }
+}
+
+export class HeldBatch implements TakenBatch {
+  readonly user: string
+  readonly #session: HttpSession
+  readonly #left: Set<number>
+  /** The last settlement. The session serves one caller at a time, but several workers may settle concurrently. */
+  #turn: Promise<unknown> = Promise.resolve()
+
+  constructor(user: string, session: HttpSession, messages: readonly Received[]) {
+    this.user = user
+    this.#session = session
+    this.#left = new Set(messages.map(({ tag }) => tag))
+  }
+
+  settle(answer: TakenAnswer): Promise<number | string> {
+    const settled = this.#turn.then(() => this.#settle(answer))
+    this.#turn = settled.catch(() => undefined) // Its own caller receives the error.
+    return settled
+  }
+
+  release(): void {
+    this.#session.close()
+  }
+
+  async #settle({ ack, requeue, reject }: TakenAnswer): Promise<number | string> {
+    const named = [ack, requeue, reject].flatMap((tags) => (tags === 'all' ? [] : tags))
+    const strange = named.find((tag, at) => !this.#left.has(tag) || named.indexOf(tag) !== at)
+    if (strange !== undefined) return `message tag ${strange} is unknown, already settled or given twice`
+    await this.#session.request({}, (channel, done) => {
+      this.#each(ack, named, (tag) => channel.settle(tag, false, 'ack'))
+      this.#each(requeue, named, (tag) => channel.settle(tag, false, 'requeue'))
+      this.#each(reject, named, (tag) => channel.settle(tag, false, 'discard'))
+      done()
+    })
+    return this.#left.size
+  }
+
+  /** `all`: the tags that the request does not list. */
+  #each(tags: TakenTags, named: readonly number[], settle: (tag: number) => void): void {
+    const others = new Set(named)
+    for (const tag of tags === 'all' ? [...this.#left].filter((one) => !others.has(one)) : tags) {
+      this.#left.delete(tag)
+      settle(tag)
+    }
+  }
+}

@@ -1,0 +1,444 @@
+/** One node's broker: assembles its parts, and registers, lists and closes the connections of all protocols. */
+
+import {
+  AuthChain,
+  Authenticator,
+  type BackendStep,
+  type ChannelConsumerFacts,
+  type ChannelFacts,
+  type ConnectionFacts,
+  ConnectionLimiter,
+  type Credentials,
+  type ExchangeCount,
+  FailedLogins,
+  type HeldDelivery,
+  LimitTable,
+  type LoginError,
+  limitUsage,
+  loginErrorText,
+  type NoteLogin,
+  type OwnerUsage,
+  type PasswordHash,
+  type Principal,
+  PublishMeters,
+  QueueDirectory,
+  type QueueHandle,
+  RouteCache,
+  type SpanSink,
+  Tracer,
+  Turn,
+} from '@warren/broker'
+import type { DataLanes, MetadataAccess } from '@warren/cluster'
+import { ByteWriter } from '@warren/codec'
+import type { Clock, Log, NodeId, NodeName, QueueUid, Random, Result, Secrets, Timers, VhostName } from '@warren/kernel'
+import type { MetadataEvent, QueueRecord, UserRecord } from '@warren/model'
+import type { MessageLog, RecoveredQueues } from '@warren/storage'
+import { LRUCache } from 'lru-cache'
+import { type ClientConnection, OpenConnection, type ProtocolNames } from './client-connection.ts'
+import type { ConnectionSink } from './connection-sink.ts'
+import { ConnectionTimer } from './connection-timer.ts'
+import { EventExchange } from './events/event-exchange.ts'
+import { Firehose } from './events/firehose.ts'
+import { type AlarmKind, Alarms } from './node/alarms.ts'
+import type { BrokerConfig } from './node/broker-config.ts'
+import type { BrokerContext } from './node/broker-context.ts'
+import { BrokerCounters, type ChannelTotals } from './node/broker-counters.ts'
+import { DirectReplies } from './node/direct-replies.ts'
+import { ExchangeCounts } from './node/exchange-counts.ts'
+import type { OpenChannel } from './session-channel.ts'
+import { Outbox } from './transport/outbox.ts'
+import { OutboxPool } from './transport/outbox-pool.ts'
+import type { ClientTransport, Transport } from './transport/transport.ts'
+
+/** How long `stop` waits for clients to close their connections. */
+const STOP_WAIT_MS = 5_000
+const OWNER_RETRY_MS = 5_000
+/** The number of user and vhost pairs whose routes are cached. */
+const ROUTE_CACHES_MAX = 256
+
+/** A wire protocol that a listener can serve. */
+export interface Protocol extends ProtocolNames {
+  /** As operators see it: `AMQP 0-9-1`. */
+  readonly title: string
+  /** Takes a new client, and registers it with `broker.connect`. */
+  accept(transport: Transport, broker: Broker): ProtocolConnection
+}
+
+/** What the owner of a transport calls. */
+export interface ProtocolConnection {
+  /** `chunk` from 0 to `length` is valid only during the call. Never throws because of a client's input. */
+  receive(chunk: Buffer, length: number): void
+  transportClosed(error?: Error): void
+}
+
+export interface BrokerOptions {
+  readonly metadata: MetadataAccess
+  readonly lanes: DataLanes
+  readonly messageLog: MessageLog
+  /** What `MessageLog.open` found. */
+  readonly recovered: RecoveredQueues
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly random: Random
+  /** For the names of queues, consumers and reply addresses. */
+  readonly secrets: Secrets
+  readonly log: Log
+  readonly hash: PasswordHash
+  /** The authentication backends in order; undefined for internal users only. */
+  readonly backends?: readonly BackendStep[] | undefined
+  readonly noteLogin?: NoteLogin | undefined
+  /** Receives the spans of traced queues. */
+  readonly spans?: SpanSink | undefined
+  readonly config: BrokerConfig
+  readonly nodeId: NodeId
+  readonly nodeName: NodeName
+  readonly incarnation: number
+}
+
+export class Broker {
+  readonly counters = new BrokerCounters()
+  readonly turn: Turn
+  readonly directory: QueueDirectory
+  /** What a protocol needs besides its sessions. */
+  readonly services: Pick<BrokerContext, 'config' | 'clock' | 'timers' | 'log' | 'channelLog' | 'writer'>
+  readonly #context: BrokerContext
+  readonly #outboxPool = new OutboxPool()
+  readonly #messageLog: MessageLog
+  readonly #timers: Timers
+  readonly #unsubscribe: () => void
+  readonly #connections = new Map<number, OpenConnection>()
+  #state: 'accepting' | 'stopped' = 'accepting'
+  readonly #connectionTimer: ConnectionTimer
+  #allGone: (() => void) | undefined = undefined
+
+  /** Queues are open when this returns; the metadata must be caught up by then. */
+  constructor(options: BrokerOptions) {
+    const { metadata, lanes, messageLog, recovered, clock, timers, random, secrets, config, nodeId } = options
+    this.#messageLog = messageLog
+    this.#timers = timers
+    this.#connectionTimer = new ConnectionTimer(this.#connections, { clock, timers })
+    this.turn = new Turn(timers)
+    const limits = new LimitTable(metadata)
+    const tracer = options.spans && new Tracer({ clock, random, sink: options.spans })
+    this.directory = new QueueDirectory({
+      limits,
+      tracer,
+      nodeId,
+      incarnation: options.incarnation,
+      metadata,
+      lanes,
+      messageLog,
+      recovered,
+      turn: this.turn,
+      clock,
+      timers,
+      random,
+      log: options.log,
+      unsyncedBytesMax: config.unsyncedBytesMax,
+    })
+    const authenticator = new Authenticator({ hash: options.hash, loopbackUsers: config.loopbackUsers })
+    const routes = new LRUCache<string, RouteCache>({ max: ROUTE_CACHES_MAX })
+    let serial = 0
+    this.#context = {
+      config,
+      nodeId,
+      incarnation: options.incarnation,
+      clock,
+      timers,
+      random,
+      secrets,
+      log: options.log.scope('connection'),
+      channelLog: options.log.scope('channel'),
+      metadata,
+      directory: this.directory,
+      dispatcher: this.directory.dispatcher,
+      turn: this.turn,
+      authenticator,
+      failedLogins: new FailedLogins(),
+      ...notifiers(options, this.directory),
+      logins: options.backends && new AuthChain(authenticator, metadata, options.backends),
+      connectionLimiter: new ConnectionLimiter({ nodeId, metadata, limits, timers }),
+      meters: new PublishMeters({ nodeId, metadata, limits, clock, timers }),
+      tracer,
+      alarms: new Alarms(),
+      replies: new DirectReplies({ nodeId, metadata, secrets, log: options.log.scope('channel') }),
+      counters: this.counters,
+      exchangeCounts: new ExchangeCounts(metadata),
+      writer: new ByteWriter(),
+      nextSerial: () => {
+        serial += 1
+        return serial
+      },
+      routesOf: (vhost, user) =>
+        user.rights === undefined ? this.#routesOf(routes, vhost, user) : new RouteCache(this.#context, vhost, user),
+      releaseOwner: (ownerId, done) => this.#releaseOwner(ownerId, done),
+    }
+    this.services = this.#context
+    this.directory.open()
+    this.#unsubscribe = this.#follow(metadata, nodeId)
+  }
+
+  /** Subscribes to metadata changes; returns the function that unsubscribes. */
+  #follow(metadata: MetadataAccess, nodeId: NodeId): () => void {
+    metadata.metadata.router.setLocalNode(nodeId)
+    const stopRestores = metadata.onRestored(({ router }) => {
+      router.setLocalNode(nodeId)
+      this.#context.events.readVhosts()
+    })
+    const stopEvents = metadata.onEvents((events) => {
+      for (let i = 0; i < events.length; i += 1) this.#onEvent(events[i] as MetadataEvent) // Within bounds.
+    })
+    return () => {
+      stopRestores()
+      stopEvents()
+    }
+  }
+
+  get clusterName(): string {
+    return this.#context.metadata.metadata.clusterName
+  }
+
+  /** A buffer that sends one write per turn. `drained` is called when it has room again after refusing. */
+  createOutbox(transport: Transport, drained: () => void): Outbox {
+    return new Outbox(transport, this.turn, this.#outboxPool, drained)
+  }
+
+  /** Registers a client until `release`. Above the node's connection limit, or after `stop`, its transport is destroyed. */
+  connect(protocol: ProtocolNames, transport: ClientTransport, sink: ConnectionSink): ClientConnection {
+    const { config, log } = this.#context
+    const connection: OpenConnection = new OpenConnection(this.#context, protocol, transport, sink, () =>
+      this.#forget(connection),
+    )
+    this.#connections.set(connection.serial, connection)
+    this.counters.connectionsOpened += 1
+    const { connectionsMax } = config
+    const isOverLimit = connectionsMax !== undefined && this.#connections.size > connectionsMax
+    if (this.#state !== 'accepting' || isOverLimit) {
+      log.warn('connection refused', { connection: connection.name, reason: isOverLimit ? 'limit' : this.#state })
+      connection.destroy()
+    }
+    this.#connectionTimer.begin()
+    return connection
+  }
+
+  /** Authenticates an HTTP request. `done` may be called at once; it is delayed for an address with many failed logins. */
+  login(credentials: Credentials, peerHost: string, done: (login: Result<Principal, LoginError>) => void): void {
+    const { authenticator, metadata, logins, noteLogin, failedLogins, clock, config } = this.#context
+    const decided = (login: Result<Principal, LoginError>): void => {
+      if (login.ok) this.counters.loggedIn('http', login.value.name, clock.wallMs())
+      else this.counters.logins.http.failed += 1
+      // Every request is a login, so only failures are recorded.
+      const problem = login.ok ? undefined : loginErrorText('HTTP', login.error)
+      if (problem !== undefined)
+        noteLogin({ protocol: 'http', user: credentials.user, peer: peerHost, mechanism: 'Basic', problem })
+      if (login.ok || !failedLogins.note(peerHost, clock.nowMs())) done(login)
+      else this.#timers.after(config.silentCloseDelayMs, () => done(login))
+    }
+    if (logins === undefined) decided(authenticator.login(metadata.metadata, credentials, peerHost))
+    else logins.logIn({ ...credentials, peerHost }, decided)
+  }
+
+  /** Authenticates an HTTP request that has a console session. */
+  admit(user: string, peerHost: string): Result<UserRecord, LoginError> {
+    const { authenticator, metadata } = this.#context
+    return authenticator.admit(metadata.metadata, user, peerHost)
+  }
+
+  get connectionCount(): number {
+    return this.#connections.size
+  }
+
+  /** The handle of a queue, whichever node leads it. */
+  queue(record: QueueRecord): QueueHandle {
+    return this.directory.get(record)
+  }
+
+  listConnections(): readonly ConnectionFacts[] {
+    return [...this.eachConnection()]
+  }
+
+  /** Reads each connection lazily, possibly in a later turn. `serials` selects connections. */
+  *eachConnection(serials?: ReadonlySet<number>): Iterable<ConnectionFacts> {
+    for (const serial of serials ?? this.#connections.keys()) {
+      const connection = this.#connections.get(serial)
+      if (connection !== undefined) yield connection.facts()
+    }
+  }
+
+  listChannels(): readonly ChannelFacts[] {
+    return [...this.eachChannel()]
+  }
+
+  /** As `eachConnection`. */
+  *eachChannel(serials?: ReadonlySet<number>): Iterable<ChannelFacts> {
+    for (const channel of this.#channels()) if (serials?.has(channel.serial) !== false) yield channel.facts()
+  }
+
+  /** The totals of open and closed channels, without building a list: metrics ask every few seconds. */
+  channelSums(): ChannelTotals & Record<'channels' | 'consumers' | 'publishers', number> {
+    const sums = { ...this.counters.closedChannels, channels: 0, consumers: 0, publishers: 0 }
+    for (const channel of this.#channels()) {
+      const { published } = sums
+      channel.addTo(sums)
+      sums.channels += 1
+      sums.consumers += channel.consumerCount
+      if (sums.published > published) sums.publishers += 1
+    }
+    return sums
+  }
+
+  /** The consumers of this node's clients, whichever node leads their queues. */
+  listConsumers(): readonly ChannelConsumerFacts[] {
+    return [...this.#channels()].flatMap((channel) => channel.consumerFacts())
+  }
+
+  /** The publishes of this node's clients. O(channels + exchanges). */
+  listExchangeCounts(): readonly ExchangeCount[] {
+    for (const channel of this.#channels()) channel.countRoute()
+    return this.#context.exchangeCounts.list()
+  }
+
+  /** The unacknowledged deliveries of this node's clients from one queue. O(unacknowledged). */
+  tellHeld(uid: QueueUid, take: (delivery: HeldDelivery) => void): void {
+    const nowMs = this.#context.clock.nowMs()
+    for (const channel of this.#channels()) channel.listHeld(uid, nowMs, take)
+  }
+
+  /** This node's share of the limited resources of vhosts and users. O(owners + queues in use). */
+  listLimitUsage(): readonly OwnerUsage[] {
+    const { connectionLimiter, meters } = this.#context
+    return limitUsage({ connectionLimiter, meters, queues: this.directory.localQueues() })
+  }
+
+  /** Returns false if there is no connection with that serial or name. */
+  closeConnection(serialOrName: number | string, reason: string): boolean {
+    for (const connection of this.#connections.values()) {
+      if (connection.serial !== serialOrName && connection.name !== serialOrName) continue
+      connection.sink.forceClose(reason)
+      return true
+    }
+    return false
+  }
+
+  /** Closes the matching connections, by default all, and returns their number. */
+  closeConnections(reason: string, matches: (facts: ConnectionFacts) => boolean = () => true): number {
+    let closed = 0
+    for (const connection of Array.from(this.#connections.values())) {
+      if (!matches(connection.facts())) continue
+      connection.sink.forceClose(reason)
+      closed += 1
+    }
+    return closed
+  }
+
+  /** A resource alarm somewhere in the cluster: publishers are blocked until all are over. */
+  setAlarm(kind: AlarmKind, isRaised: boolean): void {
+    const { alarms, log } = this.#context
+    const before = alarms.reason
+    alarms.set(kind, isRaised)
+    if (alarms.reason === before) return
+    this.#context.events.alarm(kind, isRaised)
+    log.warn('resource alarms changed', { alarms: alarms.reason ?? 'none' })
+    if (alarms.reason !== undefined) return
+    for (const connection of this.#connections.values()) connection.session?.alarmsEnded()
+  }
+
+  /** A resource alarm lasts. */
+  get isBlocked(): boolean {
+    return this.#context.alarms.reason !== undefined
+  }
+
+  /** Publishes that ask for a durable confirm are nacked, and not taken, as long as this holds. */
+  refuseConfirms(isRefusing: boolean): void {
+    this.directory.dispatcher.refusesConfirms = isRefusing
+  }
+
+  /** Closes every connection and waits, with a deadline, until they are gone. The caller closes the message log. */
+  stop(done: () => void): void {
+    this.#state = 'stopped'
+    const waiting = this.#timers.after(STOP_WAIT_MS, () => {
+      for (const connection of this.#connections.values()) connection.destroy()
+    })
+    const giveUp = this.#timers.after(STOP_WAIT_MS * 2, () => this.#allGone?.())
+    this.#allGone = (): void => {
+      this.#allGone = undefined
+      waiting.cancel()
+      giveUp.cancel()
+      this.#connectionTimer.end()
+      this.turn.run()
+      this.#unsubscribe()
+      this.directory.close()
+      this.#messageLog.flush()
+      done()
+    }
+    this.closeConnections("broker forced connection closure with reason 'shutdown'")
+    this.turn.run()
+    if (this.#connections.size === 0) this.#allGone?.()
+  }
+
+  *#channels(): Iterable<OpenChannel> {
+    for (const { session } of this.#connections.values()) if (session !== undefined) yield* session.channels
+  }
+
+  #forget(connection: OpenConnection): void {
+    if (!this.#connections.delete(connection.serial)) return
+    const facts = connection.facts()
+    this.counters.connectionClosed(facts)
+    const vhost = connection.session?.vhost
+    if (vhost !== undefined && this.#context.metadata.metadata.vhost(vhost) !== undefined)
+      this.counters.vhostConnectionClosed(facts)
+    if (connection.session !== undefined) this.#context.events.connection('closed', connection)
+    if (this.#connections.size === 0) this.#allGone?.()
+  }
+
+  #onEvent(event: MetadataEvent): void {
+    if (this.#state === 'stopped') return
+    this.#context.events.metadataChanged(event)
+    if (event.kind === 'exchangeDeleted') {
+      this.#context.exchangeCounts.forget(event.exchange.vhost, event.exchange.name)
+    } else if (event.kind === 'vhostDeleted') {
+      const { name } = event.vhost
+      this.#context.exchangeCounts.forgetVhost(name)
+      this.counters.vhostBytes.delete(name)
+      this.closeConnections(`vhost '${name}' is deleted`, (facts) => facts.vhost === name)
+    } else if (event.kind === 'userDeleted') {
+      const { name } = event.user
+      this.closeConnections(`user '${name}' is deleted`, (facts) => facts.user === name)
+    }
+  }
+
+  #releaseOwner(ownerId: string, done: () => void): void {
+    this.#context.metadata.propose({ kind: 'connectionClosed', connection: ownerId }, (outcome) => {
+      done()
+      if (outcome.ok || this.#state === 'stopped') return
+      this.#timers.after(OWNER_RETRY_MS, () => this.#releaseOwner(ownerId, () => {}))
+    })
+  }
+
+  #routesOf(caches: LRUCache<string, RouteCache>, vhost: VhostName, user: Principal): RouteCache {
+    const key = `${vhost.length}:${vhost}${user.name}`
+    let cache = caches.get(key)
+    if (cache === undefined) {
+      cache = new RouteCache(this.#context, vhost, user)
+      caches.set(key, cache)
+    }
+    return cache
+  }
+}
+
+/** The parts that report what happens in the broker: the firehose tracer, the event exchange and the login record. */
+function notifiers(
+  options: BrokerOptions,
+  directory: QueueDirectory,
+): Pick<BrokerContext, 'firehose' | 'events' | 'noteLogin'> {
+  const dependencies = { ...options, directory, dispatcher: directory.dispatcher, log: options.log.scope('channel') }
+  const events = new EventExchange(dependencies)
+  return {
+    firehose: new Firehose(dependencies),
+    events,
+    noteLogin: (fact) => {
+      options.noteLogin?.(fact)
+      events.login(fact)
+    },
+  }
+}

@@ -1,0 +1,306 @@
+/**
+ * A client's connection as the node sees it, from accept to close: it authenticates, opens one session, and appears in
+ * lists and limits. A request ends with its `done` or with `ConnectionSink.refused`, and with neither after `close`.
+ * An unknown user, password, vhost or permission is looked up once more after a read barrier before it is refused.
+ */
+import {
+  type ConnectionFacts,
+  type Credentials,
+  type FullPlace,
+  type LimitSlot,
+  type LoginError,
+  loginErrorText,
+  mayEnter,
+  type Principal,
+  readCredentials,
+} from '@warren/broker'
+import { present, type Result, type VhostName } from '@warren/kernel'
+import type { ConnectionSink } from './connection-sink.ts'
+import type { BrokerContext } from './node/broker-context.ts'
+import { sessionErrorOf } from './node/session-error.ts'
+import { OpenSession, type Session, type SessionHost } from './session.ts'
+import { Reading } from './transport/reading.ts'
+import type { ClientTransport } from './transport/transport.ts'
+
+/** A connection as protocols see it. */
+export type ClientConnection = Omit<OpenConnection, 'sink' | 'session' | 'wait'>
+
+/** How a protocol appears in the records of logins. */
+export interface ProtocolNames {
+  /** In listener lists, the audit log and events. */
+  readonly name: string
+  /** The `protocol` label of metrics. */
+  readonly metricsLabel: string
+}
+
+/** `password` is undefined if a certificate or the process itself has established the user's identity. */
+type Claim = { readonly user: string; readonly password: string | undefined }
+type Login = Result<Principal, LoginError>
+
+export class OpenConnection implements SessionHost {
+  readonly serial: number
+  readonly name: string
+  readonly sink: ConnectionSink
+  readonly reading: Reading
+  /** The SASL mechanisms that this client may use. */
+  readonly mechanisms: readonly string[]
+  session: OpenSession | undefined = undefined
+  readonly #broker: BrokerContext
+  readonly #protocol: ProtocolNames
+  readonly #transport: ClientTransport
+  readonly #released: () => void
+  readonly #connectedAtMs: number
+  #principal: Principal | undefined = undefined
+  #mechanism = ''
+  #slot: LimitSlot | undefined = undefined
+  #isClosed = false
+
+  constructor(
+    broker: BrokerContext,
+    protocol: ProtocolNames,
+    transport: ClientTransport,
+    sink: ConnectionSink,
+    released: () => void,
+  ) {
+    this.#broker = broker
+    this.#protocol = protocol
+    this.#transport = transport
+    this.#released = released
+    this.#connectedAtMs = broker.clock.wallMs()
+    this.sink = sink
+    this.serial = broker.nextSerial()
+    this.name = nameOf(transport, broker, this.serial)
+    this.reading = new Reading(transport)
+    const hasTls = transport.facts.tls !== undefined
+    this.mechanisms = broker.config.authMechanisms.filter((mechanism) => mechanism !== 'EXTERNAL' || hasTls)
+  }
+
+  /** Logs in with the response to one of `mechanisms`. */
+  authenticateSasl(mechanism: string, response: Uint8Array, done: () => void): void {
+    this.#mechanism = mechanism
+    if (!this.mechanisms.includes(mechanism)) {
+      this.sink.refused({ kind: 'loginRefused', mechanism, reason: `unknownMechanism: ${mechanism}`, isSilent: true })
+      return
+    }
+    if (mechanism === 'EXTERNAL') {
+      this.authenticateByCertificate(done)
+      return
+    }
+    const credentials = readCredentials(mechanism, Buffer.from(response))
+    if (credentials.ok) this.authenticate(mechanism, credentials.value, done)
+    else {
+      const isSilent = credentials.error.kind !== 'wrongFieldType'
+      const reason = isSilent
+        ? `${credentials.error.kind}: ${mechanism}`
+        : 'AMQPLAIN: LOGIN and PASSWORD have to be longstr'
+      this.sink.refused({ kind: 'loginRefused', mechanism, reason, isSilent })
+    }
+  }
+
+  /** Logs in with a password. `mechanism` appears in lists and logs. */
+  authenticate(mechanism: string, { user, password }: Credentials, done: () => void): void {
+    const { insider, vouchedUser } = this.#transport
+    this.#mechanism = mechanism
+    if (insider?.name === user) this.#decided({ ok: true, value: insider }, done)
+    else this.#logIn({ user, password: vouchedUser === user ? undefined : password }, false, done)
+  }
+
+  /** Logs in as the user of the client's certificate, which the listener has verified. */
+  authenticateByCertificate(done: () => void): void {
+    this.#mechanism = 'EXTERNAL'
+    const certificate = this.#transport.facts.tls?.peer
+    if (certificate?.userName !== undefined) {
+      this.#logIn({ user: certificate.userName, password: undefined }, false, done)
+      return
+    }
+    const reason = certificate === undefined ? 'connection peer presented no TLS (x.509) certificate' : 'no name found'
+    this.#refuseLogin('', `EXTERNAL login refused: ${reason}`)
+  }
+
+  /** Continues as a user whom `Broker.login` or `Broker.admit` has authenticated. */
+  assumeUser(mechanism: string, principal: Principal): void {
+    this.#mechanism = mechanism
+    this.#principal = principal
+  }
+
+  /** Replaces an expiring token. For a password any secret is accepted, as in RabbitMQ. */
+  renewSecret(secret: string, done: () => void): void {
+    const { rights } = this.#user
+    if (rights === undefined) done()
+    else {
+      this.wait<string | undefined>(
+        (resume) => rights.renew(secret, resume),
+        (reason) => (reason === undefined ? done() : this.sink.refused({ kind: 'secretRefused', reason })),
+      )
+    }
+  }
+
+  /** Checks the authenticated user's access to the vhost, and the connection limits. */
+  openSession(vhost: string, done: (session: Session) => void): void {
+    this.#checkAccess(vhost as VhostName, false, done) // Only looked up.
+  }
+
+  /** Call it after processing each chunk of input: with little input, responses are sent before the turn ends. */
+  inputHandled(bytes: number): void {
+    this.#broker.turn.handled(bytes)
+  }
+
+  /** Ends the session, if any. At `done` its messages are requeued and its exclusive queues deleted. Idempotent. */
+  close(done: () => void = () => {}): void {
+    this.#isClosed = true
+    this.#slot?.leave()
+    if (this.session === undefined) done()
+    else this.session.close(done)
+  }
+
+  /** The transport has closed: closes the session and removes the connection from the node. */
+  release(): void {
+    this.close()
+    this.reading.releaseAll()
+    this.#released()
+  }
+
+  destroy(): void {
+    this.#transport.destroy()
+  }
+
+  facts(): ConnectionFacts {
+    const facts = this.sink.facts()
+    return {
+      ...facts,
+      serial: this.serial,
+      name: this.name,
+      transport: this.#transport.facts,
+      state: facts.state === 'running' ? this.#runningState() : facts.state,
+      user: this.#principal?.name ?? '',
+      vhost: this.session?.vhost ?? '',
+      authMechanism: this.#mechanism,
+      channels: this.session?.channels.size ?? 0,
+      connectedAtMs: this.#connectedAtMs,
+      blocked: this.session?.blockFacts,
+    }
+  }
+
+  wait<Value>(start: (resume: (value: Value) => void) => void, action: (value: Value) => void): void {
+    this.sink.holdInput()
+    this.reading.hold()
+    start((value) => {
+      this.reading.release()
+      if (this.#isClosed) return
+      try {
+        action(value)
+      } catch (thrown) {
+        this.sink.refused(sessionErrorOf(thrown))
+      }
+      this.sink.resumeInput()
+    })
+  }
+
+  get #user(): Principal {
+    return present(this.#principal, 'the protocol authenticates the client first')
+  }
+
+  #runningState(): ConnectionFacts['state'] {
+    if (this.session?.isBlocked === true) return 'blocked'
+    if (this.#broker.alarms.reason !== undefined) return 'blocking'
+    return this.reading.isInFlow ? 'flow' : 'running'
+  }
+
+  #logIn(claim: Claim, isFresh: boolean, done: () => void): void {
+    const { authenticator, metadata, logins } = this.#broker
+    const { peerHost } = this.#transport.facts
+    const { user, password } = claim
+    // A user that the process vouches for is an internal user, even if a backend knows the same name.
+    if (logins !== undefined && this.#transport.vouchedUser === undefined) {
+      this.wait<Login>(
+        (resume) => logins.logIn({ user, password, peerHost }, resume),
+        (login) => this.#decided(login, done),
+      )
+      return
+    }
+    const login =
+      password === undefined
+        ? authenticator.admit(metadata.metadata, user, peerHost)
+        : authenticator.login(metadata.metadata, { user, password }, peerHost)
+    const mayBeStale = !login.ok && (login.error.kind === 'unknownUser' || login.error.kind === 'wrongPassword')
+    if (mayBeStale && !isFresh) this.#refresh(() => this.#logIn(claim, true, done))
+    else this.#decided(login, done)
+  }
+
+  #decided(login: Login, done: () => void): void {
+    if (!login.ok) {
+      this.#refuseLogin(login.error.user, loginErrorText(this.#mechanism, login.error))
+      return
+    }
+    const { counters, clock } = this.#broker
+    counters.loggedIn(this.#protocol.metricsLabel, login.value.name, clock.wallMs())
+    this.#principal = login.value
+    this.#recordLogin(login.value.name, undefined)
+    done()
+  }
+
+  #refuseLogin(user: string, reason: string): void {
+    const { counters, failedLogins, clock } = this.#broker
+    this.#recordLogin(user, reason)
+    counters.loginsOf(this.#protocol.metricsLabel).failed += 1
+    const isSilent = failedLogins.note(this.#transport.facts.peerHost, clock.nowMs())
+    this.sink.refused({ kind: 'loginRefused', mechanism: this.#mechanism, reason, isSilent })
+  }
+
+  #recordLogin(user: string, problem: string | undefined): void {
+    const { peerHost, peerPort } = this.#transport.facts
+    const peer = `${peerHost}:${peerPort}`
+    this.#broker.noteLogin({ protocol: this.#protocol.name, user, peer, mechanism: this.#mechanism, problem })
+  }
+
+  #checkAccess(vhost: VhostName, isFresh: boolean, done: (session: Session) => void): void {
+    const { metadata } = this.#broker.metadata
+    const isAllowed = mayEnter(metadata, this.#user, vhost)
+    const exists = metadata.vhost(vhost) !== undefined
+    if (exists && isAllowed) this.#checkLimits(vhost, done)
+    else if (!isFresh) this.#refresh(() => this.#checkAccess(vhost, true, done))
+    else
+      this.sink.refused(
+        exists ? { kind: 'vhostAccessRefused', vhost, user: this.#user.name } : { kind: 'noSuchVhost', vhost },
+      )
+  }
+
+  #checkLimits(vhost: VhostName, done: (session: Session) => void): void {
+    const user = this.#user.name
+    const slot = this.#broker.connectionLimiter.arrive([
+      { what: 'connections', kind: 'vhost', name: vhost },
+      { what: 'connections', kind: 'user', name: user },
+    ])
+    this.#slot = slot
+    const decided = (full: FullPlace | undefined): void => {
+      if (full === undefined) this.#open(vhost, done)
+      else if (full.place.kind === 'vhost')
+        this.sink.refused({ kind: 'vhostConnectionLimit', vhost, user, max: full.max })
+      else this.sink.refused({ kind: 'userConnectionLimit', user, max: full.max })
+    }
+    if (slot.enterFreely()) this.#open(vhost, done)
+    else this.wait((resume) => slot.enter(resume), decided)
+  }
+
+  #open(vhost: VhostName, done: (session: Session) => void): void {
+    this.session = new OpenSession(this.#broker, this, this.#user, vhost)
+    this.#transport.loggedIn?.()
+    this.#broker.events.connection('created', this)
+    done(this.session)
+  }
+
+  /** Runs `action` after a read barrier, and after the user's backend has answered its open questions. */
+  #refresh(action: () => void): void {
+    const rights = this.#principal?.rights
+    this.wait<void>(
+      (resume) => this.#broker.metadata.barrier(() => (rights === undefined ? resume() : rights.settle(resume))),
+      action,
+    )
+  }
+}
+
+/** A connection without a socket is named after its node and serial, like RabbitMQ's direct connections. */
+function nameOf({ facts }: ClientTransport, { nodeId, incarnation, metadata }: BrokerContext, serial: number): string {
+  if (facts.peerPort > 0) return `${facts.peerHost}:${facts.peerPort} -> ${facts.host}:${facts.port}`
+  return `<${metadata.metadata.member(nodeId)?.name ?? nodeId}.${incarnation}.${serial}.0>`
+}

@@ -1,0 +1,28 @@
+/** The contract between a wire protocol and the node's connections. */
+import type { ConnectionFacts } from '@warren/broker'
+import type { SessionError } from './node/session-error.ts'
+import type { Backpressure } from './transport/outbox.ts'
+
+/** The parts of `ConnectionFacts` that only the protocol knows. The session refines the state `running`. */
+export type ProtocolFacts = Omit<
+  ConnectionFacts,
+  'serial' | 'name' | 'transport' | 'user' | 'vhost' | 'authMechanism' | 'channels' | 'connectedAtMs' | 'blocked'
+>
+
+/** The protocol's side of a connection. */
+export interface ConnectionSink {
+  /** Deliveries pause while the client does not read. */
+  readonly output: Backpressure
+  /** The current request (login, vhost access, a new channel) failed, and its `done` is not called. */
+  refused(error: SessionError): void
+  /** Input that was already read must wait until each hold has been followed by `resumeInput`. */
+  holdInput(): void
+  resumeInput(): void
+  /** A resource alarm has blocked the connection's publishes; undefined when it is unblocked. */
+  blocked(reason: string | undefined): void
+  /** An operator, a deleted user or vhost, or the node's shutdown ends the connection. */
+  forceClose(reason: string): void
+  /** Called twice a second, for heartbeats and deadlines. Returns true if it has closed the connection. */
+  tick(nowMs: number, stallMs: number): boolean
+  facts(): ProtocolFacts
+}

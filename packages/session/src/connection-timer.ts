@@ -1,0 +1,76 @@
+/** Checks all connections of a node twice a second: heartbeats, deadlines, delivery timeouts and revoked permissions. */
+import type { Clock, Timer, Timers } from '@warren/kernel'
+import type { OpenConnection } from './client-connection.ts'
+import { TIMEOUT_CHECK_MS } from './consuming/delivery-timeout.ts'
+
+const REVOCATION_CHECK_MS = 5_000
+/** The resolution of heartbeats and deadlines. */
+const ROUND_MS = 500
+/** Thousands of handshakes can time out in the same round; other work runs between batches of this size. */
+const CLOSED_AT_ONCE = 100
+
+interface Round {
+  readonly nowMs: number
+  readonly stallMs: number
+  readonly isTimeoutCheckDue: boolean
+  readonly isRevocationCheckDue: boolean
+}
+
+export class ConnectionTimer {
+  readonly #connections: ReadonlyMap<unknown, OpenConnection>
+  readonly #clock: Clock
+  readonly #timers: Timers
+  #timer: Timer | undefined = undefined
+  #begunAtMs = 0
+  #timeoutsCheckedAtMs = 0
+  #revocationsCheckedAtMs = 0
+
+  constructor(connections: ReadonlyMap<unknown, OpenConnection>, { clock, timers }: { clock: Clock; timers: Timers }) {
+    this.#connections = connections
+    this.#clock = clock
+    this.#timers = timers
+  }
+
+  /** Starts the timer unless it is running. It stops by itself when there are no connections. */
+  begin(): void {
+    if (this.#timer !== undefined) return
+    this.#begunAtMs = this.#clock.nowMs()
+    this.#later()
+  }
+
+  end(): void {
+    this.#timer?.cancel()
+  }
+
+  #later(): void {
+    this.#timer = this.#timers.after(ROUND_MS, () => this.#beginRound())
+  }
+
+  #beginRound(): void {
+    const nowMs = this.#clock.nowMs()
+    // After a suspend or a long turn heartbeats may still be unread in the sockets, so that time does not count.
+    const stallMs = Math.max(0, nowMs - this.#begunAtMs - 2 * ROUND_MS)
+    this.#begunAtMs = nowMs
+    const isTimeoutCheckDue = nowMs - this.#timeoutsCheckedAtMs >= TIMEOUT_CHECK_MS
+    if (isTimeoutCheckDue) this.#timeoutsCheckedAtMs = nowMs
+    const isRevocationCheckDue = nowMs - this.#revocationsCheckedAtMs >= REVOCATION_CHECK_MS
+    if (isRevocationCheckDue) this.#revocationsCheckedAtMs = nowMs
+    this.#continue(this.#connections.values(), { nowMs, stallMs, isTimeoutCheckDue, isRevocationCheckDue })
+  }
+
+  #continue(connections: Iterator<OpenConnection>, round: Round): void {
+    const { nowMs, stallMs, isTimeoutCheckDue, isRevocationCheckDue } = round
+    let closed = 0
+    for (let next = connections.next(); next.done !== true; next = connections.next()) {
+      const connection = next.value
+      if (connection.sink.tick(nowMs, stallMs)) closed += 1
+      if (isTimeoutCheckDue) for (const channel of connection.session?.channels ?? []) channel.checkTimeout(nowMs)
+      if (isRevocationCheckDue) for (const channel of connection.session?.channels ?? []) channel.checkRevocation()
+      if (closed < CLOSED_AT_ONCE) continue
+      this.#timer = this.#timers.after(0, () => this.#continue(connections, round))
+      return
+    }
+    this.#timer = undefined
+    if (this.#connections.size > 0) this.#later()
+  }
+}

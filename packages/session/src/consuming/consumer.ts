@@ -1,0 +1,177 @@
+/** One subscription of a channel: it receives from the queue as a `ConsumerSink` and passes on to a `DeliverySink`. */
+
+import type { CancelReason, ConsumerHandle, ConsumerSink, QueueHandle } from '@warren/broker'
+import type { FieldTable } from '@warren/codec'
+import type { LogIndex } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import type { Deliveries, DeliverySource } from './deliveries.ts'
+
+/** The protocol's side of a consumer. */
+export interface DeliverySink {
+  /** Hot path. The content is valid only during the call, unless it has at least `STABLE_CONTENT_BYTES_MIN`. */
+  deliver(tag: number, redelivered: boolean, source: Buffer, start: number, end: number): void
+  /** The queue was deleted or has no leader. Unacknowledged deliveries can still be settled. */
+  cancelled(): void
+}
+
+interface ConsumerOptions {
+  readonly tag: string
+  readonly noAck: boolean
+  readonly exclusive: boolean
+  /** 0 is no limit. */
+  readonly prefetch: number
+  readonly priority: number
+  readonly arguments: FieldTable
+  readonly record: QueueRecord
+  /** The name for which the permission was checked. A renamed queue has another one in `record`. */
+  readonly requestedQueue: string
+}
+
+export class Consumer implements ConsumerSink {
+  readonly options: ConsumerOptions
+  readonly sink: DeliverySink
+  source: DeliverySource
+  /** Since it subscribed, whichever leaders its queue has had. */
+  delivered = 0
+  acknowledged = 0
+  /** What its prefetch limit counts: including deliveries from earlier leaders. */
+  unacked = 0
+  readonly #deliveries: Deliveries
+  readonly #onCancelled: (consumer: Consumer, reason: CancelReason) => void
+  #handle: ConsumerHandle | undefined = undefined
+  #isStopped = false
+  /** The client has cancelled it; the queue is yet to answer. */
+  #isLeaving = false
+  #delaysHandOver = false
+  /** Credit was refused since it was last announced. */
+  #isStarved = false
+  /** How often its queue has been followed to another leader. */
+  #moves = 0
+
+  constructor(
+    options: ConsumerOptions,
+    queue: QueueHandle,
+    deliveries: Deliveries,
+    sink: DeliverySink,
+    onCancelled: (consumer: Consumer, reason: CancelReason) => void,
+  ) {
+    this.options = options
+    this.#deliveries = deliveries
+    this.#onCancelled = onCancelled
+    this.sink = sink
+    this.source = deliveries.addSource(queue, this)
+  }
+
+  /** The queue has accepted the consumer. */
+  subscribed(handle: ConsumerHandle): void {
+    this.#handle = handle
+    handle.widen(effectivePrefetch(this.options, this.#deliveries.globalPrefetch)) // The limit may have changed meanwhile.
+  }
+
+  hasCredit(): boolean {
+    if (this.#isStopped) return false
+    if (this.#deliveries.hasRoomFor(this)) return true
+    this.#isStarved = true
+    return false
+  }
+
+  room(): number {
+    return this.#deliveries.roomFor(this)
+  }
+
+  deliver(index: LogIndex, redelivered: boolean, source: Buffer, contentStart: number, contentEnd: number): void {
+    if (this.#isStopped) {
+      // The message was in flight when the client cancelled.
+      if (!this.options.noAck) this.source.queue.settle(index, 'return')
+      return
+    }
+    const tag = this.#deliveries.nextTag(this.options.noAck ? undefined : this.source, index)
+    if (redelivered) this.#deliveries.redelivered += 1
+    this.sink.deliver(tag, redelivered, source, contentStart, contentEnd)
+    if (!this.options.noAck) this.#deliveries.rememberId(tag, this.source.queue, source, contentStart)
+    this.delivered += 1
+    this.source.typeCounts?.consumed(this.options.noAck, redelivered)
+    const { tap } = this.#deliveries
+    if (tap.isOn) tap.delivered(this.source.queue, redelivered, source, contentStart, contentEnd)
+  }
+
+  cancelled(reason: CancelReason): void {
+    if (this.#isStopped || this.#isLeaving) return
+    this.#isStopped = true
+    this.#onCancelled(this, reason)
+  }
+
+  /** Starts following the queue to a new leader, and invalidates any earlier attempt. */
+  beginMove(): number {
+    this.#moves += 1
+    return this.#moves
+  }
+
+  isMoving(attempt: number): boolean {
+    return this.#moves === attempt
+  }
+
+  /** The queue leads elsewhere now, and is to deliver from there. What was delivered before may still be acknowledged. */
+  moved(queue: QueueHandle): void {
+    const { source } = this
+    // A leader that was only taken for gone holds what it delivered until it is settled.
+    if (!source.queue.isSameAs(queue)) {
+      source.queue = queue
+      source.isMoved = true
+    }
+    this.#deliveries.retireSource(source)
+    this.source = this.#deliveries.addSource(queue, this)
+    this.#handle = undefined
+    this.#isStopped = false
+    this.#isStarved = false
+  }
+
+  /** The channel's limit for all its consumers has changed; 0 is none. */
+  globalPrefetchChanged(globalPrefetch: number): void {
+    this.#handle?.widen(effectivePrefetch(this.options, globalPrefetch))
+  }
+
+  /** There may be room again. Cheap when the queue has not been refused. */
+  creditReturned(): void {
+    if (!this.#isStarved || this.#isStopped) return
+    this.#isStarved = false
+    this.#handle?.creditAvailable()
+  }
+
+  /**
+   * The client wants no more: what was published before still comes, nothing does after `done`. What is unacknowledged
+   * stays so. The caller owes `handOver` after `done`.
+   */
+  cancel(done: () => void): void {
+    this.#isLeaving = true
+    this.beginMove() // Ends any attempt to follow the queue.
+    const left = (): void => {
+      this.#isStopped = true
+      done()
+    }
+    this.#delaysHandOver ||= this.source.queue.record.settings.singleActiveConsumer
+    if (this.#handle === undefined) left()
+    else this.#handle.cancel(left, this.#delaysHandOver)
+  }
+
+  /** The messages that go back to the queue are on their way: the next single active consumer may begin. */
+  handOver(): void {
+    if (this.#delaysHandOver) this.#handle?.handOver()
+  }
+
+  /** Makes the queue deliver its ready messages before a limit changes. */
+  deliverNow(): void {
+    this.#handle?.deliverNow()
+  }
+
+  /** Takes no delivery from now on. `cancel` follows. */
+  stop(): void {
+    this.#isStopped = true
+  }
+}
+
+/** The lower of the limits that hold for a consumer; 0 is none. */
+export function effectivePrefetch({ noAck, prefetch }: ConsumerOptions, globalPrefetch: number): number {
+  const own = noAck ? 0 : prefetch
+  return own > 0 && globalPrefetch > 0 ? Math.min(own, globalPrefetch) : own + globalPrefetch
+}

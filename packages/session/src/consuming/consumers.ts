@@ -1,0 +1,279 @@
+/** The consumers of one channel: subscribing, cancelling, polling and prefetch limits, with RabbitMQ 3.10's checks. */
+import {
+  type CancelReason,
+  type ConsumeOptions,
+  type GotMessage,
+  isReadRevoked,
+  type QueueHandle,
+  REPLY_QUEUE,
+} from '@warren/broker'
+import { type FieldTable, fieldInteger, tableLookup } from '@warren/codec'
+import type { LogIndex } from '@warren/kernel'
+import { QUEUE_TYPES } from '@warren/model'
+import { Refusal, type SessionError } from '../node/session-error.ts'
+import { whenAll } from '../node/when-all.ts'
+import { checkAccess, openQueue, queueRefusal } from '../requests/access.ts'
+import type { ChannelScope } from '../requests/channel-scope.ts'
+import { Consumer, type DeliverySink, effectivePrefetch } from './consumer.ts'
+import { Deliveries } from './deliveries.ts'
+import { abortIfUnclaimed, followQueue, mayFollow } from './failover.ts'
+
+export interface ConsumerSpec {
+  readonly queue: string
+  /** Unique within the channel. */
+  readonly consumerTag: string
+  readonly noAck: boolean
+  readonly exclusive: boolean
+  readonly arguments: FieldTable
+}
+
+/** Receives the result of a get: undefined for an empty queue. The message's content is valid only during the call. */
+export type Got = (message: GotMessage | undefined, deliveryTag: number) => void
+
+/** Direct replies are in no queue. */
+const NO_INDEX = 0 as LogIndex
+
+export class Consumers {
+  readonly deliveries: Deliveries
+  readonly byTag = new Map<string, Consumer>()
+  /** The consumer of the direct reply-to pseudo-queue. `name` replaces `reply_to` in the channel's requests. */
+  replyConsumer: { readonly tag: string; readonly name: string } | undefined = undefined
+  /** The prefetch limit of future consumers. */
+  prefetch: number
+  readonly #scope: ChannelScope
+  readonly #abort: (error: SessionError) => void
+
+  /** `abort` ends the channel with an error that no request has caused. */
+  constructor(scope: ChannelScope, abort: (error: SessionError) => void) {
+    const { config, counters } = scope.broker
+    this.#scope = scope
+    this.#abort = abort
+    this.deliveries = new Deliveries(scope.host.output, scope.tap, counters.ofQuorum)
+    this.prefetch = config.isDefaultPrefetchGlobal ? 0 : config.defaultConsumerPrefetch
+    if (config.isDefaultPrefetchGlobal) this.deliveries.limit(config.defaultConsumerPrefetch)
+  }
+
+  setPrefetch(count: number, isGlobal: boolean): void {
+    for (const consumer of this.byTag.values()) consumer.deliverNow()
+    const globalPrefetch = isGlobal ? count : 0
+    if (!isGlobal) this.prefetch = count
+    this.deliveries.limit(globalPrefetch)
+    for (const consumer of this.byTag.values()) consumer.globalPrefetchChanged(globalPrefetch)
+  }
+
+  subscribe(spec: ConsumerSpec, sink: DeliverySink, done: () => void): void {
+    const scope = this.#scope
+    const { consumerTag: tag } = spec
+    if (this.byTag.has(tag) || this.replyConsumer?.tag === tag) throw new Refusal({ kind: 'consumerTagInUse', tag })
+    const { consumersPerChannelMax: max } = scope.broker.config
+    if (max !== undefined && this.byTag.size + (this.replyConsumer === undefined ? 0 : 1) >= max)
+      throw new Refusal({ kind: 'consumerLimit', max })
+    if (spec.queue === REPLY_QUEUE) {
+      this.#subscribeToReplies(spec, sink)
+      done()
+      return
+    }
+    checkAccess(scope, 'read', 'queue', spec.queue)
+    const queue = openQueue(scope, spec.queue)
+    const consumer = this.#createConsumer(spec, queue, sink)
+    // Registered before the queue responds, because a delivery may follow `done` immediately.
+    this.byTag.set(tag, consumer)
+    scope.begin()
+    queue.consume(this.#subscription(consumer), (result) => {
+      if (result.ok) consumer.subscribed(result.value)
+      else this.deliveries.retireSource(consumer.source)
+      scope.finish(
+        () => {
+          if (!result.ok) {
+            this.byTag.delete(tag)
+            throw queueRefusal(scope, queue.record, result.error)
+          }
+          scope.broker.events.consumer('created', scope, consumer.options)
+          done()
+        },
+        () => result.ok && result.value.cancel(() => {}),
+      )
+    })
+  }
+
+  cancel(tag: string, done: () => void): void {
+    const consumer = this.byTag.get(tag)
+    if (consumer === undefined) {
+      if (this.replyConsumer?.tag === tag) this.closeReplyConsumer()
+      done()
+      return
+    }
+    this.#scope.begin()
+    consumer.cancel(() => {
+      consumer.handOver()
+      this.#scope.finish(() => {
+        this.#remove(consumer)
+        done()
+      })
+    })
+  }
+
+  get(name: string, noAck: boolean, done: Got): void {
+    const scope = this.#scope
+    checkAccess(scope, 'read', 'queue', name)
+    const queue = openQueue(scope, name)
+    scope.begin()
+    // Always taken with acknowledgement, so that it can be requeued if the channel closes before it arrives.
+    queue.get(false, (result) => {
+      const message = result.ok ? result.value : undefined
+      scope.finish(
+        () => {
+          if (!result.ok) throw queueRefusal(scope, queue.record, result.error)
+          done(message, this.deliveries.recordGet(queue, message, noAck))
+          if (noAck && message !== undefined) queue.settle(message.index, 'ack')
+        },
+        () => message !== undefined && queue.settle(message.index, 'return'),
+      )
+    })
+  }
+
+  /** Aborts the channel if a token has expired or a backend has revoked a permission. Deliveries check nothing. */
+  abortIfRevoked(): void {
+    const { principal, vhost, user } = this.#scope.host
+    if (principal.rights?.isRevoked === undefined || (this.byTag.size === 0 && this.replyConsumer === undefined)) return
+    const queues = Array.from(this.byTag.values(), ({ options }) => options.requestedQueue)
+    const queue = queues.find((name) => isReadRevoked(principal, vhost, name))
+    if (queue !== undefined || principal.rights.isRevoked(vhost))
+      this.#abort({ kind: 'accessRevoked', queue, vhost, user })
+  }
+
+  closeReplyConsumer(): void {
+    if (this.replyConsumer !== undefined) this.#scope.broker.replies.close(this.replyConsumer.name)
+    this.replyConsumer = undefined
+  }
+
+  /** Consumers still receive what was published before. Unacknowledged messages are requeued when all have left. */
+  close(done: () => void): void {
+    const consumers = Array.from(this.byTag.values())
+    const requeue = (): void => {
+      this.#removeAll()
+      this.deliveries.giveBackAll()
+      for (const consumer of consumers) consumer.handOver()
+      done()
+    }
+    whenAll(consumers, (consumer, left) => consumer.cancel(left), requeue)
+  }
+
+  /**
+   * Ends the consumers of channels that close abruptly. All stop before any message is requeued, so that none receives
+   * what another returns. The next single active consumer starts last, so that it receives the requeued messages first.
+   */
+  static abortAll(channels: readonly Consumers[], done: () => void): void {
+    const consumers = channels.flatMap(({ byTag }) => [...byTag.values()])
+    for (const channel of channels) channel.#removeAll()
+    for (const consumer of consumers) consumer.stop()
+    // Each consumer hands over as soon as its own queue has responded: another queue's node may be unresponsive.
+    let isRequeued = false
+    const cancelled: Consumer[] = []
+    const cancel = (consumer: Consumer, left: () => void): void =>
+      consumer.cancel(() => {
+        if (isRequeued) consumer.handOver()
+        else cancelled.push(consumer)
+        left()
+      })
+    const cancelAll = (ended: () => void): void => whenAll(consumers, cancel, ended)
+    const requeue = (ended: () => void): void => {
+      for (const { deliveries } of channels) deliveries.giveBackAll()
+      isRequeued = true
+      for (const consumer of cancelled) consumer.handOver()
+      ended()
+    }
+    whenAll([cancelAll, requeue], (step, ended) => step(ended), done)
+  }
+
+  #createConsumer(spec: ConsumerSpec, queue: QueueHandle, sink: DeliverySink): Consumer {
+    const { record } = queue
+    const { allows } = QUEUE_TYPES[record.settings.type]
+    const priority = checkedPriority(spec, record.vhost)
+    if (!allows.globalPrefetch && this.deliveries.globalPrefetch > 0)
+      throw new Refusal({ kind: 'globalPrefetchUnsupported', queue: record })
+    const options = {
+      tag: spec.consumerTag,
+      noAck: spec.noAck,
+      exclusive: spec.exclusive && allows.exclusiveConsumers,
+      prefetch: this.prefetch,
+      priority,
+      arguments: spec.arguments,
+      record,
+      requestedQueue: spec.queue,
+    }
+    return new Consumer(options, queue, this.deliveries, sink, (consumer, reason) => this.#dropped(consumer, reason))
+  }
+
+  /** Needs no permission: the channel reads only what is addressed to it. */
+  #subscribeToReplies({ consumerTag: tag, noAck }: ConsumerSpec, sink: DeliverySink): void {
+    if (!noAck) throw new Refusal({ kind: 'replyConsumerAcknowledges' })
+    if (this.replyConsumer !== undefined) throw new Refusal({ kind: 'replyConsumerExists' })
+    const { broker, host } = this.#scope
+    const name = broker.replies.open((source, start, end) => {
+      // Replies do not wait for credit, so a client that does not read loses them.
+      if (!host.output.isFull()) sink.deliver(this.deliveries.nextTag(undefined, NO_INDEX), false, source, start, end)
+    })
+    this.replyConsumer = { tag, name }
+  }
+
+  #subscription(consumer: Consumer): ConsumeOptions {
+    const { options } = consumer
+    const { host, name } = this.#scope
+    return {
+      sink: consumer,
+      noAck: options.noAck,
+      exclusive: options.exclusive,
+      priority: options.priority,
+      consumerTag: options.tag,
+      arguments: options.arguments,
+      prefetch: effectivePrefetch(options, this.deliveries.globalPrefetch),
+      connectionId: host.ownerId,
+      channelName: name,
+      user: host.user,
+    }
+  }
+
+  /** The queue has dropped the consumer: it follows the queue to its next leader, or is cancelled. */
+  #dropped(consumer: Consumer, reason: CancelReason): void {
+    const { broker } = this.#scope
+    const isSubscribed = (): boolean => this.byTag.get(consumer.options.tag) === consumer
+    const giveUp = (): void => {
+      this.#remove(consumer)
+      consumer.sink.cancelled()
+    }
+    if (!isSubscribed()) return
+    if (reason === 'ownerDown') abortIfUnclaimed(broker, this.deliveries, consumer, this.#abort)
+    if (reason === 'ownerDown' && mayFollow(broker, consumer))
+      followQueue(broker, consumer, this.#subscription(consumer), { isSubscribed, giveUp })
+    else giveUp()
+  }
+
+  #remove({ options, source }: Consumer): void {
+    if (this.byTag.delete(options.tag)) this.#scope.broker.events.consumer('deleted', this.#scope, options)
+    this.deliveries.retireSource(source)
+  }
+
+  #removeAll(): void {
+    for (const { options } of this.byTag.values()) this.#scope.broker.events.consumer('deleted', this.#scope, options)
+    this.byTag.clear()
+  }
+}
+
+/** Validates the consumer arguments and returns `x-priority`. */
+function checkedPriority(spec: ConsumerSpec, vhost: string): number {
+  const queue = { entity: 'queue', name: spec.queue, vhost } as const
+  const priority = tableLookup(spec.arguments, 'x-priority')
+  if (priority !== undefined && fieldInteger(priority) === undefined) {
+    const detail = { kind: 'expectedInteger', type: priority.type } as const
+    throw new Refusal({ kind: 'invalidArgument', ...queue, argument: 'x-priority', detail })
+  }
+  const failover = tableLookup(spec.arguments, 'x-cancel-on-ha-failover')
+  if (failover !== undefined && failover.type !== 'bool') {
+    const detail = { kind: 'unacceptableType', type: failover.type } as const
+    throw new Refusal({ kind: 'invalidArgument', ...queue, argument: 'x-cancel-on-ha-failover', detail })
+  }
+  if (tableLookup(spec.arguments, 'x-stream-offset') !== undefined)
+    throw new Refusal({ kind: 'argumentOfOtherQueueType', ...queue, argument: 'x-stream-offset', queueType: 'classic' })
+  return priority === undefined ? 0 : Number(fieldInteger(priority) ?? 0)
+}

@@ -1,0 +1,349 @@
+/**
+ * A channel's delivery tags, prefetch limits and settlements. For each unacknowledged delivery it keeps the tag, the
+ * index in the queue and the source, in typed arrays.
+ */
+
+import { contentMessageId, type GotMessage, type QueueHandle, type SettleOutcome } from '@warren/broker'
+import { assert, type LogIndex, present, type QueueUid } from '@warren/kernel'
+import type { ChannelTap } from '../events/channel-tap.ts'
+import type { DeliveryCounts } from '../node/delivery-counts.ts'
+import { Refusal } from '../node/session-error.ts'
+import type { Backpressure } from '../transport/outbox.ts'
+import type { Consumer } from './consumer.ts'
+import { Unacked } from './unacked.ts'
+import { unackedByQueue } from './unacked-by-queue.ts'
+
+/** Where deliveries come from: a consumer's queue, or one asked by basic.get. */
+export interface DeliverySource {
+  queue: QueueHandle
+  readonly consumer: Consumer | undefined
+  readonly slot: number
+  /** Where the node counts for the queue's type; undefined of classic queues, which are the rest. */
+  readonly typeCounts: DeliveryCounts | undefined
+  unacked: number
+  /** No further delivery comes; the slot is free once nothing is unacknowledged. */
+  isRetired: boolean
+  /** The queue's new leader redelivers these messages, so only an ack or a discard is still passed on. */
+  isMoved: boolean
+}
+
+/** The deduplication id of a delivered message, and the queue that remembers it. */
+export interface DeliveredId {
+  readonly uid: QueueUid
+  readonly id: string
+}
+
+export class Deliveries {
+  readonly tap: ChannelTap
+  /** To consumers and by basic.get. */
+  delivered = 0
+  acknowledged = 0
+  /** By basic.get, with and without an acknowledgement to come. */
+  got = 0
+  gotNoAck = 0
+  getsEmpty = 0
+  redelivered = 0
+  /** Settled otherwise than by an acknowledgement. */
+  #givenBack = 0
+  readonly #output: Backpressure
+  readonly #ofQuorum: DeliveryCounts
+  readonly #unacked = new Unacked()
+  readonly #sources: (DeliverySource | undefined)[] = []
+  /** By tag, for unacknowledged deliveries from deduplicating queues. */
+  readonly #ids = new Map<number, DeliveredId>()
+  #lastTag = 0
+  #globalPrefetch = 0
+  /** Unacknowledged deliveries of consumers: what the global prefetch counts. */
+  #consumed = 0
+  /** A consumer was refused because of the global prefetch; the next settlement wakes all, whatever their queue. */
+  #isHeldBack = false
+  /** The source that is woken first: it moves on, so that no queue always comes last. */
+  #firstWoken = 0
+
+  constructor(output: Backpressure, tap: ChannelTap, ofQuorum: DeliveryCounts) {
+    this.#output = output
+    this.tap = tap
+    this.#ofQuorum = ofQuorum
+  }
+
+  /** Prefetch limit over all consumers of the channel; 0 is none. */
+  get globalPrefetch(): number {
+    return this.#globalPrefetch
+  }
+
+  /** Applies at once. */
+  limit(globalPrefetch: number): void {
+    this.#globalPrefetch = globalPrefetch
+    this.#wakeAll()
+  }
+
+  get unackedCount(): number {
+    return this.#unacked.count
+  }
+
+  /** Those of `delivered` that needed no acknowledgement. */
+  get deliveredNoAck(): number {
+    return this.delivered - this.#unacked.count - this.acknowledged - this.#givenBack
+  }
+
+  /** The tag of the last delivery; 0 before the first. */
+  get lastTag(): number {
+    return this.#lastTag
+  }
+
+  /** The tag of the oldest unacknowledged delivery, or 0. */
+  get oldestTag(): number {
+    return this.#unacked.count === 0 ? 0 : this.#unacked.tagAt(0)
+  }
+
+  /** Returns the first defined result of `look` for the unacknowledged deliveries, oldest first. */
+  findUnacked<Found>(
+    look: (tag: number, queue: QueueHandle, index: LogIndex, consumer: Consumer | undefined) => Found | undefined,
+  ): Found | undefined {
+    const unacked = this.#unacked
+    for (let place = 0; place < unacked.span; place += 1) {
+      const source = this.#sources[unacked.sourceAt(place)] // None has the place of a hole.
+      if (source === undefined) continue
+      const index = unacked.indexAt(place) as LogIndex // As it was given.
+      const found = look(unacked.tagAt(place), source.queue, index, source.consumer)
+      if (found !== undefined) return found
+    }
+    return undefined
+  }
+
+  /** The indexes held of that queue, by consumer tag. They are settled through `queue` from now on. */
+  claim(queue: QueueHandle): ReadonlyMap<string, readonly LogIndex[]> {
+    const held = new Map<string, LogIndex[]>()
+    for (const source of this.#holding(queue)) {
+      source.queue = queue
+      source.isMoved = false
+      held.set(source.consumer?.options.tag ?? '', [])
+    }
+    if (held.size === 0) return held
+    this.findUnacked((_tag, from, index, consumer) => {
+      if (from === queue) held.get(consumer?.options.tag ?? '')?.push(index)
+    })
+    return held
+  }
+
+  /** Whether the channel holds deliveries of which the present leader of `queue` does not know. */
+  holdsUnclaimed(queue: QueueHandle): boolean {
+    return this.#holding(queue).some((source) => source.isMoved || !source.queue.isSameAs(queue))
+  }
+
+  #holding({ record }: QueueHandle): readonly DeliverySource[] {
+    return this.#sources.filter(
+      (source): source is DeliverySource =>
+        source !== undefined && source.unacked > 0 && source.queue.record.uid === record.uid,
+    )
+  }
+
+  addSource(queue: QueueHandle, consumer: Consumer | undefined): DeliverySource {
+    let slot = this.#sources.indexOf(undefined)
+    if (slot < 0) slot = this.#sources.length
+    const typeCounts = this.#typeCounts(queue)
+    const source: DeliverySource = { queue, consumer, slot, typeCounts, unacked: 0, isRetired: false, isMoved: false }
+    this.#sources[slot] = source
+    return source
+  }
+
+  retireSource(source: DeliverySource): void {
+    source.isRetired = true
+    if (source.unacked === 0) this.#sources[source.slot] = undefined
+  }
+
+  hasRoomFor(consumer: Consumer): boolean {
+    const options = consumer.options
+    if (options.prefetch > 0 && !options.noAck && consumer.unacked >= options.prefetch) return false
+    // At the global limit even consumers without acknowledgements get nothing, although they do not count (RabbitMQ).
+    if (this.#globalPrefetch > 0 && this.#consumed >= this.#globalPrefetch) {
+      this.#isHeldBack = true
+      return false
+    }
+    return this.#output.hasRoom()
+  }
+
+  /** How many deliveries the limits allow now; the client may be slower. */
+  roomFor({ options, unacked }: Consumer): number {
+    const own = options.prefetch > 0 && !options.noAck ? options.prefetch - unacked : Number.POSITIVE_INFINITY
+    return this.#globalPrefetch > 0 ? Math.min(own, this.#globalPrefetch - this.#consumed) : own
+  }
+
+  /** Numbers the next delivery; without a `source` it needs no acknowledgement. */
+  nextTag(source: DeliverySource | undefined, index: LogIndex): number {
+    this.#lastTag += 1
+    this.delivered += 1
+    if (source !== undefined) {
+      this.#unacked.push(this.#lastTag, index, source.slot)
+      source.unacked += 1
+      if (source.consumer !== undefined) {
+        source.consumer.unacked += 1
+        this.#consumed += 1
+      }
+    }
+    return this.#lastTag
+  }
+
+  /** Hot. Remembers the id of a delivery from a deduplicating queue: a transaction may replace the message. */
+  rememberId(tag: number, { record }: QueueHandle, source: Buffer, start: number): void {
+    const id = record.settings.deduplication === undefined ? undefined : contentMessageId(source, start)
+    if (id !== undefined) this.#ids.set(tag, { uid: record.uid, id })
+  }
+
+  idOf(tag: number): DeliveredId | undefined {
+    return this.#ids.get(tag)
+  }
+
+  /** Records the result of a get and returns its delivery tag, or 0 for an empty queue. */
+  recordGet(queue: QueueHandle, message: GotMessage | undefined, noAck: boolean): number {
+    const counts = this.#typeCounts(queue)
+    if (message === undefined) {
+      this.getsEmpty += 1
+      if (counts !== undefined) counts.getsEmpty += 1
+      return 0
+    }
+    if (noAck) {
+      this.gotNoAck += 1
+      queue.countGotNoAck()
+    } else this.got += 1
+    const tag = this.nextTag(noAck ? undefined : this.#getSource(queue), message.index)
+    const { source, contentStart: start, contentEnd: end, redelivered } = message
+    if (redelivered) this.redelivered += 1
+    if (!noAck) this.rememberId(tag, queue, source, start)
+    counts?.answered(noAck, redelivered)
+    if (this.tap.isOn) this.tap.delivered(queue, redelivered, source, start, end)
+    return tag
+  }
+
+  /** Tag 0 with `isMultiple` is everything outstanding. */
+  settle(tag: number, isMultiple: boolean, outcome: SettleOutcome): void {
+    const unacked = this.#unacked
+    if (outcome === 'requeue' || outcome === 'release') {
+      this.#giveBack(tag, isMultiple, outcome)
+      return
+    }
+    if (isMultiple && tag === 0) {
+      this.#settleUpTo(unacked.span - 1, outcome)
+      return
+    }
+    const place = unacked.find(tag)
+    if (place < 0) throw unknownTag(tag)
+    if (isMultiple) {
+      this.#settleUpTo(place, outcome)
+      return
+    }
+    this.#settleAt(place, outcome)
+    unacked.trim()
+    if (this.#isHeldBack) this.#wakeAll()
+  }
+
+  /** The tags that a settlement would settle; for transactions, which settle later. */
+  outstandingTags(tag: number, isMultiple: boolean): readonly number[] {
+    const unacked = this.#unacked
+    const isAll = isMultiple && tag === 0
+    const last = isAll ? unacked.span - 1 : unacked.find(tag)
+    if (last < 0 && !isAll) throw unknownTag(tag)
+    if (!isMultiple) return [tag]
+    const tags: number[] = []
+    for (let place = 0; place <= last; place += 1) {
+      if (unacked.sourceAt(place) >= 0) tags.push(unacked.tagAt(place))
+    }
+    return tags
+  }
+
+  /** Requeues everything when the channel ends, including deliveries that the client has not received yet. */
+  giveBackAll(): void {
+    this.#handOutBefore()
+    const unacked = this.#unacked
+    const returned = unackedByQueue(unacked, this.#sources)
+    this.#givenBack += unacked.count
+    this.#consumed = 0
+    unacked.clear()
+    this.#ids.clear()
+    for (const source of this.#sources) if (source !== undefined) source.unacked = 0
+    for (const [queue, indexes] of returned) queue.takeBack(indexes)
+  }
+
+  /**
+   * Earlier requeued messages are delivered first, because a queue with a length limit drops its excess at each requeue
+   * (RabbitMQ). Deliveries that this causes are not part of the settlement.
+   */
+  #giveBack(tag: number, isMultiple: boolean, outcome: SettleOutcome): void {
+    const unacked = this.#unacked
+    if (isMultiple && tag === 0 && unacked.count === 0) return
+    const last = isMultiple && tag === 0 ? unacked.lastTag : tag
+    const place = unacked.find(last)
+    if (place < 0) throw unknownTag(tag)
+    if (isMultiple) {
+      this.#handOutBefore()
+      this.#settleUpTo(unacked.find(last), outcome)
+      return
+    }
+    this.#sources[unacked.sourceAt(place)]?.queue.deliverNow()
+    this.#settleAt(unacked.find(last), outcome)
+    unacked.trim()
+    if (this.#isHeldBack) this.#wakeAll()
+  }
+
+  #handOutBefore(): void {
+    for (const source of [...this.#sources]) source?.queue.deliverNow()
+  }
+
+  #settleUpTo(last: number, outcome: SettleOutcome): void {
+    for (let place = 0; place <= last; place += 1) {
+      if (this.#unacked.sourceAt(place) >= 0) this.#settleAt(place, outcome)
+    }
+    this.#unacked.trim()
+    if (this.#isHeldBack) this.#wakeAll()
+  }
+
+  #settleAt(place: number, outcome: SettleOutcome): void {
+    const unacked = this.#unacked
+    const slot = unacked.sourceAt(place)
+    const index = unacked.indexAt(place) as LogIndex // `nextTag` was given a LogIndex.
+    if (this.#ids.size > 0) this.#ids.delete(unacked.tagAt(place))
+    unacked.remove(place)
+    const source = present(this.#sources[slot], 'an unacknowledged delivery has a source')
+    source.unacked -= 1
+    assert(source.unacked >= 0, 'a source has as many unacknowledged as were delivered')
+    const consumer = source.consumer
+    if (outcome === 'ack') {
+      this.acknowledged += 1
+      if (consumer !== undefined) consumer.acknowledged += 1
+      if (source.typeCounts !== undefined) source.typeCounts.acknowledged += 1
+    } else this.#givenBack += 1
+    if (!source.isMoved || outcome === 'ack' || outcome === 'discard') source.queue.settle(index, outcome)
+    if (consumer !== undefined) {
+      consumer.unacked -= 1
+      this.#consumed -= 1
+      if (!this.#isHeldBack) consumer.creditReturned()
+    }
+    if (source.isRetired && source.unacked === 0) this.#sources[slot] = undefined
+  }
+
+  #wakeAll(): void {
+    this.#isHeldBack = false
+    const sources = this.#sources
+    const { length } = sources
+    if (length === 0) return
+    this.#firstWoken = (this.#firstWoken + 1) % length
+    for (let i = 0; i < length; i += 1) sources[(this.#firstWoken + i) % length]?.consumer?.creditReturned()
+  }
+
+  #typeCounts(queue: QueueHandle): DeliveryCounts | undefined {
+    return queue.record.settings.type === 'quorum' ? this.#ofQuorum : undefined
+  }
+
+  #getSource(queue: QueueHandle): DeliverySource {
+    for (const source of this.#sources) {
+      if (source !== undefined && source.queue === queue && source.consumer === undefined) return source
+    }
+    const source = this.addSource(queue, undefined)
+    source.isRetired = true // So that the slot is free when the last message is settled.
+    return source
+  }
+}
+
+function unknownTag(tag: number): Refusal {
+  return new Refusal({ kind: 'unknownDeliveryTag', tag })
+}

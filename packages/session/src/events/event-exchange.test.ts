@@ -1,0 +1,77 @@
+import { tableToPlain } from '@warren/codec'
+import { EVENT_EXCHANGE, EVENT_EXCHANGE_PARAMETER } from '@warren/model'
+import { expect, test } from 'vitest'
+import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
+import { consumeOf } from '../../../amqp/test-support/test-client.ts'
+
+const PARAMETER = { component: EVENT_EXCHANGE_PARAMETER, vhost: '/' as never, name: EVENT_EXCHANGE_PARAMETER }
+const LOWEST_PRIORITY = [{ name: 'x-priority', value: { type: 'signedint', value: -1 } }] as const
+
+/** Two nodes, and a consumer on node b of the events that match `pattern`. */
+async function watch(pattern: string) {
+  const cluster = await BrokerCluster.open(['a', 'b'])
+  await cluster.commit({ kind: 'enableFeatureFlag', name: 'rabbitmq_4_definitions' })
+  await cluster.commit({ kind: 'setParameter', ...PARAMETER, value: 'true' })
+  const watcher = await cluster.open('b')
+  await watcher.channel()
+  await watcher.declareQueue(1, 'events')
+  await watcher.call(1, consumeOf('events', '', { noAck: true }))
+  const binding = { queue: 'events', exchange: EVENT_EXCHANGE, routingKey: pattern, noWait: false, arguments: [] }
+  await watcher.call(1, { kind: 'queue.bind', ...binding })
+  await watcher.all()
+  const events = async () =>
+    (await watcher.all()).map(({ method, properties }) => ({
+      key: 'routingKey' in method ? method.routingKey : method.kind,
+      headers: tableToPlain(properties.headers ?? []),
+    }))
+  return { cluster, events }
+}
+
+test('a metadata change is reported once, although every node applies it', async () => {
+  const { cluster, events } = await watch('queue.*')
+  const client = await cluster.open('a')
+  await client.channel()
+  await client.declareQueue(1, 'orders')
+  await client.call(1, { kind: 'queue.delete', queue: 'orders', ifUnused: false, ifEmpty: false, noWait: false })
+  expect(await events()).toMatchObject([
+    { key: 'queue.created', headers: { name: 'orders', vhost: '/', type: 'rabbit_classic_queue' } },
+    { key: 'queue.deleted', headers: { name: 'orders', vhost: '/' } },
+  ])
+})
+
+test('events carry no parameter value and always fit the smallest frame', async () => {
+  const { cluster, events } = await watch('#')
+  await cluster.commit({ kind: 'setParameter', component: 'shovel', vhost: '/' as never, name: 's', value: '"secret"' })
+  const large = [{ name: 'x-note', value: { type: 'longstr', value: 'x'.repeat(10_000) } }] as const
+  const exchange = { vhost: '/', name: 'large', type: 'direct', durable: true, autoDelete: false, internal: false }
+  await cluster.commit({ kind: 'declareExchange', ...exchange, arguments: large } as never)
+  const reported = await events()
+  expect(reported.map(({ key, headers }) => [key, headers['name']])).toEqual([
+    ['parameter.set', 's'],
+    ['exchange.created', 'large'],
+  ])
+  expect(JSON.stringify(reported)).not.toMatch(/secret|xxx/)
+})
+
+test('nothing is reported after the exchange is disabled', async () => {
+  const { cluster, events } = await watch('#')
+  await cluster.commit({ kind: 'clearParameter', ...PARAMETER })
+  await (await cluster.open('a')).channel()
+  expect(await events()).toEqual([])
+})
+
+test('a client on another node is reported from its login to its end', async () => {
+  const { cluster, events } = await watch('#')
+  const client = await cluster.open('a')
+  await client.channel()
+  await client.call(1, consumeOf('events', 'second', { noAck: true, arguments: LOWEST_PRIORITY }))
+  client.vanish()
+  const keys = (await events()).map(({ key }) => key)
+  expect(keys.slice(0, 4)).toEqual([
+    'user.authentication.success',
+    'connection.created',
+    'channel.created',
+    'consumer.created',
+  ])
+  expect(keys.slice(4).sort()).toEqual(['channel.closed', 'connection.closed', 'consumer.deleted'])
+})

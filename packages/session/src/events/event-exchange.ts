@@ -1,0 +1,166 @@
+/**
+ * Publishes broker events to `amq.rabbitmq.event` while it is enabled. Each node reports its own connections, channels,
+ * consumers, logins and alarms. Every node applies metadata changes, so only the first running member reports those.
+ * As in RabbitMQ, events are not confirmed: those of a node that fails can be lost.
+ */
+import type { ConnectionFacts, ConsumeOptions, LoginFact } from '@warren/broker'
+import { ByteWriter, encodeContent, type PlainTable, plainToTable, tableToPlain } from '@warren/codec'
+import type { Clock, NodeId, VhostName } from '@warren/kernel'
+import { EVENT_EXCHANGE, EVENT_EXCHANGE_PARAMETER, type MetadataEvent } from '@warren/model'
+import { DeferredPublisher, type DeferredPublisherOptions } from './deferred-publisher.ts'
+import { eventsOf } from './metadata-events.ts'
+
+export interface EventExchangeOptions extends DeferredPublisherOptions {
+  readonly nodeId: NodeId
+  readonly nodeName: string
+  readonly incarnation: number
+  readonly clock: Clock
+}
+
+interface EventChannel {
+  readonly host: Pick<ConnectionFacts, 'serial' | 'user' | 'vhost'>
+  readonly name: string
+  readonly number: number
+  readonly serial: number
+}
+
+interface EventConsumer extends Pick<ConsumeOptions, 'noAck' | 'exclusive' | 'prefetch' | 'arguments'> {
+  readonly tag: string
+  readonly record: { readonly name: string }
+}
+
+/** The smallest frame size that a client may negotiate. Headers cannot span frames. */
+const EVENT_BYTES_MAX = 4_096
+const NAME_BYTES_MAX = 255
+const PERSISTENT = 2
+const NO_BODY = Buffer.alloc(0)
+
+export class EventExchange {
+  readonly #options: EventExchangeOptions
+  readonly #publisher: DeferredPublisher
+  #vhosts: readonly VhostName[] = []
+
+  constructor(options: EventExchangeOptions) {
+    this.#options = options
+    this.#publisher = new DeferredPublisher(options, EVENT_EXCHANGE)
+    this.readVhosts()
+  }
+
+  /** Finds the vhosts that have the exchange. */
+  readVhosts(): void {
+    const parameters = [...this.#options.metadata.metadata.parameters()]
+    const own = parameters.filter(({ component }) => component === EVENT_EXCHANGE_PARAMETER)
+    this.#vhosts = own.map(({ vhost }) => vhost as VhostName) // A parameter's vhost exists.
+  }
+
+  metadataChanged(event: MetadataEvent): void {
+    if ('exchange' in event && event.exchange.name === EVENT_EXCHANGE) this.readVhosts()
+    if (event.kind === 'vhostDeleted') this.readVhosts()
+    if (this.#vhosts.length === 0 || !this.#isReporter()) return
+    for (const [routingKey, headers] of eventsOf(event)) this.#publish(routingKey, headers)
+  }
+
+  connection(action: 'created' | 'closed', connection: { facts(): ConnectionFacts }): void {
+    if (this.#vhosts.length === 0) return
+    const facts = connection.facts()
+    const { peerHost, peerPort, host, port, tls } = facts.transport
+    this.#publish(`connection.${action}`, {
+      pid: this.#processId(facts.serial),
+      node: this.#options.nodeName,
+      name: facts.name,
+      user: facts.user,
+      user_who_performed_action: facts.user,
+      vhost: facts.vhost,
+      peer_host: peerHost,
+      peer_port: peerPort,
+      host,
+      port,
+      ssl: tls !== undefined,
+      auth_mechanism: facts.authMechanism,
+      timeout: facts.heartbeatSeconds,
+      frame_max: facts.frameMax,
+      channel_max: facts.channelMax,
+      connected_at: Math.floor(facts.connectedAtMs),
+      client_properties: tableToPlain(facts.clientProperties),
+    })
+  }
+
+  channel(action: 'created' | 'closed', { host, name, number, serial }: EventChannel): void {
+    if (this.#vhosts.length === 0) return
+    this.#publish(`channel.${action}`, {
+      pid: this.#processId(serial),
+      connection: this.#processId(host.serial),
+      name,
+      number,
+      user: host.user,
+      user_who_performed_action: host.user,
+      vhost: host.vhost,
+    })
+  }
+
+  consumer(action: 'created' | 'deleted', { host, serial }: EventChannel, options: EventConsumer): void {
+    if (this.#vhosts.length === 0) return
+    this.#publish(`consumer.${action}`, {
+      consumer_tag: options.tag,
+      channel: this.#processId(serial),
+      queue: options.record.name,
+      vhost: host.vhost,
+      exclusive: options.exclusive,
+      ack_required: !options.noAck,
+      prefetch_count: options.prefetch,
+      arguments: tableToPlain(options.arguments),
+      user_who_performed_action: host.user,
+    })
+  }
+
+  login({ user, peer, protocol, mechanism, problem }: LoginFact): void {
+    if (this.#vhosts.length === 0) return
+    const headers = { name: user, peer, protocol, auth_mechanism: mechanism }
+    this.#publish(`user.authentication.${problem === undefined ? 'success' : 'failure'}`, headers)
+  }
+
+  alarm(source: string, isRaised: boolean): void {
+    this.#publish(isRaised ? 'alarm.set' : 'alarm.cleared', { source, node: this.#options.nodeName })
+  }
+
+  #isReporter(): boolean {
+    let first: NodeId | undefined
+    for (const { id, running } of this.#options.metadata.metadata.members()) {
+      if (running && (first === undefined || id < first)) first = id
+    }
+    return first === this.#options.nodeId
+  }
+
+  /** The form that `list_connections pid` and `list_channels pid` show. */
+  #processId(serial: number): string {
+    return `<${this.#options.nodeName}.${this.#options.incarnation}.${serial}.0>`
+  }
+
+  #publish(routingKey: string, headers: PlainTable): void {
+    for (const vhost of this.#vhosts) {
+      let content = this.#encode(routingKey, headers)
+      // A client must not be able to disconnect the consumers of events with oversized arguments or properties.
+      if (content.length > EVENT_BYTES_MAX) content = this.#encode(routingKey, withoutLargeValues(headers))
+      if (this.#publisher.admit(content.length)) this.#publisher.publish({ vhost, routingKey, content })
+    }
+  }
+
+  #encode(routingKey: string, headers: PlainTable): Buffer {
+    const nowMs = Math.floor(this.#options.clock.wallMs())
+    const properties = {
+      deliveryMode: PERSISTENT,
+      timestamp: Math.floor(nowMs / 1000),
+      headers: plainToTable({ timestamp_in_ms: nowMs, ...headers }),
+    }
+    const writer = new ByteWriter(EVENT_BYTES_MAX / 4)
+    encodeContent({ exchange: EVENT_EXCHANGE, routingKey, properties, body: NO_BODY }, writer)
+    return writer.buffer.subarray(0, writer.length)
+  }
+}
+
+/** Keeps names and scalars; drops tables, lists and long texts. */
+function withoutLargeValues(headers: PlainTable): PlainTable {
+  const isSmall = (value: PlainTable[string]): boolean =>
+    typeof value === 'string' ? Buffer.byteLength(value) <= NAME_BYTES_MAX : typeof value !== 'object'
+  return Object.fromEntries(Object.entries(headers).filter(([, value]) => isSmall(value)))
+}

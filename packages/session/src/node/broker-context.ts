@@ -1,0 +1,67 @@
+/** What connections and channels share on one node. Made by `Broker`. */
+
+import type {
+  AuthChain,
+  Authenticator,
+  ConnectionLimiter,
+  FailedLogins,
+  MessageDispatcher,
+  NoteLogin,
+  Principal,
+  PublishMeters,
+  QueueDirectory,
+  RouteCache,
+  Tracer,
+  Turn,
+} from '@warren/broker'
+import type { MetadataAccess } from '@warren/cluster'
+import type { ByteWriter } from '@warren/codec'
+import type { Clock, Log, NodeId, Random, Secrets, Timers, VhostName } from '@warren/kernel'
+import type { EventExchange } from '../events/event-exchange.ts'
+import type { Firehose } from '../events/firehose.ts'
+import type { Alarms } from './alarms.ts'
+import type { BrokerConfig } from './broker-config.ts'
+import type { BrokerCounters } from './broker-counters.ts'
+import type { DirectReplies } from './direct-replies.ts'
+import type { ExchangeCounts } from './exchange-counts.ts'
+
+export interface BrokerContext {
+  readonly config: BrokerConfig
+  readonly nodeId: NodeId
+  readonly incarnation: number
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly random: Random
+  readonly secrets: Secrets
+  /** Scope `connection`. */
+  readonly log: Log
+  /** Scope `channel`. */
+  readonly channelLog: Log
+  readonly metadata: MetadataAccess
+  readonly directory: QueueDirectory
+  readonly dispatcher: MessageDispatcher
+  readonly turn: Turn
+  readonly authenticator: Authenticator
+  readonly failedLogins: FailedLogins
+  readonly noteLogin: NoteLogin
+  /** Undefined if only internal users can log in. */
+  readonly logins: AuthChain | undefined
+  readonly connectionLimiter: ConnectionLimiter
+  readonly meters: PublishMeters
+  readonly firehose: Firehose
+  readonly events: EventExchange
+  /** Undefined if tracing is not configured. */
+  readonly tracer: Tracer | undefined
+  readonly alarms: Alarms
+  readonly replies: DirectReplies
+  readonly counters: BrokerCounters
+  readonly exchangeCounts: ExchangeCounts
+  /** Scratch space for encoding one frame, which is copied out immediately. */
+  readonly writer: ByteWriter
+  /** A number no other connection or channel of this incarnation has. */
+  nextSerial(): number
+  /** Deletes a connection's exclusive queues, retrying until it succeeds. `done` is called after the first attempt. */
+  releaseOwner(ownerId: string, done: () => void): void
+  /** The routes of one user in one vhost, shared by all its channels. */
+  routesOf(vhost: VhostName, user: Principal): RouteCache
+}

@@ -1,0 +1,79 @@
+/** Counts what has happened on this node since it started. */
+import { type ConnectionFacts, Histogram } from '@warren/broker'
+import { LRUCache } from 'lru-cache'
+import { DeliveryCounts } from './delivery-counts.ts'
+
+/** The same buckets as in RabbitMQ. */
+const MESSAGE_BYTES_BOUNDS = [1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 5e7, 1e8]
+
+/** Bounds the record of last logins, because authentication backends can have any number of users. */
+const USERS_MAX = 10_000
+
+export class ChannelTotals {
+  published = 0
+  publishedConfirm = 0
+  confirmed = 0
+  returned = 0
+  dropped = 0
+  delivered = 0
+  deliveredNoAck = 0
+  got = 0
+  gotNoAck = 0
+  acknowledged = 0
+  redelivered = 0
+  getsEmpty = 0
+}
+
+type LoginCounts = { succeeded: number; failed: number }
+
+export class BrokerCounters {
+  connectionsOpened = 0
+  connectionsClosed = 0
+  channelsOpened = 0
+  channelsClosed = 0
+  /** By clients; those that were new are counted as created too. */
+  queuesDeclared = 0
+  queuesCreated = 0
+  queuesDeleted = 0
+  /** Of the bodies of all publishes. */
+  readonly messageBytes = new Histogram(MESSAGE_BYTES_BOUNDS)
+  /** Open channels have their own counters. */
+  readonly closedChannels = new ChannelTotals()
+  /** The share of quorum queues in the counters of all channels. */
+  readonly ofQuorum = new DeliveryCounts()
+  /** By protocol. */
+  readonly logins: Record<string, LoginCounts> & Record<'amqp091' | 'http', LoginCounts> = {
+    amqp091: { succeeded: 0, failed: 0 },
+    http: { succeeded: 0, failed: 0 },
+  }
+  /** By user: milliseconds since 1970. */
+  readonly lastLogins = new LRUCache<string, number>({ max: USERS_MAX })
+  /** Of connections that are closed. */
+  readonly connections = { receivedBytes: 0, receivedCount: 0, sentBytes: 0, sentCount: 0 }
+  /** Of closed connections, by vhost. An entry is removed with its vhost. */
+  readonly vhostBytes = new Map<string, readonly [received: number, sent: number]>()
+
+  loginsOf(protocol: string): LoginCounts {
+    this.logins[protocol] ??= { succeeded: 0, failed: 0 }
+    return this.logins[protocol]
+  }
+
+  loggedIn(protocol: string, user: string, atMs: number): void {
+    this.loginsOf(protocol).succeeded += 1
+    this.lastLogins.set(user, atMs)
+  }
+
+  connectionClosed({ receivedBytes, receivedCount, sentBytes, sentCount }: ConnectionFacts): void {
+    this.connectionsClosed += 1
+    this.connections.receivedBytes += receivedBytes
+    this.connections.receivedCount += receivedCount
+    this.connections.sentBytes += sentBytes
+    this.connections.sentCount += sentCount
+  }
+
+  /** Only for a vhost that exists. */
+  vhostConnectionClosed({ vhost, receivedBytes, sentBytes }: ConnectionFacts): void {
+    const [received, sent] = this.vhostBytes.get(vhost) ?? [0, 0]
+    this.vhostBytes.set(vhost, [received + receivedBytes, sent + sentBytes])
+  }
+}

@@ -1,0 +1,73 @@
+/** Every reason for which a session refuses a request or ends a channel. Each protocol maps them to its own codes. */
+import type { DecodeError, FieldValue } from '@warren/codec'
+import { InvariantError } from '@warren/kernel'
+import type { DomainError, QueueRecord } from '@warren/model'
+
+export type SessionError = DomainError | ConnectionError | QueueRequestError | PublishError | ConsumeError
+
+type ConnectionError =
+  /** `reason` is for the log only. `isSilent`: send no response, and delay the close, to slow down password guessing. */
+  | { readonly kind: 'loginRefused'; readonly mechanism: string; readonly reason: string; readonly isSilent: boolean }
+  | { readonly kind: 'secretRefused'; readonly reason: string }
+  | { readonly kind: 'vhostAccessRefused'; readonly vhost: string; readonly user: string }
+  | { readonly kind: 'vhostConnectionLimit'; readonly vhost: string; readonly user: string; readonly max: number }
+  | { readonly kind: 'userConnectionLimit' | 'userChannelLimit'; readonly user: string; readonly max: number }
+  | { readonly kind: 'nodeChannelLimit'; readonly node: string; readonly max: number }
+  /** Incomplete messages and open transactions of one connection exceed `unfinishedBytesMax`. */
+  | { readonly kind: 'bufferLimit'; readonly max: number }
+  /** An unexpected exception while serving this client. The connection has to close; the node continues. */
+  | { readonly kind: 'internal'; readonly cause: unknown }
+
+type QueueRequestError =
+  /** No response from the queue's leader, or no metadata quorum. `subject` names the queue or exchange. */
+  | { readonly kind: 'timedOut'; readonly subject: string; readonly reason?: string }
+  | { readonly kind: 'leaderDown'; readonly queue: QueueRecord; readonly node: string }
+  /** This node found nothing, but cannot confirm that with the cluster. */
+  | { readonly kind: 'unverified'; readonly error: SessionError; readonly reason: string }
+  | { readonly kind: 'exclusiveUse' | 'globalPrefetchUnsupported'; readonly queue: QueueRecord }
+  | { readonly kind: 'conditionalDeleteUnsupported'; readonly queue: QueueRecord; readonly ifUnused: boolean }
+
+type PublishError =
+  | { readonly kind: 'internalExchange'; readonly exchange: string; readonly vhost: string }
+  | { readonly kind: 'messageTooLarge'; readonly bytes: number; readonly max: number }
+  | { readonly kind: 'malformedContent'; readonly error: DecodeError }
+  | { readonly kind: 'userIdMismatch'; readonly userId: string; readonly user: string }
+  | { readonly kind: 'invalidExpiration'; readonly expiration: string; readonly problem: string }
+  | { readonly kind: 'invalidDeliverAt'; readonly problem: string }
+  | { readonly kind: 'invalidKeyHeader'; readonly header: 'CC' | 'BCC'; readonly type: FieldValue['type'] }
+  | { readonly kind: 'tooManyRoutingKeys'; readonly max: number }
+  | { readonly kind: 'noReplyConsumer' | 'notTransactional' | 'alreadyTransactional' | 'alreadyConfirming' }
+  /** A queue did not accept one of the transaction's messages. */
+  | { readonly kind: 'partialCommit' }
+
+type ConsumeError =
+  | { readonly kind: 'consumerTagInUse'; readonly tag: string }
+  | { readonly kind: 'consumerLimit'; readonly max: number }
+  | { readonly kind: 'replyConsumerAcknowledges' | 'replyConsumerExists' }
+  | { readonly kind: 'unknownDeliveryTag'; readonly tag: number }
+  | { readonly kind: 'deliveryTimedOut'; readonly channel: number; readonly timeoutMs: number }
+  /** Without `queue`, the access to the whole vhost has ended. */
+  | {
+      readonly kind: 'accessRevoked'
+      readonly queue: string | undefined
+      readonly vhost: string
+      readonly user: string
+    }
+  | { readonly kind: 'groupsReassigned'; readonly queue: QueueRecord }
+
+/** Carries a `SessionError` up the call stack to the start of the request. It never leaves this package. */
+export class Refusal extends Error {
+  override readonly name = 'Refusal'
+  readonly error: SessionError
+
+  constructor(error: SessionError) {
+    super(error.kind)
+    this.error = error
+  }
+}
+
+/** Rethrows a failed assertion, because the node must not continue after one. */
+export function sessionErrorOf(thrown: unknown): SessionError {
+  if (thrown instanceof InvariantError) throw thrown
+  return thrown instanceof Refusal ? thrown.error : { kind: 'internal', cause: thrown }
+}

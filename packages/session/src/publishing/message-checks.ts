@@ -1,0 +1,67 @@
+/** Checks on the size and properties of a published message. */
+import { type Principal, REPLY_QUEUE } from '@warren/broker'
+import { type BasicProperties, erlangBinary, type FieldTable, tableLookup } from '@warren/codec'
+import type { UserName } from '@warren/kernel'
+import { Refusal, type SessionError, sessionErrorOf } from '../node/session-error.ts'
+
+const TTL_MS_MAX = 315_360_000_000 // RabbitMQ's ?MAX_EXPIRY_TIMER: ten years.
+const LEADING_INTEGER = /^[+-]?\d+/
+
+/** The error for this content on a channel without a direct reply-to consumer; undefined if it is accepted. */
+export function contentError(
+  max: number,
+  user: Principal,
+  { userId, expiration, headers, replyTo }: BasicProperties,
+  bytes: number,
+): SessionError | undefined {
+  if (bytes > max) return { kind: 'messageTooLarge', bytes, max }
+  if (replyTo === REPLY_QUEUE) return { kind: 'noReplyConsumer' }
+  try {
+    if (userId !== undefined) checkUserId(userId, user.name, user.tags)
+    if (expiration !== undefined) checkExpiration(expiration)
+    if (headers !== undefined) senderSelectedKeys(headers)
+    return undefined
+  } catch (thrown) {
+    return sessionErrorOf(thrown)
+  }
+}
+
+/** The property user_id names who publishes, unless the user may impersonate others. */
+export function checkUserId(userId: string, user: UserName, tags: readonly string[] | undefined): void {
+  if (userId === user || tags?.includes('impersonator') === true) return
+  throw new Refusal({ kind: 'userIdMismatch', userId, user })
+}
+
+/** The property expiration is a number of milliseconds. */
+export function checkExpiration(expiration: string): void {
+  const problem = expirationFault(expiration)
+  if (problem !== undefined) throw new Refusal({ kind: 'invalidExpiration', expiration, problem })
+}
+
+/** The additional routing keys in the headers CC and BCC. */
+export function senderSelectedKeys(headers: FieldTable): readonly string[] {
+  return [...keysIn(headers, 'CC'), ...keysIn(headers, 'BCC')]
+}
+
+export function keysIn(headers: FieldTable, name: 'CC' | 'BCC'): readonly string[] {
+  const value = tableLookup(headers, name)
+  if (value === undefined) return []
+  if (value.type !== 'array') throw new Refusal({ kind: 'invalidKeyHeader', header: name, type: value.type })
+  return value.value.flatMap((item) => (item.type === 'longstr' ? [item.value] : []))
+}
+
+function expirationFault(text: string): string | undefined {
+  const number = LEADING_INTEGER.exec(text)?.[0]
+  if (number === undefined) return 'no_integer'
+  if (number.length < text.length) return `{leftover_string,${erlangString(text.slice(number.length))}}`
+  const value = BigInt(number.startsWith('+') ? number.slice(1) : number)
+  if (value < 0n) return `{value_negative,${value}}`
+  if (value > TTL_MS_MAX) return `{value_too_large,${value}}`
+  return undefined
+}
+
+/** A list of characters as Erlang's `~p` prints it: quoted, or numbers when not all are printable. */
+function erlangString(text: string): string {
+  const shown = erlangBinary(Buffer.from(text)).slice(2, -2)
+  return shown.startsWith('"') ? shown : `[${shown}]`
+}

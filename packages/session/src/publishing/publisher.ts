@@ -1,0 +1,330 @@
+/**
+ * Publishes the messages of one channel. On the fast path the address is compared with the previous one, the properties
+ * are scanned in place, and the bytes go to the log as they are. Checks are in RabbitMQ's order: size, write permission,
+ * exchange, internal, topic permission, user_id, expiration, CC and BCC.
+ */
+
+import {
+  type ConfirmParts,
+  expirationAt,
+  isHistoryOnly,
+  isNoneUp,
+  publishDelayed,
+  type QueueHandle,
+  type Route,
+} from '@warren/broker'
+import {
+  bytesEqual,
+  contentBitsOffset,
+  FLAG_EXPIRATION,
+  FLAG_HEADERS,
+  FLAG_REPLY_TO,
+  FLAG_USER_ID,
+  FRAME_HEAD_BYTES,
+  PropertyScan,
+  PUBLISH_MANDATORY,
+  readU32,
+} from '@warren/codec'
+import { MessageRef, NO_TTL } from '@warren/kernel'
+import type { Consumers } from '../consuming/consumers.ts'
+import { copyContent } from '../node/copy-content.ts'
+import { Refusal, type SessionError } from '../node/session-error.ts'
+import { DEFAULT_EXCHANGE_RESOURCE } from '../requests/access.ts'
+import type { ChannelScope } from '../requests/channel-scope.ts'
+import { type ConfirmSink, ConfirmTracker } from './confirm-tracker.ts'
+import { ExchangeTally } from './exchange-tally.ts'
+import { examineMessage } from './special-message.ts'
+import { Transaction } from './transaction.ts'
+
+/** Properties that take a message off the fast path. */
+const SPECIAL_FLAGS = FLAG_HEADERS | FLAG_REPLY_TO | FLAG_EXPIRATION | FLAG_USER_ID
+/** Exchange and routing key, each with its length octet. */
+const ADDRESS_BYTES_MAX = 512
+/** Longer than a read barrier takes, and shorter than a client needs to declare on one node and publish on another. */
+const FRESH_MS = 2
+
+export interface Publisher {
+  /** False, after `ChannelSink.refused`, if a body of this size is too large. Lets a protocol refuse it before reading it. */
+  admitBody(bytes: number): boolean
+  /**
+   * Hot path. Publishes the content from `start` to `end` (see `encodeContent` in codec), which is needed only during the
+   * call. `bits` is the offset of its publish bits (`contentBitsOffset`). The channel may be busy afterwards. A refused
+   * publish gets no sequence number.
+   */
+  publish(source: Buffer, start: number, bits: number, end: number): void
+}
+
+type RefusedRoute = Pick<Route, 'exchange' | 'outcome'> & { readonly routingKey: string }
+
+export class ChannelPublisher implements Publisher {
+  published = 0
+  /** Mandatory messages that no available queue accepted. */
+  returned = 0
+  /** Messages that no available queue accepted, without the client being notified. */
+  dropped = 0
+  transaction: Transaction | undefined = undefined
+  readonly #scope: ChannelScope
+  readonly #consumers: Consumers
+  readonly #properties = new PropertyScan()
+  readonly #message = new MessageRef()
+  /** The address of the last publish, and where it led. */
+  readonly #lastAddress = Buffer.allocUnsafe(ADDRESS_BYTES_MAX)
+  #lastAddressBytes = 0
+  #lastRoute: Route | undefined = undefined
+  #confirms: ConfirmTracker | undefined = undefined
+  #lastSeqNo = 0
+  readonly #tally = new ExchangeTally()
+  /** The difference to the route's number of queues, summed over messages that were routed by their headers. */
+  #routedBesides = 0
+  /** True while a message is retried after a read barrier. */
+  #isFresh = false
+  /** Until then the last barrier also covers further unroutable messages, so that they do not need one each. */
+  #freshUntilMs = 0
+  /** The last barrier could not confirm that a queue does not exist. */
+  #hasDoubt = false
+
+  constructor(scope: ChannelScope, consumers: Consumers) {
+    this.#scope = scope
+    this.#consumers = consumers
+  }
+
+  /** For operators; undefined before the first publish. */
+  get lastAddress(): Pick<Route, 'exchange' | 'routingKey'> | undefined {
+    return this.#lastRoute
+  }
+
+  get confirms(): ConfirmTracker | undefined {
+    return this.#confirms
+  }
+
+  /** Adds the messages of the last route to its exchange's counters. */
+  countRoute(): void {
+    const { broker, host } = this.#scope
+    const route = this.#lastRoute
+    if (route === undefined) return
+    this.#tally.report(
+      broker.exchangeCounts,
+      host.vhost,
+      route.exchange,
+      this,
+      route.targets.length,
+      this.#routedBesides,
+    )
+    this.#routedBesides = 0
+  }
+
+  enableConfirms(sink: ConfirmSink): void {
+    if (this.transaction !== undefined) throw new Refusal({ kind: 'alreadyTransactional' })
+    this.#confirms ??= new ConfirmTracker(this.#scope.broker.turn, sink)
+  }
+
+  enableTransactions(): void {
+    if (this.#confirms !== undefined) throw new Refusal({ kind: 'alreadyConfirming' })
+    this.transaction ??= new Transaction(this.#scope, this.#consumers.deliveries)
+  }
+
+  close(): void {
+    this.#confirms?.close()
+    this.transaction?.rollback()
+  }
+
+  admitBody(bytes: number): boolean {
+    const max = this.#scope.broker.config.messageBytesMax
+    if (bytes > max) this.#scope.sink.refused({ kind: 'messageTooLarge', bytes, max })
+    return bytes <= max
+  }
+
+  publish(source: Buffer, start: number, bits: number, end: number): void {
+    try {
+      const scan = this.#properties
+      const header = bits + 2
+      const headerPayload = header + FRAME_HEAD_BYTES
+      if (!scan.scan(source, headerPayload, headerPayload + readU32(source, header + 3))) {
+        throw new Refusal({ kind: 'malformedContent', error: { kind: 'truncated' } })
+      }
+      if (!this.admitBody(scan.bodyBytes)) return
+      if (this.#scope.host.holdsPublishes()) {
+        this.#retryAfterAlarm(source, start, end)
+        return
+      }
+      const route = this.#findRoute(source, start, bits)
+      if (route.outcome !== 'routed' && route.outcome !== 'unroutable') {
+        this.#refuseRoute(route, source, start, end)
+        return
+      }
+      if (route.isReply) this.#scope.broker.replies.deliver(route.routingKey, source, start, end)
+      if ((scan.flags & SPECIAL_FLAGS) !== 0 || route.isSpecial) {
+        this.#publishSpecial(route, source, start, bits, end)
+        return
+      }
+      if (route.outcome === 'unroutable' && !route.isReply && !this.#isUnroutable(source, start, bits, end)) return
+      this.#message.begin(source, start, end, scan.isPersistent, scan.bodyBytes, scan.priority, NO_TTL)
+      this.#send(route.targets, bits, NO_TTL, this.#confirms, route.isReply)
+    } catch (thrown) {
+      this.#isFresh = false
+      this.#scope.failed(thrown)
+    }
+  }
+
+  /** Throws once the refusal rests on current metadata and permissions; until then it retries the publish. */
+  #refuseRoute(route: RefusedRoute, source: Buffer, start: number, end: number): void {
+    const { host } = this.#scope
+    if (this.#isFresh && host.principal.rights?.isUnsettled !== true) throw new Refusal(routeError(route, host))
+    this.#retryAfterBarrier(source, start, end)
+  }
+
+  /** A separate method, so that V8 has less to inline into the fast path. */
+  #publishSpecial(route: Route, source: Buffer, start: number, bits: number, end: number): void {
+    const scan = this.#properties
+    const message = examineMessage(this.#scope, this.#consumers.replyConsumer?.name, scan, route, source, start, end)
+    if ('refusedKey' in message) {
+      this.#refuseRoute(
+        { exchange: route.exchange, routingKey: message.refusedKey, outcome: 'topicAccessRefused' },
+        source,
+        start,
+        end,
+      )
+      return
+    }
+    const { replies } = this.#scope.broker
+    for (const name of message.replyNames) replies.deliver(name, message.source, message.start, message.end)
+    const isReply = route.isReply || message.replyNames.length > 0
+    if (message.targets.length === 0 && !isReply && !this.#isUnroutable(source, start, bits, end)) return
+    const ttlMs = expirationAt(source, scan.expirationStart)
+    const { isPersistent, bodyBytes, priority } = scan
+    this.#message.begin(message.source, message.start, message.end, isPersistent, bodyBytes, priority, ttlMs)
+    if (message.hiddenKeys.length > 0) this.#message.hideKeys(message.hiddenKeys)
+    this.#routedBesides += message.targets.length - route.targets.length
+    const { trace, targets, delayMs } = message
+    const confirms = trace === undefined ? this.#confirms : trace.before(this.#confirms)
+    this.#send(targets, contentBitsOffset(message.source, message.start), delayMs, confirms, isReply)
+    trace?.handedOn()
+  }
+
+  /** Sends `#message`, whose publish bits are at `bits`. */
+  #send(
+    targets: readonly QueueHandle[],
+    bits: number,
+    delayMs: number,
+    confirms: ConfirmParts | undefined,
+    isReply: boolean,
+  ): void {
+    const { host, tap, broker } = this.#scope
+    const message = this.#message
+    const { source, contentStart, contentEnd } = message
+    // A direct reply reaches no queue, but counts as routed (RabbitMQ 4.2).
+    const isMandatory = ((source[bits] as number) & PUBLISH_MANDATORY) !== 0 && !isReply
+    this.published += 1
+    broker.counters.messageBytes.add(message.bodyBytes)
+    if (tap.isOn) tap.published(targets, source, contentStart, contentEnd)
+    if (broker.meters.isOn) host.meterPublish(message.bodyBytes)
+    if (this.transaction !== undefined) {
+      this.transaction.publish(targets, isMandatory, message, delayMs)
+      message.letGo()
+      return
+    }
+    if (confirms !== undefined) this.#lastSeqNo += 1
+    // If all its queues are down, the message is returned and then rejected. Confirms are sent at the end of the turn.
+    const isReturned = isMandatory && (isNoneUp(targets) || isHistoryOnly(targets))
+    if (isReturned) {
+      this.returned += 1
+      this.#scope.sink.returned(this.#confirms === undefined ? 0 : this.#lastSeqNo, source, contentStart, contentEnd)
+    }
+    // With confirms, a message for queues that are down is rejected, which does not count as dropped.
+    const isDropped = targets.length === 0 || (confirms === undefined && isNoneUp(targets))
+    if (isDropped && !isReturned) this.dropped += 1
+    if (targets.length === 0) {
+      confirms?.expect(this.#lastSeqNo, 0)
+      message.letGo()
+      return
+    }
+    const gate = publishDelayed(broker.dispatcher, targets, message, delayMs, confirms, this.#lastSeqNo)
+    message.letGo()
+    if (gate !== undefined) host.waitAtGate(gate)
+  }
+
+  #findRoute(source: Buffer, start: number, bits: number): Route {
+    const routes = this.#scope.host.routes
+    const last = this.#lastRoute
+    const bytes = bits - start
+    if (
+      last !== undefined &&
+      bytes === this.#lastAddressBytes &&
+      bytesEqual(source, start, bits, this.#lastAddress, 0) &&
+      routes.isCurrent(last)
+    ) {
+      return last
+    }
+    this.countRoute()
+    const route = routes.find(source, start, bits)
+    source.copy(this.#lastAddress, 0, start, bits)
+    this.#lastAddressBytes = bytes
+    this.#lastRoute = route
+    return route
+  }
+
+  /** True if current metadata shows the message is unroutable. Otherwise retries or rejects it, and returns false. */
+  #isUnroutable(source: Buffer, start: number, bits: number, end: number): boolean {
+    const nowMs = this.#scope.broker.clock.nowMs()
+    if (this.#isFresh) {
+      this.#freshUntilMs = nowMs + FRESH_MS
+      this.#hasDoubt = this.#scope.doubt !== undefined
+    }
+    if (nowMs >= this.#freshUntilMs) this.#retryAfterBarrier(source, start, end)
+    else if (this.#hasDoubt) this.#refuse(source, start, bits, end)
+    else return true
+    return false
+  }
+
+  /** The message may have a queue that this node cannot know of, so it must not be confirmed. */
+  #refuse(source: Buffer, start: number, bits: number, end: number): void {
+    const { sink, broker } = this.#scope
+    this.published += 1
+    broker.counters.messageBytes.add(this.#properties.bodyBytes)
+    if (this.transaction !== undefined) {
+      this.transaction.refuse()
+      return
+    }
+    if (((source[bits] as number) & PUBLISH_MANDATORY) !== 0) {
+      this.returned += 1
+      sink.returned(this.#confirms === undefined ? 0 : this.#lastSeqNo + 1, source, start, end)
+    } else if (this.#confirms === undefined) this.dropped += 1
+    if (this.#confirms === undefined) return
+    this.#lastSeqNo += 1
+    this.#confirms.expect(this.#lastSeqNo, 1)
+    this.#confirms.partFailed(this.#lastSeqNo)
+  }
+
+  /** The exchange or the queue may be newer than the local metadata. */
+  #retryAfterBarrier(source: Buffer, start: number, end: number): void {
+    const copy = copyContent(source, start, end)
+    this.#scope.refresh(() => {
+      this.#isFresh = true
+      this.publish(copy, 0, contentBitsOffset(copy, 0), copy.length)
+      this.#isFresh = false
+    })
+  }
+
+  #retryAfterAlarm(source: Buffer, start: number, end: number): void {
+    const scope = this.#scope
+    const copy = copyContent(source, start, end)
+    scope.begin()
+    scope.host.whenAlarmsEnd(() => scope.finish(() => this.publish(copy, 0, contentBitsOffset(copy, 0), copy.length)))
+  }
+}
+
+function routeError(
+  { exchange, routingKey, outcome }: RefusedRoute,
+  { vhost, user }: ChannelScope['host'],
+): SessionError {
+  switch (outcome) {
+    case 'accessRefused':
+      return { kind: 'accessRefused', entity: 'exchange', name: exchange || DEFAULT_EXCHANGE_RESOURCE, vhost, user }
+    case 'topicAccessRefused':
+      return { kind: 'topicAccessRefused', exchange, routingKey, vhost, user }
+    case 'internal':
+      return { kind: 'internalExchange', exchange, vhost }
+    default:
+      return { kind: 'notFound', entity: 'exchange', name: exchange, vhost }
+  }
+}

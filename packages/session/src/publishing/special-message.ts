@@ -1,0 +1,166 @@
+/**
+ * Publishes whose properties matter to the broker: user_id, expiration, headers that route or that name more keys.
+ * Off the fast path: what is named here is decoded.
+ */
+
+import {
+  isAnyDelaying,
+  isAnyTraced,
+  isReplyName,
+  mayAccessTopic,
+  type QueueHandle,
+  REPLY_QUEUE,
+  type Route,
+  routingPart,
+  type TracedPublish,
+  tracePublish,
+} from '@warren/broker'
+import { ByteWriter, type FieldTable, type PropertyScan, readContentHeaders, rewriteContent } from '@warren/codec'
+import { NO_TTL } from '@warren/kernel'
+import { deliverAtProblem, type HeadersSource, keptHeaders, routedHeaders } from '@warren/model'
+import { Refusal } from '../node/session-error.ts'
+import type { ChannelScope } from '../requests/channel-scope.ts'
+import { findSenderSelected, HEADERS_MALFORMED, SENDER_SELECTED_NONE, SENDER_SELECTED_SOME } from './header-names.ts'
+import { checkExpiration, checkUserId, keysIn, senderSelectedKeys } from './message-checks.ts'
+
+/** The message as it is to be stored, and where it goes. */
+interface ExaminedMessage {
+  readonly source: Buffer
+  readonly start: number
+  readonly end: number
+  readonly targets: readonly QueueHandle[]
+  /** Addresses of direct replies among its additional keys. */
+  readonly replyNames: readonly string[]
+  /** Of the header BCC, which is not stored. */
+  readonly hiddenKeys: readonly string[]
+  /** How long a delayed exchange holds the message; `NO_TTL` if none does. */
+  readonly delayMs: number
+  /** Of a message that is traced. */
+  readonly trace: TracedPublish | undefined
+}
+
+const NO_NAMES: readonly string[] = []
+/** An authentication backend is asked about each key, and all its answers must fit the connection's cache at once. */
+const BACKEND_KEYS_MAX = 1_000
+
+/**
+ * `scan` holds the properties of the content from `start` to `end` of `source`. Throws what RabbitMQ refuses, except for a CC or BCC
+ * key that topic permissions do not allow: an authentication backend may not have been asked about that key yet.
+ */
+export function examineMessage(
+  scope: ChannelScope,
+  replyName: string | undefined,
+  scan: PropertyScan,
+  route: Route,
+  source: Buffer,
+  start: number,
+  end: number,
+): ExaminedMessage | { readonly refusedKey: string } {
+  const { host, broker } = scope
+  const replyTo = scan.replyToStart >= 0 ? replyToOf(replyName, source, scan.replyToStart) : undefined
+  if (scan.userIdStart >= 0) {
+    // Shovels, federation links and users of an authentication backend have no user record: their login has the tags.
+    const { tags } =
+      (host.principal.rights === undefined ? broker.metadata.metadata.user(host.user) : host.principal) ?? {}
+    checkUserId(shortstrAt(source, scan.userIdStart), host.user, tags)
+  }
+  if (scan.expirationStart >= 0) checkExpiration(shortstrAt(source, scan.expirationStart))
+  const selection = scan.headersStart < 0 ? SENDER_SELECTED_NONE : findSenderSelected(source, scan.headersStart)
+  if (selection === HEADERS_MALFORMED) throw new Refusal({ kind: 'malformedContent', error: { kind: 'truncated' } })
+  let { targets } = route
+  let replyNames = NO_NAMES
+  let hiddenKeys = NO_NAMES
+  /** CC stays visible to consumers, BCC does not (RabbitMQ, Sender-selected Distribution). */
+  let shownHeaders: FieldTable | undefined
+  if (selection === SENDER_SELECTED_SOME) {
+    const headers = headersOf(source, start)
+    const keys = senderSelectedKeys(headers)
+    const refusedKey = refusedTopic(scope, route, keys)
+    if (refusedKey !== undefined) return { refusedKey }
+    targets = host.routes.routeMessage(
+      route,
+      (part) => (part === undefined ? headers : routingPart(source, start, part)),
+      keys,
+    )
+    if (route.exchange === '') replyNames = keys.filter(isReplyName)
+    const others = headers.filter((entry) => entry.name !== 'BCC')
+    if (others.length < headers.length) {
+      shownHeaders = others
+      hiddenKeys = keysIn(headers, 'BCC')
+    }
+  } else if (route.dependsOnHeaders) {
+    const partsOf: HeadersSource = (part) =>
+      part === undefined ? headersOf(source, start) : routingPart(source, start, part)
+    targets = host.routes.routeMessage(route, partsOf, undefined)
+  }
+  const delayMs =
+    targets !== route.targets && isAnyDelaying(targets) ? checkedDelay(scope, headersOf(source, start)) : NO_TTL
+  const { tracer } = broker
+  const traced =
+    tracer !== undefined && delayMs !== NO_TTL ? targetsWhenDue(scope, route, source, start, hiddenKeys) : targets
+  const isTraced = tracer !== undefined && (traced === route.targets ? route.isTraced : isAnyTraced(traced))
+  const trace = isTraced
+    ? tracePublish(tracer, shownHeaders ?? headersOf(source, start), {
+        source,
+        start,
+        targets: traced,
+        connection: host.name,
+      })
+    : undefined
+  shownHeaders = trace?.ownHeaders ?? shownHeaders
+  const routed = { targets, replyNames, hiddenKeys, delayMs, trace }
+  if (replyTo === undefined && shownHeaders === undefined) return { source, start, end, ...routed }
+  const stored = new ByteWriter(end - start)
+  rewriteContent(source, start, end, { headers: shownHeaders, replyTo }, stored)
+  return { source: stored.buffer, start: 0, end: stored.length, ...routed }
+}
+
+/** The queues that a delayed message would reach if it were due now. Their sampling rates decide whether it is traced. */
+function targetsWhenDue(
+  { host }: ChannelScope,
+  route: Route,
+  source: Buffer,
+  start: number,
+  hiddenKeys: readonly string[],
+): readonly QueueHandle[] {
+  const headers = routedHeaders(keptHeaders(headersOf(source, start)))
+  const partsOf: HeadersSource = (part) => (part === undefined ? headers : routingPart(source, start, part))
+  return host.routes.routeMessage(route, partsOf, [...keysIn(headers, 'CC'), ...hiddenKeys])
+}
+
+function checkedDelay({ broker }: ChannelScope, headers: FieldTable): number {
+  const problem = deliverAtProblem(headers)
+  if (problem !== undefined) throw new Refusal({ kind: 'invalidDeliverAt', problem })
+  return broker.dispatcher.delayFor(headers)
+}
+
+/** The name that stands for this channel, when the message asks for a direct reply. */
+function replyToOf(replyName: string | undefined, source: Buffer, at: number): string | undefined {
+  if (source[at] !== REPLY_QUEUE.length || shortstrAt(source, at) !== REPLY_QUEUE) return undefined
+  if (replyName === undefined) throw new Refusal({ kind: 'noReplyConsumer' })
+  return replyName
+}
+
+function headersOf(source: Buffer, start: number): FieldTable {
+  const headers = readContentHeaders(source, start)
+  if (!headers.ok) throw new Refusal({ kind: 'malformedContent', error: headers.error })
+  return headers.value
+}
+
+function shortstrAt(buffer: Buffer, at: number): string {
+  return buffer.toString('utf8', at + 1, at + 1 + (buffer[at] as number)) // The scan found it within the buffer.
+}
+
+/** The first CC or BCC key that the user's topic permissions do not allow. */
+function refusedTopic(
+  { host, broker }: ChannelScope,
+  { exchange }: Route,
+  keys: readonly string[],
+): string | undefined {
+  const { metadata } = broker.metadata
+  if (metadata.exchange(host.vhost, exchange)?.type !== 'topic') return undefined
+  if (host.principal.rights !== undefined && host.user !== '' && keys.length > BACKEND_KEYS_MAX)
+    throw new Refusal({ kind: 'tooManyRoutingKeys', max: BACKEND_KEYS_MAX })
+  const resource = { vhost: host.vhost, name: exchange }
+  return keys.find((key) => !mayAccessTopic(metadata, host.principal, resource, 'write', key))
+}

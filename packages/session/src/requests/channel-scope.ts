@@ -1,0 +1,224 @@
+/**
+ * Runs the requests of one channel, one at a time. A request either completes at once, or calls `begin`, starts what it
+ * waits for, and continues in `finish`. Publishes and settlements come here only when they have to wait or fail.
+ *
+ * R1 "Not found" and "access refused" are never reported from the local metadata alone, and no message is dropped or
+ *    returned for lack of a queue: the request runs once more after a read barrier. So what one node has declared exists
+ *    on the next. If the cluster cannot confirm an absence, a request that depends on it is refused.
+ * R2 A queue leader that the cluster considers running but that does not respond is retried for a few seconds.
+ * R3 A permission that an authentication backend has not been asked about is requested, and the request runs again.
+ */
+import type { FlowGate, Principal, RouteCache } from '@warren/broker'
+import type { ProposeOutcome } from '@warren/cluster'
+import { assert, type UserName, type VhostName } from '@warren/kernel'
+import type { Command, CommandOk } from '@warren/model'
+import { ChannelTap } from '../events/channel-tap.ts'
+import type { BrokerContext } from '../node/broker-context.ts'
+import { Refusal, type SessionError, sessionErrorOf } from '../node/session-error.ts'
+import type { Backpressure } from '../transport/outbox.ts'
+
+/** A little longer than failure detection takes; after that the queue is marked down and the error is certain. */
+const LEADER_WAIT_MS = 3_000
+const LEADER_RETRY_MS = 100
+/** These commands succeed when their object does not exist. */
+const REMOVALS: ReadonlySet<Command['kind']> = new Set(['unbind', 'deleteExchange'])
+type ErrorKinds = ReadonlySet<SessionError['kind']>
+const ABSENCES: ErrorKinds = new Set(['notFound', 'homeNodeDown', 'leaderDown', 'timedOut'])
+const DENIALS: ErrorKinds = new Set([
+  'accessRefused',
+  'topicAccessRefused',
+  'defaultExchange',
+  'reservedPrefix',
+  'systemExchange',
+  'internalExchange',
+  'exclusiveUse',
+])
+
+/** The protocol's side of a channel. Any method may be called during a request. */
+export interface ChannelSink {
+  /** The channel is no longer busy and accepts the next request. */
+  ready(): void
+  /** The current request failed, and its `done` is not called. The channel remains usable. */
+  refused(error: SessionError): void
+  /** The session has aborted the channel, for example after a delivery timeout. The protocol still has to release it. */
+  aborted(error: SessionError): void
+  /**
+   * A mandatory message reached no queue. This precedes its confirm. `seqNo` is 0 without confirms. The content is valid
+   * only during the call.
+   */
+  returned(seqNo: number, source: Buffer, start: number, end: number): void
+}
+
+/** What a channel needs of its session. */
+export interface ChannelHost {
+  readonly serial: number
+  readonly name: string
+  /** Identifies the owner of exclusive queues; unique across nodes and incarnations. */
+  readonly ownerId: string
+  readonly user: UserName
+  readonly principal: Principal
+  readonly vhost: VhostName
+  readonly routes: RouteCache
+  readonly output: Backpressure
+  readonly isClosed: boolean
+  holdsPublishes(): boolean
+  whenAlarmsEnd(action: () => void): void
+  holdBytes(change: number): SessionError | undefined
+  meterPublish(bodyBytes: number): void
+  waitAtGate(gate: FlowGate): void
+  ownsQueue(): void
+}
+
+export class ChannelScope {
+  readonly broker: BrokerContext
+  readonly host: ChannelHost
+  readonly sink: ChannelSink
+  readonly tap: ChannelTap
+  /** Unique among the connections and channels of this node's incarnation. */
+  readonly serial: number
+  readonly number: number
+  readonly name: string
+  isOpen = true
+  isBusy = false
+  /** Why the last `refresh` could not confirm an absence: no quorum, or a partition. Undefined if it could. */
+  doubt: string | undefined = undefined
+  /** Runs the current request from its beginning. */
+  #run: (() => void) | undefined = undefined
+  /** False once the metadata has been refreshed for the current request. */
+  #mayBeStale = false
+  #leaderDeadlineMs: number | undefined = undefined
+
+  constructor(broker: BrokerContext, host: ChannelHost, number: number, sink: ChannelSink) {
+    this.broker = broker
+    this.host = host
+    this.sink = sink
+    this.tap = new ChannelTap(broker.firehose, host, number)
+    this.serial = broker.nextSerial()
+    this.number = number
+    this.name = `${host.name} (${number})`
+  }
+
+  /** `run` may be called several times, and throws a `Refusal` to fail. */
+  request(run: () => void): void {
+    assert(this.isOpen && !this.isBusy, 'a request needs an open, idle channel')
+    this.doubt = undefined
+    this.#run = run
+    this.#mayBeStale = true
+    this.#leaderDeadlineMs = undefined
+    this.#attempt(run)
+  }
+
+  begin(): void {
+    this.isBusy = true
+  }
+
+  /** Ends the wait and runs `action`. If the channel has closed meanwhile, `abandoned` runs instead. */
+  finish(action: () => void, abandoned?: () => void): void {
+    if (!this.isOpen) {
+      abandoned?.()
+      return
+    }
+    this.isBusy = false
+    this.#attempt(action)
+    if (!this.isBusy) this.sink.ready()
+  }
+
+  /** Retries the request that threw, or reports its error once that is certain. */
+  failed(thrown: unknown): void {
+    const error = sessionErrorOf(thrown)
+    const run = this.#run
+    const { rights } = this.host.principal
+    if (error.kind === 'leaderDown' && error.queue.state !== 'down') {
+      this.#awaitLeader(error)
+    } else if (run !== undefined && DENIALS.has(error.kind) && rights?.isUnsettled === true) {
+      this.begin()
+      rights.settle(() => this.finish(run)) // R3
+    } else if (run !== undefined && this.#mayBeStale && (ABSENCES.has(error.kind) || DENIALS.has(error.kind))) {
+      this.refresh(run) // R1
+    } else if (this.doubt !== undefined && ABSENCES.has(error.kind)) {
+      this.#refuse({ kind: 'unverified', error, reason: this.doubt })
+    } else this.#refuse(error)
+  }
+
+  /**
+   * Applies `command`: it is proposed unless a read barrier shows that it changes nothing. `subject` names its object in
+   * a timeout error.
+   */
+  change(command: Command, subject: string, done: (outcome: CommandOk) => void, abandoned?: () => void): void {
+    const service = this.broker.metadata
+    const known = service.metadata.evaluate(command)
+    if (known === undefined) {
+      this.#mayBeStale = false // The outcome of a proposal is current.
+      this.begin()
+      service.propose(command, (outcome) => this.finish(() => done(accepted(outcome, subject)), abandoned))
+    } else if (this.#mayBeStale) {
+      this.refresh(() => this.change(command, subject, done, abandoned))
+    } else if (this.doubt !== undefined && REMOVALS.has(command.kind)) {
+      throw new Refusal({ kind: 'timedOut', subject, reason: this.doubt })
+    } else this.whenSeen(subject, () => done(accepted(known, subject)), abandoned)
+  }
+
+  /** Runs `action` after a read barrier. Without a quorum it runs on the local metadata, with `doubt` set. */
+  refresh(action: () => void): void {
+    this.#mayBeStale = false
+    this.begin()
+    this.broker.metadata.confirmAbsence((error) => {
+      this.doubt = error?.text
+      const { rights } = this.host.principal
+      if (rights === undefined) this.finish(action)
+      else rights.settle(() => this.finish(action))
+    })
+  }
+
+  /** Runs `action` once every node that serves clients has applied what this node has. */
+  whenSeen(subject: string, action: () => void, abandoned?: () => void): void {
+    this.begin()
+    this.broker.metadata.whenSeen((error) => {
+      this.finish(() => {
+        if (error !== undefined) throw new Refusal({ kind: 'timedOut', subject, reason: error.text })
+        action()
+      }, abandoned)
+    })
+  }
+
+  close(): void {
+    this.isOpen = false
+    this.isBusy = false
+    this.#run = undefined
+  }
+
+  #attempt(action: () => void): void {
+    try {
+      action()
+    } catch (thrown) {
+      this.failed(thrown)
+    }
+    if (!this.isBusy) this.#run = undefined
+  }
+
+  #refuse(error: SessionError): void {
+    this.isBusy = false
+    this.#run = undefined
+    this.sink.refused(error)
+  }
+
+  /** R2 */
+  #awaitLeader(error: SessionError): void {
+    const { clock, timers } = this.broker
+    const run = this.#run
+    const nowMs = clock.nowMs()
+    this.#leaderDeadlineMs ??= nowMs + LEADER_WAIT_MS
+    if (run === undefined || nowMs >= this.#leaderDeadlineMs) {
+      this.#refuse(error)
+      return
+    }
+    this.begin()
+    timers.after(LEADER_RETRY_MS, () => this.finish(run))
+  }
+}
+
+function accepted(outcome: ProposeOutcome, subject: string): CommandOk {
+  if (outcome.ok) return outcome.value
+  const { error } = outcome
+  throw new Refusal(error.kind === 'unavailable' ? { kind: 'timedOut', subject, reason: error.text } : error)
+}

@@ -1,0 +1,336 @@
+/**
+ * An ordered sequence of requests with one space of delivery tags and publish sequence numbers: an AMQP 0-9-1 channel,
+ * an AMQP 1.0 session, or a whole STOMP connection.
+ *
+ * A request ends with its `done` or with `ChannelSink.refused`, possibly before the call returns, and with neither if the
+ * channel closes first. While `isBusy`, the protocol must hold further requests, publishes and settlements until
+ * `ChannelSink.ready`. A `done` callback may make the next request.
+ */
+import type {
+  ChannelConsumerFacts,
+  ChannelFacts,
+  Claim,
+  HeldDelivery,
+  QueueHandle,
+  SettleOutcome,
+} from '@warren/broker'
+import type { QueueUid } from '@warren/kernel'
+import type { DeliverySink } from './consuming/consumer.ts'
+import { type ConsumerSpec, Consumers, type Got } from './consuming/consumers.ts'
+import type { Deliveries } from './consuming/deliveries.ts'
+import { DeliveryTimeout } from './consuming/delivery-timeout.ts'
+import type { ChannelTotals } from './node/broker-counters.ts'
+import { randomName } from './node/random-name.ts'
+import { Refusal, type SessionError } from './node/session-error.ts'
+import type { ConfirmSink } from './publishing/confirm-tracker.ts'
+import { ChannelPublisher, type Publisher } from './publishing/publisher.ts'
+import type { ChannelScope } from './requests/channel-scope.ts'
+import {
+  type BindingSpec,
+  changeBinding,
+  declareExchange,
+  deleteExchange,
+  type ExchangeDeletion,
+  type ExchangeSpec,
+} from './topology/exchanges.ts'
+import {
+  type DeclaredQueue,
+  declareQueue,
+  deleteQueue,
+  purgeQueue,
+  type QueueDeletion,
+  type QueueSpec,
+} from './topology/queues.ts'
+
+/** A channel as protocols see it, without the methods that the broker calls. */
+export type SessionChannel = Omit<
+  OpenChannel,
+  'claim' | 'checkTimeout' | 'checkRevocation' | 'facts' | 'consumerFacts' | 'listHeld' | 'addTo' | 'countRoute'
+>
+
+export class OpenChannel {
+  readonly #scope: ChannelScope
+  readonly #consumers: Consumers
+  readonly #deliveries: Deliveries
+  readonly #publisher: ChannelPublisher
+  readonly #timeout: DeliveryTimeout
+  #released: (() => void) | undefined
+
+  constructor(scope: ChannelScope, released: () => void) {
+    const { broker } = scope
+    this.#scope = scope
+    this.#released = released
+    this.#consumers = new Consumers(scope, (error) => this.#abortWith(error))
+    this.#deliveries = this.#consumers.deliveries
+    this.#publisher = new ChannelPublisher(scope, this.#consumers)
+    this.#timeout = new DeliveryTimeout(broker.config.consumerTimeoutMs)
+    broker.directory.claims.holders.add(this)
+    broker.counters.channelsOpened += 1
+    broker.events.channel('created', scope)
+  }
+
+  /** Aborts the channels of a closing session together. `done` is called when their queues have responded. */
+  static abortAll(channels: readonly OpenChannel[], done: () => void): void {
+    for (const channel of channels) channel.release()
+    for (const channel of channels) channel.#stop()
+    const consumers = channels.map((channel) => channel.#consumers)
+    Consumers.abortAll(consumers, done)
+  }
+
+  get isBusy(): boolean {
+    return this.#scope.isBusy
+  }
+
+  get serial(): number {
+    return this.#scope.serial
+  }
+
+  get consumerCount(): number {
+    return this.#consumers.byTag.size
+  }
+
+  get publisher(): Publisher {
+    return this.#publisher
+  }
+
+  declareQueue(spec: QueueSpec, done: (declared: DeclaredQueue) => void): void {
+    this.#scope.request(() => declareQueue(this.#scope, spec, done))
+  }
+
+  deleteQueue(deletion: QueueDeletion, done: (messageCount: number) => void): void {
+    this.#scope.request(() => deleteQueue(this.#scope, deletion, done))
+  }
+
+  purgeQueue(queue: string, done: (messageCount: number) => void): void {
+    this.#scope.request(() => purgeQueue(this.#scope, queue, done))
+  }
+
+  declareExchange(spec: ExchangeSpec, done: () => void): void {
+    this.#scope.request(() => declareExchange(this.#scope, spec, done))
+  }
+
+  deleteExchange(deletion: ExchangeDeletion, done: () => void): void {
+    this.#scope.request(() => deleteExchange(this.#scope, deletion, done))
+  }
+
+  changeBinding(change: 'bind' | 'unbind', spec: BindingSpec, done: () => void): void {
+    this.#scope.request(() => changeBinding(this.#scope, change, spec, done))
+  }
+
+  /** A global limit covers the whole channel and applies at once. Any other applies to future consumers and ends it. */
+  setPrefetch(count: number, isGlobal: boolean): void {
+    this.#consumers.setPrefetch(count, isGlobal)
+  }
+
+  newConsumerTag(): string {
+    return randomName('amq.ctag-', this.#scope.broker.secrets)
+  }
+
+  /** The first delivery follows `done`. The consumer follows its queue to a new leader by itself. */
+  subscribe(spec: ConsumerSpec, sink: DeliverySink, done: () => void): void {
+    this.#scope.request(() => this.#consumers.subscribe(spec, sink, done))
+  }
+
+  /** No delivery follows `done`; unacknowledged ones can still be settled. An unknown tag is no error. */
+  cancel(consumerTag: string, done: () => void): void {
+    this.#scope.request(() => this.#consumers.cancel(consumerTag, done))
+  }
+
+  get(queue: string, noAck: boolean, done: Got): void {
+    this.#scope.request(() => this.#consumers.get(queue, noAck, done))
+  }
+
+  /** Hot path. `isMultiple` includes all earlier deliveries; with tag 0 it means all. */
+  settle(tag: number, isMultiple: boolean, outcome: SettleOutcome): void {
+    const { transaction } = this.#publisher
+    try {
+      if (transaction === undefined) this.#deliveries.settle(tag, isMultiple, outcome)
+      else transaction.settle(tag, isMultiple, outcome)
+    } catch (thrown) {
+      this.#scope.failed(thrown)
+    }
+  }
+
+  /** Requeues all unacknowledged messages at once, except those that the open transaction settles. */
+  recover(): void {
+    const { transaction } = this.#publisher
+    if (transaction === undefined) this.#deliveries.settle(0, true, 'release')
+    else transaction.recover()
+  }
+
+  /** The connection's output has room again. */
+  outputDrained(): void {
+    for (const consumer of this.#consumers.byTag.values()) consumer.creditReturned()
+  }
+
+  /** Publishes are numbered from 1, beginning with the next one. */
+  enableConfirms(sink: ConfirmSink, done: () => void): void {
+    this.#scope.request(() => {
+      this.#publisher.enableConfirms(sink)
+      done()
+    })
+  }
+
+  /** From now on publishes and settlements take effect at the next commit. */
+  enableTransactions(done: () => void): void {
+    this.#scope.request(() => {
+      this.#publisher.enableTransactions()
+      done()
+    })
+  }
+
+  /** After a commit, `done` means the same as a confirm for every message. */
+  endTransaction(end: 'commit' | 'rollback', done: () => void): void {
+    this.#scope.request(() => {
+      const { transaction } = this.#publisher
+      if (transaction === undefined) throw new Refusal({ kind: 'notTransactional' })
+      if (end === 'commit') {
+        transaction.commit(done)
+        return
+      }
+      transaction.rollback()
+      done()
+    })
+  }
+
+  /** Consumers still receive what was published before. At `done` the messages are requeued and the channel released. */
+  close(done: () => void): void {
+    this.#stop()
+    this.#consumers.close(() => {
+      this.release()
+      done()
+    })
+  }
+
+  /** Ends all activity at once and requeues unacknowledged messages. The channel stays listed until `release`. */
+  abort(): void {
+    if (!this.#scope.isOpen) return
+    this.#stop()
+    Consumers.abortAll([this.#consumers], () => {})
+  }
+
+  /** Removes an aborted channel from lists and limits. Idempotent. */
+  release(): void {
+    const released = this.#released
+    if (released === undefined) return
+    this.#released = undefined
+    const { counters, events } = this.#scope.broker
+    this.countRoute()
+    this.addTo(counters.closedChannels)
+    counters.channelsClosed += 1
+    events.channel('closed', this.#scope)
+    released()
+  }
+
+  /** Implements `DeliveryHolder`. */
+  claim(queue: QueueHandle, claims: Claim[]): void {
+    const { host, name: channelName } = this.#scope
+    for (const [consumerTag, indexes] of this.#deliveries.claim(queue))
+      claims.push({ connectionId: host.ownerId, channelName, consumerTag, indexes })
+  }
+
+  checkTimeout(nowMs: number): void {
+    const timeoutMs = this.#timeout.check(nowMs, this.#deliveries)
+    if (timeoutMs !== undefined) this.#abortWith({ kind: 'deliveryTimedOut', channel: this.#scope.number, timeoutMs })
+  }
+
+  checkRevocation(): void {
+    this.#consumers.abortIfRevoked()
+  }
+
+  countRoute(): void {
+    this.#publisher.countRoute()
+  }
+
+  addTo(totals: ChannelTotals): void {
+    const publisher = this.#publisher
+    const deliveries = this.#deliveries
+    totals.published += publisher.published
+    totals.publishedConfirm += publisher.confirms?.publishedCount ?? 0
+    totals.confirmed += publisher.confirms?.confirmedCount ?? 0
+    totals.returned += publisher.returned
+    totals.dropped += publisher.dropped
+    totals.delivered += deliveries.delivered
+    totals.deliveredNoAck += deliveries.deliveredNoAck
+    totals.got += deliveries.got
+    totals.gotNoAck += deliveries.gotNoAck
+    totals.acknowledged += deliveries.acknowledged
+    totals.redelivered += deliveries.redelivered
+    totals.getsEmpty += deliveries.getsEmpty
+  }
+
+  facts(): ChannelFacts {
+    const { host, number, name, serial } = this.#scope
+    const publisher = this.#publisher
+    const deliveries = this.#deliveries
+    return {
+      serial,
+      connectionSerial: host.serial,
+      name,
+      number,
+      user: host.user,
+      vhost: host.vhost,
+      transactional: publisher.transaction !== undefined,
+      confirm: publisher.confirms !== undefined,
+      consumerCount: this.#consumers.byTag.size,
+      messagesUnacknowledged: deliveries.unackedCount,
+      messagesUnconfirmed: publisher.confirms?.unconfirmedCount ?? 0,
+      messagesUncommitted: publisher.transaction?.publishCount ?? 0,
+      acksUncommitted: publisher.transaction?.settlementCount ?? 0,
+      prefetchCount: this.#consumers.prefetch,
+      globalPrefetchCount: deliveries.globalPrefetch,
+      published: publisher.published,
+      confirmed: publisher.confirms?.confirmedCount ?? 0,
+      delivered: deliveries.delivered,
+      deliveredNoAck: deliveries.deliveredNoAck,
+      got: deliveries.got,
+      gotNoAck: deliveries.gotNoAck,
+      acknowledged: deliveries.acknowledged,
+      redelivered: deliveries.redelivered,
+      getsEmpty: deliveries.getsEmpty,
+      returned: publisher.returned,
+      dropped: publisher.dropped,
+      lastAddress: publisher.lastAddress,
+    }
+  }
+
+  consumerFacts(): readonly ChannelConsumerFacts[] {
+    return Array.from(this.#consumers.byTag.values(), ({ options, source, delivered, acknowledged }) => ({
+      vhost: options.record.vhost,
+      queue: options.record.name,
+      channelSerial: this.#scope.serial,
+      channelName: this.#scope.name,
+      consumerTag: options.tag,
+      ackRequired: !options.noAck,
+      exclusive: options.exclusive,
+      prefetchCount: options.prefetch,
+      messagesUnacknowledged: source.unacked,
+      delivered,
+      acknowledged,
+      arguments: options.arguments,
+    }))
+  }
+
+  /** The unacknowledged deliveries from one queue, oldest first. O(unacknowledged). */
+  listHeld(uid: QueueUid, nowMs: number, take: (delivery: HeldDelivery) => void): void {
+    const { host, name: channelName } = this.#scope
+    this.#deliveries.findUnacked((tag, queue, index, consumer) => {
+      if (queue.record.uid !== uid) return
+      const consumerTag = consumer?.options.tag ?? ''
+      take({ index, channelName, consumerTag, user: host.user, heldMs: this.#timeout.heldMs(tag, nowMs) })
+    })
+  }
+
+  #abortWith(error: SessionError): void {
+    if (!this.#scope.isOpen) return
+    this.abort()
+    this.#scope.sink.aborted(error)
+  }
+
+  #stop(): void {
+    this.#scope.broker.directory.claims.holders.delete(this)
+    this.#publisher.close()
+    this.#consumers.closeReplyConsumer()
+    this.#scope.close()
+  }
+}

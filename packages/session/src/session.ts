@@ -1,0 +1,197 @@
+/**
+ * One user in one vhost: its channels, exclusive queues, rate limits and the effect of resource alarms.
+ *
+ * An alarm blocks a connection at the first sign of a publish; one that only consumes is never blocked (RabbitMQ: Blocked
+ * Connections). Nothing more is read, and input that was already read waits in order.
+ */
+import type { ConnectionFacts, FlowGate, Principal, PublishMeter, RouteCache } from '@warren/broker'
+import type { BasicProperties } from '@warren/codec'
+import type { UserName, VhostName } from '@warren/kernel'
+import type { ConnectionSink } from './connection-sink.ts'
+import type { BrokerContext } from './node/broker-context.ts'
+import type { SessionError } from './node/session-error.ts'
+import { whenAll } from './node/when-all.ts'
+import { contentError } from './publishing/message-checks.ts'
+import { type ChannelHost, ChannelScope, type ChannelSink } from './requests/channel-scope.ts'
+import { OpenChannel, type SessionChannel } from './session-channel.ts'
+import type { Backpressure } from './transport/outbox.ts'
+import type { Reading } from './transport/reading.ts'
+
+/** A session as protocols see it. */
+export type Session = Pick<
+  OpenSession,
+  'user' | 'vhost' | 'isBlocked' | 'admitChannel' | 'holdsPublishes' | 'holdBytes' | 'heldBytes' | 'checkContent'
+>
+
+/** Creates the admitted channel; the protocol calls it once, immediately. `number` appears in the channel's name. */
+export type CreateChannel = (number: number, sink: ChannelSink) => SessionChannel
+
+/** What a session needs of its connection. */
+export interface SessionHost {
+  readonly serial: number
+  readonly name: string
+  readonly sink: ConnectionSink
+  readonly reading: Reading
+  /** Holds the input until `start` calls back, then runs `action`, unless the connection has closed. */
+  wait<Value>(start: (resume: (value: Value) => void) => void, action: (value: Value) => void): void
+}
+
+export class OpenSession implements ChannelHost {
+  readonly serial: number
+  readonly name: string
+  readonly ownerId: string
+  readonly user: UserName
+  readonly principal: Principal
+  readonly vhost: VhostName
+  readonly routes: RouteCache
+  readonly output: Backpressure
+  readonly channels = new Set<OpenChannel>()
+  isClosed = false
+  readonly #broker: BrokerContext
+  readonly #host: SessionHost
+  #ownsQueues = false
+  #heldBytes = 0
+  /** The wall time at which an alarm blocked the connection. */
+  #blockedAtMs: number | undefined = undefined
+  /** Publishes that were read completely before the block, at most one per channel. */
+  #blockedPublishes: (() => void)[] = []
+  /** The rate limits that apply, as of `#metersGeneration`. */
+  #meters: readonly PublishMeter[] = []
+  #metersGeneration = 0
+
+  constructor(broker: BrokerContext, host: SessionHost, principal: Principal, vhost: VhostName) {
+    this.#broker = broker
+    this.#host = host
+    this.serial = host.serial
+    this.name = host.name
+    this.ownerId = `${broker.nodeId}:${broker.incarnation}:${host.serial}`
+    this.user = principal.name
+    this.principal = principal
+    this.vhost = vhost
+    this.routes = broker.routesOf(vhost, principal)
+    this.output = host.sink.output
+  }
+
+  get isBlocked(): boolean {
+    return this.#blockedAtMs !== undefined
+  }
+
+  get blockFacts(): ConnectionFacts['blocked'] {
+    const sinceMs = this.#blockedAtMs
+    return sinceMs === undefined ? undefined : { sinceMs, reason: this.#broker.alarms.reason ?? '' }
+  }
+
+  get heldBytes(): number {
+    return this.#heldBytes
+  }
+
+  /** Checks the node's and the user's channel limits. The user's limit is cluster-wide, so the input may be held. */
+  admitChannel(done: (create: CreateChannel) => void): void {
+    const { config, counters, connectionLimiter, metadata, nodeId } = this.#broker
+    const { sink } = this.#host
+    const { channelsPerNodeMax: max } = config
+    if (max !== undefined && counters.channelsOpened - counters.channelsClosed >= max) {
+      sink.refused({ kind: 'nodeChannelLimit', node: metadata.metadata.member(nodeId)?.name ?? nodeId, max })
+      return
+    }
+    const slot = connectionLimiter.arrive([{ what: 'channels', kind: 'user', name: this.user }])
+    const create: CreateChannel = (number, channelSink) => {
+      const channel = new OpenChannel(new ChannelScope(this.#broker, this, number, channelSink), () => {
+        this.channels.delete(channel)
+        slot.leave()
+      })
+      this.channels.add(channel)
+      return channel
+    }
+    if (slot.enterFreely()) {
+      done(create)
+      return
+    }
+    this.#host.wait<{ readonly max: number } | undefined>(
+      (resume) =>
+        slot.enter((full) => {
+          if (this.isClosed) slot.leave()
+          resume(full)
+        }),
+      (full) =>
+        full === undefined ? done(create) : sink.refused({ kind: 'userChannelLimit', user: this.user, max: full.max }),
+    )
+  }
+
+  /** The error with which a publish of this content would be refused, so that a batch can be checked beforehand. */
+  checkContent(properties: BasicProperties, bodyBytes: number): SessionError | undefined {
+    return contentError(this.#broker.config.messageBytesMax, this.principal, properties, bodyBytes)
+  }
+
+  /**
+   * Hot path. Returns true, and blocks the connection, during an alarm. Publishing calls it; a protocol calls it too for
+   * each part of an incomplete message, so that the rest is not read.
+   */
+  holdsPublishes(): boolean {
+    if (this.#blockedAtMs !== undefined) return true
+    const { alarms, clock } = this.#broker
+    const { reason } = alarms
+    if (reason === undefined) return false
+    const { reading, sink } = this.#host
+    this.#blockedAtMs = clock.wallMs()
+    reading.hold()
+    sink.holdInput()
+    sink.blocked(reason)
+    return true
+  }
+
+  whenAlarmsEnd(action: () => void): void {
+    this.#blockedPublishes.push(action)
+  }
+
+  alarmsEnded(): void {
+    if (this.#blockedAtMs === undefined) return
+    const { reading, sink } = this.#host
+    this.#blockedAtMs = undefined
+    sink.blocked(undefined)
+    for (const publish of this.#blockedPublishes.splice(0)) publish()
+    sink.resumeInput()
+    reading.release()
+  }
+
+  /** Accounts for the memory of incomplete messages and open transactions. Returns an error above the limit. */
+  holdBytes(change: number): SessionError | undefined {
+    this.#heldBytes += change
+    const max = this.#broker.config.unfinishedBytesMax
+    return change > 0 && this.#heldBytes > max ? { kind: 'bufferLimit', max } : undefined
+  }
+
+  /** Counts a publish against the rate limits, and stops reading while one is exceeded. */
+  meterPublish(bodyBytes: number): void {
+    const { meters } = this.#broker
+    if (this.#metersGeneration !== meters.generation) {
+      this.#metersGeneration = meters.generation
+      this.#meters = meters.of(this.vhost, this.user)
+    }
+    for (let i = 0; i < this.#meters.length; i += 1) {
+      const gate = this.#meters[i]?.take(bodyBytes)
+      if (gate !== undefined) this.waitAtGate(gate)
+    }
+  }
+
+  waitAtGate(gate: FlowGate): void {
+    this.#host.reading.waitAtGate(gate)
+  }
+
+  /** The metadata may now hold an exclusive queue that has to be deleted with this session. */
+  ownsQueue(): void {
+    this.#ownsQueues = true
+  }
+
+  /** Aborts all channels. `done` is called when their queues have responded and the exclusive queues are deleted. */
+  close(done: () => void): void {
+    this.isClosed = true
+    this.#blockedAtMs = undefined
+    this.#blockedPublishes = []
+    const abortChannels = (ended: () => void): void => OpenChannel.abortAll([...this.channels], ended)
+    const deleteQueues = (ended: () => void): void => this.#broker.releaseOwner(this.ownerId, ended)
+    const steps = this.#ownsQueues ? [abortChannels, deleteQueues] : [abortChannels]
+    this.#ownsQueues = false
+    whenAll(steps, (step, ended) => step(ended), done)
+  }
+}

@@ -1,0 +1,181 @@
+/** Declares, deletes and purges queues, with the checks in RabbitMQ 3.10's order. */
+import { isReplyName, permissionsToDeclareQueue, type QueueHandle, REPLY_QUEUE } from '@warren/broker'
+import type { FieldTable } from '@warren/codec'
+import type { QueueName } from '@warren/kernel'
+import {
+  declarer,
+  entityText,
+  isDelayQueue,
+  isReservedName,
+  QUEUE_TYPES,
+  queueTypeOf,
+  stripLineBreaks,
+  withDefaultType,
+} from '@warren/model'
+import { randomName } from '../node/random-name.ts'
+import { Refusal } from '../node/session-error.ts'
+import { checkAccess, lookUpQueue, openQueue, queueRefusal } from '../requests/access.ts'
+import type { ChannelScope } from '../requests/channel-scope.ts'
+import { placeQueue } from './queue-placement.ts'
+
+export interface QueueSpec {
+  /** Empty for a server-named queue. */
+  readonly queue: string
+  readonly durable: boolean
+  readonly exclusive: boolean
+  readonly autoDelete: boolean
+  readonly arguments: FieldTable
+  /** Only checks that the queue exists. */
+  readonly passive?: boolean
+  /** Does not ask the leader of an existing queue for its counts, which are then 0. */
+  readonly noWait?: boolean
+}
+
+export interface DeclaredQueue {
+  /** The name that the client used; a renamed queue also answers to its former name. */
+  readonly queue: string
+  readonly messageCount: number
+  readonly consumerCount: number
+}
+
+export interface QueueDeletion {
+  readonly queue: string
+  readonly ifUnused: boolean
+  readonly ifEmpty: boolean
+}
+
+type Declared = (declared: DeclaredQueue) => void
+
+export function declareQueue(scope: ChannelScope, spec: QueueSpec, done: Declared): void {
+  const given = stripLineBreaks(spec.queue)
+  if (given === REPLY_QUEUE || isReplyName(given)) declareReplyName(scope, given, done)
+  else if (spec.passive === true) reportCounts(scope, openQueue(scope, given), spec, done)
+  else createQueue(scope, given, spec, done)
+}
+
+function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: Declared): void {
+  const { broker, host } = scope
+  const { metadata } = broker.metadata
+  const { vhost } = host
+  const { exclusive } = spec
+  const typed = withDefaultType(
+    spec.arguments,
+    metadata.defaultQueueType(vhost) ?? broker.config.defaultQueueType,
+    spec,
+  )
+  const serverNamed = given === ''
+  const queueType = queueTypeOf(typed)
+  if (serverNamed && !QUEUE_TYPES[queueType].allows.serverNaming)
+    throw new Refusal({ kind: 'serverNamedQueue', queueType })
+  if (isReservedName(given)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name: given })
+  const name = (serverNamed ? randomName('amq.gen-', broker.secrets) : given) as QueueName // The model validates it.
+  const isNew = metadata.queue(vhost, name) === undefined
+  for (const required of permissionsToDeclareQueue(name, typed, isNew))
+    checkAccess(scope, required.access, required.kind, required.name)
+  if (exclusive) host.ownsQueue()
+  scope.change(
+    {
+      kind: 'declareQueue',
+      vhost,
+      name,
+      durable: spec.durable && !exclusive,
+      autoDelete: spec.autoDelete,
+      connection: host.ownerId,
+      ...declarer(metadata.featureFlags, host.user),
+      exclusive,
+      serverNamed,
+      arguments: typed,
+      leader: placeQueue(broker, { exclusive, arguments: typed }, vhost, name),
+      mirrors: [],
+    },
+    entityText({ entity: 'queue', name, vhost }),
+    (outcome) => {
+      broker.counters.queuesDeclared += 1
+      if (outcome.kind === 'queueDeclared' && outcome.changed) {
+        broker.counters.queuesCreated += 1
+        done({ queue: outcome.queue.name, messageCount: 0, consumerCount: 0 })
+        return
+      }
+      // The queue may have expired, or been deleted with its last consumer, since the metadata showed it.
+      reportCounts(scope, openQueue(scope, given), spec, done, () => declareQueue(scope, spec, done))
+    },
+    () => {
+      // The session closed before the queue was created, so its cleanup has missed it.
+      if (exclusive && host.isClosed) broker.releaseOwner(host.ownerId, () => {})
+    },
+  )
+}
+
+export function deleteQueue(scope: ChannelScope, deletion: QueueDeletion, done: (messageCount: number) => void): void {
+  const name = stripLineBreaks(deletion.queue)
+  checkAccess(scope, 'configure', 'queue', name)
+  const queue = lookUpQueue(scope, name)
+  if (queue === undefined) {
+    // Deleting a missing queue succeeds, but only current metadata shows that it is missing.
+    scope.refresh(() => {
+      const subject = entityText({ entity: 'queue', name, vhost: scope.host.vhost })
+      if (lookUpQueue(scope, name) !== undefined) deleteQueue(scope, deletion, done)
+      else if (scope.doubt !== undefined) throw new Refusal({ kind: 'timedOut', subject, reason: scope.doubt })
+      else scope.whenSeen(subject, () => done(0))
+    })
+    return
+  }
+  if (isDelayQueue(name)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
+  const { ifUnused, ifEmpty } = deletion
+  if ((ifUnused || ifEmpty) && !QUEUE_TYPES[queue.record.settings.type].allows.conditionalDelete)
+    throw new Refusal({ kind: 'conditionalDeleteUnsupported', queue: queue.record, ifUnused })
+  scope.begin()
+  queue.delete({ ifUnused, ifEmpty }, (result) => {
+    scope.finish(() => {
+      if (result.ok) scope.broker.counters.queuesDeleted += 1
+      else if (result.error.kind !== 'notFound') throw queueRefusal(scope, queue.record, result.error)
+      done(result.ok ? result.value : 0)
+    })
+  })
+}
+
+export function purgeQueue(scope: ChannelScope, name: string, done: (messageCount: number) => void): void {
+  checkAccess(scope, 'read', 'queue', name)
+  const queue = openQueue(scope, name)
+  scope.begin()
+  queue.purge((result) => {
+    scope.finish(() => {
+      if (!result.ok) throw queueRefusal(scope, queue.record, result.error)
+      done(result.value)
+    })
+  })
+}
+
+/** Lets a responder find out whether the requester of a direct reply is still connected. */
+function declareReplyName(scope: ChannelScope, name: string, done: Declared): void {
+  scope.begin()
+  scope.broker.replies.ask(name, (exists) => {
+    scope.finish(() => {
+      if (!exists && name !== REPLY_QUEUE)
+        throw new Refusal({ kind: 'notFound', entity: 'queue', name, vhost: scope.host.vhost })
+      done({ queue: name, messageCount: 0, consumerCount: 1 })
+    })
+  })
+}
+
+function reportCounts(
+  scope: ChannelScope,
+  handle: QueueHandle,
+  spec: QueueSpec,
+  done: Declared,
+  gone?: () => void,
+): void {
+  const queue = stripLineBreaks(spec.queue)
+  if (spec.noWait === true) {
+    done({ queue, messageCount: 0, consumerCount: 0 })
+    return
+  }
+  scope.begin()
+  handle.declared((result) => {
+    scope.finish(() => {
+      if (result.ok) done({ queue, messageCount: result.value.messagesReady, consumerCount: result.value.consumers })
+      else if (gone !== undefined && result.error.kind === 'notFound') gone()
+      else throw queueRefusal(scope, handle.record, result.error)
+    })
+  })
+}
