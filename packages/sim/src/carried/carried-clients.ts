@@ -1,4 +1,4 @@
-/** Who works at one node of a `CarriedRun`, for as long as its application lives: a publisher, a consumer and an operator. */
+/** The publisher, consumer and operator on one node of a `CarriedRun`. They end with the node's application. */
 import {
   type ConfirmParts,
   type ConsumerSink,
@@ -19,11 +19,11 @@ import type { CarriedLedger } from './carried-ledger.ts'
 
 export const VHOST = '/' as VhostName
 export const LATER = 'later' as ExchangeName
-/** All ends there. */
+/** The final destination of all messages. */
 export const DUE = 'due' as QueueName
-/** Nobody consumes it: what is there waits for an operator, as dead letters do. */
+/** This queue has no consumer. Its messages wait for an operator, like dead-lettered ones. */
 export const PARKED = 'parked' as QueueName
-/** It refuses everything. */
+/** This queue refuses all messages. */
 export const FULL = 'full' as QueueName
 export const DELAY_MS_MAX = 3_000
 const DEFAULT_EXCHANGE = '' as ExchangeName
@@ -33,7 +33,7 @@ const MOVED_AT_ONCE = 8
 export interface CarriedDependencies {
   readonly world: World
   readonly ledger: CarriedLedger
-  /** Nothing is published any more, and operators move what is left. */
+  /** Publishing has stopped, and operators move the remaining messages. */
   isEnding: boolean
 }
 
@@ -41,7 +41,7 @@ export class CarriedClients implements ConfirmParts {
   readonly #node: MirrorNode
   readonly #application: Application
   readonly #dependencies: CarriedDependencies
-  /** By sequence: answers that have yet to come. One that has failed is not here. */
+  /** The outstanding confirms by sequence number. A failed publish is removed. */
   readonly #awaited = new Map<number, number>()
   #sequence = 0
 
@@ -123,7 +123,7 @@ export class CarriedClients implements ConfirmParts {
     )
   }
 
-  /** Some messages of a queue that leads here are looked at, sent on, sent where they are refused, or deleted. */
+  /** Inspects, moves or deletes some messages of a local queue. Some moves go to the queue that refuses them. */
   #operate(): void {
     const { world, isEnding } = this.#dependencies
     const record = this.#queue(isEnding || world.chance(0.7) ? PARKED : delayQueueName(LATER))
@@ -137,7 +137,7 @@ export class CarriedClients implements ConfirmParts {
     }
   }
 
-  /** `to` undefined: it is only looked at. */
+  /** Without `to` the message is only inspected. */
   #request(index: LogIndex, to: QueueName | 'nowhere' | undefined): Parameters<MessageMover['move']>[0] {
     const { world, ledger } = this.#dependencies
     let id = ''

@@ -1,7 +1,7 @@
 /**
- * One seed of messages that the broker carries by itself, under the faults of `mirror`: an exchange delays some, and operators send them
- * before their time, delete them, and move others out of a queue where they are parked. One run in five has no fault. `CarriedLedger` has
- * the invariants.
+ * One seed of messages that the broker itself forwards, under the faults of `mirror`. An exchange delays some messages,
+ * and operators release or delete them, or move others out of a parking queue. One run in five has no faults.
+ * `CarriedLedger` lists the invariants.
  */
 import { EMPTY_TABLE, plainToTable } from '@warren/codec'
 import type { NodeId, PolicyName, QueueName, RoutingKey } from '@warren/kernel'
@@ -98,7 +98,7 @@ export class CarriedRun {
   }
 
   #declare(name: QueueName, table: Readonly<Record<string, string | number>>): void {
-    const leader = this.#world.pick([...this.#cluster.nodes.keys()]) as NodeId // There are two at least.
+    const leader = this.#world.pick([...this.#cluster.nodes.keys()]) as NodeId // There are at least two nodes.
     this.#cluster.consensus.decide({
       kind: 'declareQueue',
       vhost: VHOST,
@@ -113,7 +113,7 @@ export class CarriedRun {
     })
   }
 
-  /** Until all has come that is owed, and nothing is left anywhere. */
+  /** Runs until all owed messages have arrived and all queues are empty. */
   async #empty(): Promise<void> {
     const { ledger } = this.#dependencies
     for (let waitedMs = 0; waitedMs < RECOVERY_MS_MAX; waitedMs += DELAY_MS_MAX) {

@@ -1,6 +1,9 @@
 import { livesAlone, type Metadata, type MetadataEvent, type QueueRecord } from '@warren/model'
 
-/** The queues that are new or changed by an event; by a node's coming or going those that live alone on it. `metadata` is as of then. */
+/**
+ * The queues that an event creates or changes, including the unmirrored queues of a node that starts or stops.
+ * `metadata` is the state after the event.
+ */
 export function changedQueues(event: MetadataEvent, metadata: Metadata): readonly QueueRecord[] {
   switch (event.kind) {
     case 'queueDeclared':

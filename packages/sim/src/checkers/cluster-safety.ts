@@ -1,6 +1,6 @@
 /**
- * What holds in every history of the cluster by itself: Raft's properties, and those of the metadata. Nodes are watched from
- * outside: what they send, write and apply, and as of which lineage.
+ * Checks the properties of Raft and of the metadata within each history of the cluster. It observes from outside the
+ * messages, writes and applied entries of each node, together with their lineage.
  */
 import type { RaftEntry, RaftMessage } from '@warren/cluster'
 import type { Lineage } from '@warren/kernel'
@@ -13,7 +13,7 @@ import { type DurableLog, RaftSafety } from './raft-safety.ts'
 /** A node as it is at this moment. */
 export interface WatchedNode {
   readonly name: string
-  /** Of what it has applied. */
+  /** The lineage of the entries that it has applied. */
   readonly lineage: Lineage
   readonly commitIndex: number
   readonly term: number
@@ -21,7 +21,7 @@ export interface WatchedNode {
   readonly remembered: Lineage | undefined
   /** Undefined for one that keeps its log in memory. */
   readonly durable: DurableLog | undefined
-  /** Why this node may begin a history of its own; undefined: it may not. */
+  /** The reason that allows this node to start its own history, or undefined if it may not. */
   mayGoAlone(): string | undefined
 }
 
@@ -30,7 +30,7 @@ export class ClusterSafety {
   readonly metadata: MetadataSafety
   readonly #world: World
   readonly #rafts = new Map<Lineage, RaftSafety>()
-  /** Of each node, as last seen. */
+  /** The last observed lineage of each node. */
   readonly #followed = new Map<string, Lineage>()
 
   constructor(world: World) {
@@ -45,10 +45,10 @@ export class ClusterSafety {
     return terms
   }
 
-  /** It has started, with this history on its disk or in mind. */
+  /** The node has started, with this history on its disk or in memory. */
   started(node: WatchedNode): void {
     const { name, lineage, remembered } = node
-    // What it had promised there went with its log.
+    // The node lost its promises in that history together with its log.
     if (remembered !== undefined && this.tree.isAncestor(lineage, remembered)) {
       this.#world.fail(`${name} is back in ${lineage}, which it had left for ${remembered}`)
     }
@@ -56,7 +56,7 @@ export class ClusterSafety {
     else this.follows(node, lineage)
   }
 
-  /** What the node says of itself to others; before its first message of that history. */
+  /** Records the lineage that a node announces, before its first message in that history. */
   follows(node: WatchedNode, lineage: Lineage): void {
     const { name, commitIndex } = node
     const before = this.lineageOf(node)
@@ -69,7 +69,7 @@ export class ClusterSafety {
     if (reason === undefined) this.#world.fail(`${name} begins a history of its own, and may not`)
   }
 
-  /** As it was last seen: it may not have applied the beginning of it yet. */
+  /** The last observed lineage. The node may not have applied its first entry yet. */
   lineageOf({ name }: { readonly name: string }): Lineage {
     return this.#followed.get(name) ?? FOUNDING_LINEAGE
   }
@@ -91,7 +91,7 @@ export class ClusterSafety {
     raft.sent(message, durable)
   }
 
-  /** On their way to the disk, behind an entry of `termBefore`, if that is known. */
+  /** Entries are being written. `termBefore` is the term of the preceding entry, if known. */
   appended(node: WatchedNode, entries: readonly RaftEntry[], termBefore: number | undefined): void {
     this.#noteFork(node, entries)
     let previousTerm = termBefore

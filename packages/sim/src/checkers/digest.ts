@@ -1,4 +1,4 @@
-/** FNV-1a: enough to tell different histories apart, cheap enough to run always. */
+/** FNV-1a is good enough to distinguish histories, and cheap enough to run always. */
 const OFFSET = 0x811c9dc5
 const PRIME = 0x01000193
 

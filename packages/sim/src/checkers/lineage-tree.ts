@@ -1,30 +1,30 @@
 /**
- * Which history branched off which, and where. A node that goes on alone (a forced configuration) begins a lineage at the index of
- * that entry, over whatever its log held then: what it knew to be committed, and perhaps more. Before, both have one past.
+ * Records where each history branched off. A node that continues alone starts a lineage at the index of its forced
+ * configuration. That lineage inherits the node's whole log, which may include uncommitted entries.
  */
 import type { Lineage } from '@warren/kernel'
 import { FOUNDING_LINEAGE } from '@warren/model'
 
 type Fork = {
   readonly parent: Lineage
-  /** Committed in the parent, as far as the forker knew. */
+  /** The last index that the forking node knew to be committed in the parent. */
   readonly sharedIndex: number
-  /** Of the forced configuration; unknown until it is written. */
+  /** The index of the forced configuration, once it is written. */
   index: number
-  /** Of the entries between the two in the forker's log: committed in the parent or not. */
+  /** The terms of the entries between the two indexes. The parent may or may not have committed them. */
   terms: ReadonlyMap<number, number>
 }
 
 export class LineageTree {
   readonly #forks = new Map<Lineage, Fork>()
-  /** The term of what was committed at an index of a lineage, as far as known. */
+  /** The term of the committed entry at an index of a lineage, if known. */
   readonly #committedTerm: (lineage: Lineage, index: number) => number | undefined
 
   constructor(committedTerm: (lineage: Lineage, index: number) => number | undefined) {
     this.#committedTerm = committedTerm
   }
 
-  /** Lineages begun after the founding one. */
+  /** The number of lineages after the founding one. */
   get size(): number {
     return this.#forks.size
   }
@@ -37,7 +37,10 @@ export class LineageTree {
     this.#forks.set(lineage, { parent, sharedIndex, index: Number.POSITIVE_INFINITY, terms: new Map() })
   }
 
-  /** Its first entry is written at `index`; `terms` are those of the forker's log between what is shared and that. */
+  /**
+   * The lineage's first entry is written at `index`. `terms` covers the entries between the shared prefix and that
+   * entry.
+   */
   begins(lineage: Lineage, index: number, terms: ReadonlyMap<number, number>): void {
     const fork = this.#forks.get(lineage)
     if (fork === undefined) return
@@ -45,7 +48,7 @@ export class LineageTree {
     fork.terms = terms
   }
 
-  /** Whether `other` goes on from `lineage`, by however many forks. */
+  /** Whether `other` descends from `lineage` through any number of forks. */
   isAncestor(lineage: Lineage, other: Lineage): boolean {
     const parent = this.#forks.get(other)?.parent
     return parent !== undefined && (parent === lineage || this.isAncestor(lineage, parent))
@@ -60,18 +63,19 @@ export class LineageTree {
     }
   }
 
-  /** The lineage that committed what `lineage` has at `index`: itself, or an ancestor. */
+  /** The lineage that committed the entry of `lineage` at `index`: itself or an ancestor. */
   committerOf(lineage: Lineage, index: number): Lineage {
     const fork = this.#forks.get(lineage)
     if (fork === undefined || index >= fork.index) return lineage
     const inParent = this.committerOf(fork.parent, index)
     if (index <= fork.sharedIndex) return inParent
     const term = fork.terms.get(index)
-    // The same entry, and so the same past (log matching), whether the forker knew it to be committed or not.
+    // By log matching, the same entry implies the same prefix, even if the forking node did not know it to be
+    // committed.
     return term !== undefined && term === this.#committedTerm(inParent, index) ? inParent : lineage
   }
 
-  /** Whether what `lineage` committed at `index` is in the history of `other`. */
+  /** Whether the entry that `lineage` committed at `index` is in the history of `other`. */
   includes(other: Lineage, lineage: Lineage, index: number): boolean {
     return this.committerOf(other, index) === this.committerOf(lineage, index)
   }

@@ -1,6 +1,6 @@
 /**
- * What the metadata promises, watched on every apply: equal states at equal indexes of one history; a success is visible where it was
- * reported (M1, M3), once confirmed it stays; a barrier shows all that was applied anywhere before (M5).
+ * Checks the metadata's guarantees on every apply. States at the same index of one history are equal. A confirmed
+ * change is visible on the node that reported it and is never lost (M1, M3). A barrier shows all earlier changes (M5).
  */
 import type { Lineage } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
@@ -19,7 +19,7 @@ export class MetadataSafety {
     this.#tree = tree
   }
 
-  /** The highest index that anyone who follows this history has applied. */
+  /** The highest index that any node in this history has applied. */
   highestApplied(lineage: Lineage): number {
     return this.#highestApplied.get(lineage) ?? 0
   }

@@ -1,7 +1,6 @@
 /**
- * Raft's safety properties (figure 3), watched from outside on every event of a run:
- * election safety, log matching, leader completeness, state machine safety; and that nothing a server promised is
- * missing from its disk.
+ * Checks Raft's safety properties (figure 3 of the paper) on every event: election safety, log matching, leader
+ * completeness and state machine safety. It also checks that every vote and acknowledgement is on its sender's disk.
  */
 import type { Configuration, Entry, HardState, Message, RaftNode } from '@warren/raft'
 import type { World } from '../world/world.ts'
@@ -11,15 +10,15 @@ type Placed = { readonly digest: number; readonly previousTerm: number }
 /** `knownInTerm`: it was committed in this term or before. */
 type Committed = { readonly term: number; readonly digest: number; readonly knownInTerm: number }
 
-/** What the checker has to know of a disk. */
+/** The part of a disk's state that the checker reads. */
 export interface DurableRaft {
   readonly hardState: HardState
   readonly lastIndex: number
 }
 
-/** What the checker has to know of a whole log on disk. */
+/** The part of a durable log that the checker reads. */
 export interface DurableLog extends DurableRaft {
-  /** The first entry that is there, behind the snapshot. */
+  /** The first entry after the snapshot. */
   readonly firstIndex: number
   termAt(index: number): number | undefined
 }
@@ -53,7 +52,7 @@ export class RaftSafety {
     return this.#leaders.size
   }
 
-  /** Election safety: who speaks as the leader of a term is its only one. Whether that was news. */
+  /** Election safety: a term has at most one leader. Returns true if this leader is new. */
   leads(id: string, term: number): boolean {
     const known = this.#leaders.get(term)
     if (known === id) return false
@@ -74,7 +73,7 @@ export class RaftSafety {
     }
   }
 
-  /** Log matching, by induction: one place and term has one content and one predecessor. */
+  /** Log matching, by induction: an index and term determine the content and the preceding entry. */
   appended(node: string, entries: readonly Entry[], termBefore: number): void {
     let previousTerm = termBefore
     for (const entry of entries) {
@@ -89,7 +88,7 @@ export class RaftSafety {
     }
   }
 
-  /** State machine safety: everyone applies the same at the same place. */
+  /** State machine safety: all nodes apply the same entry at the same index. */
   applied(node: string, entry: Entry, nodeTerm: number): void {
     const digest = digestEntry(entry)
     const known = this.#committed[entry.index]
@@ -101,7 +100,7 @@ export class RaftSafety {
     }
   }
 
-  /** As `applied`, by one who knows only the entry's term. */
+  /** Like `applied`, for a caller that knows only the entry's term. */
   committedAt(node: string, index: number, term: number, nodeTerm: number): void {
     const known = this.#committed[index]
     if (known === undefined) {

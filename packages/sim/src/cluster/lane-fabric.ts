@@ -1,6 +1,6 @@
 /**
- * Data lanes between the nodes (cluster's `DataLanes`, L1 to L4) under virtual time: in order, late, stalled by cuts and stopped
- * processes, with windows that fill; broken at one end or both, now or later, and connected again.
+ * Simulates cluster's `DataLanes` (L1 to L4). Batches arrive in order and late. Cuts and stopped processes stall a lane
+ * and fill its window. A lane breaks at one or both ends, at once or later, and reconnects.
  */
 import { type DataLaneListener, type DataLanes, LANE_ROOM_BYTES } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
@@ -8,7 +8,7 @@ import type { SimNetwork } from '../network/sim-network.ts'
 import type { SimProcess } from '../process/sim-process.ts'
 import type { World } from '../world/world.ts'
 
-/** A peer that has said nothing for so long is given up, at most. */
+/** A lane to an unreachable peer breaks after at most this time. */
 const SILENCE_MS_MAX = 5_000
 const RECONNECT_MS = 60
 const STALLED_MS = 15
@@ -18,13 +18,13 @@ type End = { readonly port: LanePort; isUp: boolean; life: number; out: Directio
 type Session = { readonly a: End; readonly b: End; silentSinceMs: number | undefined }
 
 export class LaneFabric {
-  /** Bytes under way from which on a lane is full. */
+  /** A lane is full with this many bytes in flight. */
   windowBytes = 20_000
-  /** At that node's end. */
+  /** Called when a lane breaks at that node's end. */
   onBroken: (node: NodeId) => void = () => {}
   /** A new session between the two nodes has begun. */
   onConnected: (a: NodeId, b: NodeId) => void = () => {}
-  /** At most, after which two that can reach each other are connected. */
+  /** Two nodes that can reach each other reconnect within this time. */
   reconnectMs = RECONNECT_MS
   readonly #world: World
   readonly #network: SimNetwork
@@ -43,7 +43,7 @@ export class LaneFabric {
     return port
   }
 
-  /** The lane between two breaks, as each end hears in its own time, or one never before the next session. */
+  /** Breaks the lane between two nodes. Each end learns of it separately, and one may not before the next session. */
   break(a: NodeId, b: NodeId): void {
     const session = this.#sessions.get(nameOf(a, b))
     if (session === undefined) return
@@ -56,7 +56,7 @@ export class LaneFabric {
     }
   }
 
-  /** A process has ended: who talked to it hears of that sooner or later. */
+  /** A process has ended. Its peers learn of that after a delay. */
   ended(node: NodeId): void {
     for (const session of this.#sessions.values()) {
       if (session.a.port.node !== node && session.b.port.node !== node) continue
@@ -96,7 +96,7 @@ export class LaneFabric {
     const session = this.#sessions.get(nameOf(from, to))
     if (session === undefined) return
     const [sender, receiver] = session.a.port.node === from ? [session.a, session.b] : [session.b, session.a]
-    if (sender.out !== out || !receiver.isUp) return // Of a session that is over.
+    if (sender.out !== out || !receiver.isUp) return // The batch belongs to an earlier session.
     if (this.#network.isCut(sender.port.process.name, receiver.port.process.name) || receiver.port.process.isStopped) {
       out.isPumping = true
       this.#world.schedule(STALLED_MS, () => {
@@ -105,14 +105,14 @@ export class LaneFabric {
       })
       return
     }
-    // What a short delay brings comes together.
+    // Batches that are due within a short time arrive together.
     for (let count = 1 + this.#world.random.below(4); count > 0 && sender.out === out && receiver.isUp; count -= 1) {
       const batch = out.batches.shift()
       if (batch === undefined) break
       out.bytes -= batch.length
       const lent = Buffer.from(batch.subarray(LANE_ROOM_BYTES))
       receiver.port.process.run(() => receiver.port.listener?.onBatch(from, lent))
-      lent.fill(0xee) // What is lent is not kept.
+      lent.fill(0xee) // Overwriting the buffer exposes a receiver that keeps a view of it.
       batch.fill(0xee)
       if (sender.isUp) sender.port.process.run(() => sender.port.listener?.onSent?.(batch))
     }
@@ -133,7 +133,7 @@ export class LaneFabric {
     if (end.life === port.process.life) port.process.run(() => port.listener?.onDown(peer))
   }
 
-  /** Connects the two whenever they can be, and gives up who is silent. */
+  /** Connects the two nodes whenever possible, and breaks the lane to an unreachable one. */
   #watch(a: LanePort, b: LanePort): void {
     const name = nameOf(a.node, b.node)
     const look = (): void => {
@@ -199,12 +199,12 @@ export class LanePort implements DataLanes {
     return this.#fabric.end(this.node, peer) !== undefined
   }
 
-  /** For the fabric. */
+  /** Only the fabric calls this. */
   join(end: End, peer: NodeId): void {
     this.#peers.set(end, peer)
   }
 
-  /** For the fabric. */
+  /** Only the fabric calls this. */
   peerOf(end: End): NodeId {
     const peer = this.#peers.get(end)
     if (peer === undefined) throw new Error('an end of no session')

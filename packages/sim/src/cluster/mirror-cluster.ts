@@ -1,4 +1,6 @@
-/** Nodes with real queue layers over lanes that break and a modelled consensus: who is a member, who is taken for dead, and time going by. */
+/**
+ * A cluster of real queue layers over unreliable lanes and a modelled consensus, with membership and failure detection.
+ */
 import type { Incarnation, NodeId, NodeName } from '@warren/kernel'
 import { SimNetwork } from '../network/sim-network.ts'
 import type { World } from '../world/world.ts'
@@ -8,7 +10,9 @@ import { ModelledConsensus } from './modelled-consensus.ts'
 
 const DETECT_LOOK_MS = 70
 const WRONG_DETECTION = 0.002
-/** Events between two turns of the real event loop, in which promises settle; while a node starts there is one after each. */
+/**
+ * The number of events between two pauses in which promises settle. While a node starts, there is a pause after each.
+ */
 const SETTLE_EVENTS = 12
 
 export type MemberHooks = Omit<MirrorNodeHooks, 'isAttached'>
@@ -18,11 +22,11 @@ export class MirrorCluster {
   readonly fabric: LaneFabric
   readonly consensus: ModelledConsensus
   readonly nodes = new Map<NodeId, MirrorNode>()
-  /** Nobody is taken for dead by mistake any more. */
+  /** Healthy nodes are no longer declared down by mistake. */
   isHealed = false
-  /** 1 for a workload that goes on by promises. */
+  /** A workload that depends on promises sets this to 1. */
   settleEvents = SETTLE_EVENTS
-  /** After each event. */
+  /** Runs after each event. */
   check: () => void = () => {}
   readonly #world: World
   readonly #silentSince = new Map<NodeId, number>()
@@ -35,7 +39,7 @@ export class MirrorCluster {
     this.consensus = new ModelledConsensus(world)
   }
 
-  /** Of two to five nodes. */
+  /** Forms a cluster of two to five nodes. */
   found(hooks: MemberHooks): void {
     const { featureFlags } = hooks
     this.consensus.decide({ kind: 'bootstrap', clusterName: 'sim', guestPasswordHash: '', featureFlags })
@@ -54,7 +58,7 @@ export class MirrorCluster {
     node.start()
   }
 
-  /** From now on who has not been heard for so long is declared down; sometimes somebody who is only slow. */
+  /** From now on a node that is unreachable for `detectMs` is declared down, and sometimes one that is only slow. */
   detect(detectMs: number): void {
     const attached = [...this.nodes.values()].filter((node) => this.#isAttached(node))
     for (const node of this.nodes.values()) {
@@ -74,7 +78,7 @@ export class MirrorCluster {
     return true
   }
 
-  /** All queues run, and have all their mirrors. */
+  /** Whether all queues run and all their mirrors are in sync. */
   areInSync(): boolean {
     for (const { state, mirrors, parted, syncSet } of this.consensus.truth.queues()) {
       if (state === 'down' || syncSet.length !== mirrors.length + 1 || parted.length > 0) return false
@@ -82,9 +86,9 @@ export class MirrorCluster {
     return true
   }
 
-  /** Fails the seed when it takes longer. */
+  /** Runs until `isDone`, and fails the seed after `ms`. */
   async until(what: string, ms: number, isDone: () => boolean): Promise<void> {
-    if (!(await this.#run(this.#world.nowMs + ms, isDone))) this.#world.fail(`after ${ms} ms not yet: ${what}`)
+    if (!(await this.#run(this.#world.nowMs + ms, isDone))) this.#world.fail(`not within ${ms} ms: ${what}`)
     this.#world.note('now', what)
   }
 
@@ -128,7 +132,7 @@ export class MirrorCluster {
     return false
   }
 
-  /** What is read back goes on by promises, however little else happens. */
+  /** Reading a paged-out message depends on promises, so they must settle even if few events occur. */
   #isSomeoneReading(): boolean {
     for (const { application } of this.nodes.values()) if (application?.messageLog.paging.isReading) return true
     return false

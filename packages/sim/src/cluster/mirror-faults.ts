@@ -1,4 +1,4 @@
-/** What goes wrong, how often and for how long; `heal` ends all of it. */
+/** Injects random faults into a MirrorCluster until `heal`. */
 import { CALM_NETWORK, type SimNetwork } from '../network/sim-network.ts'
 import type { World } from '../world/world.ts'
 import type { LaneFabric } from './lane-fabric.ts'
@@ -22,7 +22,7 @@ export class MirrorFaults {
   crashes = 0
   stops = 0
   cuts = 0
-  /** By how much clocks have jumped, all together. */
+  /** The sum of all clock jumps. */
   jumpedMs = 0
   readonly #areClocksSteady: boolean
 
@@ -76,7 +76,7 @@ export class MirrorFaults {
       node.start()
     }
     this.#world.schedule(FAILING_MS, () => {
-      for (const node of this.#nodes()) node.start() // A disk that was failing has stopped it only now.
+      for (const node of this.#nodes()) node.start() // A failing disk may have stopped the node only now.
     })
   }
 
@@ -116,7 +116,7 @@ export class MirrorFaults {
     else node.failDisk()
   }
 
-  /** Forth: the machine has slept. Back: somebody has set the clock. */
+  /** A forward jump models a suspended machine, and a backward jump a clock that was set. */
   #jump(node: MirrorNode): void {
     const ms = this.#world.between(-2_000, 2_000)
     this.#world.note('clock jumps', node.id, ms)

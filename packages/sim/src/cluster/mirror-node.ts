@@ -1,6 +1,6 @@
 /**
- * One node: its process, its disk, its replica of the metadata, and the broker's queues as `Broker` puts them together. Starts as the
- * server's application does: metadata first, then the message log, then the queues, then its announcement, then clients.
+ * One node: its process, disk, metadata replica and queues, assembled as `Broker` does. It starts in the server's
+ * order: metadata, message log, queues, announcement, clients.
  */
 import { QueueDirectory, rememberHistory, Turn, type WatchEndings } from '@warren/broker'
 import { DiskFullError, type Incarnation, type NodeId, SILENT_LOG } from '@warren/kernel'
@@ -15,28 +15,28 @@ import { ConsensusReplica, type ConsensusReplicaOptions, type ModelledConsensus 
 
 const SEGMENT_BYTES = 32_768
 const PAGE_BYTES = 8_192
-/** In two of three lives contents leave memory all the time. */
+/** Two of three starts get a memory budget so small that messages are paged out constantly. */
 const MEMORY_BYTES = [0, 3 * PAGE_BYTES, Number.POSITIVE_INFINITY]
 const UNSYNCED_BYTES_MAX = 16_384
 const ANNOUNCE_RETRY_MS = 50
 const CLIENTS_AFTER_MS_MAX = 150
 
 export interface MirrorNodeHooks {
-  /** That its software supports. */
+  /** The feature flags that its software supports. */
   readonly featureFlags: readonly string[]
-  /** It hears a majority. */
+  /** Whether the node reaches a majority. */
   readonly isAttached: (node: MirrorNode) => boolean
-  /** What it kept in memory only is gone. */
+  /** Called when the process ends and loses its memory. */
   readonly onEnded: (node: MirrorNode) => void
-  /** Clients may come. */
+  /** Called when the node starts to accept clients. */
   readonly onServing: (node: MirrorNode) => void
-  /** Absent: nobody wants to know how messages end. */
+  /** Called when a message leaves a queue. */
   readonly onGone?: (node: MirrorNode, messageLog: MessageLog, ...gone: Parameters<WatchEndings>) => void
-  /** Absent: nobody answers a question. */
+  /** Without this, requests between nodes get no response. */
   readonly requests?: (node: MirrorNode) => NonNullable<ConsensusReplicaOptions['requests']>
-  /** Before the queues open: what they may claim of what was recovered. Absent: all of it. */
+  /** Filters the recovered messages before the queues open. By default the queues get all of them. */
   readonly recovered?: (node: MirrorNode, found: FoundAtStart) => Promise<RecoveredQueues>
-  /** Opens the queues, as a part of a whole broker. Absent: they are all that the node has. */
+  /** Opens the queues as part of a whole broker. By default the node has only queues. */
   readonly open?: (node: MirrorNode, parts: QueueParts) => Pick<Application, 'turn' | 'directory'>
 }
 
@@ -48,13 +48,13 @@ export interface FoundAtStart {
   readonly recovered: RecoveredQueues
 }
 
-/** What it is to do before it may follow the other history. */
+/** The step that the node must complete before it follows the winning history. */
 interface Leaving {
   readonly to: ModelledConsensus
   readonly left: LeftHistory
 }
 
-/** As it was at its end. */
+/** The final state of a history that the node leaves. */
 export type LeftHistory = Parameters<typeof rememberHistory>[1]
 
 /** One start of the application. */
@@ -69,10 +69,10 @@ export class MirrorNode {
   readonly id: NodeId
   readonly process: SimProcess
   incarnation = 0 as Incarnation
-  /** From the opening of the queues on. */
+  /** This is set once the queues are open. */
   application: Application | undefined = undefined
   isServing = false
-  /** Longest time that its replica of the metadata takes for an entry. */
+  /** The maximum delay with which its metadata replica applies an entry. */
   lagMsMax = 4
   readonly #world: World
   #consensus: ModelledConsensus
@@ -116,12 +116,12 @@ export class MirrorNode {
     return this.#replica?.metadata
   }
 
-  /** Of this life; a power loss leaves another. */
+  /** The current disk object. A power loss replaces it. */
   get disk(): SimDisk {
     return this.#disk
   }
 
-  /** Its Raft log has everything that it ever applied, however much of that a new start has read back. */
+  /** Its Raft log holds every entry that it ever applied, even if a restart has not replayed them yet. */
   get appliedIndex(): number {
     return Math.max(this.#replica?.metadata.appliedIndex ?? 0, this.#appliedBefore)
   }
@@ -130,13 +130,15 @@ export class MirrorNode {
     return this.#consensus
   }
 
-  /** Its side of a partition goes on alone; the first entries of `consensus` are all those that the node has applied. */
+  /** Its side of a partition continues alone. `consensus` begins with all entries that the node has applied. */
   goAlone(consensus: ModelledConsensus): void {
     this.#consensus = consensus
     this.#replica?.moveTo(consensus)
   }
 
-  /** Its side has lost: as soon as it remembers what it leaves, it starts anew in the other history, now or when it comes back. */
+  /**
+   * Its side has lost. Once it has recorded the old history, it restarts in the winning one, now or at its next start.
+   */
   follow(to: ModelledConsensus): void {
     const { application } = this
     const metadata = this.#replica?.metadata ?? this.#metadataBefore()
@@ -150,7 +152,7 @@ export class MirrorNode {
     if (this.process.isAlive) this.#restart()
   }
 
-  /** The disk hangs, or does so no more. */
+  /** Sets the additional delay of every disk operation. */
   slowDisk(extraDelayMs: number): void {
     this.#disk.extraDelayMs = extraDelayMs
   }
@@ -164,7 +166,7 @@ export class MirrorNode {
       operation === 'write' || operation === 'sync' ? new Error(`${operation} failed`) : undefined
   }
 
-  /** What needs room waits. */
+  /** Operations that need disk space wait from now on. */
   fillDisk(): void {
     if (this.#isDiskFailing) return
     this.#world.note('disk full', this.id)
@@ -172,7 +174,7 @@ export class MirrorNode {
       operation === 'grow' || operation === 'make' ? new DiskFullError('no room') : undefined
   }
 
-  /** What has not failed yet will not. */
+  /** Cancels disk faults that have not occurred yet. */
   mendDisk(): void {
     this.#disk.fault = () => undefined
   }
@@ -189,7 +191,10 @@ export class MirrorNode {
     this.#guard(this.#boot())
   }
 
-  /** The machine loses power, or only the process ends: then what it wrote is still to be read, but no safer for that. */
+  /**
+   * Either the machine loses power or only the process ends. In the second case unsynced data stays readable, but not
+   * durable.
+   */
   crash(): void {
     if (!this.process.isAlive) return
     this.#world.note('crash', this.id)
@@ -204,7 +209,7 @@ export class MirrorNode {
     this.#isRestarting = false
   }
 
-  /** The others took it for dead: it stops in order, and starts as a new incarnation. */
+  /** The node was declared down. It stops gracefully and starts as a new incarnation. */
   #restart(): void {
     if (this.#isRestarting) return
     this.#isRestarting = true
@@ -236,7 +241,8 @@ export class MirrorNode {
     const { life } = process
     await this.#leave()
     if (process.life !== life) return
-    this.incarnation = (this.incarnation + 1) as Incarnation // Durable before anything is sent, by assumption.
+    // The model assumes that this is durable before anything is sent.
+    this.incarnation = (this.incarnation + 1) as Incarnation
     const replica = new ConsensusReplica({
       world: this.#world,
       consensus: this.#consensus,
@@ -281,15 +287,16 @@ export class MirrorNode {
     await rememberHistory(this.#disk, leaving.left)
     if (this.process.life !== life) return
     this.#consensus = leaving.to
-    this.#appliedBefore = leaving.to.length // What it is taken in with: who has less of a history may not go on with it.
+    // The node joins with this much of the history, and may not continue it with less.
+    this.#appliedBefore = leaving.to.length
     this.#leaving = undefined
   }
 
-  /** What the log of a node that does not run says. */
+  /** The metadata in the log of a node that is down. */
   #metadataBefore(): Metadata {
     const metadata = new Metadata()
     for (let index = 1; index <= this.#appliedBefore; index += 1) {
-      metadata.apply(index, this.#consensus.at(index) as Proposal) // It has applied it.
+      metadata.apply(index, this.#consensus.at(index) as Proposal) // The node has applied this entry.
     }
     return metadata
   }
@@ -311,7 +318,7 @@ export class MirrorNode {
     })
   }
 
-  /** A disk that was made to fail ends the process, one that is full only a start; nothing else may. */
+  /** An injected disk failure ends the process, and a full disk aborts a start. Any other error fails the run. */
   #failed(error: unknown): void {
     if (!this.#isDiskFailing && !(error instanceof DiskFullError)) {
       this.#world.abort(error)
@@ -328,7 +335,7 @@ export class MirrorNode {
     })
   }
 
-  /** For good: it never starts again. */
+  /** The node fails permanently. */
   break(): void {
     this.#isBroken = true
     this.crash()
@@ -342,7 +349,7 @@ export class MirrorNode {
       if (this.#replica !== replica) return
       if (!outcome.ok) {
         const isUp = outcome.error.kind === 'outcomeUnknown' && this.#isRunning(replica)
-        // It was declared down before it knew that it was up.
+        // It was declared down before it learned that it was up.
         if (outcome.error.kind === 'staleIncarnation') return this.#restart()
         if (!isUp) {
           this.process.after(ANNOUNCE_RETRY_MS, () => this.#replica === replica && this.#announce(replica))

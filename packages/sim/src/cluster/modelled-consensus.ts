@@ -1,7 +1,7 @@
 /**
- * Consensus as a model: one list of committed proposals, and a replica on each node that applies it late. A proposal of a node is
- * committed after a while, or lost, or answered `unavailable` and committed later all the same; the real `Metadata` then decides
- * whether it still takes effect (ProposerSessions). `truth` is what the list comes to.
+ * A model of consensus: one list of committed proposals, and a replica on each node that applies it late. A proposal is
+ * committed after a delay, lost, or answered with `unavailable` and committed anyway. The real `Metadata` then decides
+ * whether it still takes effect (ProposerSessions). `truth` is the result of the whole list.
  */
 import type {
   EventsListener,
@@ -20,11 +20,11 @@ const DEADLINE_MS = 5_000
 const RETRY_MS = 40
 const LOST_CHANCE = 0.05
 const SLOW_CHANCE = 0.05
-/** Behind by more than this, a replica may be replaced by a snapshot instead. */
+/** A replica that lags by more entries than this may be replaced by a snapshot. */
 const SNAPSHOT_ENTRIES = 12
 
 export class ModelledConsensus {
-  /** All that is committed, applied at once. */
+  /** The state with every committed proposal applied at once. */
   readonly truth = new Metadata()
   /** The queues before the command are in `before`. */
   onCommitted: (command: Command, events: readonly MetadataEvent[]) => void = () => {}
@@ -40,7 +40,7 @@ export class ModelledConsensus {
     return this.#log.length
   }
 
-  /** Another history, which has the first `length` entries in common with this one. */
+  /** Starts another history that shares the first `length` entries with this one. */
   fork(length: number): ModelledConsensus {
     const fork = new ModelledConsensus(this.#world)
     for (const proposal of this.#log.slice(0, length)) {
@@ -63,7 +63,7 @@ export class ModelledConsensus {
     for (const replica of this.#replicas) replica.committed()
   }
 
-  /** By nobody in particular: the operator, or who watches over the nodes. */
+  /** Commits a command on behalf of the operator or the failure detector. */
   decide(command: Command): void {
     this.commit({ proposer: 'cluster', sequence: this.#log.length + 1, floor: 0, command })
   }
@@ -83,9 +83,9 @@ export interface ConsensusReplicaOptions {
   readonly process: SimProcess
   readonly node: NodeId
   readonly incarnation: Incarnation
-  /** Whether the node hears a majority now. */
+  /** Whether the node reaches a majority now. */
   readonly isAttached: () => boolean
-  /** Absent: nobody answers. */
+  /** Without this, requests get no response. */
   readonly requests?: Pick<MetadataAccess, 'request' | 'handle' | 'reachable'>
 }
 
@@ -95,7 +95,7 @@ export class ConsensusReplica implements MetadataAccess {
   metadata = new Metadata()
   readonly isLeader = false
   readonly leaderId: NodeId | undefined = undefined
-  /** How long an entry takes to be applied here, at most. */
+  /** The maximum delay with which this replica applies an entry. */
   lagMsMax = 4
   #options: ConsensusReplicaOptions
   readonly #listeners: EventsListener[] = []
@@ -111,12 +111,12 @@ export class ConsensusReplica implements MetadataAccess {
     options.consensus.add(this)
   }
 
-  /** The node's own store had these when it started. */
+  /** Applies the entries that the node's own store held at its start. */
   recover(index: number): void {
     while (this.metadata.appliedIndex < index) this.#apply()
   }
 
-  /** The node's side of a partition goes on in a history that begins with all that was applied here. */
+  /** Continues in a forked history that begins with all entries applied here. */
   moveTo(consensus: ModelledConsensus): void {
     this.#options.consensus.remove(this)
     this.#options = { ...this.#options, consensus }
@@ -156,7 +156,7 @@ export class ConsensusReplica implements MetadataAccess {
     this.barrier(done)
   }
 
-  /** Replicas lag as they like: what may be relied on is another workload's subject. */
+  /** Replicas lag freely here. The metadata workload tests the visibility of changes. */
   whenSeen(done: () => void): void {
     this.#options.process.soon(done)
   }
@@ -175,7 +175,8 @@ export class ConsensusReplica implements MetadataAccess {
 
   request(node: NodeId, name: string, payload: Uint8Array, done: RequestDone, timeoutMs?: number): void {
     const { process, requests } = this.#options
-    if (requests === undefined) process.soon(() => done(fail({ kind: 'unavailable', text: 'nobody answers here' })))
+    if (requests === undefined)
+      process.soon(() => done(fail({ kind: 'unavailable', text: 'this simulation serves no requests' })))
     else requests.request(node, name, payload, done, timeoutMs)
   }
 
@@ -191,7 +192,7 @@ export class ConsensusReplica implements MetadataAccess {
     throw new Error('no status here')
   }
 
-  /** There is something new, or will be heard of again. */
+  /** Called when an entry is committed or the node becomes reachable again. */
   committed(): void {
     if (this.#isAdvancing || this.#isClosed) return
     const { world, process } = this.#options
@@ -202,7 +203,7 @@ export class ConsensusReplica implements MetadataAccess {
     })
   }
 
-  /** The floor is as of when it is sent; the message may be under way for long, and outlive its sender. */
+  /** The floor is taken at the time of sending. The message may be in flight for long, and outlive its sender. */
   #send(pending: Pending, delayMs: number): void {
     const { world, node, incarnation, isAttached, process } = this.#options
     const [oldest = pending.sequence] = this.#pending.keys()
@@ -212,7 +213,7 @@ export class ConsensusReplica implements MetadataAccess {
       const { consensus } = this.#options
       if (isAttached()) consensus.commit(proposal)
       else if (process.isAlive && !this.#isClosed) world.schedule(RETRY_MS, arrive)
-      else if (world.chance(0.5)) consensus.commit(proposal) // It had reached the leader before.
+      else if (world.chance(0.5)) consensus.commit(proposal) // The proposal had already reached the leader.
     }
     world.schedule(delayMs, arrive)
   }
@@ -247,7 +248,9 @@ export class ConsensusReplica implements MetadataAccess {
     if (pending !== undefined) pending.done(outcome)
   }
 
-  /** A snapshot of all that is committed takes the replica's place; what became of own proposals is in it, untold. */
+  /**
+   * Replaces the replica with a snapshot of all committed entries, without reporting the outcomes of its own proposals.
+   */
   #restore(): void {
     const { consensus, world, node } = this.#options
     const metadata = new Metadata()

@@ -1,4 +1,4 @@
-/** The names of one simulated directory: as they are seen now, and as they are on the platter. */
+/** The entries of one simulated directory, both as visible and as durable. */
 import type { Random } from '@warren/kernel'
 import { type CrashMode, SimInode } from './sim-inode.ts'
 
@@ -32,14 +32,14 @@ export class SimDirectory {
     return this.#names.delete(name)
   }
 
-  /** What a sync begun now will make durable. */
+  /** Captures the state that a sync started now will make durable. */
   beginSync(): DirectorySyncPoint {
     this.#syncsBegun += 1
     return { order: this.#syncsBegun, names: new Map(this.#names) }
   }
 
   completeSync(point: DirectorySyncPoint): void {
-    // One that began later may have completed before.
+    // A later sync may have completed first.
     if (point.order < this.#syncCompleted) return
     this.#syncCompleted = point.order
     this.#durableNames = new Map(point.names)

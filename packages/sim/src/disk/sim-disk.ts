@@ -1,8 +1,8 @@
 /**
- * A disk under virtual time, behind a page cache that behaves like Linux's. Everything takes a while; a power loss (`crash`) loses
- * what was not synced: all, nothing, the later sectors, or any of them, and names in a directory that was not synced. A process that
- * ends while the machine runs on (`restart`) leaves the cache as it is: what the next one reads need not be on the platter, and after
- * a failed write or sync no later sync puts it there. Syncs, writes and growth can fail. Equal seeds give equal runs.
+ * A simulated disk with a page cache like Linux's. Every operation takes virtual time, and syncs, writes and growth can
+ * fail. A power loss (`crash`) loses all, none, a suffix or a random subset of the unsynced sectors, and unsynced
+ * directory entries. The end of a process (`restart`) keeps the cache, so the next process may read data that is not
+ * durable. No later sync repairs a failed write or sync. Equal seeds give equal runs.
  */
 import {
   type Disk,
@@ -16,28 +16,30 @@ import {
 import { SimDirectory } from './sim-directory.ts'
 import { type CrashMode, SimInode } from './sim-inode.ts'
 
-/** make: of a file, or of one that is to replace another. It and grow need room. */
+/** `make` creates a file or its replacement. `make` and `grow` need disk space. */
 export type SimDiskOperation = 'read' | 'write' | 'sync' | 'make' | 'grow' | 'names'
 
 export interface SimDiskOptions {
   readonly timers: Timers
   readonly random: Random
-  /** 512. */
+  /** The default is 512. */
   readonly sectorBytes?: number
-  /** Longest time that an operation takes; 2 ms. */
+  /** The maximum duration of an operation. The default is 2 ms. */
   readonly delayMsMax?: number
 }
 
-/** `before`: what was there. */
+/** `before` holds the overwritten bytes. */
 type WriteUnderWay = { readonly inode: SimInode; readonly offset: number; readonly before: Uint8Array }
 
 const ROOM_AGAIN_MS = 50
 const CRASH_MODES: readonly CrashMode[] = ['allLost', 'allKept', 'prefixKept', 'sectorsKept']
 
 export class SimDisk implements Disk {
-  /** Asked once for each operation: an error makes it fail, with effects as bad as may be; a `DiskFullError` without any. */
+  /**
+   * Called for each operation. An error fails it with the worst possible effect, and a `DiskFullError` with no effect.
+   */
   fault: (operation: SimDiskOperation, file: string) => Error | undefined = () => undefined
-  /** Added to the time of each operation: a disk that hangs. */
+  /** This is added to the duration of each operation, to model a hanging disk. */
   extraDelayMs = 0
   readonly sectorBytes: number
   readonly random: Random
@@ -48,7 +50,7 @@ export class SimDisk implements Disk {
   readonly #writes = new Set<WriteUnderWay>()
   #isHeld = true
 
-  /** `directory` is what a disk before this one left, see `crash`. */
+  /** `directory` is the state that a previous disk left; see `crash`. */
   constructor(options: SimDiskOptions, directory = new SimDirectory()) {
     this.#directory = directory
     this.#timers = options.timers
@@ -57,14 +59,14 @@ export class SimDisk implements Disk {
     this.#delayMsMax = options.delayMsMax ?? 2
   }
 
-  /** Whether the process that uses this object lives. */
+  /** Whether the process that uses this object is alive. */
   get isHeld(): boolean {
     return this.#isHeld
   }
 
   /**
-   * Power loss. Returns the disk as the next life finds it; the old object and its files do nothing any more and
-   * nothing that was under way completes, so whoever still holds them is as good as dead.
+   * Models a power loss, and returns the disk as the next process finds it. The old object and its files stop working,
+   * and their pending operations never complete.
    */
   crash(mode: CrashMode = CRASH_MODES[this.random.below(CRASH_MODES.length)] ?? 'sectorsKept'): SimDisk {
     this.#directory.crash(mode, this.random)
@@ -72,8 +74,8 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * The process ends at once, whatever it was doing, and the machine runs on. Returns the disk as the next process finds it: with all
-   * names synced, which is how it begins.
+   * Models the sudden end of the process on a running machine. Returns the disk as the next process finds it, with all
+   * directory entries synced, because a node syncs them first.
    */
   restart(): SimDisk {
     for (const { inode, offset, before } of this.#writes) inode.cutShort(offset, before, this.random)
@@ -82,7 +84,7 @@ export class SimDisk implements Disk {
     return this.#successor((subdirectory) => subdirectory.restart())
   }
 
-  /** Another disk with what a reader sees now, and a time of its own: for checks. */
+  /** Returns a disk with the currently visible contents and its own timers, for checks. */
   copy(timers: Timers): SimDisk {
     const options = { timers, random: new SeededRandom(1), sectorBytes: this.sectorBytes, delayMsMax: 0 }
     const copy = new SimDisk(options, this.#directory.copy(this.sectorBytes))
@@ -90,7 +92,7 @@ export class SimDisk implements Disk {
     return copy
   }
 
-  /** What was written there last, at once, whatever has rotted since: for checks. */
+  /** Returns the last written bytes at once and ignores corruption, for checks. */
   peek(name: string, offset: number, bytes: number): Buffer {
     const found = Buffer.alloc(bytes)
     this.#directory.get(name)?.readWritten(found, offset)
@@ -166,7 +168,7 @@ export class SimDisk implements Disk {
     })
   }
 
-  /** Until its end, a process that is killed leaves a part of the write. */
+  /** If the process is killed before the write completes, only a part of it remains. */
   began(write: WriteUnderWay): void {
     this.#writes.add(write)
   }
@@ -175,7 +177,7 @@ export class SimDisk implements Disk {
     this.#writes.delete(write)
   }
 
-  /** Calls back after a while, unless the process ends before. */
+  /** Calls back after a delay, unless the process ends first. */
   later(operation: SimDiskOperation, file: string, done: DiskDone): void {
     this.#timers.after(this.random.next() * this.#delayMsMax + this.extraDelayMs, () => {
       if (this.#isHeld) done(this.fault(operation, file))
@@ -262,7 +264,7 @@ class SimFile implements DiskFile {
 
   async preallocate(bytes: number): Promise<void> {
     if (!this.#disk.isHeld) return never()
-    // Half of it may be there after a power loss; a file of zeroes has no order to get wrong.
+    // A power loss may keep only half of it. The order does not matter, because the file holds only zeroes.
     const before = this.#inode.bytes
     this.#inode.resize(Math.max(before, Math.floor(bytes / 2)))
     try {
@@ -280,7 +282,7 @@ class SimFile implements DiskFile {
   }
 }
 
-/** For a process that ended just then: it learns of nothing, and does nothing more. */
+/** A process that has ended never gets a result. */
 function never(): Promise<never> {
   return new Promise(() => {})
 }

@@ -1,15 +1,15 @@
 /**
- * The contents of one simulated file: what a reader sees now, and what was there before of each sector that is not
- * synced yet. A power loss decides sector by sector which of the two is on the platter.
+ * One simulated file: its visible contents, and the previous contents of each unsynced sector. A power loss decides for
+ * each sector which of the two survives.
  */
 import type { Random } from '@warren/kernel'
 
-/** How a power loss treats what was not synced; chosen once per loss, so that each kind of damage is frequent. */
+/** How a power loss treats unsynced sectors. It is chosen once per loss, so that each kind of damage is frequent. */
 export type CrashMode = 'allLost' | 'allKept' | 'prefixKept' | 'sectorsKept'
 
 type Dirty = { readonly before: Buffer; version: number }
 
-/** What a sync will make durable: the state at the time of the call. */
+/** The state at the start of a sync, which the sync makes durable. */
 export type SyncPoint = { readonly order: number; readonly sectors: readonly SectorCopy[]; readonly bytes: number }
 type SectorCopy = { readonly sector: number; readonly version: number; readonly copy: Buffer }
 
@@ -21,11 +21,11 @@ export class SimInode {
   /** Sector number -> its last durable contents, in order of first writing. */
   readonly #dirty = new Map<number, Dirty>()
   /**
-   * Sectors that a failed write or sync has given up, with what is on the platter. Linux takes such a page for clean: readers see
-   * what was written, no later sync writes it, and it is gone once the page leaves the cache. Only who writes it again saves it.
+   * The durable contents of sectors whose write or sync failed. Linux marks such a page clean: readers see the new
+   * data, no later sync writes it, and it is lost when the page leaves the cache. Only another write saves it.
    */
   readonly #abandoned = new Map<number, Buffer>()
-  /** Offset -> the octet that was written there, of those that have rotted since. */
+  /** The originally written byte at each corrupt offset. */
   readonly #rotten = new Map<number, number>()
   #versions = 0
   #syncsBegun = 0
@@ -48,14 +48,14 @@ export class SimInode {
     return bytes
   }
 
-  /** As `read`, but for what has rotted: it is told as it was written. */
+  /** Like `read`, but returns corrupt bytes as they were written. */
   readWritten(target: Uint8Array, offset: number): number {
     const bytes = this.read(target, offset)
     for (const [at, byte] of this.#rotten) if (at >= offset && at < offset + bytes) target[at - offset] = byte
     return bytes
   }
 
-  /** Whether anything from `offset` to `end` has rotted. */
+  /** Whether any byte from `offset` to `end` is corrupt. */
   isRotten(offset: number, end: number): boolean {
     for (const at of this.#rotten.keys()) if (at >= offset && at < end) return true
     return false
@@ -102,7 +102,7 @@ export class SimInode {
   }
 
   completeSync(point: SyncPoint): void {
-    // One that began later, and covers all of this one, may have completed before.
+    // A later sync that covers this one may have completed first.
     if (point.order < this.#syncCompleted) return
     this.#syncCompleted = point.order
     for (const { sector, version, copy } of point.sectors) {
@@ -114,7 +114,7 @@ export class SimInode {
     this.#durableBytes = point.bytes
   }
 
-  /** A write or sync that fails: some of it is durable, some never will be although readers see it. */
+  /** Fails a write or sync. Some sectors become durable, and others never will although readers see them. */
   fail(point: SyncPoint, random: Random): void {
     for (const { sector } of point.sectors) {
       const dirty = this.#dirty.get(sector)
@@ -125,8 +125,8 @@ export class SimInode {
   }
 
   /**
-   * A write whose process is killed meanwhile: from some sector on, what was there `before` still is. The length stays, as if the
-   * system had got so far with zeroes.
+   * Tears a write whose process is killed: from a random sector on, the file keeps the bytes of `before`. The new
+   * length stays, as if the system had extended the file with zeroes.
    */
   cutShort(offset: number, before: Uint8Array, random: Random): void {
     const first = Math.floor(offset / this.#sectorBytes)
@@ -135,7 +135,7 @@ export class SimInode {
     if (from < offset + before.length) this.write(before.subarray(from - offset), from)
   }
 
-  /** Nobody holds the file any more: the system writes back by itself, which may fail, and may take the pages for other things. */
+  /** The file is no longer open. The system writes it back, which may fail, and may evict its pages. */
   leaveToSystem(random: Random): void {
     if (random.next() < 0.3) this.fail(this.beginSync(), random)
     if (random.next() < 0.3) {
@@ -166,7 +166,7 @@ export class SimInode {
     this.#abandoned.clear()
   }
 
-  /** Flips a bit, as a medium that fails. */
+  /** Flips a bit, as a failing medium does. */
   rot(offset: number): void {
     const byte = this.#contents[offset] ?? 0
     if (this.#rotten.has(offset)) return

@@ -1,13 +1,13 @@
-/** What goes wrong, when, and for how long: drawn from the world's dice until the fault phase ends. */
+/** Injects random faults at random times until the fault phase ends. */
 import { CALM_NETWORK, type SimNetwork } from '../network/sim-network.ts'
 import type { SimProcess } from '../process/sim-process.ts'
 import type { World } from '../world/world.ts'
 
-/** One server that things can happen to. */
+/** A server that faults can hit. */
 export interface FaultTarget {
   readonly name: string
   readonly process: SimProcess
-  /** Thinks that it leads: the one whose loss hurts most. */
+  /** It believes that it leads, which makes it a preferred target. */
   readonly isLeader: boolean
   crash(): void
   restart(): void
@@ -15,27 +15,27 @@ export interface FaultTarget {
   setSyncMs(syncMsMax: number): void
   /** The next sync fails. */
   failSync(): void
-  /** The disk works as it should again. */
+  /** Ends the disk's faults. */
   mendDisk(): void
 }
 
 export type FaultOptions = {
-  /** Asked anew for each fault: members come and go. */
+  /** This is called for each fault, because membership changes. */
   readonly targets: () => readonly FaultTarget[]
   readonly network: SimNetwork
   readonly untilMs: number
   /** Mean time between faults. */
   readonly pauseMs: number
-  /** Some last longer than it takes to notice them, and to act. */
+  /** Some partitions outlast failure detection and the reaction to it. */
   readonly hasLongPartitions?: boolean
-  /** Clocks keep time, but for a little. */
+  /** Clocks drift only slightly. */
   readonly hasTrueClocks?: boolean
 }
 
-/** Longer than failure detection, and than what a side does once it knows that it is cut off. */
+/** This is longer than failure detection plus a side's reaction to being cut off. */
 const LONG_MS_MIN = 3000
 const LONG_MS_MAX = 14_000
-/** A hundred times what a clock of today is off by. */
+/** This is a hundred times the drift of a typical clock. */
 const TRUE_CLOCK_ERROR = 0.03
 
 type Fault = (target: FaultTarget, durationMs: number) => void
@@ -43,7 +43,7 @@ type Fault = (target: FaultTarget, durationMs: number) => void
 export class FaultSchedule {
   readonly #world: World
   readonly #options: FaultOptions
-  /** Drawn uniformly; those that matter most stand there more than once. */
+  /** A fault is drawn uniformly, so the most important ones are listed more than once. */
   readonly #faults: readonly (readonly [string, Fault])[]
 
   constructor(world: World, options: FaultOptions) {
@@ -87,7 +87,7 @@ export class FaultSchedule {
     this.#scheduleNext()
   }
 
-  /** Everything works again from now on. */
+  /** Ends all faults. */
   heal(): void {
     this.#options.network.mendAll()
     this.#options.network.conditions = CALM_NETWORK
@@ -144,7 +144,7 @@ export class FaultSchedule {
     this.#silence(target, durationMs, 'out')
   }
 
-  /** `bridge` hears both halves, and both hear it. */
+  /** Splits the cluster in two. `bridge` stays connected to both halves. */
   #halve(durationMs: number, bridge?: string): void {
     const left: string[] = []
     const right: string[] = []
@@ -165,7 +165,7 @@ export class FaultSchedule {
     this.#cut(target.name, other.name, durationMs)
   }
 
-  /** Two that cannot hear each other; everybody else hears both. */
+  /** Cuts the link between two nodes. All other nodes reach both. */
   #cutBetween(target: FaultTarget, durationMs: number): void {
     const other = this.#world.pick(this.#options.targets())
     if (other === undefined || other === target) return

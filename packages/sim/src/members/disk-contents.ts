@@ -1,4 +1,4 @@
-/** Which messages a disk has: in its log, and in what is kept aside. Reads a copy, in a time of its own. */
+/** Lists the messages in a disk's log and salvage files. It reads a copy of the disk on a separate clock. */
 import { KeptStore } from '@warren/broker'
 import { copyBody } from '@warren/codec'
 import { contentStartOf, type NodeId, type Position, SILENT_LOG } from '@warren/kernel'
@@ -8,12 +8,12 @@ import { checksum } from '../cluster/checksum.ts'
 import type { SimDisk } from '../disk/sim-disk.ts'
 import { idOf } from '../mirror/checks/message-copy.ts'
 
-/** As broker's kept-file.ts has it: the length comes first. */
+/** The layout of broker's kept-file.ts, which starts with the length. */
 const ENTRY_HEADER_BYTES = 16
 
 export type Place = 'log' | 'kept aside'
 
-/** A disk as it was when this was made; read when it is first asked, or never. */
+/** A snapshot of a disk. It is parsed on first use. */
 export class DiskImage {
   readonly #timers = new ManualTime({ startMs: 0, soonIsTimer: true })
   readonly node: NodeId
@@ -25,7 +25,7 @@ export class DiskImage {
     this.#disk = disk.copy(this.#timers)
   }
 
-  /** Undefined: it is not there. */
+  /** Returns undefined if the disk does not have the message. */
   async placeOf(message: string): Promise<Place | undefined> {
     this.#messages ??= this.#timers.until(read(this.node, this.#disk))
     return (await this.#messages).get(message)
@@ -63,7 +63,7 @@ async function read(nodeId: NodeId, disk: SimDisk): Promise<ReadonlyMap<string, 
   return found
 }
 
-/** Of a record: head and content. */
+/** `record` consists of the head and the content. */
 function idIn(record: Buffer): string {
   return idOf(copyBody(record, contentStartOf(record, 0), record.length))
 }

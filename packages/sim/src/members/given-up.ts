@@ -1,7 +1,7 @@
 /**
- * Disks that the operator has given up, by a reset or a forget, and who else had what was on them when their node was last heard. A confirmed
- * message may be gone only if every disk that had it then was given up, with the message on it. Those count that the metadata counts on: a mirror
- * that never was in step promises nothing.
+ * Records the disks that the operator discarded with a reset or a forget, and the other replicas at the time when their
+ * node was last reachable. A confirmed message may be lost only if every disk that had it then was discarded with the
+ * message on it. A mirror that was never in sync does not count.
  */
 import type { NodeId } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
@@ -15,18 +15,18 @@ interface LastSeen {
   readonly queues: readonly QueueRecord[]
 }
 
-/** Who has just heard that it may let go its copy does so, though the leader that has said so dies meanwhile. */
+/** A node that was just told to drop its copy does so even if the leader dies meanwhile. */
 const HEARD_MS = 100
 
 export class GivenUpDisks {
   readonly #world: World
   readonly #all: () => readonly MemberQueues[]
-  /** Of nodes that are down, or given up. */
+  /** The last state of each node that is down or discarded. */
   readonly #seen = new Map<NodeId, LastSeen>()
   readonly #given = new Set<NodeId>()
-  /** Of those: whose reset or forget has no answer yet. */
+  /** The nodes whose reset or forget has no response yet. */
   readonly #asked = new Set<NodeId>()
-  /** As the last one that served had it. */
+  /** The metadata of the last node that served. */
   #metadata: Metadata | undefined = undefined
 
   constructor(world: World, all: () => readonly MemberQueues[]) {
@@ -38,7 +38,7 @@ export class GivenUpDisks {
     return this.#given.has(id)
   }
 
-  /** And nobody can have refused that. */
+  /** Whether the node was discarded by a command that can no longer be refused. */
   isFinal(id: NodeId): boolean {
     return this.#given.has(id) && !this.#asked.has(id)
   }
@@ -52,7 +52,7 @@ export class GivenUpDisks {
     })
   }
 
-  /** Those that are given up now, in one go. */
+  /** Records nodes that are discarded together. */
   note(gone: readonly MemberQueues[]): void {
     this.#look(gone.filter(({ id }) => !this.#seen.has(id)))
     for (const { id } of gone) {
@@ -61,7 +61,7 @@ export class GivenUpDisks {
     }
   }
 
-  /** It is to be given up, if the others agree. */
+  /** The node will be discarded if the cluster accepts the command. */
   ask(node: MemberQueues): void {
     this.note([node])
     this.#asked.add(node.id)
@@ -78,13 +78,13 @@ export class GivenUpDisks {
     this.#asked.delete(id)
   }
 
-  /** It has clients: as a member, or alone, in a history of its own in which nobody has taken it out. */
+  /** The node serves clients, as a member or in a history of its own in which it was not removed. */
   serves(id: NodeId): void {
     this.#seen.delete(id)
     if (this.#asked.delete(id)) this.#given.delete(id)
   }
 
-  /** Undefined: the message was on disks alone that were given up. Else where it was before. */
+  /** Returns where the message should have survived, or undefined if it was only on discarded disks. */
   async survivors(message: string, queue: string): Promise<string | undefined> {
     const had = new Map<NodeId, readonly NodeId[]>()
     for (const id of this.#given) {
@@ -111,7 +111,7 @@ export class GivenUpDisks {
   }
 }
 
-/** What is kept aside is published again whatever became of the queue. */
+/** Salvaged messages are republished regardless of the queue's fate. */
 async function isCountedOn({ queues }: LastSeen, disk: DiskImage, message: string, name: string): Promise<boolean> {
   const place = await disk.placeOf(message)
   const queue = queues.find((record) => record.name === name)

@@ -1,4 +1,4 @@
-/** Links between members that are cut for a while, in one direction or both: one link, one member, or the cluster in halves. */
+/** Temporary cuts in one or both directions: of one link, of one member, or between two halves of the cluster. */
 import type { SimNetwork } from '../network/sim-network.ts'
 import type { World } from '../world/world.ts'
 
@@ -8,9 +8,9 @@ export interface MemberCutsOptions {
 }
 
 const PAUSE_MS_MAX = 6_000
-/** Hardly noticed. */
+/** A short cut is rarely detected. */
 const SHORT_MS_MAX = 1_500
-/** Longer than it takes to be noticed, and to go on alone. */
+/** A long cut can outlast both detection and the decision to continue alone. */
 const LONG_MS_MAX = 15_000
 
 export class MemberCuts {
@@ -32,7 +32,7 @@ export class MemberCuts {
     })
   }
 
-  /** All hear each other from now on. */
+  /** Restores all links. */
   end(): void {
     this.#isOver = true
     this.#options.network.mendAll()

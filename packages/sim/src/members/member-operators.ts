@@ -1,7 +1,7 @@
 /**
- * What people do to the nodes and queues of a cluster, in every order: stop, start and kill, one or all; reset and join again, in another role or
- * not; add, forget, rename, tell who the members are; force a start, with or without forgetting others; set and clear policies, synchronise, delete and declare queues.
- * Members may be down meanwhile, new, or about to return.
+ * Runs operator commands in random order: stop, start and kill one node or all; reset and rejoin, perhaps in another
+ * role; add, forget and rename nodes; update the member list; force a start; set and clear policies; synchronise,
+ * delete and declare queues. Members may be down, new or about to return at any time.
  */
 import type { MetadataService } from '@warren/cluster'
 import type { PolicyName, QueueName, VhostName } from '@warren/kernel'
@@ -15,7 +15,7 @@ export interface MemberOperatorsOptions {
   readonly nodes: readonly MetadataNode[]
   readonly queuesOf: (node: MetadataNode) => MemberQueues
   readonly givenUp: GivenUpDisks
-  /** A new node asks to be taken in. */
+  /** Adds a new node that asks to join. */
   readonly addJoining: () => void
 }
 
@@ -45,7 +45,7 @@ const EVERYTHING: readonly Habit[] = [
   ] as const),
   ...(['policy', 'policy', 'policy', 'policy'] as const),
 ]
-/** What takes a few commands in a row is rare among many: so some lives are about those. */
+/** Sequences of related commands are rare in a uniform choice, so some runs concentrate on them. */
 const DEATHS: readonly Habit[] = [
   'kill',
   'kill',
@@ -63,14 +63,14 @@ const FORCED: readonly Habit[] = ['stopAll', 'stopAll', 'kill', 'stop', 'start',
 
 export class MemberOperators {
   readonly counts = { stops: 0, kills: 0, forced: 0, resets: 0, changes: 0, forgotten: 0, policies: 0, deleted: 0 }
-  /** Queues that they wanted to be deleted. */
+  /** The queues whose deletion was requested. */
   readonly deletions: QueueRecord[] = []
-  /** What they had planned they leave. */
+  /** Cancels the commands that are still planned. */
   isOver = false
   readonly #world: World
   readonly #options: MemberOperatorsOptions
   readonly #habits: readonly Habit[]
-  /** Of those that go down, so many stay so until the end. */
+  /** The share of stopped nodes that stay down until the end. */
   readonly #longChance: number
 
   constructor(world: World, options: MemberOperatorsOptions) {
@@ -100,7 +100,7 @@ export class MemberOperators {
     else this.declare(`q${this.#world.random.below(QUEUES_MAX)}` as QueueName)
   }
 
-  /** `done`: whether it was declared, or was there. */
+  /** `done` receives true if the queue was declared or already existed. */
   declare(name: QueueName, done: (isDone: boolean) => void = () => undefined): void {
     const node = this.#serving()
     if (node?.service === undefined) {
@@ -140,7 +140,7 @@ export class MemberOperators {
     this.counts.kills += 1
     node.crash()
     this.#world.schedule(this.#downMs(), () => node.restart())
-    // Before the others have noticed.
+    // This happens before the other nodes detect the failure.
     if (this.#world.chance(0.3)) this.#world.schedule(this.#world.between(150, 600), () => this.#changePolicy())
   }
 
@@ -148,7 +148,7 @@ export class MemberOperators {
     this.#world.pick(this.#members().filter(({ isUp }) => !isUp))?.restart()
   }
 
-  /** All are down, and come back in some order; or one of them is forced, and the others come later. */
+  /** Stops all nodes and restarts them in random order, or force-starts one before the others. */
   #stopAll(): void {
     const world = this.#world
     const isKilled = world.chance(0.5)
@@ -159,7 +159,7 @@ export class MemberOperators {
     world.schedule(1_500, () => this.#startAgain())
   }
 
-  /** What one that was forced has done alone may be left behind by the next one. */
+  /** The changes of one force-started node may be abandoned by the next. */
   #startAgain(): void {
     const world = this.#world
     if (this.isOver) return
@@ -173,11 +173,11 @@ export class MemberOperators {
     } else for (const node of this.#members()) world.schedule(this.#downMs(), () => node.restart())
   }
 
-  /** force_boot, with forget_cluster_node --offline or without: where nobody runs. */
+  /** Runs force_boot, with or without forget_cluster_node --offline, while all nodes are down. */
   #force(): void {
     const members = this.#members()
     if (members.some(({ isUp }) => isUp)) return
-    // One that was forgotten, and does not know it, would be a cluster of its own.
+    // A node that was forgotten without knowing it would form a cluster of its own.
     const { givenUp } = this.#options
     const node = this.#world.pick(members.filter(({ role, id }) => role === 'disc' && !givenUp.has(id)))
     if (node === undefined) return
@@ -201,7 +201,7 @@ export class MemberOperators {
     })
   }
 
-  /** And back, by way of whom it knows; by the operator, if none of those takes it. */
+  /** The node rejoins through its contacts, or through the operator if none accepts it. */
   #changeType(node: MetadataNode): void {
     if (!node.isServing || this.#members().filter(({ isServing }) => isServing).length < 2) return
     const { givenUp, queuesOf } = this.#options
@@ -228,7 +228,7 @@ export class MemberOperators {
     else if (this.#options.nodes.length < NODES_MAX) this.#options.addJoining()
   }
 
-  /** One that is down: it may be back before anybody has reset it, and is refused then. */
+  /** Forgets a node that is down. If it returns before a reset, it is refused. */
   #forgetOne(): void {
     const { givenUp, queuesOf } = this.#options
     const down = this.#world.pick(this.#members().filter(({ process, id }) => !process.isAlive && !givenUp.has(id)))
@@ -249,7 +249,7 @@ export class MemberOperators {
     if (node.isServing) node.stopGracefully(this.#world.between(100, 2000), () => node.rename())
   }
 
-  /** update_cluster_nodes: one that is down asks who the members are now. */
+  /** Runs update_cluster_nodes on a node that is down. */
   #updateNodes(): void {
     const down = this.#world.pick(this.#members().filter(({ isUp }) => !isUp))
     const by = this.#serving()
@@ -274,7 +274,7 @@ export class MemberOperators {
     }
   }
 
-  /** With what it holds, in every history that there may be. */
+  /** Deletes a queue with its messages, in all histories. */
   #deleteQueue(): void {
     const { service } = this.#serving() ?? {}
     const queue: QueueRecord | undefined = this.#world.pick([...(service?.metadata.queues() ?? [])])
@@ -291,7 +291,7 @@ export class MemberOperators {
     })
   }
 
-  /** Not one that was forgotten, and goes on alone because nobody could tell it. */
+  /** Excludes a node that was forgotten and continues alone because it never learned of that. */
   #serving(): MetadataNode | undefined {
     const { givenUp } = this.#options
     return this.#world.pick(this.#members().filter(({ takesClients, id }) => takesClients && !givenUp.has(id)))

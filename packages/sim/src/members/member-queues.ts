@@ -1,6 +1,6 @@
 /**
- * The queues of a node whose metadata is the real one, over a disk that outlives its processes: opened, served, closed and left as the
- * server does (`runtime/application.ts`), with a client or two and what the node publishes again.
+ * The queues of a node with real metadata and a disk that outlives its processes. They are opened, served and closed in
+ * the server's order, with a few clients and the republishing of salvaged messages.
  */
 import { KeptStore, keepAside, QueueDirectory, rememberHistory, Salvager, Turn } from '@warren/broker'
 import type { MetadataService } from '@warren/cluster'
@@ -27,17 +27,17 @@ export interface MemberQueuesOptions {
   readonly world: World
   readonly lanes: LaneFabric
   readonly ledger: SalvageLedger
-  /** Clients have gone home. */
+  /** Whether the clients have stopped. */
   readonly isOver: () => boolean
-  /** The disk, as it is, is about to be wiped. */
+  /** Called just before the disk is wiped. */
   readonly onWipe: (queues: MemberQueues) => void
-  /** Queues that somebody has asked to be deleted. */
+  /** The queues whose deletion was requested. */
   readonly deletions: Iterable<QueueRecord>
-  /** That has been decided, as far as this node knows. */
+  /** Called when this node applies a queue's deletion. */
   readonly onDeleted: (queue: QueueRecord) => void
   /** The process has ended. */
   readonly onEnded: (queues: MemberQueues) => void
-  /** It is a member, and its clients may come. */
+  /** Called when the node is a member and accepts clients. */
   readonly onServing: (queues: MemberQueues) => void
 }
 

@@ -1,10 +1,10 @@
 /**
- * One seed of members that come and go: real MetadataServices, queues and salvage, on disks that outlive them, under confirmed publishes and every
- * command that an operator has for nodes and queues. Then all that are members run, and:
+ * One seed of membership changes: real metadata services, queues and salvage on durable disks, under confirmed
+ * publishes and all operator commands for nodes and queues. At the end all members run, and these rules must hold:
  *
- * M1 What was confirmed is there, or was given to a client, if a disk that had it has come back. Gone may be what was only on disks that the
- *    operator had given up by then, by a reset or a forget; and what a queue held that was deleted.
- * M2 Of what came to a queue that exists no more the node that keeps it tells.
+ * M1 A confirmed message is in its queue or was delivered, if any disk that had it came back. It may be lost only if
+ *    the operator discarded all those disks with a reset or a forget, or deleted its queue.
+ * M2 A node reports the salvaged messages of a queue that no longer exists.
  */
 import type { Lineage, QueueName, VhostName } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, type MemberRole, type QueueRecord } from '@warren/model'
@@ -25,11 +25,11 @@ import { MemberQueues } from './member-queues.ts'
 
 const VHOST = '/' as VhostName
 const FORMATION_MS = 60_000
-/** The longest pause between two attempts to publish what is kept aside, a few times over. */
+/** A multiple of the longest pause between two attempts to republish salvaged messages. */
 const CALM_MS_MAX = 1_200_000
 const AGAIN_MS = 500
 const RECONNECT_MS = 300
-/** What a client was taking when it went is back in its queue by then. */
+/** Within this time, a message in flight to a departed client is back in its queue. */
 const LAST_TAKEN_MS = 1_000
 
 export class MembersRun {
@@ -45,7 +45,7 @@ export class MembersRun {
   readonly #operators: MemberOperators
   readonly #cuts: MemberCuts
   readonly #handling: 'auto' | 'ignore' | 'pauseMinority' | 'autoheal'
-  /** Deleted queues, each with the history in which it was. */
+  /** The deleted queues, each with its history. */
   readonly #gone = new Set<string>()
   #isOver = false
 
@@ -121,7 +121,8 @@ export class MembersRun {
           onEnded: (ended) => this.#givenUp.died(ended),
           onServing: ({ id }) => this.#givenUp.serves(id),
           onWipe: (gone) => {
-            const isNoted = made.identity.now.mustWipe // By whoever changed its type, under the name that it had.
+            // A change of the node type requested this under the former identity.
+            const isNoted = made.identity.now.mustWipe
             if (made.membership !== 'blank' && !isNoted) this.#givenUp.note([gone])
           },
         })
@@ -133,7 +134,7 @@ export class MembersRun {
     return node
   }
 
-  /** What it held is gone with it. */
+  /** The queue's messages are deleted with it. */
   #deleted(queue: QueueRecord, lineage: Lineage): void {
     const deletion = `${queue.uid} ${lineage}`
     if (this.#gone.has(deletion)) return
@@ -147,7 +148,7 @@ export class MembersRun {
     node.join(() => this.#members().filter(({ service }) => service !== undefined))
   }
 
-  /** All that are members come back, and find one another. */
+  /** Restarts all members and waits until they form one cluster. */
   async #calm(): Promise<number> {
     const world = this.#world
     world.note('calm')
@@ -177,7 +178,7 @@ export class MembersRun {
     }).run()
   }
 
-  /** Whoever was to be down for long, or is only stopped now, is started. */
+  /** Starts the nodes that are down or have only now stopped. */
   #keepRunning(): void {
     for (const node of this.#members()) this.#world.schedule(this.#world.between(0, 1_000), () => node.restart())
     this.#world.schedule(1_000, () => {
@@ -186,25 +187,27 @@ export class MembersRun {
     })
   }
 
-  /** It was forgotten, and whoever could tell it is gone. Where the history that forgot it has lost, it is a member as before. */
+  /**
+   * Whether the node was forgotten and no remaining contact can tell it so. If that history lost, it is still a member.
+   */
   #isLeftBehind(node: MetadataNode): boolean {
     if (!this.#givenUp.isFinal(node.id)) return false
     const others = this.#members().filter(({ isReady, id }) => isReady && !this.#givenUp.isFinal(id))
     return others.length > 0 && !others.some((other) => other.lists(node.id))
   }
 
-  /** What is kept aside goes back, to queues that are made again if they exist no more; then they are emptied. */
+  /** Lets salvaged messages return to their queues, declaring missing ones, and then drains all queues. */
   async #drain(): Promise<void> {
     const kept = this.#members().flatMap((node) => this.#queuesOf(node).salvager?.facts() ?? [])
     const [node] = this.#members()
     const missing = new Set(kept.map(({ queue }) => queue as QueueName))
     for (const { name } of node?.service?.metadata.queues() ?? []) missing.delete(name)
-    if (missing.has('' as QueueName)) this.#world.fail('messages are kept of a queue whose name nobody knows')
+    if (missing.has('' as QueueName)) this.#world.fail('salvaged messages belong to a queue whose name is unknown')
     await this.#declare([...missing])
     await this.#until('all queues run', CALM_MS_MAX, () => {
       return [...(node?.service?.metadata.queues() ?? [])].every(({ state }) => state === 'running')
     })
-    await this.#until('nothing is kept aside', CALM_MS_MAX, () => {
+    await this.#until('all salvaged messages are republished', CALM_MS_MAX, () => {
       return this.#members().every((member) => this.#queuesOf(member).salvager?.facts().length === 0)
     })
     await this.#world.runSettled(this.#world.nowMs + LAST_TAKEN_MS)
@@ -234,7 +237,7 @@ export class MembersRun {
 
   async #until(what: string, ms: number, isDone: () => boolean): Promise<void> {
     if (isDone() || (await this.#world.runSettled(this.#world.nowMs + ms, isDone))) return
-    this.#world.fail(`after ${ms} ms not yet: ${what}: ${this.#describe()}`)
+    this.#world.fail(`not within ${ms} ms: ${what}: ${this.#describe()}`)
   }
 
   #queuesOf(node: MetadataNode): MemberQueues {

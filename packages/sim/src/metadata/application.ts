@@ -1,4 +1,4 @@
-/** One start of a node's application, as the server has it: the MetadataService, the announcement, and what clients notice of it. */
+/** Models one start of the server's application: the MetadataService, the announcement, and the effect on clients. */
 import {
   DEFAULT_CLUSTER_SETTINGS,
   type DeclaredDown,
@@ -24,18 +24,18 @@ import type { IdentityFile } from './node/node-identity.ts'
 
 const START_TIMEOUT_MS = 30_000
 const AGAIN_MS = 500
-/** Few, so that much happens between the turns of one batch. */
+/** A small limit lets many events happen between the turns of one batch. */
 const TURN_CHANGES_MAX = 2
 
 export type Forced = { readonly forget: readonly NodeId[] }
 
-/** What the node has to do. Called from within the service: nothing of it may happen before that call has ended. */
+/** Requests to the node. They are called from within the service, so the node must defer its reaction. */
 export interface ApplicationEvents {
   startOver(delayMs: number): void
   declaredDown(reason: DeclaredDown): void
-  /** The others do not know this node any more. */
+  /** The cluster no longer knows this node. */
   refused(): void
-  /** `left`: the metadata of the history that is to be left. */
+  /** `left` is the metadata of the losing history. */
   superseded(by: Superseded, left: Metadata): void
 }
 
@@ -64,7 +64,7 @@ export class Application {
   readonly #options: ApplicationOptions
   #isPaused = false
   #isRefusing = false
-  /** Asked to stop: what still comes of its start is of no interest. */
+  /** After a stop, the remaining callbacks of the start are ignored. */
   #isOver = false
 
   constructor(options: ApplicationOptions) {
@@ -123,7 +123,7 @@ export class Application {
     })
   }
 
-  /** Until the cluster has them, whatever that takes. */
+  /** Retries until the cluster has the definitions of the losing side. */
   #mergeDefinitions(): void {
     const { process, identity } = this.#options
     const { lostDefinitions: bytes } = identity.now

@@ -1,12 +1,15 @@
-/** After the heal: one history, every member serves, all replicas are equal and show what was confirmed; within a bound. */
+/**
+ * After healing, the cluster must reach one history in bounded time, with equal replicas that have all confirmed
+ * changes.
+ */
 import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
 import type { MetadataWorkload } from './metadata-workload.ts'
 import type { Operators } from './operators.ts'
 
-/** A start may have waited for a refused stream, an election, a retried announcement; a side may have to be told twice. */
+/** This allows for a refused stream, an election, a retried announcement, and a side that is notified twice. */
 const PROGRESS_MS = 90_000
-/** Where too many voters are gone for good the operator forces a start; before, the cluster has this long by itself. */
+/** If too many voters are permanently gone, the operator forces a start after this time. */
 const RESCUE_AFTER_MS = 45_000
 const FORGET_EVERY_MS = 2000
 const AGAIN_MS = 500
@@ -16,7 +19,7 @@ export interface FinalCheckOptions {
   readonly world: World
   readonly operators: Pick<Operators, 'cleanUp' | 'deadVoters' | 'forced' | 'giveUpTheLost'>
   readonly workload: Pick<MetadataWorkload, 'end' | 'expectations'>
-  /** What sides that have lost had confirmed is here, too. */
+  /** The changes that losing sides confirmed must be present too. */
   readonly isSteady: boolean
   readonly members: () => readonly MetadataNode[]
   readonly pass: (untilMs: number, isDone: () => boolean) => Promise<boolean>
@@ -33,7 +36,7 @@ export class FinalCheck {
     this.#world = options.world
   }
 
-  /** Milliseconds until everything was as it should be. */
+  /** Returns the milliseconds until the cluster had recovered. */
   async run(): Promise<number> {
     const startMs = this.#world.nowMs
     const { workload, operators } = this.#options
@@ -65,7 +68,10 @@ export class FinalCheck {
     return new Set(states).size === 1
   }
 
-  /** Tries until, all in one round, a proposal and then a barrier at each member are done, and it shows what it should. */
+  /**
+   * Retries until a proposal and a barrier at each member succeed in one round, and each member shows the expected
+   * state.
+   */
   #serveEverywhere(done: () => void): void {
     const members = this.#options.members()
     let missing = members.length
@@ -86,14 +92,14 @@ export class FinalCheck {
         else if (missing === 0) end(done)
       })
     }
-    this.#world.schedule(ROUND_MS_MAX, again) // A node that starts over meanwhile answers nobody.
+    this.#world.schedule(ROUND_MS_MAX, again) // A node that restarts meanwhile never responds.
   }
 
   #serve(node: MetadataNode, done: (isDone: boolean) => void): void {
     const { service } = node
     const check = this.#options.workload.expectations(this.#options.isSteady)
     service?.propose({ kind: 'setClusterName', name: `by ${node.name}` }, (outcome) => {
-      this.#world.note(node.name, 'is told at the end', outcome)
+      this.#world.note(node.name, 'final outcome', outcome)
       if (!outcome.ok) return done(false)
       service.barrier((error) => {
         if (error === undefined) check(node, service.metadata)
@@ -102,7 +108,7 @@ export class FinalCheck {
     })
   }
 
-  /** Operators see to it that the cluster lists nobody who is no more, and has those that its configuration names. */
+  /** Operators remove the members that no longer exist, and restore the nodes that the configuration lists. */
   #cleanUp(): void {
     this.#world.schedule(FORGET_EVERY_MS, () => {
       this.#options.operators.cleanUp()
@@ -110,7 +116,7 @@ export class FinalCheck {
     })
   }
 
-  /** What the how-to says for a cluster that has lost its quorum for good: stop all, force one, start the others. */
+  /** The manual's procedure for a permanent loss of quorum: stop all nodes, force-start one, start the others. */
   #rescue(): void {
     const members = this.#options.members()
     const { operators } = this.#options

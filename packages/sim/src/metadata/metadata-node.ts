@@ -1,7 +1,6 @@
 /**
- * One node of the cluster as the server runs it: identity, disk, lanes and the real MetadataService. What the server's runtime does
- * when the service asks for it (start anew, follow another history, pause) is done here in the same steps, so that a crash can come
- * between any two.
+ * One node with its identity, disk, lanes and the real MetadataService. It models the steps of the server's runtime
+ * (restart, follow another history, pause) one by one, so that a crash can come between any two.
  */
 import {
   BLANK_RECOVERY,
@@ -33,7 +32,7 @@ import { mayGoAlone } from './run-plan.ts'
 
 const AGAIN_MS = 500
 
-/** `blank`: in no cluster. `member`: of the cluster, running or not. `gone`: out of it, or broken, until someone resets it. */
+/** `blank`: in no cluster. `member`: in the cluster, running or not. `gone`: removed or broken, until it is reset. */
 type Membership = 'blank' | 'member' | 'gone'
 
 export class MetadataNode implements FaultTarget, WatchedNode {
@@ -42,7 +41,7 @@ export class MetadataNode implements FaultTarget, WatchedNode {
   readonly store: NodeStore
   readonly identity: IdentityFile
   membership: Membership = 'blank'
-  /** It has clients, for the time being. */
+  /** The current number of clients. */
   clients = 0
   software: readonly string[]
   readonly #options: MetadataNodeOptions
@@ -58,7 +57,7 @@ export class MetadataNode implements FaultTarget, WatchedNode {
   }
   #application: Application | undefined = undefined
   #isStopping = false
-  /** The process runs without it. */
+  /** The process runs without the application. */
   #isAppStopped = false
   #ids = 1
   /** For the next start: force_boot, forget_cluster_node --offline. */
@@ -156,7 +155,7 @@ export class MetadataNode implements FaultTarget, WatchedNode {
       }
       foundCluster(founder, () => {
         this.membership = 'member'
-        this.#startOver(0) // From what is on the disk, as after any crash.
+        this.#startOver(0) // The node starts from its disk, as after a crash.
       })
     }, this.#cannotOpen)
   }
@@ -178,7 +177,7 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     this.#beside.ended()
   }
 
-  /** The process, or in one that runs the application alone (start_app). */
+  /** Starts the process, or only the application if the process runs (start_app). */
   restart(): void {
     if ((this.process.isAlive && !this.#isAppStopped) || this.membership !== 'member') return
     if (!this.#isAppStopped) this.process.start()
@@ -189,12 +188,12 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     this.#boot(isForced ? forced : undefined)
   }
 
-  /** The next start is forced, if nobody else runs then. */
+  /** Forces the next start, provided that no other node runs then. */
   force(forget: readonly NodeId[]): void {
     this.#forced = { forget }
   }
 
-  /** A planned stop, and up again after a while. */
+  /** Stops gracefully and restarts after `downMs`. */
   stopGracefully(downMs: number, meanwhile: () => void = () => undefined): void {
     this.#stop(() => {
       meanwhile()
@@ -202,7 +201,9 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     })
   }
 
-  /** stop_app. All is written and closed then, and nobody is answered: a new process stands for the one that lives on. */
+  /**
+   * stop_app. Everything is written and closed by then, so a new process can stand in for the one that keeps running.
+   */
   stopApp(stopped: () => void): void {
     this.#stop(() => {
       this.#later(() => {
@@ -214,23 +215,23 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     })
   }
 
-  /** reset, after `stopApp` or at once, which is a crash. */
+  /** reset. Without a preceding `stopApp` it begins with a crash. */
   leave(left: () => void = () => undefined): void {
     if (this.membership === 'member' && this.process.isAlive && !this.process.isStopped) this.commands.leave(left)
   }
 
-  /** Takes the other one for a member of its cluster. */
+  /** Whether this node lists the other one as a member. */
   lists(id: NodeId): boolean {
     return this.service?.metadata.member(id) !== undefined
   }
 
-  /** Stopped for good, as far as it is up to the node. */
+  /** Stops the node until an operator resets it. */
   retire(): void {
     this.membership = 'gone'
     this.crash()
   }
 
-  /** Blank again, under a new identity. */
+  /** Wipes the node and gives it a new identity. */
   reset(role: MemberRole): void {
     this.crash()
     this.#ids += 1
@@ -239,7 +240,7 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     this.membership = 'blank'
   }
 
-  /** Between two starts (rename_cluster_node): the cluster is told once it is up again. */
+  /** rename_cluster_node, while the node is down. The cluster learns the name at the next start. */
   rename(): void {
     this.identity.replace({
       ...this.identity.now,
@@ -356,7 +357,7 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     else this.#application?.stop(() => this.#later(() => this.retire()))
   }
 
-  /** The application stops, the identity is written, the Raft state goes, and it starts as a member of the other history. */
+  /** Stops the application, writes the identity, removes the Raft state, and restarts in the winning history. */
   #follow(by: Superseded, left: Metadata): void {
     const { id: self, incarnation, lineage = FOUNDING_LINEAGE } = this.identity.now
     const lostDefinitions = this.identity.now.lostDefinitions ?? encodeLostDefinitions(left)
@@ -366,7 +367,7 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     })
   }
 
-  /** From within a callback of the service: its call stack ends first. */
+  /** Defers an action until the service's call stack has unwound. */
   #later(action: () => void): void {
     const { life } = this.process
     this.#world.schedule(0, () => {

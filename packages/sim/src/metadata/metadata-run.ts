@@ -1,7 +1,7 @@
 /**
- * One seeded run of a cluster of real MetadataServices over simulated lanes, clocks and disks: random metadata commands at random
- * nodes while nodes crash, stop, join, leave, are upgraded and cut off; then all is healed, every member must serve in one history,
- * and every replica must show what that history confirmed.
+ * One seed of real MetadataServices over simulated lanes, clocks and disks. Random commands go to random nodes while
+ * nodes crash, stop, join, leave, upgrade and are cut off. After healing, all members must serve in one history, and
+ * every replica must have the changes that this history confirmed.
  */
 import { ClusterSafety } from '../checkers/cluster-safety.ts'
 import { FaultSchedule } from '../faults/fault-schedule.ts'
@@ -27,7 +27,7 @@ export type MetadataRunReport = {
   readonly refused: number
   readonly unavailable: number
   readonly barriers: number
-  /** Reads that had to show all that was answered, and those that had to wait. */
+  /** The reads that had to show all confirmed changes, and those that had to wait. */
   readonly reads: number
   readonly heldReads: number
   readonly terms: number
@@ -40,7 +40,7 @@ export type MetadataRunReport = {
 
 export type MetadataRunOptions = {
   readonly traceEvents?: number
-  /** storage's RaftLog on a SimDisk instead of a model of both: slower, for it has to wait for promises. */
+  /** Uses storage's RaftLog on a SimDisk instead of a model. This is slower, because promises must settle. */
   readonly usesRealStorage?: boolean
 }
 
@@ -88,7 +88,7 @@ export class MetadataRun {
     }
   }
 
-  /** Throws a SimulationError when something does not hold. */
+  /** Throws a SimulationError on a violation. */
   async run(): Promise<MetadataRunReport> {
     this.#world.note('plan', this.plan)
     await this.#form()
@@ -179,7 +179,7 @@ export class MetadataRun {
 
   #addJoining(): void {
     const node = this.#add(this.#world.chance(0.25) ? 'ram' : 'disc')
-    // A cluster that has been upgraded takes in nobody who is older.
+    // An upgraded cluster does not accept older nodes.
     if (this.#members().some(({ software }) => software.length > node.software.length)) {
       node.software = this.#world.pick(this.#members())?.software ?? node.software
     }

@@ -1,6 +1,6 @@
 /**
- * Random metadata commands at random nodes, with a memory of what was confirmed. Names from a small pool collide; names
- * that are used once tell whether a confirmed change was lost or an old one came back.
+ * Sends random metadata commands to random nodes, and records the confirmed ones. Names from a small pool make commands
+ * collide. Names that are used once reveal a lost change or one that came back.
  */
 import type { ProposeOutcome } from '@warren/cluster'
 import type { Lineage, QueueName, UserName, VhostName } from '@warren/kernel'
@@ -13,7 +13,7 @@ import { RandomCommand } from './random-command.ts'
 /** Where a change was committed. */
 type Confirmed = { readonly lineage: Lineage; readonly index: number }
 
-/** Names that are used once begin so. */
+/** The prefix of names that are used once. */
 const ONCE = 'once-'
 const ROOT = '/' as VhostName
 
@@ -23,11 +23,11 @@ export class MetadataWorkload {
   readonly #nodes: () => readonly MetadataNode[]
   /** Users added once: confirmed, and not deleted by anyone. */
   readonly #kept = new Map<string, Confirmed>()
-  /** Users added, confirmed, deleted, confirmed: no late retry may bring them back. */
+  /** Users whose addition and deletion were both confirmed. A late retry must not bring them back. */
   readonly #dead = new Map<string, Confirmed>()
   /** Queues whose one rename was confirmed, by their first name. */
   readonly #renamed = new Map<QueueName, Confirmed>()
-  /** Queues that were declared once, and that nobody has tried to rename yet. */
+  /** Queues that were declared once and have had no rename attempt. */
   readonly #toRename = new Set<QueueName>()
   readonly #commands: RandomCommand
   #serial = 0
@@ -37,7 +37,7 @@ export class MetadataWorkload {
   unavailable = 0
   barriers = 0
 
-  /** `nodes`: those that take clients. */
+  /** `nodes` returns the nodes that accept clients. */
   constructor(world: World, safety: ClusterSafety, nodes: () => readonly MetadataNode[]) {
     this.#world = world
     this.#safety = safety
@@ -45,7 +45,7 @@ export class MetadataWorkload {
     this.#commands = new RandomCommand(world, nodes)
   }
 
-  /** Something every so often, until the end. */
+  /** Sends a command at random intervals until the end of the run. */
   start(pauseMs: number): void {
     this.#world.schedule(this.#world.between(0, pauseMs * 2), () => {
       if (this.#isOver) return
@@ -59,7 +59,7 @@ export class MetadataWorkload {
     this.#isOver = true
   }
 
-  /** What is confirmed by now; the returned check holds on any replica that has caught up with now. */
+  /** Returns a check for the changes confirmed so far. It must pass on any replica that has caught up. */
   expectations(isWhole = false): (node: MetadataNode, metadata: Metadata) => void {
     const kept = [...this.#kept]
     const dead = [...this.#dead]
@@ -111,7 +111,9 @@ export class MetadataWorkload {
     })
   }
 
-  /** M3: a success is answered with a replica that shows it. What others name as well may have been deleted since. */
+  /**
+   * M3: the replica shows a change when it reports success. A name that others also use may have been deleted since.
+   */
   #mustShow(node: MetadataNode, command: Command): void {
     if (command.kind !== 'addUser' || !command.name.startsWith(ONCE)) return
     if (node.service?.metadata.user(command.name) === undefined)
@@ -165,14 +167,14 @@ export class MetadataWorkload {
     service?.barrier((error) => {
       if (error !== undefined) return
       this.barriers += 1
-      // A node that went on alone meanwhile cannot know what the others did.
+      // A node that has continued alone cannot know the other side's changes.
       if (this.#safety.lineageOf(node) !== lineage) return
       this.#safety.metadata.barrierPassed(node.name, floor, service.status().appliedIndex)
       check(node, service.metadata)
     })
   }
 
-  /** At the moment of the answer: the command is the last that was applied. */
+  /** At the time of the response, the command is the last one applied. */
   #whereConfirmed(node: MetadataNode): Confirmed {
     return { lineage: this.#safety.lineageOf(node), index: node.service?.status().appliedIndex ?? 0 }
   }

@@ -1,4 +1,4 @@
-/** What a run gives each of its nodes. */
+/** The options of a MetadataNode. */
 import type { PartitionHandling } from '@warren/cluster'
 import type { MemberRole } from '@warren/model'
 import type { ClusterSafety } from '../checkers/cluster-safety.ts'
@@ -15,12 +15,12 @@ export interface MetadataNodeOptions {
   readonly role: MemberRole
   readonly handling: PartitionHandling
   readonly snapshotLogBytes: number
-  /** Feature flags that its software knows to begin with. */
+  /** The feature flags that its software supports initially. */
   readonly software: readonly string[]
-  /** The RaftLog on a SimDisk, instead of a model of both: the run has to wait for promises. */
+  /** Uses the RaftLog on a SimDisk instead of a model. The run must then let promises settle. */
   readonly usesRealStorage: boolean
-  /** Whether its start may be forced: no other member is seen to run. */
+  /** Whether another member runs, which rules out a forced start. */
   readonly seesOthersRun: (node: MetadataNode) => boolean
-  /** Absent: it has nothing but the metadata. */
+  /** Without this, the node has only the metadata. */
   readonly beside?: (node: MetadataNode) => BesideMetadata
 }

@@ -1,6 +1,7 @@
 /**
- * What people do to the cluster meanwhile: nodes join, leave, change their role and name, are stopped and upgraded one by one; one
- * breaks for good, is forgotten, or the cluster is forced to go on; those who were thrown out are reset and join again.
+ * The operators' actions during a run. Nodes join, leave, change their role and name, and are stopped and upgraded one
+ * by one. A node breaks permanently and is forgotten, or the cluster is force-started. Removed nodes are reset and
+ * rejoin.
  */
 import type { NodeId } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, FORCED_LINEAGE_FLAG } from '@warren/model'
@@ -8,12 +9,12 @@ import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
 
 export interface OperatorsOptions {
-  /** All there have ever been. */
+  /** All nodes that have ever existed. */
   readonly nodes: readonly MetadataNode[]
-  /** A new node asks to be taken in. */
+  /** Adds a new node that asks to join. */
   readonly addJoining: () => void
   readonly isOver: () => boolean
-  /** Nobody joins or leaves, breaks or is forgotten. */
+  /** No node joins, leaves, breaks or is forgotten. */
   readonly isSteady: boolean
 }
 
@@ -22,16 +23,18 @@ const PAUSE_MS_MIN = 500
 const PAUSE_MS_MAX = 6000
 const CLIENTS_MAX = 5
 const FORGETTING_MS = 1000
-/** Who go on without the one that breaks. */
+/** The number of voters that must remain after one breaks. */
 const VOTERS_TO_BREAK_ONE = 2
 
 export class Operators {
   readonly #world: World
   readonly #options: OperatorsOptions
-  /** So often somebody had to force a start. */
+  /** The number of forced starts. */
   forced = 0
   enabledFlags = 0
-  /** By a forced start, and not reset since: forced as well, they would be a cluster of their own. */
+  /**
+   * Nodes that a forced start removed and that were not reset since. Forcing them too would create a second cluster.
+   */
   readonly #cutLoose = new Set<NodeId>()
 
   constructor(world: World, options: OperatorsOptions) {
@@ -47,7 +50,7 @@ export class Operators {
     })
   }
 
-  /** After the faults. A node is not stopped while it forgets others: that has to be done first. */
+  /** Runs after the faults. A node is not stopped until it has finished forgetting others. */
   cleanUp(): void {
     this.forgetTheDead()
     this.#world.schedule(FORGETTING_MS, () => this.#leaveAgain())
@@ -58,13 +61,13 @@ export class Operators {
       if (!node.commands.hasUnansweredLeave) continue
       const others = this.#members().filter((other) => other !== node)
       if (others.some((other) => other.lists(node.id))) continue
-      // As anybody would whose reset has failed. A node that is alone has nobody to ask, and is reset as it is.
+      // An operator retries a failed reset. A node that is alone is reset without asking the cluster.
       if (node.identity.now.contacts.length > 0) node.leave()
       else if (others.some(({ isServing }) => isServing)) node.retire()
     }
   }
 
-  /** Those whom the cluster has taken out, and who cannot learn it: all whom they know are gone. */
+  /** Retires the removed nodes that cannot learn of their removal, because all their contacts are gone. */
   giveUpTheLost(): void {
     const members = this.#members()
     const served = members.find(({ isReady }) => isReady)
@@ -76,9 +79,10 @@ export class Operators {
     }
   }
 
-  /** Takes out of the cluster whom it still lists, and who is no more. */
+  /** Removes the listed members that no longer exist. */
   forgetTheDead(): void {
-    const node = this.#world.pick(this.#members().filter(({ isServing }) => isServing)) // A paused one answers ctl.
+    // A paused node still responds to ctl.
+    const node = this.#world.pick(this.#members().filter(({ isServing }) => isServing))
     if (node?.service === undefined) return
     for (const { id, name } of node.service.metadata.members()) {
       if (this.#members().some((member) => member.id === id)) continue
@@ -86,7 +90,7 @@ export class Operators {
     }
   }
 
-  /** Members by their Raft configuration who are no more. */
+  /** The voters in a node's Raft configuration that no longer exist. */
   deadVoters(node: MetadataNode): readonly NodeId[] {
     const voters = node.service?.status().voters ?? []
     return voters.filter((voter) => !this.#members().some(({ id }) => id === voter))
@@ -128,7 +132,7 @@ export class Operators {
     return this.#members().some(({ software }) => !isNewest(software))
   }
 
-  /** The next one gets the newest software. */
+  /** Upgrades the next node to the newest software. */
   #upgrade(): void {
     const node = this.#members().find(({ software, isServing }) => isServing && !isNewest(software))
     node?.stopGracefully(this.#world.between(100, 2000), () => {
@@ -136,7 +140,7 @@ export class Operators {
     })
   }
 
-  /** Also too early, which is refused. */
+  /** This may come too early, in which case it is refused. */
   #enableFlag(): void {
     const node = this.#world.pick(this.#members().filter(({ takesClients }) => takesClients))
     const flag = FEATURE_FLAG_NAMES.find((name) => node?.service?.metadata.featureFlags.has(name) === false)
@@ -147,7 +151,7 @@ export class Operators {
     })
   }
 
-  /** force_boot and forget_cluster_node --offline: only where nobody runs. */
+  /** force_boot and forget_cluster_node --offline are used only while all nodes are down. */
   #force(): void {
     const members = this.#members()
     const node = this.#world.pick(
@@ -162,7 +166,7 @@ export class Operators {
     node.force(forget)
   }
 
-  /** Its disk is lost, and nobody tells the cluster. Never the only copy of something. */
+  /** The node loses its disk without notice. It never holds the only copy of any data. */
   #break(node: MetadataNode | undefined): void {
     if (node === undefined) return
     const voters = node.service?.status().voters ?? []

@@ -1,4 +1,4 @@
-/** Any metadata command a client or an operator might cause. Names come from small pools, so that commands meet each other. */
+/** Generates random metadata commands. Names come from small pools, so that commands collide. */
 import type { ExchangeName, PolicyName, QueueName, RoutingKey, UserName, VhostName } from '@warren/kernel'
 import type { Command } from '@warren/model'
 import type { World } from '../world/world.ts'
@@ -21,7 +21,7 @@ export class RandomCommand {
     this.#nodes = nodes
   }
 
-  /** As a client of `node` would cause it. */
+  /** A command that a client of `node` could cause. */
   next(node: MetadataNode): Command {
     const connection = `${node.name}-c${this.#below(CONNECTIONS)}`
     const roll = this.#below(13)

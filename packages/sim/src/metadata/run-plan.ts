@@ -1,4 +1,4 @@
-/** What kind of cluster a seed is about: drawn first, so that the seeds of one kind can be told without running them. */
+/** The kind of cluster of a seed. It is drawn first, so that seeds can be selected without running them. */
 import { effectiveHandling, type PartitionHandling } from '@warren/cluster'
 import type { NodeName } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
@@ -7,7 +7,7 @@ import type { World } from '../world/world.ts'
 export const MODES = ['auto', 'pauseMinority', 'ignore', 'autoheal', 'pauseIfAllDown'] as const
 export type Mode = (typeof MODES)[number]
 
-/** Of the seeds. */
+/** One seed in this many is steady. */
 const STEADY_EVERY = 3
 
 export interface RunPlan {
@@ -18,13 +18,13 @@ export interface RunPlan {
   /** Founding nodes. */
   readonly size: number
   readonly snapshotLogBytes: number
-  /** What the software knows that the cluster begins with; the newest knows all flags. */
+  /** The feature flags of the initial software. The newest software supports all flags. */
   readonly oldFlags: readonly string[]
-  /** No node comes or goes for good, and all know everything: then nothing that any side has confirmed may be missing at the end. */
+  /** Membership and software do not change, so every change that any side confirmed must be present at the end. */
   readonly isSteady: boolean
   readonly faultPauseMs: number
   readonly workPauseMs: number
-  /** Clocks run at nearly the same rate, as leases need it; what else the nodes promise holds by any clock. */
+  /** Clocks run at nearly the same rate, which leases require. The other guarantees hold with any clock. */
   readonly hasTrueClocks: boolean
 }
 
@@ -46,7 +46,7 @@ export function drawPlan(world: World): RunPlan {
   }
 }
 
-/** Whether a node that sees so many disc nodes may go on without their majority. */
+/** Whether a node in a cluster with this many disc nodes may continue without their majority. */
 export function mayGoAlone(handling: PartitionHandling, discNodes: number): boolean {
   const effective = effectiveHandling(handling, discNodes)
   if (effective.kind === 'pauseIfAllDown') return effective.recover === 'autoheal'

@@ -1,7 +1,6 @@
 /**
- * What was answered to a client is seen by every client: reads at any node that serves, without a barrier, must show all changes that
- * were answered before they began. Not at a node that a partition has serve without the majority, which cannot know; nor while members
- * of older software are there.
+ * Checks that a read without a barrier, on any serving node, shows all changes that were confirmed before it began. It
+ * exempts nodes that serve without a majority, and clusters with members of older software.
  */
 import { type Metadata, SEEN_CHANGES_FLAG } from '@warren/model'
 import type { World } from '../world/world.ts'
@@ -9,9 +8,9 @@ import type { MetadataNode } from './metadata-node.ts'
 
 export interface SeenReadsOptions {
   readonly world: World
-  /** Those that take clients. */
+  /** The nodes that accept clients. */
   readonly nodes: () => readonly MetadataNode[]
-  /** What was answered by now, as a check of a replica. */
+  /** Returns a check of a replica for the changes confirmed so far. */
   readonly answered: () => (node: MetadataNode, metadata: Metadata) => void
 }
 
@@ -19,16 +18,16 @@ const PAUSE_MS_MAX = 40
 
 export class SeenReads {
   readonly #options: SeenReadsOptions
-  /** At nodes that had to show everything. */
+  /** The number of reads that had to show all changes. */
   checked = 0
-  /** At nodes that had their clients wait. */
+  /** The number of reads that the node delayed. */
   held = 0
 
   constructor(options: SeenReadsOptions) {
     this.#options = options
   }
 
-  /** Until the end of the run. */
+  /** Runs until the end of the run. */
   start(): void {
     const { world } = this.#options
     world.schedule(world.between(0, PAUSE_MS_MAX), () => {

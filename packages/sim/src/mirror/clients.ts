@@ -1,4 +1,4 @@
-/** What the clients of one node do with its queues: publishers with confirms, consumers, gets. They die with the node's application. */
+/** The clients of one node: publishers with confirms, consumers and gets. They end with the node's application. */
 import {
   type ConfirmParts,
   type ConsumerHandle,
@@ -22,7 +22,7 @@ import type { Rests } from './checks/rests.ts'
 
 const HOLD_MS_MAX = 120
 const RESUBSCRIBE_MS = 60
-/** A leader that was stopped may purge when it goes on. */
+/** A leader that was stopped may carry out a purge when it resumes. */
 const UNKNOWN_PURGE_MS = 8_000
 const CONTENT = new ByteWriter()
 
@@ -35,7 +35,7 @@ export interface ClientDependencies {
   readonly handOuts: HandOuts
   readonly rests: Rests
   readonly groups: Groups
-  /** What has been published, if it is published again now and then, by anybody: each queue takes it once. */
+  /** The earlier publishes, in runs that repeat some of them. Each queue must enqueue an id only once. */
   readonly sent: Sent[] | undefined
 }
 
@@ -45,13 +45,13 @@ interface Sent {
   readonly wishes: Wishes
 }
 
-/** What a client says of its message. */
+/** The properties that a client sets on a message. */
 export interface Wishes {
   readonly isPersistent: boolean
   readonly bytes: number
   readonly priority?: number
   readonly expiration?: string
-  /** Absent: it belongs to none. */
+  /** The message group, if any. */
   readonly group?: string
 }
 
@@ -76,24 +76,24 @@ export class SimPublisher implements ConfirmParts {
     return this.#awaited.size
   }
 
-  /** A shut gate is heeded by most. Returns whether it was published. */
+  /** Most publishes respect flow control. Returns whether the message was published. */
   publish(records: readonly QueueRecord[], wishes: Wishes): boolean {
     if (this.#gate?.isShut === true && this.#dependencies.world.chance(0.8)) return false
     const { sent } = this.#dependencies
     const next = this.#sequence + 1
-    // What may be published again has no place in an order.
+    // A message that may be repeated is exempt from the order check.
     const id = sent === undefined ? `${this.name}:${next}` : `${this.name}.${next}:1`
     sent?.push({ id, records, wishes })
     this.#send(id, records, wishes)
     return true
   }
 
-  /** What somebody has published before, whatever became of it. */
+  /** Repeats an earlier publish, regardless of its outcome. */
   repeat(): void {
     const { sent, world } = this.#dependencies
     const again = sent === undefined ? undefined : world.pick(world.chance(0.5) ? sent.slice(-20) : sent)
     if (again === undefined) return
-    // Somebody at another node may have published it: this one routes to what it knows itself.
+    // The original may come from another node. This node routes by its own metadata.
     const { directory } = this.#application
     if (again.records.every(({ uid }) => directory.isKnown(uid))) this.#send(again.id, again.records, again.wishes)
   }
@@ -130,7 +130,7 @@ export class SimPublisher implements ConfirmParts {
     const awaited = this.#awaited.get(seqNo)
     if (awaited?.left !== -1) this.#dependencies.world.fail(`publish ${this.name}:${seqNo} is expected twice`)
     awaited.left = Math.max(parts, 1)
-    if (parts === 0) this.partDone(seqNo) // Where it must be already.
+    if (parts === 0) this.partDone(seqNo) // The message is already in all its queues.
   }
 
   partDone(seqNo: number): void {
@@ -165,7 +165,7 @@ export class SimPublisher implements ConfirmParts {
 export interface ConsumerWishes {
   readonly noAck: boolean
   readonly prefetch: number
-  /** Nobody else takes from the queue, so that the order is that of the queue. */
+  /** It is the queue's only consumer, so it sees the queue's order. */
   readonly isAlone: boolean
 }
 
@@ -184,12 +184,12 @@ interface GetOptions {
   readonly noAck: boolean
 }
 
-/** Subscribes, and again when it is cancelled because the queue leads elsewhere. */
+/** A consumer that subscribes again when a leader change cancels it. */
 export class SimConsumer {
   readonly name: string
   readonly record: QueueRecord
   readonly wishes: ConsumerWishes
-  /** Given to it and not settled. */
+  /** The number of unacked messages. */
   held = 0
   readonly node: MirrorNode
   readonly application: Application
@@ -220,14 +220,14 @@ export class SimConsumer {
     this.#subscription.begin()
   }
 
-  /** The subscription is over. */
+  /** Subscribes again after a delay. */
   subscribeLater(): void {
     this.#subscription = undefined
     if (!this.#isGone)
       this.node.process.after(this.dependencies.world.between(1, RESUBSCRIBE_MS), () => this.subscribe())
   }
 
-  /** The client goes: what it holds is requeued, as a channel does. */
+  /** Disconnects and requeues the unacked messages, as a channel does. */
   leave(): void {
     this.#isGone = true
     this.#subscription?.end()
@@ -330,7 +330,7 @@ class Subscription implements ConsumerSink {
     world.note('settle', name, entry.copy, index, outcome)
     if (outcome === 'ack') entry.isAcknowledged = true
     if (outcome === 'discard') entry.isRejected = true
-    // The channel settles where the queue leads now what was delivered before it moved.
+    // Messages delivered before the queue moved are settled at the new leader.
     const queue = application.directory.get(record)
     const isMoved = subscription !== this && !this.queue.isSameAs(queue)
     const handle = isMoved && world.chance(0.5) ? queue : this.queue
@@ -342,19 +342,19 @@ class Subscription implements ConsumerSink {
     subscription?.creditAvailable()
   }
 
-  /** Of each publisher, and each priority or group. */
+  /** Checks the order of each publisher's messages within each priority or group. */
   #checkOrder(entry: Entry, redelivered: boolean, group: string): void {
     const { wishes, record, node, dependencies, name } = this.#consumer
     const id = entry.copy
     if (redelivered || !wishes.isAlone || isLetter(id)) return
-    // A leader that does not know yet that it is none any more loses consumers to those who know: what was under way comes back.
+    // A stale leader loses its consumers to the new one, and their unacked messages come back.
     if (node.metadata?.queueByUid(record.uid)?.epoch !== dependencies.ledger.queue(record.uid).record.epoch) return
     const at = id.lastIndexOf(':')
     const publisher = id.slice(0, at)
     const sequence = Number(id.slice(at + 1))
     const isGrouped = this.queue.record.settings.groupKey !== undefined
     if ((isGrouped || dependencies.isChanging) && group === '') return
-    // The leader may have the order of before still, or already the next one: what holds in each of them.
+    // The leader may still use the previous ordering or already the next, so only the order common to both is checked.
     const level = dependencies.isChanging ? `${entry.priority} ${group}` : levelOf(this.queue, entry)
     const stream = `${publisher} ${isGrouped && !dependencies.isChanging ? group : level}`
     const last = this.#last.get(stream) ?? 0
@@ -393,7 +393,7 @@ export function getOne(options: GetOptions, dependencies: ClientDependencies): v
   })
 }
 
-/** Until it is answered, and for long after no answer, what is published may go with it. */
+/** A purge may remove any message published until its response, or for a long time if there is none. */
 export function purge(application: Application, record: QueueRecord, dependencies: ClientDependencies): void {
   const { world, ledger } = dependencies
   world.note('purge', record.name)

@@ -1,7 +1,7 @@
 /**
- * One seed of mirrored queues: real queue layers over lanes that break, disks that lose what was not synced, and a modelled
- * consensus. First faults, every property checked as it goes; then all is healed, everything must get through, and the queues are
- * drained and compared with what clients were told.
+ * One seed of mirrored queues: real queue layers over unreliable lanes, disks that lose unsynced data, and a modelled
+ * consensus. All properties are checked continuously during the faults. After healing, every operation must succeed,
+ * and the queues are drained and compared with the ledger.
  */
 import type { NodeId, QueueUid } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES, type MetadataEvent } from '@warren/model'
@@ -27,14 +27,14 @@ import { RottingDisks } from './rotting-disks.ts'
 const OLD_FLAGS = ['policies', 'mirrored_queues', 'fenced_deletions']
 const FAULT_MS = 6_000
 const RECOVERY_MS_MAX = 60_000
-/** After the last client has gone. By then a node that mirrors a queue no more has let go what it had of it. */
+/** Within this time after the last client, a former mirror has released its copy. */
 const QUIET_MS = 7_000
-/** A dead letter that is not taken is written again after a second. */
+/** A refused dead-lettered message is retried after a second. */
 const LETTER_MS = 1_100
-/** How often queues are emptied in vain: a letter may have to wait for the one before. */
+/** The limit on drains without progress. A dead-lettered message may have to wait for the previous one. */
 const DRAINS_MAX = 12
 const SYNC_MS = 400
-/** Events between two looks at all that is owed. */
+/** The number of events between two checks of all owed messages. */
 const CHECK_EVENTS = 250
 
 export interface MirrorRunReport {
@@ -43,11 +43,11 @@ export interface MirrorRunReport {
 
 export interface MirrorRunOptions {
   readonly traceEvents?: number
-  /** Durable queues are of that type. */
+  /** Durable queues are quorum queues. */
   readonly isQuorum?: boolean
-  /** Queues take an id once, and messages are published again. */
+  /** Queues deduplicate, and messages are published repeatedly. */
   readonly isRepeating?: boolean
-  /** What is on disk may change there. */
+  /** Data on disk may become corrupt. */
   readonly isRotting?: boolean
   /** Queues change in place. */
   readonly isChanging?: boolean
@@ -148,7 +148,7 @@ export class MirrorRun {
     this.#checker.checkAll()
     this.#drain.checkRest()
     await this.#empty()
-    await this.#cluster.until('queues that nobody uses have expired', RECOVERY_MS_MAX, () => this.#haveExpired())
+    await this.#cluster.until('unused queues have expired', RECOVERY_MS_MAX, () => this.#haveExpired())
     const { confirmed, letters, failed, delivered, excused } = this.#ledger
     const { crashes, stops, cuts } = this.#faults
     const { published } = this.#workload
@@ -188,7 +188,7 @@ export class MirrorRun {
     }
   }
 
-  /** A node loses its disk for good; it is taken out, and another joins in its place. */
+  /** A node loses its disk permanently. It is removed, and a new node joins. */
   #breakOne(): void {
     const node = this.#world.pick([...this.#nodes.values()])
     if (node === undefined || this.#nodes.size < 3) return
@@ -215,7 +215,7 @@ export class MirrorRun {
       if (event.kind !== 'queueDeleted') continue
       const { uid, name, durable } = event.queue
       this.#ledger.deleted(uid)
-      // Somebody wanted it; or it had what the queue that has expired kept.
+      // The queue was deleted on request, or it held the dropped messages of a queue that expired.
       if (command.kind !== 'deleteQueue' || command.uid !== uid) continue
       this.#endings.queueExpired(uid)
       if (!this.#cluster.isHealed)
@@ -225,7 +225,7 @@ export class MirrorRun {
     for (const uid of changed) this.#checker.checkQueue(uid)
   }
 
-  /** Whether the node runs now as the incarnation that is recorded; its number. */
+  /** The node's incarnation, if it runs as the recorded one. */
   #memoryOf(id: NodeId): number | undefined {
     const node = this.#nodes.get(id)
     const record = this.#consensus.truth.member(id)
@@ -242,7 +242,7 @@ export class MirrorRun {
     this.#workload.isCalm = true
     this.#syncAll()
     await this.#cluster.until('all nodes serve', RECOVERY_MS_MAX, () => this.#cluster.areServing())
-    await this.#cluster.until('all queues run, all mirrors in step', RECOVERY_MS_MAX, () => this.#cluster.areInSync())
+    await this.#cluster.until('all queues run, all mirrors in sync', RECOVERY_MS_MAX, () => this.#cluster.areInSync())
     await this.#cluster.until('every publish is answered', RECOVERY_MS_MAX, () =>
       this.#isIdle(() => this.#workload.awaitedCount),
     )
@@ -251,7 +251,9 @@ export class MirrorRun {
     this.#workload.end()
   }
 
-  /** Queues leave their nodes, lose messages elsewhere and come back; then all there is is what the logs say. */
+  /**
+   * Moves queues away from their nodes and back, consuming in between, and then checks the state that the logs restore.
+   */
   async #tour(): Promise<void> {
     const homes = [...this.#consensus.truth.queues()]
     for (const { name } of homes) this.#workload.moveTo(name, this.#world.pick([...this.#nodes.keys()]) as NodeId)
@@ -265,11 +267,11 @@ export class MirrorRun {
       node.start()
     }
     await this.#cluster.until('all nodes serve again', RECOVERY_MS_MAX, () => this.#cluster.areServing())
-    await this.#cluster.until('all mirrors are in step again', RECOVERY_MS_MAX, () => this.#cluster.areInSync())
+    await this.#cluster.until('all mirrors are in sync again', RECOVERY_MS_MAX, () => this.#cluster.areInSync())
     await this.#cluster.pass(QUIET_MS)
   }
 
-  /** Until nothing is left: letters that found no room come when there is some. */
+  /** Drains until all queues are empty, including dead-lettered messages that waited for capacity. */
   async #empty(): Promise<void> {
     if (this.#drain.take(1) > 0) this.#workload.relax()
     let least = Number.POSITIVE_INFINITY
@@ -283,12 +285,12 @@ export class MirrorRun {
     this.#drain.checkOwed()
   }
 
-  /** The workload goes on, so that there is something under way nearly always. */
+  /** The workload keeps running, so an operation is nearly always in progress. */
   #isIdle(awaited: () => number): boolean {
     return awaited() < 20
   }
 
-  /** sync_queue, for those whose policy leaves it to the operator. */
+  /** Runs sync_queue for the queues with manual synchronisation. */
   #syncAll(): void {
     for (const { application } of this.#nodes.values()) {
       for (const queue of application?.directory.localQueues() ?? []) queue.mirrors?.sync()

@@ -1,4 +1,4 @@
-/** What clients and operators want: random, from one seed. Clients of a node come when it serves and go with its application. */
+/** The random actions of clients and operators. A node's clients start when it serves and end with its application. */
 import { EMPTY_TABLE, type FieldTable, longstr, plainToTable } from '@warren/codec'
 import type { ExchangeName, NodeId, PolicyName, QueueName, RoutingKey, VhostName } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
@@ -14,13 +14,13 @@ const CLIENT_MS_MAX = 400
 const OPERATOR_MS_MAX = 2_500
 const CHANGE_MS_MAX = 600
 const LARGE_BYTES = 3_000
-/** Larger than a record may be on a lane, and than a segment. */
+/** This is larger than a record on a lane and than a segment. */
 const HUGE_BYTES = 70_000
 
-/** Ids are remembered to the end. */
+/** Deduplication ids are kept until the end of the run. */
 const ONCE = plainToTable({ 'x-message-deduplication': true, 'x-cache-size': 1_000_000 })
 
-/** Of one start of a node's application. */
+/** The clients of one start of a node's application. */
 interface Clients {
   readonly publishers: SimPublisher[]
   readonly consumers: SimConsumer[]
@@ -33,13 +33,13 @@ export class MirrorWorkload {
   readonly #nodes: () => readonly MirrorNode[]
   readonly #rules: RandomRules
   readonly #clients = new Map<MirrorNode, Clients>()
-  /** Queues of which one consumer has all. */
+  /** The queues that have a single consumer. */
   readonly #alone = new Set<string>()
   #named = 0
   #isOver = false
   /** Operators change queues in place. */
   isChanging = false
-  /** Less is published: what is healed is to come to rest. */
+  /** Lowers the publish rate, so that the healed cluster can become idle. */
   isCalm = false
   /** Durable queues are of type quorum, whatever their policies say. */
   isQuorum = false
@@ -58,7 +58,7 @@ export class MirrorWorkload {
     this.#nodes = nodes
   }
 
-  /** Publishes of clients that live still, and have no answer. */
+  /** The number of unanswered publishes of live clients. */
   get awaitedCount(): number {
     let count = 0
     for (const { publishers } of this.#clients.values()) {
@@ -85,12 +85,12 @@ export class MirrorWorkload {
     })
   }
 
-  /** One that has expired. */
+  /** Declares an expired queue again. */
   declareAgain(name: string, durable: boolean): void {
     if (!this.isCalm) this.declare(name, { durable, isAlone: this.#alone.has(name) })
   }
 
-  /** Dead letters that go to the exchange go to all of these. */
+  /** Binds these queues to the dead-letter exchange. */
   bindLetters(queues: readonly string[]): void {
     const exchange = { vhost: VHOST, name: LETTERS_EXCHANGE as ExchangeName, type: 'fanout', durable: true }
     const options = { autoDelete: false, internal: false, arguments: EMPTY_TABLE }
@@ -111,7 +111,7 @@ export class MirrorWorkload {
     this.#operatorLater()
   }
 
-  /** Clients may come to the node. */
+  /** Starts the clients of a node. */
   serve(node: MirrorNode): void {
     const { application } = node
     if (application === undefined) return
@@ -135,13 +135,13 @@ export class MirrorWorkload {
     this.#clients.delete(node)
   }
 
-  /** No more is published, and what clients hold goes back. */
+  /** Stops publishing, and requeues the unacked messages. */
   end(): void {
     this.#isOver = true
     for (const { consumers } of this.#clients.values()) for (const consumer of consumers) consumer.leave()
   }
 
-  /** Each node publishes to each queue; returns how many have no answer. */
+  /** Publishes from each node to each queue. The returned function counts the unanswered publishes. */
   probe(): () => number {
     const publishers: SimPublisher[] = []
     for (const node of this.#nodes()) {
@@ -188,20 +188,20 @@ export class MirrorWorkload {
       clients.consumers.push(consumer)
       consumer.subscribe()
     } else if (choice < 45) {
-      // Who was alone leaves with its node only: what is under way to one that leaves comes back out of order.
+      // A single consumer leaves only with its node, because its in-flight messages would come back out of order.
       const at = clients.consumers.findIndex((consumer) => !this.#alone.has(consumer.record.name))
       if (at >= 0) clients.consumers.splice(at, 1)[0]?.leave()
     } else if (choice < 90) {
       if (!isAlone) getOne({ node, application, record, noAck: this.#world.chance(0.3) }, this.#dependencies)
     } else if (choice < 93) {
-      // What is purged may be published again, whatever its id: that would not be told from a second taking.
+      // A purged id may be enqueued again, which the checks could not distinguish from a failure to deduplicate.
       if (this.#dependencies.sent === undefined) purge(application, record, this.#dependencies)
     } else if (choice < 97) {
       this.#endPauses(application, record)
     }
   }
 
-  /** An operator does, where the queue is led. */
+  /** An operator ends the retry delays at the queue's leader. */
   #endPauses({ directory }: Application, { uid, name }: QueueRecord): void {
     const queue = directory.localQueue(uid)
     if (queue === undefined || queue.isClosed) return
@@ -241,20 +241,20 @@ export class MirrorWorkload {
     }
   }
 
-  /** Another order, other rules, and another type, while everything goes on. */
+  /** Changes a queue's ordering, settings and type under load. */
   #changeInPlace({ uid, name, durable }: QueueRecord): void {
     this.isQuorum = this.#world.chance(0.4)
     const declared = this.#typed(this.#rules.arguments(name), durable).filter((each) => each.name !== 'x-expires')
     this.#consensus.decide({ kind: 'changeQueue', uid, name, arguments: declared, forgets: this.#world.chance(0.2) })
   }
 
-  /** Mirrors go and come back before everybody knows of the one or the other. */
+  /** Removes and adds mirrors before all nodes have applied either change. */
   #dropAndAdd({ name }: QueueRecord): void {
     this.#consensus.decide({ kind: 'clearPolicy', vhost: VHOST, name: name as string as PolicyName })
     this.#world.schedule(this.#world.between(0, 6), () => this.setPolicy(name))
   }
 
-  /** A replica of a quorum queue goes, or a node gets one, or both before everybody knows of the one or the other. */
+  /** Removes a replica of a quorum queue, adds one, or does both before all nodes have applied either change. */
   #changeGroup({ uid, leader, mirrors }: QueueRecord): void {
     const isReplaced = this.#world.chance(0.4)
     const removed = this.#world.pick([leader, ...mirrors]) as NodeId // There is a leader.
@@ -266,7 +266,7 @@ export class MirrorWorkload {
     })
   }
 
-  /** Its clients stay: a drained node passes on what it leads, and forwards to it. */
+  /** A drained node keeps its clients. It transfers its leaderships and forwards their traffic. */
   #drainOrRevive(): void {
     const node = this.#world.pick(this.#nodes())
     const member = node === undefined ? undefined : this.#consensus.truth.member(node.id)
@@ -293,7 +293,7 @@ export class MirrorWorkload {
     this.#define(queue, definition)
   }
 
-  /** The queue is to be on that node only. */
+  /** Restricts the queue to that node. */
   moveTo(queue: string, node: NodeId): void {
     this.#define(queue, { 'ha-mode': 'nodes', 'ha-params': [`rabbit@${node}`], 'ha-sync-mode': 'automatic' })
   }
@@ -304,7 +304,7 @@ export class MirrorWorkload {
     }
   }
 
-  /** Nothing holds back any more what is to leave. */
+  /** Removes the limits that hold messages back. */
   relax(): void {
     this.#rules.isOver = true
     for (const { name } of this.#consensus.truth.queues()) this.#define(name, { 'ha-mode': 'all' })

@@ -1,15 +1,15 @@
-/** What queues are told at random: by the arguments of their declaration, and by policies, which change. A third of all runs has none of it. */
+/** Random queue arguments and changing policies. A third of the runs has none. */
 import { type FieldTable, longstr } from '@warren/codec'
 import type { World } from '../world/world.ts'
 import { GROUP_HEADER } from './checks/groups.ts'
 
-/** Dead letters go to several queues there. */
+/** This exchange routes dead-lettered messages to several queues. */
 export const LETTERS_EXCHANGE = 'letters'
-/** Longer than any run: it must not end early. */
+/** This is longer than any run, so such a message must never expire. */
 const LONG_TTL_MS = 600_000
-/** More than any run drops: all of it is to be there at the end. */
+/** This is more than any run drops, so all dropped messages must be retained. */
 const RETAINED_BYTES = 10_000_000
-/** Of what is published, if the run has times to live. */
+/** The share of messages with a TTL, in runs that use TTLs. */
 const TIMED_CHANCE = 0.25
 
 type Rules = Readonly<Record<string, string | number>>
@@ -19,11 +19,11 @@ export class RandomRules {
   readonly #queues: readonly string[]
   readonly #hasAny: boolean
   readonly #byPolicy = new Map<string, Rules>()
-  /** All nodes know of all that a queue can be told. */
+  /** All nodes support every queue setting. */
   hasNewest = false
-  /** In force no more: what is left over is to come out of the queues. */
+  /** The rules no longer apply, so that the queues can be drained. */
   isOver = false
-  /** Messages are published again: a letter for each refusal would be one message too many. */
+  /** Messages are published repeatedly. Dead-lettering each refusal would create an extra message. */
   isRepeating = false
 
   constructor(world: World, queues: readonly string[]) {
@@ -32,7 +32,7 @@ export class RandomRules {
     this.#hasAny = world.chance(0.67)
   }
 
-  /** Of a new queue. */
+  /** The arguments of a new queue. */
   arguments(queue: string): FieldTable {
     if (!this.#hasAny) return []
     const hasGroups = this.hasNewest && this.#world.chance(0.25)
@@ -48,7 +48,7 @@ export class RandomRules {
     }))
   }
 
-  /** Mostly what it was before. */
+  /** A policy that is mostly the same as the previous one. */
   policy(queue: string): Rules {
     if (!this.#hasAny || this.isOver) return {}
     const known = this.#byPolicy.get(queue)
@@ -58,7 +58,7 @@ export class RandomRules {
     return rules
   }
 
-  /** Of a message. */
+  /** The properties of a message. */
   properties(): { readonly priority?: number; readonly expiration?: string; readonly group?: string } {
     if (!this.#hasAny) return {}
     const priority = this.#world.random.below(8)
@@ -83,13 +83,13 @@ export class RandomRules {
       if (has()) rules['delayed-retry-multiplier'] = 1 + random.below(3)
       rules['delayed-retry-max'] = 150 + random.below(600)
     }
-    // Whoever publishes anew picks any queue, and one that keeps what another has dropped takes all there is.
+    // A repeated publish picks any queue, and a queue that retains dropped messages accepts all of them.
     if (this.hasNewest && !this.isRepeating && this.#world.chance(chance * 2))
       rules['retain-dropped-bytes'] = RETAINED_BYTES
     if (this.#world.chance(chance * 2)) {
       const isOne = this.#world.chance(0.7)
       rules['dead-letter-exchange'] = isOne ? '' : LETTERS_EXCHANGE
-      // Round in a circle, to itself, or to a queue that is not there.
+      // The route may form a cycle, lead to the queue itself, or lead to a missing queue.
       rules['dead-letter-routing-key'] = this.#world.pick([...this.#queues, ...this.#queues, queue, 'nowhere']) ?? ''
     }
     return rules

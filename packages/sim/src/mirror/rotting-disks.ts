@@ -1,6 +1,6 @@
 /**
- * Octets of messages change on the disks of nodes, which nobody sees before he reads them: on one disk, or on those of all replicas. Only of
- * contents that are nowhere else on their node, and behind which its log has gone on: the last block may be torn, and is cut then.
+ * Silently corrupts messages on one disk or on the disks of all replicas. It only picks messages that are paged out and
+ * not at the end of the log, because recovery would treat a corrupt last block as a torn write.
  */
 import type { LogIndex, Position, QueueUid } from '@warren/kernel'
 import type { MirrorNode } from '../cluster/mirror-node.ts'
@@ -17,7 +17,7 @@ export class RottingDisks {
   readonly #ledger: Ledger
   readonly #nodes: () => readonly MirrorNode[]
   #isOver = false
-  /** Messages that were hit, each on each disk. */
+  /** The number of corruptions, counting each disk separately. */
   count = 0
 
   constructor(world: World, ledger: Ledger, nodes: () => readonly MirrorNode[]) {

@@ -1,6 +1,6 @@
 /**
- * Control lanes between simulated processes, as streams over TCP: in order while a stream lasts; a cut delays what is on
- * its way until the cut is mended or the stream is given up; a crash of either end breaks it and loses the rest.
+ * Simulates control lanes as TCP streams. Messages arrive in order while a stream lasts. A cut delays them until it
+ * heals or the stream times out. A crash of either end breaks the stream and loses the messages in flight.
  */
 import type {
   Answer,
@@ -21,7 +21,7 @@ const REDIAL_MS_MAX = 500
 const STALL_POLL_MS = 50
 const STALL_MS_MEAN = 5000 // How long a cut stream is kept open, on average.
 
-/** One process's lanes. Made anew at each start. */
+/** The identity of one process's lanes. Each start creates a new one. */
 export interface LaneIdentity {
   readonly id: NodeId
   readonly name: NodeName
@@ -51,7 +51,10 @@ export class ControlFabric {
     return lanes
   }
 
-  /** Who answers there now; undefined when no process does. Without a listener its application does not run, and takes no stream. */
+  /**
+   * The lanes of the process at this address, if any. Without a listener its application is stopped and accepts no
+   * stream.
+   */
   at(address: PeerAddress): SimControlLanes | undefined {
     const lanes = this.#endpoints.get(keyOf(address))
     return lanes?.isAlive ? lanes : undefined
@@ -67,7 +70,7 @@ type Stream = {
   readonly peer: Peer
   state: 'dialling' | 'open' | 'closed'
   target: SimControlLanes | undefined
-  /** Sent and not arrived, in order. */
+  /** The messages in flight, in order. */
   readonly onTheWay: ControlMessage[]
   arrivesAtMs: number
 }
@@ -97,7 +100,7 @@ export class SimControlLanes implements ControlLanes {
     stream.onTheWay.push(message)
     stream.arrivesAtMs = Math.max(stream.arrivesAtMs, world.nowMs + network.delayMs())
     world.schedule(stream.arrivesAtMs - world.nowMs, () => this.#arrive(stream))
-    // Loss of packets is delay here; now and then it costs the connection.
+    // Packet loss causes a delay, and occasionally breaks the connection.
     if (world.chance(network.conditions.lossChance / 200)) this.#break(stream)
   }
 
@@ -132,7 +135,7 @@ export class SimControlLanes implements ControlLanes {
       const target = this.#fabric.at(address)
       const listener = target?.listener
       if (target === undefined || listener === undefined) {
-        process.run(() => finish(fail({ kind: 'unreachable', text: 'nobody listens there' })))
+        process.run(() => finish(fail({ kind: 'unreachable', text: 'connection refused' })))
         return
       }
       const { id, name, incarnation } = this.identity
@@ -149,7 +152,7 @@ export class SimControlLanes implements ControlLanes {
     })
   }
 
-  /** One way, once, unless cut. */
+  /** Delivers once, unless the direction is cut. */
   #travel(from: string, to: string | undefined, arrive: () => void): void {
     const { world, network } = this.#fabric
     if (to !== undefined && !network.isCut(from, to)) world.schedule(network.delayMs(), arrive)
@@ -186,13 +189,13 @@ export class SimControlLanes implements ControlLanes {
     })
   }
 
-  /** The oldest message on the way arrives, or waits for the cut to be mended. */
+  /** Delivers the oldest message in flight, or waits for the cut to heal. */
   #arrive(stream: Stream): void {
     const { world, network } = this.#fabric
     const { target } = stream
     if (target === undefined || stream.onTheWay.length === 0) return
     if (!this.isAlive) {
-      // What was sent before the crash may still be in the receiver's socket.
+      // Messages sent before the crash may still be in the receiver's socket.
       if (world.chance(0.3)) stream.onTheWay.length = 0
     } else if (!target.isAlive || target.listener === undefined) {
       this.#break(stream)

@@ -4,7 +4,7 @@ import type { World } from '../world/world.ts'
 export type NetworkConditions = {
   readonly delayMsMin: number
   readonly delayMsMax: number
-  /** Of those, how many take ten times as long. */
+  /** The share of messages that take ten times as long. */
   readonly slowChance: number
   readonly lossChance: number
   readonly repeatChance: number

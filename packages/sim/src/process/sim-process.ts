@@ -1,6 +1,6 @@
 /**
- * One operating-system process: it runs, is stopped (SIGSTOP: everything for it waits), crashes and starts again. What was
- * scheduled by a process that crashed never happens. Its clock has an offset and a rate of its own.
+ * One operating-system process, which can be stopped with SIGSTOP, crash and restart. A crash cancels everything that
+ * the process has scheduled. Its clock has its own offset and rate.
  */
 import type { Clock, Timer, Timers } from '@warren/kernel'
 import type { World } from '../world/world.ts'
@@ -11,7 +11,7 @@ export class SimProcess implements Clock, Timers {
   readonly name: string
   readonly #world: World
   #isAlive = false
-  /** Counts starts; what belongs to an older one is void. */
+  /** Counts the starts. Callbacks of an earlier start are dropped. */
   #life = 0
   #isStopped = false
   #waiting: (() => void)[] = []
@@ -57,7 +57,7 @@ export class SimProcess implements Clock, Timers {
     if (this.#isAlive) this.#isStopped = true
   }
 
-  /** SIGCONT: all that waited happens now. */
+  /** SIGCONT: the delayed inputs and timers run now. */
   resume(): void {
     if (!this.#isStopped) return
     this.#isStopped = false
@@ -66,7 +66,7 @@ export class SimProcess implements Clock, Timers {
     for (const run of waiting) this.#world.schedule(0, run)
   }
 
-  /** Does it now, after the stop, or never, if the process is another one by then. */
+  /** Runs the action now, or after a stop has ended. A crash in between drops it. */
   run(action: () => void): void {
     const life = this.#life
     if (!this.#isAlive) return
@@ -74,7 +74,7 @@ export class SimProcess implements Clock, Timers {
     else action()
   }
 
-  /** In true milliseconds: for what happens outside (disk, network). */
+  /** Takes true milliseconds, for events outside the process such as disk and network. */
   afterTrue(delayMs: number, action: () => void): void {
     const life = this.#life
     this.#world.schedule(delayMs, () => this.#runIn(life, action))

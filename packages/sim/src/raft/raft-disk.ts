@@ -1,6 +1,6 @@
 /**
- * What one server's disk holds of Raft: records written in order, durable after a sync. A crash keeps any prefix of what
- * was not synced; the hard state of a torn write may survive its entries or not. Models `storage`'s RaftLog.
+ * Models storage's RaftLog: records are written in order and are durable after a sync. A crash keeps any prefix of the
+ * unsynced records. The hard state of a torn write may survive with or without its entries.
  */
 import { assert, type DiskDone } from '@warren/kernel'
 import type { Entry, HardState, Snapshot } from '@warren/raft'
@@ -41,12 +41,12 @@ export class RaftDisk {
     return this.#entries
   }
 
-  /** The first entry that is kept, behind those that were dropped. */
+  /** The first entry after the compacted ones. */
   get firstIndex(): number {
     return this.#baseIndex + 1
   }
 
-  /** Of an entry that is kept, or of the last one that the snapshot covers. */
+  /** The term of a stored entry, or of the last entry that the snapshot covers. */
   termAt(index: number): number | undefined {
     if (index > this.#baseIndex) return this.#entries[index - this.#baseIndex - 1]?.term
     return index === this.snapshot?.index ? this.snapshot.term : undefined
@@ -71,7 +71,7 @@ export class RaftDisk {
     this.#enqueue({ changes, done })
   }
 
-  /** The server's own snapshot; entries up to `upTo` go. */
+  /** Stores the server's own snapshot, and drops the entries up to `upTo`. */
   compact(snapshot: Snapshot, done: DiskDone, upTo: number = snapshot.index): void {
     const change = () => {
       if (this.snapshot !== undefined && this.snapshot.index >= snapshot.index) return
@@ -86,7 +86,7 @@ export class RaftDisk {
     this.failsNext = false
   }
 
-  /** Power loss: of what was not synced, some prefix is there. */
+  /** A power loss keeps a random prefix of the unsynced records. */
   crash(): void {
     for (const write of this.#unsynced) {
       const kept = this.#world.random.below(write.changes.length + 1)
@@ -117,7 +117,7 @@ export class RaftDisk {
       assert(write !== undefined, 'a sync without a write')
       if (this.failsNext) {
         this.failsNext = false
-        write.done(new Error('input/output error')) // What it left behind is settled by the crash that follows.
+        write.done(new Error('input/output error')) // The crash that follows decides which records survive.
         return
       }
       this.#unsynced.shift()

@@ -1,6 +1,6 @@
 /**
- * One seeded run of a group of bare RaftNodes: random commands, reads, hand-overs and membership changes under faults
- * (safety is checked at every step), then everything is healed and the group must make progress (liveness).
+ * One seed of a group of bare RaftNodes. Random commands, reads, leadership transfers and membership changes run under
+ * faults, and safety is checked at every step. After healing, the group must make progress.
  */
 import type { Configuration, Entry, Message, RaftLimits } from '@warren/raft'
 import { RaftSafety } from '../checkers/raft-safety.ts'
@@ -10,11 +10,11 @@ import { World } from '../world/world.ts'
 import { RaftServer, type RaftServerHost } from './raft-server.ts'
 
 const FAULTS_MS = 40_000
-const PROGRESS_MS = 30_000 // Fifteen longest elections: beyond it a group is stuck, not slow.
+const PROGRESS_MS = 30_000 // This allows fifteen of the longest election timeouts.
 const SETTLE_MS = 10_000
 const SERVERS_MAX = 12
 
-/** What a run came to; for the summary. */
+/** The totals of a run. */
 export type RaftRunReport = {
   readonly seed: number
   readonly events: number
@@ -35,18 +35,18 @@ export class RaftRun implements RaftServerHost {
   readonly #network: SimNetwork
   readonly #servers = new Map<string, RaftServer>()
   readonly #first: Configuration
-  /** What clients were told is committed: index to term. */
+  /** The term of each index that was confirmed to a client. */
   readonly #confirmed = new Map<number, number>()
-  /** Proposed and undecided, by server and place. */
+  /** The undecided proposals, by server and index. */
   readonly #pending = new Map<string, number>()
   readonly #configurations = new Set<number>()
-  /** In some committed configuration. */
+  /** The servers that were ever in a committed configuration. */
   readonly #everMembers = new Set<string>()
   #committedConfiguration: Configuration
   #commands = 0
   #snapshots = 0
   #isFaulty = true
-  /** No leader lasts: what a term leaves half done is for the next one to deal with (Raft, figure 8). */
+  /** Leaders are deposed quickly, so each must deal with the previous term's partial work (Raft paper, figure 8). */
   readonly #isRestless: boolean
 
   constructor(seed: number, traceEvents?: number) {
@@ -76,7 +76,7 @@ export class RaftRun implements RaftServerHost {
     }
   }
 
-  /** Throws a SimulationError when something does not hold. */
+  /** Throws a SimulationError on a violation. */
   run(): RaftRunReport {
     const faults = new FaultSchedule(this.#world, {
       targets: () => [...this.#servers.values()],
@@ -114,7 +114,8 @@ export class RaftRun implements RaftServerHost {
     const sender = this.#servers.get(message.from)
     if (target === undefined || sender === undefined) return
     if (message.kind === 'installSnapshot' && message.done) this.#snapshots += 1
-    // Who keeps nothing over a restart must not hear its former self's mail: lanes are bound to a connection.
+    // A restarted memory-only server must not get messages for its previous process. Real lanes are bound to a
+    // connection.
     const isBound = target.isMemoryOnly || sender.isMemoryOnly
     const lives = target.process.life + sender.process.life
     this.#network.sendDatagram(message.from, message.to, () => {
@@ -150,7 +151,7 @@ export class RaftRun implements RaftServerHost {
     return server
   }
 
-  /** Clients: commands, reads, now and then a hand-over. */
+  /** Clients send commands and reads, and occasionally transfer leadership. */
   #work(pauseMs: number): void {
     this.#world.schedule(this.#world.between(0, pauseMs * 2), () => {
       const server = this.#anyServer()
@@ -169,7 +170,7 @@ export class RaftRun implements RaftServerHost {
     this.#commands += 1
     const command = new Uint8Array(4 + this.#world.random.below(40))
     new DataView(command.buffer).setUint32(0, this.#commands)
-    // Most clients find the leader; some ask a server that only thinks it leads.
+    // Most clients find the leader, but some ask a stale one.
     const leader = [...this.#servers.values()].filter(({ isLeader }) => isLeader)
     const asked = this.#world.pick(leader) ?? server
     const proposed = asked.call((node) => node.propose(command))
@@ -209,12 +210,12 @@ export class RaftRun implements RaftServerHost {
     }
   }
 
-  /** Who is not in a committed configuration goes, but not at once: a removed server may make trouble for a while. */
+  /** Retires servers outside the committed configuration after a delay, in which they may disrupt the group. */
   #retireStrangers(configuration: Configuration): void {
     const members = [...configuration.voters, ...configuration.learners]
     for (const member of members) this.#everMembers.add(member)
     for (const server of this.#servers.values()) {
-      // Who was never a member may be on its way to become one.
+      // A server that was never a member may be about to join.
       if (members.includes(server.name) || !this.#everMembers.has(server.name)) continue
       this.#world.schedule(this.#world.between(0, 10_000), () => {
         const now = this.#committedConfiguration
@@ -255,7 +256,7 @@ export class RaftRun implements RaftServerHost {
     }
   }
 
-  /** Of the newest committed configuration. */
+  /** The members of the newest committed configuration. */
   #members(): readonly RaftServer[] {
     const { voters, learners } = this.#committedConfiguration
     return [...voters, ...learners].flatMap((name) => this.#servers.get(name) ?? [])

@@ -1,4 +1,4 @@
-/** A bare RaftNode with a disk, a clock and a toy state machine: what a host must do, at its smallest. */
+/** A minimal host for a RaftNode, with a disk, a clock and a toy state machine. */
 import { present, type Result } from '@warren/kernel'
 import { type Configuration, type Entry, type Message, type RaftLimits, RaftNode, type Ready } from '@warren/raft'
 import type { RaftSafety } from '../checkers/raft-safety.ts'
@@ -11,7 +11,7 @@ import { ToyMachine } from './toy-machine.ts'
 const TICK_MS = 100
 const NO_MEMBERS: Configuration = { voters: [], learners: [] }
 
-/** What a server tells the run. */
+/** The events that a server reports to the run. */
 export interface RaftServerHost {
   readonly limits: Partial<RaftLimits>
   send(message: Message): void
@@ -40,7 +40,7 @@ export class RaftServer implements FaultTarget {
   readonly #host: RaftServerHost
   readonly #bootstrap: Configuration
   readonly #snapshotEvery: number
-  /** Floor of each pending read: what was committed anywhere when it was asked. */
+  /** For each pending read, the highest index committed anywhere when it began. */
   readonly #reads = new Map<number, number>()
   #nextRead = 1
   #isPumpDue = false
@@ -102,7 +102,7 @@ export class RaftServer implements FaultTarget {
     this.#duePump()
   }
 
-  /** Left the group for good. */
+  /** The server has left the group permanently. */
   retire(): void {
     this.crash()
     this.#isRetired = true
@@ -128,7 +128,7 @@ export class RaftServer implements FaultTarget {
     })
   }
 
-  /** Calls the node and does afterwards what it wants done. */
+  /** Calls the node and then performs its effects. */
   call<T, E>(action: (node: RaftNode) => Result<T, E>): Result<T, E> | undefined {
     if (!this.process.isAlive || this.process.isStopped) return undefined
     const result = action(this.#node)
@@ -155,7 +155,7 @@ export class RaftServer implements FaultTarget {
     })
   }
 
-  /** Once per turn: several inputs may share one. */
+  /** Effects are performed once per turn, for all inputs of that turn. */
   #duePump(): void {
     if (this.#isPumpDue) return
     this.#isPumpDue = true
@@ -223,7 +223,7 @@ export class RaftServer implements FaultTarget {
     })
   }
 
-  /** What the disk holds is unknown now: stop. The operator starts it again. */
+  /** The disk's contents are unknown now, so the server stops. The operator restarts it. */
   #diskFailed(): void {
     this.crash()
     this.#world.schedule(this.#world.between(100, 3000), () => this.restart())
@@ -245,7 +245,7 @@ export class RaftServer implements FaultTarget {
     }
   }
 
-  /** A read may not miss what was committed, anywhere, before it was asked for. */
+  /** A read must include every entry that was committed anywhere before it began. */
   #served(context: number, index: number): void {
     const floor = this.#reads.get(context)
     if (floor === undefined) return
@@ -269,7 +269,7 @@ export class RaftServer implements FaultTarget {
 
   #supplySnapshot(): void {
     const node = this.#node
-    if (node.appliedIndex !== this.machine.index) return // Asked again soon.
+    if (node.appliedIndex !== this.machine.index) return // Raft asks again soon.
     const snapshot = node.snapshotAt(this.machine.index, this.machine.snapshot())
     if (snapshot !== undefined) node.supplySnapshot(snapshot)
     this.#duePump()

@@ -1,4 +1,7 @@
-/** Questions between nodes under virtual time: late, unanswered by who is cut off, stopped or starting, each with a deadline. */
+/**
+ * Simulates requests between nodes, with delays and deadlines. A node that is cut off, stopped or starting does not
+ * respond.
+ */
 import type { MetadataAccess, RequestDone, RequestHandler } from '@warren/cluster'
 import { fail, type NodeId } from '@warren/kernel'
 import type { MirrorNode } from '../cluster/mirror-node.ts'
@@ -6,7 +9,7 @@ import type { SimNetwork } from '../network/sim-network.ts'
 import type { World } from '../world/world.ts'
 
 type Requests = Pick<MetadataAccess, 'request' | 'handle' | 'reachable'>
-/** Of one life of a node's process. */
+/** The handlers of one start of a node's process. */
 type Handlers = { readonly life: number; readonly byName: Map<string, RequestHandler> }
 
 const TIMEOUT_MS = 5_000
@@ -24,7 +27,7 @@ export class RequestFabric {
     this.#nodes = nodes
   }
 
-  /** As one start of the application has it. */
+  /** The request port of one start of the application. */
   port(node: MirrorNode): Requests {
     const handlers: Handlers = { life: node.process.life, byName: new Map() }
     this.#handlers.set(node.id, handlers)
@@ -36,7 +39,7 @@ export class RequestFabric {
     }
   }
 
-  /** Its application has ended: what was asked of it has no answer. */
+  /** The node's application has ended, so its pending requests get no response. */
   ended(node: NodeId): void {
     this.#handlers.delete(node)
   }

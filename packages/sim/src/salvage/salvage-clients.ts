@@ -1,4 +1,7 @@
-/** Clients of one start of a node: a publisher with confirms, and one who takes messages now and then. They go with the application. */
+/**
+ * The clients of one start of a node: a publisher with confirms and an occasional consumer. They end with the
+ * application.
+ */
 import { type ConfirmParts, type FlowGate, takeContent } from '@warren/broker'
 import { ByteWriter, copyBody, encodeContent } from '@warren/codec'
 import { MessageRef, type NodeId } from '@warren/kernel'
@@ -13,14 +16,14 @@ const PUBLISH_MS_MAX = 25
 const TAKE_MS_MAX = 200
 const CONTENT = new ByteWriter()
 
-/** A node, as its clients know it. */
+/** The part of a node that its clients use. */
 export interface ClientHome {
   readonly id: NodeId
   readonly process: SimProcess
   readonly metadata: Metadata | undefined
-  /** Of the start that runs. */
+  /** The running application. */
   readonly application: unknown
-  /** Its listeners are closed for the time being. */
+  /** Its listeners are temporarily closed. */
   readonly isClosed?: boolean
 }
 

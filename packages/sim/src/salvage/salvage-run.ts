@@ -1,7 +1,7 @@
 /**
- * One seed of partitions that heal: real queue layers and the real salvage over modelled consensus, whose history forks when nodes are
- * cut apart. Both sides serve clients; one wins; the nodes of the other follow it, each in its own time, and publish again what only
- * they hold, under crashes, refusals and alarms. Then all is calm, nothing may be left aside, and the queues are emptied.
+ * One seed of partitions that heal, with real queue layers and salvage over a modelled consensus that forks. Both sides
+ * serve clients, and one wins. The losing nodes follow it one by one and republish the messages that only they hold,
+ * under crashes, refusals and alarms. At the end no salvaged message may be left, and the queues are drained.
  */
 import { KeptStore, keepAside, Salvager } from '@warren/broker'
 import {
@@ -30,11 +30,11 @@ import { WatchedPort } from './watched-port.ts'
 const OLD_FLAGS = ['policies', 'mirrored_queues', 'forced_lineage']
 const VHOST = '/' as VhostName
 const SERVE_MS_MAX = 60_000
-/** Longer than any node takes to apply what was decided. */
+/** Every node applies a committed entry within this time. */
 const APPLIED_MS = 100
-/** After the last fault. */
+/** Clients keep running this long after the last fault. */
 const CLIENTS_STAY_MS = 5_000
-/** The longest pause between two attempts, a few times over. */
+/** A multiple of the longest pause between two attempts to republish. */
 const SALVAGE_MS_MAX = 2_400_000
 
 export interface SalvageRunReport {
@@ -89,7 +89,7 @@ export class SalvageRun {
     world.schedule(CLIENTS_STAY_MS, () => {
       this.#isOver = true
     })
-    await this.#until('nothing is kept aside', SALVAGE_MS_MAX, () => this.#isAllPublished())
+    await this.#until('all salvaged messages are republished', SALVAGE_MS_MAX, () => this.#isAllPublished())
     const salvageMs = world.nowMs - startMs
     this.#isOver = true
     await world.runSettled(world.nowMs + 2_000)
@@ -187,7 +187,7 @@ export class SalvageRun {
     this.#salvagers.set(id, salvager)
   }
 
-  /** The trace has what the node says of salvage. */
+  /** Adds the node's log lines about salvage to the trace. */
   #logOf({ id }: MirrorNode): Log {
     const note = (text: string, fields?: object): void => this.#world.note(text, id, fields)
     return { ...SILENT_LOG, info: note, warn: note, error: note }
@@ -227,7 +227,7 @@ export class SalvageRun {
     })
   }
 
-  /** Cut, both sides go on, heal, and the beginning of salvage under faults. */
+  /** Cuts the cluster, lets both sides continue, heals it, and starts salvage under faults. */
   async #partition(): Promise<void> {
     const world = this.#world
     const ids = [...this.#nodes.keys()]
@@ -272,7 +272,7 @@ export class SalvageRun {
       for (const other of sides) if (other !== side) this.#ledger.deleted(queue.name, other.name)
     }
     excuse()
-    this.#world.schedule(APPLIED_MS, excuse) // Until it has applied the deletion a node takes messages in.
+    this.#world.schedule(APPLIED_MS, excuse) // A node accepts messages until it has applied the deletion.
   }
 
   /** Nodes crash and come back, publishes are refused, alarms block. */
@@ -308,7 +308,7 @@ export class SalvageRun {
   async #calm(): Promise<void> {
     for (const node of this.#nodes.values()) node.start()
     await this.#until('all nodes serve', SERVE_MS_MAX, () => this.#areServing())
-    // One that was deleted, or whose declare went with the side that lost.
+    // The queue was deleted, or its declaration was lost with the losing side.
     const { whole } = this.#sides
     for (const name of this.#names) {
       if (whole.consensus.truth.queue(VHOST, name) === undefined) this.#declare(whole, name)
@@ -344,7 +344,7 @@ export class SalvageRun {
 
   async #until(what: string, ms: number, isDone: () => boolean): Promise<void> {
     if (!(await this.#world.runSettled(this.#world.nowMs + ms, isDone))) {
-      this.#world.fail(`after ${ms} ms not yet: ${what}: ${this.#whatWaits()}`)
+      this.#world.fail(`not within ${ms} ms: ${what}: ${this.#whatWaits()}`)
     }
   }
 

@@ -1,4 +1,6 @@
-/** The sides of a partition as modelled histories: each decides for itself who is up, one of them wins, the others' nodes follow it. */
+/**
+ * Models each side of a partition as a history with its own failure detection. One side wins, and the others follow it.
+ */
 import type { Incarnation, Lineage, NodeId } from '@warren/kernel'
 import type { MirrorNode } from '../cluster/mirror-node.ts'
 import type { ModelledConsensus } from '../cluster/modelled-consensus.ts'
@@ -9,7 +11,7 @@ export interface Side {
   readonly name: SideName
   consensus: ModelledConsensus
   readonly nodes: Set<NodeId>
-  /** It decides things: it has a majority, or has gone on without. */
+  /** The side commits entries, because it has a majority or has continued without one. */
   isGoing: boolean
 }
 
@@ -35,7 +37,7 @@ export class Sides {
     return this.#sides
   }
 
-  /** The only one, when there is no partition. */
+  /** The only side, when there is no partition. */
   get whole(): Side {
     const [side] = this.#sides
     if (side === undefined || this.#sides.length > 1) return this.#world.fail('there is a partition')
@@ -52,7 +54,7 @@ export class Sides {
     return node.isHealthy && side.isGoing && node.consensus === side.consensus
   }
 
-  /** The nodes of `part` hear the others no more. */
+  /** Cuts the nodes of `part` off from the others. */
   part(part: ReadonlySet<NodeId>): readonly Side[] {
     const { consensus, nodes } = this.whole
     const others = new Set([...nodes].filter((node) => !part.has(node)))
@@ -64,8 +66,8 @@ export class Sides {
       nodes: new Set(of),
       isGoing: false,
     }))
-    const [left, right] = this.#sides as [Side, Side] // Of two.
-    // One side may have a majority, and keep the history; the other may not.
+    const [left, right] = this.#sides as [Side, Side] // There are two sides.
+    // At most one side has a majority and keeps the history.
     const staysWith = this.#world.chance(0.6) && others.size >= part.size ? left : undefined
     for (const side of [left, right]) {
       this.#world.schedule(this.#world.between(100, 900), () => {
@@ -76,7 +78,7 @@ export class Sides {
     return this.#sides
   }
 
-  /** Each node of the side that has lost comes over in its own time. Undefined: a side has not gone on yet. */
+  /** Moves the losing nodes to the winner one by one. Returns undefined if a side has not continued yet. */
   reunite(): { readonly winner: Side; readonly losers: readonly NodeId[] } | undefined {
     if (this.#sides.some(({ isGoing }) => !isGoing)) return undefined
     const [left, right] = this.#sides as [Side, Side] // There is a partition.
@@ -94,7 +96,7 @@ export class Sides {
     if (this.#sides.every((side) => side === winner || side.nodes.size === 0)) this.#sides = [winner]
   }
 
-  /** Each side declares down whom it does not hear. */
+  /** Each side declares the nodes down that it cannot reach. */
   detect(): void {
     for (const side of this.#sides) if (side.isGoing) this.#look(side)
     this.#world.schedule(DETECT_LOOK_MS, () => this.detect())
@@ -115,10 +117,10 @@ export class Sides {
     }
   }
 
-  /** Who has most of the log goes on with that; the others of the side follow, as who finds a later history does. */
+  /** The node with the longest log continues with it, and the other nodes of the side follow that history. */
   #goAlone(side: Side, length: number): void {
     const nodes = [...side.nodes].map((id) => this.#nodes.get(id)).filter((node) => node !== undefined)
-    // One that was down when it was to leave another history has yet the log of that one.
+    // A node that was down when it should have left another history still has that history's log.
     const able = nodes.filter(({ consensus }) => consensus === side.consensus)
     const applied = Math.max(...able.map(({ appliedIndex }) => appliedIndex))
     const first = able.find(({ appliedIndex }) => appliedIndex === applied)
@@ -143,7 +145,7 @@ export class Sides {
     })
   }
 
-  /** One that starts, and waits for a history that nobody follows any more, starts anew. */
+  /** A starting node that waits for an abandoned history restarts. */
   #follow(node: MirrorNode, side: Side): void {
     const isStarting = node.process.isAlive && node.application === undefined
     if (isStarting) node.crash()

@@ -21,7 +21,7 @@ export async function takeAll(queue: LocalQueue, world: World): Promise<readonly
       given.push({ id: idOf(copyBody(source, contentStart, contentEnd)), epoch: Math.floor(index / EPOCH_INDEXES) })
     })
   }
-  // What is only on disk comes later.
+  // Paged-out messages arrive later.
   if (answers < total) await world.runSettled(world.nowMs + READ_MS_MAX, () => answers === total)
   return given
 }

@@ -1,4 +1,6 @@
-/** Salvage's way to the queues of a node, which tells the ledger what they refuse: that is sent again, behind what they took meanwhile. */
+/**
+ * Wraps salvage's port to the queues, and reports refused messages to the ledger, because they are resent out of order.
+ */
 import { type ConfirmParts, DirectorySalvagePort, type FlowGate } from '@warren/broker'
 import { copyBody } from '@warren/codec'
 import type { MessageRef } from '@warren/kernel'

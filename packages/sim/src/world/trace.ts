@@ -1,6 +1,6 @@
-/** The last events of a run, kept as values and put into words only when someone reads them. */
+/** The last events of a run. They are formatted only when they are read. */
 
-/** What a failure prints: enough to see an election and what led to it. */
+/** This many events are enough to show an election and its cause. */
 export const TRACE_EVENTS = 200
 
 type Traced = { readonly atMs: number; readonly what: string; readonly details: readonly unknown[] }

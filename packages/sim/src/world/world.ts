@@ -1,9 +1,9 @@
-/** Virtual time, one source of randomness and the record of what happened. Nothing in a run has another clock or dice. */
+/** The virtual time, random source and trace of a run. A run has no other clock or source of randomness. */
 import { assert, SeededRandom } from '@warren/kernel'
 import { EventHeap } from './event-heap.ts'
 import { TRACE_EVENTS, Trace } from './trace.ts'
 
-/** What must hold did not; the message has the seed and the last events. */
+/** A violated property. The message has the seed and the last events. */
 export class SimulationError extends Error {
   override readonly name = 'SimulationError'
   readonly seed: number
@@ -32,7 +32,7 @@ export class World {
     this.seed = seed
     this.#trace = new Trace(traceEvents)
     this.random = new SeededRandom(seed)
-    // Neighbouring seeds of this generator begin alike.
+    // Neighbouring seeds of this generator start with similar values.
     for (let i = 0; i < 8; i += 1) this.random.next()
   }
 
@@ -57,14 +57,14 @@ export class World {
     this.#trace.add(this.#nowMs, what, details)
   }
 
-  /** Runs events until virtual `untilMs`, or until `isDone` (asked after each event) says so. Whether it did. */
+  /** Runs events until `untilMs` or until `isDone` holds after an event. Returns true in the second case. */
   run(untilMs: number, isDone: () => boolean = () => false): boolean {
     while (this.#step(untilMs)) if (isDone()) return true
     this.#nowMs = Math.max(this.#nowMs, untilMs)
     return false
   }
 
-  /** The same for code that waits on promises: all that can settle have settled before the next event. */
+  /** Like `run`, but lets promises settle after each event. */
   async runSettled(untilMs: number, isDone: () => boolean = () => false): Promise<boolean> {
     while (this.#step(untilMs)) {
       await settled()
@@ -75,7 +75,7 @@ export class World {
     return false
   }
 
-  /** Ends a `runSettled` from within a promise, where nobody would catch an error. */
+  /** Ends `runSettled` from within a promise, where a thrown error would not be caught. */
   abort(cause: unknown): void {
     this.#aborted ??= { cause }
   }

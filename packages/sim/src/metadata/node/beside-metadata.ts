@@ -1,9 +1,9 @@
-/** What a node has beside the metadata: the queues. Opened, closed and left in the order in which the server does it. */
+/** The parts of a node beside the metadata, such as its queues. They are opened and closed in the server's order. */
 import type { MetadataService } from '@warren/cluster'
 import type { Incarnation, Lineage, NodeId } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 
-/** A history that the node leaves, as it was at its end there. */
+/** The final state of a history that the node leaves. */
 export interface HistoryLeft {
   readonly self: NodeId
   readonly lineage: Lineage
@@ -14,15 +14,15 @@ export interface HistoryLeft {
 export interface BesideMetadata {
   /** The metadata has caught up, the node is yet to be announced. */
   open(service: MetadataService, opened: () => void): void
-  /** Clients may come. */
+  /** Starts to accept clients. */
   serve(): void
-  /** In good order: nothing of it happens any more when `done` is called. */
+  /** Closes gracefully. Nothing runs any more when `done` is called. */
   close(done: () => void): void
-  /** After `close`: it follows another history from the next start on. */
+  /** Called after `close` if the node will follow another history from its next start. */
   leave(history: HistoryLeft, done: () => void): void
-  /** The process has ended, in good order or not. */
+  /** The process has ended, gracefully or not. */
   ended(): void
-  /** It begins anew, as another member, with nothing. */
+  /** The node starts again as a new member, without data. */
   wipe(): void
 }
 

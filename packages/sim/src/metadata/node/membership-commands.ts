@@ -1,6 +1,6 @@
 /**
- * join_cluster, reset and change_cluster_node_type, at a node whose application is stopped, in the steps of the server's NodeRuntime. A crash may
- * come between any two.
+ * Models the server's steps for join_cluster, reset and change_cluster_node_type on a node whose application is
+ * stopped. A crash may come between any two steps.
  */
 import { joinCluster, type LocalMember, leaveCluster, type Peer } from '@warren/cluster'
 import type { MemberRole } from '@warren/model'
@@ -11,21 +11,21 @@ import type { Identity, IdentityFile } from './node-identity.ts'
 
 const AGAIN_MS = 500
 
-/** The node, as far as these commands see it. */
+/** The part of a node that these commands use. */
 export interface CommandedNode {
   readonly world: World
   readonly process: SimProcess
   readonly identity: IdentityFile
-  /** The process without its application, which nobody may start before `idle`. */
+  /** Runs the process without its application, which must not be started before `idle`. */
   standBy(): SimControlLanes
   idle(): void
   self(as?: Identity): LocalMember
-  /** Never used before. */
+  /** Returns a new identity. */
   successor(role: MemberRole): Identity
-  /** Out of the cluster. */
+  /** The node has left the cluster. */
   left(): void
   joined(identity: Identity): void
-  /** With nothing of what it has. `isMember`: of the cluster. */
+  /** Wipes the node's data and gives it this identity. */
   becomes(identity: Identity, isMember: boolean, done: () => void): void
   stays(): void
 }
@@ -38,12 +38,12 @@ export class MembershipCommands {
     this.#node = node
   }
 
-  /** It has asked to leave, and may have been taken out without learning it. */
+  /** It has asked to leave, and may have been removed without learning of it. */
   get hasUnansweredLeave(): boolean {
     return this.#hasUnansweredLeave
   }
 
-  /** Asks one seed after another to be taken in, then starts. */
+  /** Asks one seed after another to join, and then starts. */
   join(seeds: () => readonly { readonly peer: Peer }[]): void {
     const { world, process, identity, self } = this.#node
     process.start()
@@ -65,7 +65,7 @@ export class MembershipCommands {
     })
   }
 
-  /** Another member is asked to take this one out. */
+  /** Asks another member to remove this one. */
   leave(left: () => void): void {
     const { world, process, identity } = this.#node
     const lanes = this.#node.standBy()
@@ -79,7 +79,10 @@ export class MembershipCommands {
     })
   }
 
-  /** Out, and in again as a new member by way of the first contact that takes it. `changed`: whether one did, or it is what it was. */
+  /**
+   * Leaves, and rejoins as a new member through the first contact that accepts. `changed` reports whether it is a
+   * member.
+   */
   changeRole(role: MemberRole, changed: (isMember: boolean) => void): void {
     const { world, process, identity, self } = this.#node
     const { id: formerId, contacts } = identity.now

@@ -1,4 +1,4 @@
-/** What a node keeps of itself beside the Raft log, as the server does (`node.json`): replaced whole, durable after a moment. */
+/** Models the server's `node.json`, which is replaced atomically and becomes durable after a delay. */
 import type { LocalMember, Peer, Superseded } from '@warren/cluster'
 import type { Incarnation, Lineage, NodeId, NodeName } from '@warren/kernel'
 import type { MemberRole } from '@warren/model'
@@ -15,9 +15,9 @@ export interface Identity {
   readonly lineage: Lineage | undefined
   /** The Raft state belongs to a history that was left. */
   readonly mustForgetRaft: boolean
-  /** What else is on the disk belongs to who this node was before. */
+  /** The other data on the disk belongs to the node's former identity. */
   readonly mustWipe: boolean
-  /** What was defined in a history that it has left, until the one that it follows has it: a file of its own on a real node. */
+  /** The definitions of a losing history, until the winning one has them. A real node keeps them in a separate file. */
   readonly lostDefinitions: Uint8Array | undefined
 }
 
@@ -27,7 +27,7 @@ export function newIdentity(node: string, name: NodeName, role: MemberRole, seri
   return { id, name, role, incarnation: 0, ...blank }
 }
 
-/** What else the node has on its disk. */
+/** The node's other data on disk. */
 export interface NodeData {
   wipe(): void
   forgetRaft(): void
@@ -38,7 +38,7 @@ type Write = { readonly identity: Identity; readonly done: () => void }
 const WRITE_MS_MAX = 5
 
 export class IdentityFile {
-  /** In memory: ahead of the disk at times. */
+  /** The identity in memory, which may be ahead of the disk. */
   now: Identity
   readonly #world: World
   readonly #process: SimProcess
@@ -58,7 +58,7 @@ export class IdentityFile {
     return { id, name, host: this.#process.name, clusterPort: 25_672 }
   }
 
-  /** `as` whom it shows itself to the cluster, with these feature flags. */
+  /** The member that the node presents to the cluster, under the identity `as` and with these feature flags. */
   member(featureFlags: readonly string[], { id, role, incarnation } = this.now): LocalMember {
     const boot = { role, incarnation: incarnation as Incarnation, amqpPort: 5672, version: '1' }
     return { ...this.peer, id, ...boot, featureFlags }
@@ -70,7 +70,7 @@ export class IdentityFile {
     if (this.#writes.length === 1) this.#write()
   }
 
-  /** Blank data under a new identity. A crash in between leaves the new one, and word of what has still to go. */
+  /** Wipes the data under a new identity. After a crash in between, the new identity records the pending wipe. */
   become(identity: Identity, data: NodeData, done: () => void): void {
     this.keep({ ...identity, mustWipe: true }, () => {
       data.wipe()
@@ -78,13 +78,13 @@ export class IdentityFile {
     })
   }
 
-  /** A member of the history that has won, from the next start on. */
+  /** Makes the node a member of the winning history from its next start. */
   follow({ lineage, members }: Superseded, lostDefinitions: Uint8Array, done: () => void): void {
     const contacts = members.filter(({ id }) => id !== this.now.id)
     this.keep({ contacts, lineage, lostDefinitions, mustForgetRaft: true }, done)
   }
 
-  /** One more start. What may not be used any more goes first: a crash may have come between. */
+  /** Counts a start. A pending wipe is completed first, because a crash may have interrupted it. */
   boot(data: NodeData, done: () => void): void {
     const { mustWipe, mustForgetRaft, incarnation } = this.now
     if (mustWipe) data.wipe()
@@ -93,14 +93,14 @@ export class IdentityFile {
     else this.keep({ incarnation: incarnation + 1 }, done)
   }
 
-  /** At once, and for good: what an operator does to a node that is down, or it to itself before it starts. */
+  /** Replaces the identity durably and at once. This models changes while the node is down. */
   replace(identity: Identity): void {
     this.now = identity
     this.#stored = identity
     this.#writes = []
   }
 
-  /** Of the writes that were not done, the first few may be. */
+  /** A prefix of the pending writes may survive. */
   crash(): void {
     const survives = this.#writes[this.#world.random.below(this.#writes.length + 1) - 1]
     this.replace(survives?.identity ?? this.#stored)

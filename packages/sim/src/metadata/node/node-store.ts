@@ -1,4 +1,4 @@
-/** What a simulated node keeps Raft's state in: a model of a disk, or the real RaftLog on a simulated one. */
+/** The Raft store of a simulated node: a model of a disk, or the real RaftLog on a simulated disk. */
 import type { RaftEntry, RaftRecovery, RaftStore } from '@warren/cluster'
 import { DiskFullError } from '@warren/kernel'
 import { CorruptLogError, RaftLog } from '@warren/storage'
@@ -14,13 +14,13 @@ const FULL_MS_MAX = 5_000
 
 type Opened = (store: RaftStore, recovery: RaftRecovery) => void
 type Persisted = Parameters<RaftStore['persist']>[0]
-/** Sees entries on their way to the disk. `termBefore`: of the entry in front of them, if that is known. */
+/** Observes entries that are being written. `termBefore` is the term of the preceding entry, if known. */
 export type OnAppend = (entries: readonly RaftEntry[], termBefore: number | undefined) => void
 
 export interface NodeStore {
-  /** What is on the disk for certain. */
+  /** The state that is certainly on disk. */
   readonly durable: DurableLog
-  /** Reads what is there; `failed` when the disk does not let it. */
+  /** Reads the stored state, and calls `failed` on a disk error. */
   open(opened: Opened, failed: (error: Error) => void): void
   crash(): void
   wipe(): void
@@ -132,7 +132,7 @@ export class RealStore implements NodeStore {
     this.#disk.extraDelayMs = syncMsMax / 2
   }
 
-  /** Or the disk is full for a while, which nobody may notice but by what takes long. */
+  /** Alternatively fills the disk for a while, which must only cause delays. */
   failSync(): void {
     this.#isFull = this.#world.chance(0.5)
     this.#failsNext = !this.#isFull
@@ -159,7 +159,7 @@ export class RealStore implements NodeStore {
     return disk
   }
 
-  /** The log, with a note of what it has called durable. Its callbacks are called within promises. */
+  /** Wraps the log to record the state that it reports as durable. Its callbacks run within promises. */
   #tracked(log: RaftLog): RaftStore {
     const { durable } = this
     return {
@@ -185,7 +185,7 @@ export class RealStore implements NodeStore {
   }
 }
 
-/** What a log was told to keep, and has said that it keeps. */
+/** The state that a log has reported as durable. */
 class NotedLog implements DurableLog {
   hardState: DurableLog['hardState'] = { term: 0, votedFor: undefined, commitIndex: 0 }
   firstIndex = 1

@@ -1,20 +1,20 @@
-/** The content of a message, wherever it is just now: a check cannot wait for the disk. */
+/** Reads a message synchronously from memory or disk, because a check cannot wait. */
 import { contentStartOf, type Position } from '@warren/kernel'
 import type { MessageLog } from '@warren/storage'
 import type { SimDisk } from '../../disk/sim-disk.ts'
 import { copyOf } from './message-copy.ts'
 
-/** As storage's entry.ts has it: length, checksum, kind, flags, and a count of targets, which follow. */
+/** The layout of storage's entry.ts: length, checksum, kind, flags, the number of targets, and the targets. */
 const ENTRY_COUNT = 10
 const ENTRY_PREFIX_BYTES = 12
 const TARGET_BYTES = 20
 
-/** Of a message that is only on disk. */
+/** The entry of a message that is only on disk. */
 export interface DiskEntry {
   readonly file: string
   readonly offset: number
   readonly bytes: number
-  /** Where its head begins, behind `offset`. */
+  /** The position of its head, relative to `offset`. */
   readonly record: number
 }
 
@@ -39,7 +39,7 @@ export function copyAt(messageLog: MessageLog, disk: SimDisk, position: Position
   return copyOf(entry, contentStartOf(entry, place.record), entry.length)
 }
 
-/** Whether it is not as it was written. */
+/** Whether the message is corrupt on disk. */
 export function isRottenAt(messageLog: MessageLog, disk: SimDisk, position: Position): boolean {
   const place = entryAt(messageLog, disk, position)
   return place !== undefined && disk.isRotten(place.file, place.offset, place.bytes)

@@ -1,6 +1,6 @@
 /**
- * At the end every queue is emptied at its leader, and compared with what clients were told. What was held for its dead letter follows
- * when there is room where that goes, until nothing is left anywhere.
+ * Empties every queue at its leader at the end of a run, and compares the contents with the ledger. Messages that wait
+ * to be dead-lettered follow once their target has capacity, until all queues are empty.
  */
 import type { LocalQueue } from '@warren/broker'
 import type { LogIndex, NodeId } from '@warren/kernel'
@@ -12,9 +12,9 @@ import type { Losses } from './losses.ts'
 import { copyOf, isLetter } from './message-copy.ts'
 import type { QueueLedger } from './queue-ledger.ts'
 
-/** What a mirror took to learn when its leader's clock was read is added to a time to live; so are jumps. */
+/** A TTL may be exceeded by a mirror's delay in learning the leader's time, and by clock jumps. */
 const LATE_MS = 5_000
-/** What is gone is told to mirrors some milliseconds later. */
+/** Mirrors learn of removed messages within this time. */
 const TOLD_MS = 100
 
 export interface DrainOptions {
@@ -22,9 +22,9 @@ export interface DrainOptions {
   readonly ledger: Ledger
   readonly losses: Losses
   readonly nodes: ReadonlyMap<NodeId, MirrorNode>
-  /** By how much clocks have jumped. */
+  /** The sum of all clock jumps. */
   readonly jumpedMs: () => number
-  /** A leader may find that a mirror has what it lacks, and hand over to it. */
+  /** A leader may hand over to a mirror that has an intact copy of a corrupt message. */
   readonly isRotting: boolean
 }
 
@@ -35,7 +35,7 @@ export class Drain {
     this.#options = options
   }
 
-  /** Everybody in step has what the leader has, and no more; and nothing has stayed past its time. */
+  /** Checks that every in-sync mirror has exactly the leader's messages, and that no message has outlived its TTL. */
   checkRest(): void {
     for (const [queue, leader] of this.#queues()) {
       this.#checkMirrors(queue, leader)
@@ -43,12 +43,12 @@ export class Drain {
     }
   }
 
-  /** Takes a share of what is ready. Returns how many messages are left, those included that wait for their letters. */
+  /** Takes some ready messages. Returns how many are left, including those that wait to be dead-lettered. */
   take(share: number): number {
     let left = 0
     for (const [queue, leader] of this.#queues()) {
       if (this.#options.isRotting && leader.application?.directory.localQueue(queue.uid) === undefined) {
-        left += 1 // It is handed over just now.
+        left += 1 // Leadership is being transferred.
         continue
       }
       const local = this.#local(queue, leader)
@@ -58,7 +58,7 @@ export class Drain {
     return left
   }
 
-  /** Nothing takes them out. */
+  /** Fails the run for messages that cannot be drained. */
   failForLeft(): never {
     const left: string[] = []
     for (const [queue, leader] of this.#queues()) {
@@ -71,7 +71,7 @@ export class Drain {
     return this.#options.world.fail(`queues are never empty: ${left.slice(0, 20).join(', ')}`)
   }
 
-  /** After all has been taken. */
+  /** Call this after all queues are empty. */
   checkOwed(): void {
     const { world, ledger, losses } = this.#options
     for (const [queue, leader] of this.#queues()) losses.checkKept(queue, this.#local(queue, leader))
@@ -137,12 +137,12 @@ export class Drain {
     for (let left = Math.ceil(local.readyCount * share); left > 0 && local.readyCount > 0; left -= 1) {
       local.get(true, (result) => {
         if (!result.ok) {
-          // Nobody has used it for long enough, and whether it goes is decided now: the next round finds out.
+          // The queue has been unused for long enough to expire. The next round sees whether it did.
           const isMoving = this.#options.isRotting && result.error.kind === 'ownerDown'
           if (result.error.kind !== 'unavailable' && !isMoving) world.fail(`queue ${queue.name}: ${result.error.kind}`)
           return
         }
-        if (result.value === undefined) return // The rest has expired.
+        if (result.value === undefined) return // The remaining messages have expired.
         const { index, source, contentStart, contentEnd } = result.value
         const copy = copyOf(source, contentStart, contentEnd)
         const entry = ledger.seen(queue.uid, index, copy)
@@ -150,9 +150,10 @@ export class Drain {
         const end = ends.find((each) => each !== undefined)
         if (end !== undefined) world.fail(`${copy} is in queue ${queue.name} again, ${end.ending} at ${end.atMs} ms`)
         const level = levelOf(local, entry)
-        // Somebody had waited for it behind a damaged one, and has given it back.
+        // A client had waited for the message behind a corrupt one, and has requeued it.
         const isBack = this.#options.isRotting && index <= last
-        const isLate = isBack || index > newest // It came while others were on their way from the disk, and may go before them.
+        // The message arrived while others were being read from disk, and may precede them.
+        const isLate = isBack || index > newest
         if (!isLate && (level > lastLevel || (level === lastLevel && index <= last))) {
           world.fail(`queue ${queue.name} gives ${index} of priority ${level} after ${last} of ${lastLevel}`)
         }
@@ -169,7 +170,7 @@ export class Drain {
   }
 }
 
-/** Of each publisher, in the order in which it published; and of each priority apart. */
+/** Checks that each publisher's messages keep their order within each priority. */
 class PublishOrder {
   readonly #world: World
   readonly #queue: QueueLedger

@@ -1,14 +1,14 @@
 /**
- * How messages end: each at one end, for a reason that it has. Looked at when a leader lets one go.
+ * Checks each message that a leader removes: it must end once, and for a reason that applies.
  *
- * - acknowledged, rejected: a client has done it. Purged: one purges.
- * - expired: its time is over, by clocks that differ by no more than they have jumped, and by `HANDOVER_MS` for each leader that it had.
- * - damaged: see losses.ts.
- * - dropped: the queue has more than its limit. A delivery limit is looked at only in so far as there is one.
- * - Whatever its dead letter tells of, the letter is by then in each queue that it goes to, and owed there: but where it would go round for
- *   ever, and where there can be no room for it. Where a queue keeps what it drops, that is such a letter, in the queue that is made for it.
- * - What a leader has let go does not end again, unless that leader failed soon after. One that was acknowledged or purged has no letter, but of
- *   another leader.
+ * - Acknowledged, rejected or purged: a client did that.
+ * - Expired: its TTL has passed, allowing for clock jumps and for `HANDOVER_MS` with each leader.
+ * - Damaged: see losses.ts.
+ * - Dropped: the queue exceeds its limit. For a delivery limit, only its existence is checked.
+ * - Dead-lettered: the dead-lettered message is already in each target queue and is owed there, unless it would cycle
+ *   forever or can never fit. A queue that retains dropped messages dead-letters them to its companion queue.
+ * - A removed message does not end again unless its leader failed soon afterwards. An acknowledged or purged message is
+ *   dead-lettered only by another leader.
  */
 import type { PumpedQueue } from '@warren/broker'
 import type { ExchangeName, LogIndex, Position, QueueUid } from '@warren/kernel'
@@ -23,11 +23,11 @@ import { goesRound, letterOf } from './message-copy.ts'
 import type { MirrorChecker } from './mirror-checker.ts'
 import type { Entry, QueueLedger } from './queue-ledger.ts'
 
-/** Clocks that differ by less count as equal (`Replica`); and what is rounded. */
+/** `Replica` treats clocks that differ by less as equal. One more millisecond allows for rounding. */
 const HANDOVER_MS = 21
-/** By then each node knows of a policy, or that a queue has been deleted: whoever leads writes letters by that. */
+/** Within this time every node has applied a policy or a queue deletion, so any leader dead-letters accordingly. */
 const KNOWN_MS = 8_000
-/** Where there is no queue, the metadata is asked before that is believed; what it says then holds for a moment. */
+/** A node confirms with the metadata that a queue does not exist. That result stays valid for this long. */
 const DECLARED_MS = 10
 
 export class Endings {
@@ -36,7 +36,7 @@ export class Endings {
   readonly #checker: MirrorChecker
   readonly #losses: Losses
   readonly #truth: () => Metadata
-  /** By how much clocks have jumped, all together. */
+  /** The sum of all clock jumps. */
   readonly #jumpedMs: () => number
   readonly counts: Record<Ending, number> = {
     acknowledged: 0,
@@ -90,7 +90,7 @@ export class Endings {
     entry.mayBeGone = true
     queue.owed.delete(copy)
     const life = `${node.id}#${node.incarnation}`
-    // What a node does while it stops, its log may lack.
+    // The log of a stopping node may lack its last operations.
     if (isLeading && node.application !== undefined)
       queue.ends.set(index, { epoch: local.epoch, life, atMs: this.#world.nowMs, ending })
     if (isDead(ending) && (local.record.settings.deadLetterExchange !== undefined || isRetaining(local.record))) {
@@ -98,7 +98,7 @@ export class Endings {
     }
   }
 
-  /** Its leader has deleted it, as nobody had used it for so long. */
+  /** The leader has deleted the queue because it was unused. */
   queueExpired(uid: QueueUid): void {
     const { name, usedMs, record } = this.#ledger.queue(uid)
     const expiresMs = record.settings.expiresMs ?? Number.POSITIVE_INFINITY
@@ -114,8 +114,8 @@ export class Endings {
         `queue ${queue.name}: ${copy} has ended ${before.ending} at ${before.atMs} ms, and now ${ending}`,
       )
     }
-    if (holders > 1 || indexes.length > 1) return // The letter may tell of another end.
-    if (ending === 'damaged') return // Found while its letter was under way: better told twice than never.
+    if (holders > 1 || indexes.length > 1) return // The dead-lettered message may stem from another ending.
+    if (ending === 'damaged') return // Corruption found during dead-lettering may be reported twice.
     for (const letter of letters) {
       const isTold = isDead(ending) && letter === letterOf(copy, { queue: queue.name, ending })
       if (!isTold) this.#world.fail(`queue ${queue.name}: ${copy} has ended ${ending}, and as ${letter}`)
@@ -141,7 +141,7 @@ export class Endings {
         case 'deleted':
           return true
         case 'damaged':
-          return true // Looked at already.
+          return true // This was checked before.
         default:
           return ending satisfies never
       }
@@ -153,7 +153,7 @@ export class Endings {
     )
   }
 
-  /** What is told of has been let go: so each queue that the letter goes to has it, and it is safe there. */
+  /** The original was removed, so the dead-lettered message must be safe in each target queue. */
   #checkLetters(node: MirrorNode, queue: QueueLedger, record: QueueRecord, entry: Entry, ending: DeadEnding): void {
     const { vhost, name, settings } = record
     const letter = letterOf(entry.copy, { queue: name, ending })
@@ -165,7 +165,7 @@ export class Endings {
     for (const { uid } of targets) {
       const target = this.#ledger.queue(uid)
       if (target.isDeleted || goesRound(letter, target.name)) continue
-      const isStopping = node.application === undefined // Nobody has looked at what its queues have taken since.
+      const isStopping = node.application === undefined // The queues of this node have not been scanned since.
       if (target.entries.has(letter) || (isStopping && target.record.leader === node.id)) {
         this.#ledger.confirm(uid, letter)
         if (!isStopping) this.#checker.checkMessage(uid, letter)
@@ -175,11 +175,11 @@ export class Endings {
     }
   }
 
-  /** Nobody can have known of another way for the letter since there was something to tell. */
+  /** Whether the dead-letter route has been the same on all nodes for as long as the message has existed. */
   #hasAlwaysGone(queue: QueueLedger, target: QueueLedger, { takenMs, bytes }: Entry): boolean {
     if (bytes > target.letterBytesMax) return false
     const { queues } = this.#ledger
-    // A letter may go to the queue that had the name before, as far as its writer knows, and with it.
+    // The writer may still route to a deleted queue of the same name, with which the message is then dropped.
     const isAnew = [...queues.values()].some((other) => other !== target && other.name === target.name)
     const declaredMs = target.declaredMs + (isAnew ? KNOWN_MS : DECLARED_MS)
     return queue.lettersSinceMs + KNOWN_MS < takenMs && declaredMs < takenMs
@@ -190,7 +190,9 @@ function isDead(ending: Ending): ending is DeadEnding {
   return ending !== 'acknowledged' && ending !== 'purged' && ending !== 'deleted' && ending !== 'damaged'
 }
 
-/** Exactly, where the message goes at once: it has left the queue already. Bytes are not counted, nor what may have waited for a letter. */
+/**
+ * This is exact if the message is removed at once. It ignores byte limits and messages that wait to be dead-lettered.
+ */
 function isOverfull(queue: QueueLedger, { record, machine }: PumpedQueue): boolean {
   const { messagesMax, messageBytesMax, deadLetterExchange, overflow } = record.settings
   const hasLetters =

@@ -1,10 +1,13 @@
-/** A group is never at two consumers at once: of those on the leader's own node, whose deliveries and settlements it knows as they happen. */
+/**
+ * Checks that a message group is never at two consumers at once. Only consumers on the leader's node count, because the
+ * leader sees their settlements without delay.
+ */
 import type { QueueHandle } from '@warren/broker'
 import { fieldToPlain, readContentHeaders, tableLookup } from '@warren/codec'
 import type { LogIndex } from '@warren/kernel'
 import type { World } from '../../world/world.ts'
 
-/** The header that some queues go by. */
+/** The header by which some queues group messages. */
 export const GROUP_HEADER = 'group'
 
 interface Held {
@@ -14,14 +17,14 @@ interface Held {
 
 export class Groups {
   readonly #world: World
-  /** Of each leadership; by index. */
+  /** The unacked messages of each leadership, by index. */
   readonly #held = new WeakMap<QueueHandle, Map<LogIndex, Held>>()
 
   constructor(world: World) {
     this.#world = world
   }
 
-  /** `holder` is given the message, and has it until `settling`. */
+  /** Records a delivery to `holder`, which has the message until `settling`. */
   given(queue: QueueHandle, index: LogIndex, group: string, holder: string): void {
     if (queue.kind !== 'local' || group === '') return
     const held = this.#held.get(queue) ?? new Map<LogIndex, Held>()
@@ -40,7 +43,7 @@ export class Groups {
   }
 }
 
-/** Empty for a message of none. */
+/** Returns an empty text for a message without a group. */
 export function groupIn(source: Buffer, start: number): string {
   const headers = readContentHeaders(source, start)
   const value = headers.ok ? tableLookup(headers.value, GROUP_HEADER) : undefined

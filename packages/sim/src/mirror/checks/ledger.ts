@@ -1,8 +1,9 @@
 /**
- * What clients did and were told, and what must therefore be in the queues.
+ * Records the clients' operations and confirms, and derives which messages the queues must hold.
  *
- * A copy that was confirmed is *owed* from then on, until a leader lets it go for a reason that it has (endings.ts), or until it is excused:
- * it was transient, and everybody in step who had it in memory was down at once. A dead letter is confirmed when what it tells of is let go.
+ * A confirmed copy is *owed* until a leader removes it for a valid reason (endings.ts), or until it is excused. A
+ * transient copy is excused if all in-sync replicas that had it in memory were down at once. A dead-lettered message
+ * counts as confirmed once its original is removed.
  */
 import type { NodeId, QueueUid } from '@warren/kernel'
 import { faithfulReplicas, type QueueRecord } from '@warren/model'
@@ -10,11 +11,11 @@ import type { World } from '../../world/world.ts'
 import { deathOf, isLetter } from './message-copy.ts'
 import { type Entry, type MessageFacts, QueueLedger } from './queue-ledger.ts'
 
-/** Until then a leader that fails may take with it what it knew of messages that it has let go. */
+/** A leader that fails within this time may lose its record of removing a message. */
 const ENDED_MS = 7_000
 
 export interface CommittedBy {
-  /** A member was taken out: nobody of the set may be left. */
+  /** A member was removed, so the sync set may have no member left. */
   readonly isForced: boolean
   readonly joined: NodeId | undefined
 }
@@ -26,11 +27,11 @@ export class Ledger {
   failed = 0
   delivered = 0
   excused = 0
-  /** Messages are published again: one that nobody had confirmed may come as new once more. */
+  /** Messages are published repeatedly, so an unconfirmed one may be delivered as new again. */
   isRepeating = false
   readonly #world: World
   readonly #leaders = new Map<string, NodeId>()
-  /** The incarnation of a node that runs now and is the one recorded; undefined for others. */
+  /** The incarnation of a node that runs as the recorded incarnation. Undefined for other nodes. */
   readonly #memoryOf: (node: NodeId) => number | undefined
 
   constructor(world: World, memoryOf: (node: NodeId) => number | undefined) {
@@ -44,7 +45,7 @@ export class Ledger {
     return queue
   }
 
-  /** The truth about a queue has changed: one leader an epoch, which was in step (or is `joined` just now), and who is in step. */
+  /** Records a committed change of a queue. Each epoch has one leader, which was in sync or has just `joined`. */
   committed(record: QueueRecord, { isForced, joined }: CommittedBy): void {
     const key = `${record.uid} ${record.epoch}`
     const leader = this.#leaders.get(key)
@@ -56,7 +57,7 @@ export class Ledger {
     const queue = known ?? new QueueLedger(record, this.#world.nowMs)
     const before = known === undefined ? [] : queue.record.syncSet
     if (before.length > 0 && !faithfulReplicas(queue.record).includes(record.leader) && record.leader !== joined) {
-      if (!isForced) this.#world.fail(`${record.leader} leads queue ${record.name}, and was not in step`)
+      if (!isForced) this.#world.fail(`${record.leader} leads queue ${record.name}, and was not in sync`)
       this.#forfeit(queue)
     }
     if (queue.record.epoch !== record.epoch) this.#forgetEnded(queue)
@@ -74,7 +75,7 @@ export class Ledger {
     queue.owed.clear()
   }
 
-  /** The node's memory is gone. */
+  /** The node has lost its memory. */
   forgot(node: NodeId): void {
     for (const queue of this.queues.values()) {
       if (queue.record.leader === node) this.#forgetEnded(queue)
@@ -84,29 +85,30 @@ export class Ledger {
     this.laneBroke(node)
   }
 
-  /** Who publishes to queues that lead there may have no answer, and publish anew. */
+  /** Publishes to queues led by that node may stay unanswered and be resent. */
   laneBroke(node: NodeId): void {
     for (const queue of this.queues.values()) if (queue.record.leader === node) queue.disturbances += 1
   }
 
-  /** Nodes have come or gone: whoever leads alone is intact again. */
+  /** After a membership change, a leader without mirrors counts as intact again. */
   recovered(): void {
     for (const queue of this.queues.values()) if (queue.intact.size === 0) this.#join(queue, queue.record.leader)
   }
 
   published(uid: QueueUid, copy: string, facts: MessageFacts): void {
     const queue = this.queue(uid)
-    if (!queue.entries.has(copy)) this.#add(queue, copy, facts, this.#world.nowMs) // Else it is published again.
+    // Otherwise this is a repeated publish.
+    if (!queue.entries.has(copy)) this.#add(queue, copy, facts, this.#world.nowMs)
   }
 
-  /** What was published to the queue under that name, or is a dead letter of something that was in another one. */
+  /** Finds a copy that was published to the queue, or dead-lettered to it from another queue. */
   entry(uid: QueueUid, copy: string): Entry {
     const queue = this.queue(uid)
     const entry = queue.entries.get(copy) ?? this.#addLetter(queue, copy)
-    return entry ?? this.#world.fail(`queue ${queue.name} has ${copy}, which nobody published to it`)
+    return entry ?? this.#world.fail(`queue ${queue.name} has ${copy}, which was never published to it`)
   }
 
-  /** The copies that a letter may tell of: several of one name only if their queue was declared anew, or had one of them from two leaders. */
+  /** The possible originals of a dead-lettered message. Names repeat only after a redeclaration or a leader change. */
   toldOf(letter: string): readonly { readonly queue: QueueLedger; readonly entry: Entry }[] {
     const death = deathOf(letter)
     const found: { readonly queue: QueueLedger; readonly entry: Entry }[] = []
@@ -120,21 +122,22 @@ export class Ledger {
     return found
   }
 
-  /** Whoever published it has been told, or what it tells of has been let go. */
+  /** The publisher has received the confirm, or the original of a dead-lettered message was removed. */
   confirm(uid: QueueUid, copy: string): void {
     const queue = this.queue(uid)
     const entry = this.entry(uid, copy)
     if (isLetter(copy)) this.letters += 1
     else this.confirmed += 1
-    // The message was lost unconfirmed, but its dead letter came back and took the id: this publish is its duplicate.
+    // The message was lost unconfirmed, but its dead-lettered copy came back with the id, so this publish is a
+    // duplicate.
     if (this.isRepeating && !isLetter(copy) && hasReturned(queue, entry)) return
     entry.isConfirmed = true
-    // Of several queues one may have taken it long before it was confirmed.
+    // One of several queues may have enqueued it long before the confirm.
     const isKept = (entry.isPersistent && !entry.isExcused) || (queue.intact.size > 0 && entry.losses === queue.losses)
     if (!entry.mayBeGone && !queue.isDeleted && isKept) queue.owed.set(copy, entry)
   }
 
-  /** A leader has it under that index; or somebody was given it. */
+  /** A leader has the copy under that index, or has delivered it. */
   seen(uid: QueueUid, index: number, copy: string): Entry {
     const queue = this.queue(uid)
     const entry = this.entry(uid, copy)
@@ -145,14 +148,14 @@ export class Ledger {
     queue.byIndex.set(index, copy)
     if (entry.indexes.includes(index)) return entry
     entry.indexes.push(index)
-    // It came to a quorum queue first, and is taken anew by the classic one that this has become: that is what will be confirmed.
+    // It first reached a quorum queue, which has since become a classic queue and enqueued it again for the confirm.
     if (entry.indexes.length > 1 && !entry.isConfirmed && !queue.keepsAll) entry.isPersistent &&= entry.isSentPersistent
     return entry
   }
 
   /**
-   * A client is given it. Whoever had it before can tell by the mark; only a leader that has yet to hear that another one leads may give
-   * as new what that one has given out already, and a letter that came twice is two messages. `mayForget`: nobody may know of it later.
+   * Records a delivery. A repeated delivery must have `redelivered` set, except from a stale leader. A message that was
+   * dead-lettered twice counts as two. With `mayForget`, the delivery may not be recorded durably.
    */
   given(uid: QueueUid, index: number, copy: string, redelivered: boolean, mayForget: boolean): Entry {
     const entry = this.seen(uid, index, copy)
@@ -167,7 +170,7 @@ export class Ledger {
     return entry
   }
 
-  /** Somebody has used the queue, then or later, by the leader that he knows of: one that has been replaced does not count. */
+  /** Records a use of the queue. A use through a leader that has been replaced does not count. */
   used({ uid, epoch }: QueueRecord, atMs: number): void {
     const queue = this.queue(uid)
     if (queue.record.epoch === epoch) queue.usedMs = Math.max(queue.usedMs, atMs)
@@ -178,24 +181,24 @@ export class Ledger {
     this.queue(uid).purges += 1
   }
 
-  /** A purge has an answer, or will have none; it may go on until then. */
+  /** A purge was answered or has failed. It may still take effect until `untilMs`. */
   purged(uid: QueueUid, untilMs: number): void {
     const queue = this.queue(uid)
     queue.purges -= 1
     queue.purgedUntilMs = Math.max(queue.purgedUntilMs, untilMs)
   }
 
-  /** Undefined for one that nobody can have written: it tells of something that was in no queue. */
+  /** Returns undefined if the original was in no queue. */
   #addLetter(queue: QueueLedger, copy: string): Entry | undefined {
     if (!isLetter(copy)) return undefined
     const told = this.toldOf(copy)[0]?.entry ?? this.#toldJustNow(copy)
     if (told === undefined) return undefined
-    // A letter has no time to live of its own.
+    // A dead-lettered message has no TTL of its own.
     const { isSentPersistent: isPersistent, bytes, priority, takenMs } = told
     return this.#add(queue, copy, { bytes, isPersistent, priority, ttlMs: Number.POSITIVE_INFINITY }, takenMs)
   }
 
-  /** Another letter, which has come and gone while nobody looked. */
+  /** The original may itself be a dead-lettered message that came and went between two scans. */
   #toldJustNow(letter: string): Entry | undefined {
     const { queue: name, copies } = deathOf(letter)
     const queue = [...this.queues.values()].findLast((each) => each.name === name)
@@ -238,7 +241,7 @@ export class Ledger {
     return entry
   }
 
-  /** The only copy was given up by the operator. */
+  /** The operator has discarded the only copy. */
   #forfeit(queue: QueueLedger): void {
     this.excused += queue.owed.size
     queue.losses += 1
@@ -256,7 +259,7 @@ export class Ledger {
     if (memory !== undefined && queue.record.syncSet.includes(node)) queue.intact.set(node, memory)
   }
 
-  /** Nobody in step has kept all: what was in memory only is excused. */
+  /** Excuses the transient messages if no in-sync replica has kept its memory. */
   #consider(queue: QueueLedger): void {
     if (queue.intact.size > 0) return
     queue.losses += 1

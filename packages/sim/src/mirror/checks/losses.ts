@@ -1,6 +1,6 @@
 /**
- * What disks that rot may cost: a message that no replica in step has whole, and nothing in silence. The queue tells of it from the same
- * event on, whoever leads later.
+ * Checks that corruption loses only messages without an intact in-sync replica, and that the queue reports each loss
+ * from the same event on, under every later leader.
  */
 import { type LocalQueue, lostMessages, type PumpedQueue } from '@warren/broker'
 import type { LogIndex, NodeId, Position } from '@warren/kernel'
@@ -10,13 +10,13 @@ import type { World } from '../../world/world.ts'
 import { isRottenAt } from './contents.ts'
 import type { QueueLedger } from './queue-ledger.ts'
 
-/** A leader waits so long for a mirror that may have the message. */
+/** A leader waits this long for a mirror that may have the message. */
 const PATIENCE_MS = 30_000
 
 export class Losses {
   readonly #world: World
   readonly #nodes: ReadonlyMap<NodeId, MirrorNode>
-  /** Since the last event. */
+  /** The losses since the last event. */
   #untold: { readonly node: MirrorNode; readonly queue: QueueLedger; readonly index: LogIndex }[] = []
 
   constructor(world: World, nodes: ReadonlyMap<NodeId, MirrorNode>) {
@@ -24,7 +24,7 @@ export class Losses {
     this.#nodes = nodes
   }
 
-  /** A leader lets go a message that it calls damaged. */
+  /** A leader removes a message as damaged. */
   lost(
     node: MirrorNode,
     messageLog: MessageLog,
@@ -48,7 +48,7 @@ export class Losses {
     }
   }
 
-  /** After each event. */
+  /** Runs after each event. */
   checkTold(): void {
     for (const { node, queue, index } of this.#untold.splice(0)) {
       const local = node.application?.directory.localQueue(queue.uid)
@@ -56,7 +56,7 @@ export class Losses {
     }
   }
 
-  /** At the end, of queues with their leaders. */
+  /** Runs at the end, for each queue with its leader. */
   checkKept(queue: QueueLedger, local: LocalQueue): void {
     for (const [index, { ending }] of queue.ends) {
       if (ending === 'damaged' && !isTold(local, index)) this.#failUntold(queue, index)
@@ -64,7 +64,7 @@ export class Losses {
   }
 
   #failUntold({ name, byIndex }: QueueLedger, index: number): never {
-    return this.#world.fail(`queue ${name} has lost ${byIndex.get(index)} at ${index}, and does not tell`)
+    return this.#world.fail(`queue ${name} has lost ${byIndex.get(index)} at ${index}, and does not report it`)
   }
 }
 

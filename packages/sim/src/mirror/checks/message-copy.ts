@@ -1,11 +1,11 @@
 /**
- * The name of a copy of a message: what its publisher called it (`a1:5`), and for a dead letter all deaths that it tells of, the newest first
- * (`a1:5 q1.expired.1 q0.rejected.2`). So two letters have one name only if they tell of one end of one copy.
+ * Names a copy of a message: the publisher's name for it (`a1:5`), followed by its deaths, newest first (`a1:5
+ * q1.expired.1 q0.rejected.2`). Two dead-lettered messages share a name only if they stem from the same ending.
  */
 import { copyBody, type FieldValue, fieldInteger, readContentHeaders, tableLookup } from '@warren/codec'
 import type { DeadEnding } from '@warren/queue'
 
-/** As `x-death` has them. */
+/** The reasons as `x-death` spells them. */
 const REASONS: Readonly<Record<DeadEnding, string>> = {
   rejected: 'rejected',
   expired: 'expired',
@@ -18,7 +18,7 @@ export interface Death {
   readonly ending: DeadEnding
 }
 
-/** Of the content (wire form) from `start` to `end` of `source`. */
+/** The name of the copy whose wire-format content is between `start` and `end` of `source`. */
 export function copyOf(source: Buffer, start: number, end: number): string {
   const id = idOf(copyBody(source, start, end))
   const headers = readContentHeaders(source, start)
@@ -30,12 +30,12 @@ export function isLetter(copy: string): boolean {
   return copy.includes(' ')
 }
 
-/** What its publisher called it. */
+/** The name that the publisher gave the message. */
 export function originOf(copy: string): string {
   return copy.split(' ', 1)[0] as string // There is always one part.
 }
 
-/** The letter that tells of that end. */
+/** The name of the copy that results from this death. */
 export function letterOf(copy: string, { queue, ending }: Death): string {
   const [id, ...deaths] = copy.split(' ')
   const death = `${queue}.${REASONS[ending]}.`
@@ -44,7 +44,9 @@ export function letterOf(copy: string, { queue, ending }: Death): string {
   return [id, death + count, ...deaths.filter((each) => each !== known)].join(' ')
 }
 
-/** Of which end a letter tells, and which copies may have come to it: a repeated death has moved to the front from anywhere. */
+/**
+ * The latest death of a copy, and its possible originals. A repeated death may have moved to the front from anywhere.
+ */
 export function deathOf(letter: string): Death & { readonly copies: readonly string[] } {
   const [id, newest = '', ...others] = letter.split(' ')
   const [queue = '', reason, count] = newest.split('.')
@@ -55,7 +57,7 @@ export function deathOf(letter: string): Death & { readonly copies: readonly str
   return { queue, ending, copies }
 }
 
-/** The queue has had it, and nobody has rejected it since: there the letter does not go (RabbitMQ, Dead Letter Exchanges: cycles). */
+/** Whether the message would return to a queue without a rejection in between. RabbitMQ drops such a cycle. */
 export function goesRound(letter: string, queue: string): boolean {
   for (const death of letter.split(' ').slice(1)) {
     const [name, reason] = death.split('.')
@@ -75,12 +77,13 @@ function deathText(death: FieldValue): string {
   return `${text('queue')}.${text('reason')}.${count === undefined ? '?' : fieldInteger(count)}`
 }
 
-/** The body is the message's name, filled up with what belongs to that name. */
+/** A body is the message's name, padded with text that depends on the name. */
 export function idOf(body: Buffer): string {
   const text = body.toString('latin1')
   const end = text.indexOf('|')
   const id = text.slice(0, end)
-  if (text !== bodyOf(id, text.length)) throw new Error(`a message is not what was published: ${text.slice(0, 60)}`)
+  if (text !== bodyOf(id, text.length))
+    throw new Error(`a message differs from the published one: ${text.slice(0, 60)}`)
   return id
 }
 

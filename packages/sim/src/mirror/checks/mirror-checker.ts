@@ -1,4 +1,4 @@
-/** What holds at every moment, looked at from outside: who is in step holds what is owed, and an index names one message. */
+/** Checks from outside that in-sync replicas hold every owed message, and that an index identifies one message. */
 import type { LocalQueue } from '@warren/broker'
 import type { LogIndex, NodeId, Position, QueueUid } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
@@ -10,7 +10,7 @@ import type { Ledger } from './ledger.ts'
 import { isLetter } from './message-copy.ts'
 import type { Entry, QueueLedger } from './queue-ledger.ts'
 
-/** A queue on a node that leads it, or thinks so. */
+/** A queue on a node that leads it or believes that it does. */
 type LeadingQueue = Pick<LocalQueue, 'uid' | 'epoch' | 'record'>
 
 export class MirrorChecker {
@@ -18,13 +18,13 @@ export class MirrorChecker {
   readonly #ledger: Ledger
   readonly #nodes: ReadonlyMap<NodeId, MirrorNode>
   readonly #truth: () => Metadata
-  /** The last index that was looked at, of each queue at each leader, and what the queue was told then. */
+  /** The last scanned index of each queue at each leader, and the queue's settings at that time. */
   readonly #scanned = new WeakMap<LeadingQueue, { lastIndex: number; record: QueueRecord }>()
-  /** Under which index each leader has, or had, a message. */
+  /** The index under which each leader has or had a message. */
   readonly #taken = new WeakMap<LeadingQueue, Map<string, number>>()
-  /** That a leader has taken in; to be looked at once all that has happened is known. */
+  /** Dead-lettered messages that a leader has enqueued. They are checked once the event is complete. */
   readonly #letters: { readonly queue: QueueLedger; readonly letter: Entry }[] = []
-  /** The last of each publisher's messages at each leader. */
+  /** The last message of each publisher at each leader. */
   readonly #last = new WeakMap<LeadingQueue, Map<string, number>>()
 
   constructor(world: World, ledger: Ledger, nodes: ReadonlyMap<NodeId, MirrorNode>, truth: () => Metadata) {
@@ -34,7 +34,7 @@ export class MirrorChecker {
     this.#truth = truth
   }
 
-  /** After each event: which message has which index. */
+  /** Records the indexes of new messages. It runs after each event. */
   scan(): void {
     for (const node of this.#nodes.values()) {
       const { application } = node
@@ -65,7 +65,7 @@ export class MirrorChecker {
     }
   }
 
-  /** Just confirmed. */
+  /** Checks a message that was just confirmed. */
   checkMessage(uid: QueueUid, id: string): void {
     const queue = this.#ledger.queue(uid)
     const owed = queue.owed.get(id)
@@ -75,17 +75,18 @@ export class MirrorChecker {
 
   #checkOne(queue: QueueLedger, member: MirrorNode, id: string, indexes: readonly number[]): void {
     const directory = member.application?.directory
-    // A letter that a node took in while it stopped, perhaps for the second time: under which index will be seen when it leads again.
+    // A stopping node enqueued this dead-lettered message, perhaps again. Its index is known once that node leads
+    // again.
     const isOpen = (directory?.localQueue(queue.uid) ?? directory?.replica(queue.uid)) !== undefined
     if (isLetter(id) && (indexes.length === 0 || !isOpen)) return
     if (indexes.some((index) => directory?.holds(queue.uid, index as LogIndex) === true)) return
     const { leader, epoch, syncSet } = queue.record
     this.#world.fail(
-      `${member.id} is in step in queue ${queue.name} and lacks ${id} at ${indexes.join(' ')}; ${leader} leads in epoch ${epoch}, in step ${syncSet.join(' ')}`,
+      `${member.id} is in sync in queue ${queue.name} and lacks ${id} at ${indexes.join(' ')}; ${leader} leads in epoch ${epoch}, in sync ${syncSet.join(' ')}`,
     )
   }
 
-  /** Who is in step by the truth, runs, and is the incarnation that is recorded. */
+  /** The members of the committed sync set that run as their recorded incarnation. */
   #members(queue: QueueLedger): readonly MirrorNode[] {
     const members: MirrorNode[] = []
     for (const id of queue.record.syncSet) {
@@ -120,7 +121,7 @@ export class MirrorChecker {
     if (copy !== undefined && !isLetter(copy)) this.#checkOrder(node.id, queue, copy)
   }
 
-  /** A full disk takes no notes of what is given out, and nobody waits for them (delivery-notes.ts, D5). */
+  /** A full disk cannot record deliveries, and deliveries do not wait for it (delivery-notes.ts, D5). */
   mayForget(): boolean {
     for (const { application } of this.#nodes.values()) if (application?.messageLog.lacksRoom === true) return true
     return false
@@ -132,7 +133,9 @@ export class MirrorChecker {
     return copy !== undefined && this.#taken.get(queue)?.has(copy) === true
   }
 
-  /** The leader has that message, or is about to let it go. Returns which, if it is new at this leader. */
+  /**
+   * Records that the leader has the message or is about to remove it. Returns the message if it is new at this leader.
+   */
   look(
     { id: node, disk }: MirrorNode,
     messageLog: MessageLog,
@@ -145,13 +148,13 @@ export class MirrorChecker {
     const before = taken.get(copy) ?? index
     const known = this.#ledger.queue(queue.uid)
     const entry = this.#ledger.entry(queue.uid, copy)
-    // A leader that does not know yet that it was replaced, or that its queue was deleted, takes in what it likes.
+    // A leader that has not yet learned of its replacement, or of the queue's deletion, may enqueue anything.
     const isLeading = queue.epoch === known.record.epoch && !known.isDeleted
     const isNew = !known.taken.has(index)
     if (isLetter(copy)) {
       if (isNew && isLeading) this.#letters.push({ queue: known, letter: entry })
     } else {
-      // An operator may have given it up with its id.
+      // An operator may have discarded the message together with its deduplication id.
       if (entry.isConfirmed && isLeading && isNew && !entry.isExcused) {
         this.#world.fail(`${node} has taken ${copy} into queue ${queue.uid} at ${index} after it was confirmed`)
       }
@@ -168,11 +171,11 @@ export class MirrorChecker {
     return copy
   }
 
-  /** Its time to live is fixed now. */
+  /** Enqueuing fixes the message's TTL. */
   #take(queue: LeadingQueue, entry: Entry): void {
     const { record } = queue
     const { shortestTtlMs } = this.#ledger.queue(queue.uid)
-    // Whatever has changed in this event may have changed before the message came, or after it.
+    // A change in this event may have come before or after the message.
     const isSteady = this.#scanned.get(queue)?.record === record
     const { nowMs, ran } = this.#world
     if (entry.takenAt === Number.POSITIVE_INFINITY) {
@@ -186,8 +189,8 @@ export class MirrorChecker {
   }
 
   /**
-   * At least once, and no oftener than that asks for: of each message that has ended each leader that had it may write one letter, and
-   * another one each time that the queue which takes it may have left it without an answer: it has another leader, or that one's lanes broke.
+   * Bounds the duplicates of at-least-once dead-lettering. Each leader that had a message may dead-letter it once, and
+   * again whenever the target may have failed to confirm because its leader changed or its leader's lanes broke.
    */
   #checkLetter({ queue, letter }: { readonly queue: QueueLedger; readonly letter: Entry }): void {
     const told = this.#ledger.toldOf(letter.copy)
@@ -199,10 +202,10 @@ export class MirrorChecker {
       )
     }
     const [only] = told
-    if (told.length === 1) only?.entry.letters.add(letter.copy) // Of several it may be another one.
+    if (told.length === 1) only?.entry.letters.add(letter.copy) // With several candidates, this may be the wrong one.
   }
 
-  /** Each publisher's messages, in the order in which it published them: at every leader, from its first look at them on. */
+  /** Checks that each leader enqueues each publisher's messages in publish order, from its first scan on. */
   #checkOrder(node: NodeId, queue: LeadingQueue, id: string): void {
     const at = id.lastIndexOf(':')
     const publisher = id.slice(0, at)

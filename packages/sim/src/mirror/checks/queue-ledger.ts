@@ -1,9 +1,9 @@
-/** What is known of one queue: which messages it was given, how they may end, and how they have ended. */
+/** The record of one queue: its messages, the ways in which they may end, and how they ended. */
 import type { Epoch, NodeId, QueueUid } from '@warren/kernel'
 import { isRetaining, type QueueRecord } from '@warren/model'
 import type { Ending } from '@warren/queue'
 
-/** What a message brings with it. */
+/** The properties of a published message. */
 export interface MessageFacts {
   readonly bytes: number
   readonly isPersistent: boolean
@@ -16,40 +16,42 @@ export interface MessageFacts {
 export interface Entry extends MessageFacts {
   readonly copy: string
   isPersistent: boolean
-  /** As it was sent; in a transient queue it is not persistent. */
+  /** The published delivery mode. In a transient queue the message is not persistent regardless. */
   readonly isSentPersistent: boolean
-  /** It cannot have arrived before. */
+  /** The earliest time at which it can have arrived. */
   readonly bornMs: number
-  /** Under which it was seen at leaders: more than one, if a leader took it in that had not what an earlier one had. */
+  /** Its indexes at leaders. There are several if a later leader lacked it and enqueued it again. */
   readonly indexes: number[]
-  /** Of the dead letters that were written of it. */
+  /** The names of the dead-lettered messages that stem from it. */
   readonly letters: Set<string>
-  /** Leaders that have had it, each start of one apart. */
+  /** The number of leaders that have had it, counting each start of a node separately. */
   holders: number
-  /** The event in which it was seen first, and when that was. */
+  /** The event in which it was first seen, and the time of that event. */
   takenAt: number
   takenMs: number
-  /** When its time is over, at the earliest and at the latest, by clocks that agree. */
+  /** The earliest and latest time of its expiry, assuming that clocks agree. */
   expiresFromMs: number
   expiresByMs: number
-  /** The lowest index under which a client was given it; and the one under which it was given as new last. */
+  /** The lowest index under which it was delivered, and the index of its last delivery without `redelivered`. */
   givenFrom: number
   givenAsNew: number
   isConfirmed: boolean
-  /** By a client. */
+  /** A client has acknowledged it. */
   isAcknowledged: boolean
   isRejected: boolean
-  /** A leader has let it go, for a reason that it had. */
+  /** A leader has removed it for a valid reason. */
   mayBeGone: boolean
   isExcused: boolean
   /** The queue's losses when it was published. */
   readonly losses: number
-  /** Of a letter: how often a leader has taken it in, and the queue's disturbances when it was heard of first. */
+  /**
+   * For a dead-lettered message: how often leaders enqueued it, and the queue's disturbances when it first appeared.
+   */
   takings: number
   readonly disturbances: number
 }
 
-/** How the leader of an epoch, in one life, has let a message go. */
+/** How one start of an epoch's leader removed a message. */
 export interface End {
   readonly epoch: Epoch
   readonly life: string
@@ -66,35 +68,35 @@ export class QueueLedger {
   /** By the name of the copy. */
   readonly entries = new Map<string, Entry>()
   readonly byIndex = new Map<number, string>()
-  /** Indexes under which a leader was seen to have something. */
+  /** The indexes under which a leader was seen to have a message. */
   readonly taken = new Set<number>()
   readonly owed = new Map<string, Entry>()
-  /** By index, of those that must not come back. */
+  /** The endings of messages that must not come back, by index. */
   readonly ends = new Map<number, End>()
-  /** Members of the sync set that have had everything in memory since they are in it. */
+  /** Members of the sync set that have kept their memory since they joined it. */
   readonly intact = new Map<NodeId, number>()
   isDeleted = false
-  /** Under way. */
+  /** The number of purges in progress. */
   purges = 0
-  /** What was published before then may have been purged. */
+  /** Messages published before this time may have been purged. */
   purgedUntilMs = 0
-  /** How often all that was in memory only may have been lost. */
+  /** How often all transient messages may have been lost. */
   losses = 0
-  /** How often whoever publishes to it may have been left without an answer: another leader, a lane of its leader's that broke. */
+  /** How often publishes may have stayed unanswered, because the leader changed or one of its lanes broke. */
   disturbances = 0
-  /** Larger letters may have been dropped on their way to it: it had no room for such, however empty it was. */
+  /** Larger dead-lettered messages may have been dropped, because they would not fit even into the empty queue. */
   letterBytesMax = Number.POSITIVE_INFINITY
-  /** When a client used it last: if it expires, its time begins anew. */
+  /** The last use by a client, from which the queue's expiry counts. */
   usedMs: number
-  /** That it has ever given to its messages. */
+  /** The shortest TTL that the queue has ever had. */
   shortestTtlMs = Number.POSITIVE_INFINITY
-  /** It has had such rules. */
+  /** Whether the queue has ever had these limits. */
   hasHadLengthLimit = false
   hasHadDeliveryLimit = false
   readonly declaredMs: number
-  /** Since when the present leader leads. */
+  /** The time at which the current leader took over. */
   ledSinceMs: number
-  /** Since when its dead letters go where they go, if a policy has changed that. */
+  /** The time at which a policy last changed the dead-letter route. */
   lettersSinceMs = Number.NEGATIVE_INFINITY
   record: QueueRecord
 

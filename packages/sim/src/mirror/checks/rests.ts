@@ -1,4 +1,4 @@
-/** What comes back to a queue that says so rests: the leader that has put it aside hands it to nobody before its time, by its own clock. */
+/** Checks delayed retry: the leader that delays a requeued message does not deliver it early, by its own clock. */
 import type { QueueHandle, SettleOutcome } from '@warren/broker'
 import type { LogIndex } from '@warren/kernel'
 import type { QueueSettings } from '@warren/model'
@@ -6,13 +6,13 @@ import type { World } from '../../world/world.ts'
 
 interface Rest {
   readonly untilMs: number
-  /** With other ones it may have ended at once. */
+  /** A change of the settings may end the delay at once. */
   readonly settings: QueueSettings
 }
 
 export class Rests {
   readonly #world: World
-  /** Of each leadership; by index. */
+  /** The delays of each leadership, by index. */
   readonly #rests = new WeakMap<QueueHandle, Map<LogIndex, Rest>>()
   count = 0
 
@@ -39,17 +39,19 @@ export class Rests {
     this.count += 1
   }
 
-  /** An operator makes all of them ready. */
+  /** An operator ends all retry delays of the queue. */
   ended(queue: QueueHandle): void {
     this.#rests.get(queue)?.clear()
   }
 
-  /** A client of the leader's own node is given the message. */
+  /** A client of the leader's own node receives the message. */
   check(queue: QueueHandle, index: LogIndex, nowMs: number): void {
     const rests = this.#rests.get(queue)
     const rest = rests?.get(index)
     rests?.delete(index)
     if (rest === undefined || rest.settings !== queue.record.settings || nowMs >= rest.untilMs) return
-    this.#world.fail(`queue ${queue.record.name} hands out ${index} at ${nowMs} ms, and it rests until ${rest.untilMs}`)
+    this.#world.fail(
+      `queue ${queue.record.name} delivers ${index} at ${nowMs} ms, but it is delayed until ${rest.untilMs}`,
+    )
   }
 }
