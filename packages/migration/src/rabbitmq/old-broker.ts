@@ -3,7 +3,7 @@
 import { errorMessage, fail, ok, parseTrustedJson, type Result, stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { isJsonObject, type JsonObject } from '@warren/operations'
-import { HttpClient, HttpError } from '@warren/platform'
+import { HttpClient, HttpError, NETWORK_ERRORS } from '@warren/platform'
 import { keyOf } from '../state/name-key.ts'
 import type { NamedQueue } from '../state/way-exchanges.ts'
 import { type ApiAddress, parseApiAddress } from './api-address.ts'
@@ -69,15 +69,6 @@ const QUEUE_COLUMNS = [
 const NOT_RABBITMQ = "the response is not from RabbitMQ's HTTP API"
 const NO_STATISTICS =
   'statistics are disabled, so consumers cannot be listed: set management.disable_stats and management_agent.disable_metrics_collector to false on RabbitMQ during the migration'
-const REASONS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'connection refused',
-  ECONNRESET: 'connection reset',
-  EPIPE: 'connection reset',
-  ENOTFOUND: 'unknown host',
-  EAI_AGAIN: 'DNS lookup failed',
-  ETIMEDOUT: 'connection timed out',
-  EHOSTUNREACH: 'no route to host',
-}
 
 export class OldBroker {
   readonly address: ApiAddress
@@ -270,7 +261,7 @@ export class OldBroker {
 function reasonOf(error: unknown): string {
   if (!(error instanceof HttpError)) return error instanceof SyntaxError ? NOT_RABBITMQ : errorMessage(error)
   if (error.isTimeout) return `no response within ${ANSWER_MS / 1000} seconds`
-  return REASONS[(error.cause as NodeJS.ErrnoException).code ?? ''] ?? error.message
+  return NETWORK_ERRORS[(error.cause as NodeJS.ErrnoException).code ?? ''] ?? error.message
 }
 
 function objects(value: Json | undefined): readonly JsonObject[] {

@@ -61,6 +61,17 @@ export function accepts(port: number, address: string): Promise<boolean> {
   })
 }
 
+/** Texts for operators, by Node's error code. */
+export const NETWORK_ERRORS: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'connection refused',
+  ECONNRESET: 'connection reset',
+  EPIPE: 'connection reset',
+  ENOTFOUND: 'unknown host',
+  EAI_AGAIN: 'DNS lookup failed',
+  ETIMEDOUT: 'connection timed out',
+  EHOSTUNREACH: 'no route to host',
+}
+
 /** Whether the host name resolves. */
 export async function resolves(host: string): Promise<boolean> {
   try {

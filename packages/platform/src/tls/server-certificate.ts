@@ -3,7 +3,7 @@ import { constants, type KeyObject, type X509Certificate } from 'node:crypto'
 import { createSecureContext, type TlsOptions } from 'node:tls'
 import type { TlsConfig } from '@warren/config'
 import { errorMessage, fail, ok, type Result } from '@warren/kernel'
-import { readCertificates, readPrivateKey } from '@warren/rpc'
+import { nameLine, readCertificates, readPrivateKey } from '@warren/rpc'
 import { readRevocationLists } from './revocation-lists.ts'
 import { systemAuthorities } from './trust.ts'
 
@@ -59,11 +59,6 @@ function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string
       ...(config.ciphers === undefined ? {} : { ciphers: config.ciphers.join(':') }),
     },
   })
-}
-
-/** Joins Node's lines to `CN=a, O=b`. Older versions of Node report an empty subject as undefined. */
-export function nameLine(name: string | undefined): string {
-  return (name ?? '').trim().replaceAll('\n', ', ')
 }
 
 function ownCertificate(given: readonly X509Certificate[], key: KeyObject): X509Certificate | undefined {

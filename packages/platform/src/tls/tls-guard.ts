@@ -6,9 +6,9 @@ import type { Socket } from 'node:net'
 import type { TLSSocket, TlsOptions, Server as TlsServer } from 'node:tls'
 import type { TlsConfig } from '@warren/config'
 import type { Log } from '@warren/kernel'
+import { nameLine } from '@warren/rpc'
 import { RepeatedLines } from '../logging/repeated-lines.ts'
 import type { CertificateKeeper } from './certificate-keeper.ts'
-import { nameLine } from './server-certificate.ts'
 import { intermediateCount } from './trust.ts'
 
 /** For the constructor of the server that `guardTls` is given. */

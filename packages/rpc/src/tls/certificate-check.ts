@@ -2,7 +2,7 @@
 import type { KeyObject, X509Certificate } from 'node:crypto'
 import { checkServerIdentity } from 'node:tls'
 import type { TlsFiles } from './tls-files.ts'
-import { hostMismatchText, oneLine } from './tls-texts.ts'
+import { hostMismatchText, nameLine } from './tls-texts.ts'
 
 interface CheckedParts {
   readonly files: TlsFiles
@@ -29,7 +29,7 @@ export function certificateProblems(parts: CheckedParts): readonly string[] {
   const issuer = issuerOf(chain, authorities)
   if (issuer === undefined) {
     problems.push(
-      `${files.certFile}: not issued by an authority in ${files.caCertFile} (issuer: ${oneLine(own.issuer)}). Right: the certificates of all authorities between, and of the authority that all nodes trust`,
+      `${files.certFile}: not issued by an authority in ${files.caCertFile} (issuer: ${nameLine(own.issuer)}). Right: the certificates of all authorities between, and of the authority that all nodes trust`,
     )
   } else problems.push(...dateProblems(files.caCertFile, issuer, nowMs))
   problems.push(...useProblems(files.certFile, own, ownHost !== undefined))
@@ -42,14 +42,14 @@ export function certificateProblems(parts: CheckedParts): readonly string[] {
 
 function hostMismatch(host: string, certificate: X509Certificate): string | undefined {
   if (checkServerIdentity(host, certificate.toLegacyObject()) === undefined) return undefined
-  return hostMismatchText(host, certificate.subjectAltName ?? oneLine(certificate.subject))
+  return hostMismatchText(host, certificate.subjectAltName ?? nameLine(certificate.subject))
 }
 
 /** `CN=a, O=b` of the lines that Node gives. */
 
 function dateProblems(file: string, certificate: X509Certificate, nowMs: number): readonly string[] {
   const { validFrom, validTo, subject } = certificate
-  const whose = `${file}: the certificate of ${oneLine(subject)}`
+  const whose = `${file}: the certificate of ${nameLine(subject)}`
   if (nowMs > Date.parse(validTo)) return [`${whose} expired on ${dateOf(validTo)}. Right: one that is valid now`]
   if (nowMs >= Date.parse(validFrom)) return []
   return [`${whose} is valid only from ${dateOf(validFrom)}. Right: one that is valid now, and a right clock`]

@@ -22,7 +22,7 @@ export function refusedDialerText(socket: TLSSocket): string {
   if (certificate === undefined) return 'the other side shows no certificate'
   const error: unknown = socket.authorizationError // A code, whatever the type says.
   const code = errorMessage(error)
-  const subject = oneLine(certificate.subject)
+  const subject = nameLine(certificate.subject)
   return `${CERTIFICATE_ERRORS[code] ?? 'its certificate is not from an authority trusted here'} (${subject}; ${code})`
 }
 
@@ -70,7 +70,7 @@ export function tlsDialText(
 }
 
 /** Joins the lines of a subject or issuer. Older versions of Node report an empty name as undefined. */
-export function oneLine(name: string | undefined): string {
+export function nameLine(name: string | undefined): string {
   return (name ?? '').trim().replaceAll('\n', ', ')
 }
 

@@ -2,7 +2,7 @@
 import type { Alarm, ControlMessage, ControlResponse } from '@warren/cluster'
 import { assertNever, fail, type Lineage, type NodeId, type NodeName, ok } from '@warren/kernel'
 import { warren } from '../generated/peer.js'
-import { raftFromWire, raftToWire } from './raft-wire.ts'
+import { raftFromWire, raftToWire, withDefaults } from './raft-wire.ts'
 
 /** A question on its own stream, and the answer to it. */
 type AskMessage =
@@ -11,6 +11,15 @@ type AskMessage =
 
 const { Envelope } = warren.peer
 const NO_BYTES = new Uint8Array(0)
+const HEARTBEAT_DEFAULTS = {
+  incarnation: 0,
+  sequence: 0,
+  host: '',
+  clusterPort: 0,
+  generation: 0,
+  isRunning: false,
+  connections: 0,
+}
 
 export function encodeControl(message: ControlMessage | AskMessage): Buffer {
   return Envelope.encode(toWire(message)).finish() as Buffer // protobufjs allocates Buffers on Node.
@@ -57,45 +66,25 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
         : { kind: 'raft', lineage: lineageFromWire(envelope.raft.lineage), message }
     }
     case 'heartbeat': {
-      const {
-        incarnation,
-        sequence,
-        name,
-        host,
-        clusterPort,
-        lineage,
-        connections,
-        alarms,
-        generation,
-        isRunning,
-        hears,
-      } = envelope.heartbeat
+      const { name, lineage, hears, alarms } = envelope.heartbeat
       return {
         kind: 'heartbeat',
-        incarnation: incarnation ?? 0,
-        sequence: sequence ?? 0,
+        ...withDefaults(envelope.heartbeat, HEARTBEAT_DEFAULTS),
         name: (name ?? '') as NodeName,
-        host: host ?? '',
-        clusterPort: clusterPort ?? 0,
         lineage: lineageFromWire(lineage),
-        generation: generation ?? 0,
-        isRunning: isRunning ?? false,
         hears: (hears ?? []) as NodeId[],
-        connections: connections ?? 0,
         alarms: (alarms ?? []).filter(isAlarm),
       }
     }
     case 'applied': {
-      const { lineage, incarnation, index, awaitedFrom, awaitedTo, stampMs } = envelope.applied
-      return {
-        kind: 'applied',
-        lineage: lineageFromWire(lineage),
-        incarnation: incarnation ?? 0,
-        index: index ?? 0,
-        awaitedFrom: awaitedFrom ?? 0,
-        awaitedTo: awaitedTo ?? 0,
-        stampMs: stampMs ?? 0,
-      }
+      const report = withDefaults(envelope.applied, {
+        incarnation: 0,
+        index: 0,
+        awaitedFrom: 0,
+        awaitedTo: 0,
+        stampMs: 0,
+      })
+      return { kind: 'applied', lineage: lineageFromWire(envelope.applied.lineage), ...report }
     }
     case 'seen': {
       const { lineage, index, stampMs } = envelope.seen
@@ -116,7 +105,7 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
   }
 }
 
-/** A release from before there were lineages knows the founding one only. */
+/** Protobuf omits 0, the founding lineage. */
 function lineageFromWire(lineage: number | null | undefined): Lineage {
   return (lineage ?? 0) as Lineage
 }

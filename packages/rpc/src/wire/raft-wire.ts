@@ -46,120 +46,63 @@ export function raftToWire(message: RaftMessage): warren.peer.Raft.$Properties {
 
 /** Undefined for a kind that this version does not know: dropped like a lost message. */
 export function raftFromWire(raft: RaftShape): RaftMessage | undefined {
-  const header = { from: raft.from ?? '', to: raft.to ?? '', term: raft.term ?? 0 }
-  return electionFromWire(header, raft) ?? replicationFromWire(header, raft) ?? readFromWire(header, raft)
-}
-
-type HeaderFields = { readonly from: string; readonly to: string; readonly term: number }
-
-function electionFromWire(header: HeaderFields, raft: RaftShape): RaftMessage | undefined {
+  const header = withDefaults(raft, { from: '', to: '', term: 0 })
   switch (raft.kind) {
     case 'requestVote': {
-      const { preVote, lastIndex, lastTerm, transfer } = raft.requestVote
-      return {
-        kind: 'requestVote',
-        ...header,
-        preVote: preVote ?? false,
-        lastIndex: lastIndex ?? 0,
-        lastTerm: lastTerm ?? 0,
-        transfer: transfer ?? false,
-      }
+      const body = withDefaults(raft.requestVote, { preVote: false, lastIndex: 0, lastTerm: 0, transfer: false })
+      return { kind: raft.kind, ...header, ...body }
     }
-    case 'requestVoteReply': {
-      const { preVote, granted } = raft.requestVoteReply
-      return { kind: 'requestVoteReply', ...header, preVote: preVote ?? false, granted: granted ?? false }
-    }
+    case 'requestVoteReply':
+      return { kind: raft.kind, ...header, ...withDefaults(raft.requestVoteReply, { preVote: false, granted: false }) }
     case 'timeoutNow':
-      return { kind: 'timeoutNow', ...header }
-    default:
-      return undefined
-  }
-}
-
-function replicationFromWire(header: HeaderFields, raft: RaftShape): RaftMessage | undefined {
-  switch (raft.kind) {
+      return { kind: raft.kind, ...header }
     case 'appendEntries': {
-      const { previousIndex, previousTerm, commitIndex, stableIndex, entries, isNews } = raft.appendEntries
-      return {
-        kind: 'appendEntries',
-        ...header,
-        previousIndex: previousIndex ?? 0,
-        previousTerm: previousTerm ?? 0,
-        commitIndex: commitIndex ?? 0,
-        stableIndex: stableIndex ?? 0,
-        entries: (entries ?? []).map(entryFromWire),
-        isNews: isNews ?? false,
-      }
+      const defaults = { previousIndex: 0, previousTerm: 0, commitIndex: 0, stableIndex: 0, isNews: false }
+      const entries = (raft.appendEntries.entries ?? []).map(entryFromWire)
+      return { kind: raft.kind, ...header, ...withDefaults(raft.appendEntries, defaults), entries }
     }
     case 'appendEntriesReply': {
-      const { accepted, matchIndex, rejectedIndex, hintIndex, hintTerm } = raft.appendEntriesReply
-      return {
-        kind: 'appendEntriesReply',
-        ...header,
-        accepted: accepted ?? false,
-        matchIndex: matchIndex ?? 0,
-        rejectedIndex: rejectedIndex ?? 0,
-        hintIndex: hintIndex ?? 0,
-        hintTerm: hintTerm ?? 0,
-      }
+      const defaults = { accepted: false, matchIndex: 0, rejectedIndex: 0, hintIndex: 0, hintTerm: 0 }
+      return { kind: raft.kind, ...header, ...withDefaults(raft.appendEntriesReply, defaults) }
     }
     case 'installSnapshot': {
-      const { snapshotIndex, snapshotTerm, configuration, offset, totalBytes, piece, done } = raft.installSnapshot
-      return {
-        kind: 'installSnapshot',
-        ...header,
-        snapshotIndex: snapshotIndex ?? 0,
-        snapshotTerm: snapshotTerm ?? 0,
-        configuration: configurationFromWire(configuration ?? {}),
-        offset: offset ?? 0,
-        totalBytes: totalBytes ?? 0,
-        piece: piece ?? NO_BYTES,
-        done: done ?? false,
-      }
+      const defaults = { snapshotIndex: 0, snapshotTerm: 0, offset: 0, totalBytes: 0, piece: NO_BYTES, done: false }
+      const configuration = configurationFromWire(raft.installSnapshot.configuration ?? {})
+      return { kind: raft.kind, ...header, ...withDefaults(raft.installSnapshot, defaults), configuration }
     }
     case 'installSnapshotReply': {
-      const { snapshotIndex, receivedBytes, installed } = raft.installSnapshotReply
-      return {
-        kind: 'installSnapshotReply',
-        ...header,
-        snapshotIndex: snapshotIndex ?? 0,
-        receivedBytes: receivedBytes ?? 0,
-        installed: installed ?? false,
-      }
+      const body = withDefaults(raft.installSnapshotReply, { snapshotIndex: 0, receivedBytes: 0, installed: false })
+      return { kind: raft.kind, ...header, ...body }
+    }
+    case 'heartbeat': {
+      const body = withDefaults(raft.heartbeat, { commitIndex: 0, commitTerm: 0, readRound: 0 })
+      return { kind: raft.kind, ...header, ...body }
+    }
+    case 'heartbeatReply': {
+      const { readRound, lastIndex } = raft.heartbeatReply
+      return { kind: raft.kind, ...header, readRound: readRound ?? 0, lastIndex: lastIndex ?? undefined }
+    }
+    case 'readIndex':
+      return { kind: raft.kind, ...header, context: raft.readIndex.context ?? 0 }
+    case 'readIndexReply': {
+      const body = withDefaults(raft.readIndexReply, { context: 0, index: 0, granted: false })
+      return { kind: raft.kind, ...header, ...body }
     }
     default:
       return undefined
   }
 }
 
-function readFromWire(header: HeaderFields, raft: RaftShape): RaftMessage | undefined {
-  switch (raft.kind) {
-    case 'heartbeat': {
-      const { commitIndex, commitTerm, readRound } = raft.heartbeat
-      return {
-        kind: 'heartbeat',
-        ...header,
-        commitIndex: commitIndex ?? 0,
-        commitTerm: commitTerm ?? 0,
-        readRound: readRound ?? 0,
-      }
-    }
-    case 'heartbeatReply':
-      return {
-        kind: 'heartbeatReply',
-        ...header,
-        readRound: raft.heartbeatReply.readRound ?? 0,
-        lastIndex: raft.heartbeatReply.lastIndex ?? undefined,
-      }
-    case 'readIndex':
-      return { kind: 'readIndex', ...header, context: raft.readIndex.context ?? 0 }
-    case 'readIndexReply': {
-      const { context, index, granted } = raft.readIndexReply
-      return { kind: 'readIndexReply', ...header, context: context ?? 0, index: index ?? 0, granted: granted ?? false }
-    }
-    default:
-      return undefined
-  }
+type Present<Wire, Field extends keyof Wire> = { [Name in Field]-?: NonNullable<Wire[Name]> }
+
+/** Picks the fields that `defaults` names from a decoded message. Protobuf omits a field that has its default value. */
+export function withDefaults<Wire, Field extends keyof Wire>(
+  wire: Wire,
+  defaults: Record<Field, unknown> & NoInfer<Present<Wire, Field>>,
+): Present<Wire, Field> {
+  const fields: Record<Field, unknown> = { ...defaults }
+  for (const name in fields) fields[name] = wire[name] ?? fields[name]
+  return fields as Present<Wire, Field> // Each value is the message's or the default, which has the same type.
 }
 
 function entryToWire({ index, term, kind, data, configuration }: RaftEntry): warren.peer.Entry.$Properties {

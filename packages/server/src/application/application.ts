@@ -9,12 +9,14 @@ import { crc32 } from 'node:zlib'
 import { openBackends } from '@warren/auth-backends'
 import { DirectorySalvagePort, KeptStore, keepAside, Salvager, takeContent } from '@warren/broker'
 import {
+  type StartRefusal as ClusterRefusal,
   type ControlLanes,
   type DataLanes,
   endOfHistory,
   type LocalMember,
   MetadataService,
   type Peer,
+  type ProposeOutcome,
   type Superseded,
 } from '@warren/cluster'
 import type { Config } from '@warren/config'
@@ -306,7 +308,7 @@ async function startMetadata(
   const waiting = setInterval(() => {
     log.warn(WAITING_TEXT, { members: membersHeard(service, contacts) })
   }, WAITING_LOG_MS)
-  const started = await new Promise<Parameters<Parameters<MetadataService['start']>[1]>[0]>((resolve) => {
+  const started = await new Promise<Result<undefined, ClusterRefusal>>((resolve) => {
     service.start(START_TIMEOUT_MS, resolve)
   })
   clearInterval(waiting)
@@ -402,9 +404,7 @@ async function startSalvage(
 async function announce(service: MetadataService): Promise<void> {
   let text = ''
   for (let attempt = 0; attempt < ANNOUNCE_ATTEMPTS; attempt += 1) {
-    const outcome = await new Promise<Parameters<Parameters<MetadataService['announce']>[0]>[0]>((resolve) =>
-      service.announce(resolve),
-    )
+    const outcome = await new Promise<ProposeOutcome>((resolve) => service.announce(resolve))
     if (outcome.ok) return
     text = outcome.error.kind === 'unavailable' ? outcome.error.text : outcome.error.kind
   }

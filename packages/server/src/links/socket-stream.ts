@@ -1,21 +1,11 @@
 /** The way from a shovel to a broker elsewhere: TCP, or TLS. */
 import { connect, isIP, type Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
-import { clientContext } from '@warren/platform'
+import { clientContext, NETWORK_ERRORS } from '@warren/platform'
 import type { BrokerAddress, ByteStream, StreamOwner, TlsWishes } from '@warren/shovel'
 
 /** Several times what the kernel hands over at once. */
 const READ_BYTES = 262_144
-/** In words for operators; others as Node has them. */
-const REASONS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'connection refused',
-  ECONNRESET: 'connection reset',
-  EPIPE: 'connection reset',
-  ENOTFOUND: 'unknown host',
-  EAI_AGAIN: 'DNS lookup failed',
-  ETIMEDOUT: 'connection timed out',
-  EHOSTUNREACH: 'no route to host',
-}
 
 export class SocketStream implements ByteStream {
   readonly #socket: Socket
@@ -74,7 +64,7 @@ function tlsOptions(host: string, wishes: TlsWishes): ConnectionOptions {
 }
 
 function reasonOf({ code = '', message }: NodeJS.ErrnoException, { shown, tls }: BrokerAddress): string {
-  const known = REASONS[code]
+  const known = NETWORK_ERRORS[code]
   if (known !== undefined) return `${shown}: ${known}`
   return tls?.verifies === true && /certificate|altnames/i.test(message)
     ? `${shown}: ${message} (cacertfile=FILE in the address sets the trusted CA)`

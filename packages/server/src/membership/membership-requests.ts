@@ -6,6 +6,7 @@ import {
   type JoinError,
   type Joined,
   joinCluster,
+  type LeaveError,
   type LocalMember,
   leaveCluster,
   type Peer,
@@ -24,7 +25,7 @@ export async function leave(lanes: Lanes, identity: Identity): Promise<Result<vo
   const { id, contacts, isOnlyDisc } = identity
   if (contacts.length === 0) return ok(undefined)
   if (isOnlyDisc) return fail({ kind: 'onlyDiscNode' })
-  const left = await new Promise<Parameters<Parameters<typeof leaveCluster>[1]>[0]>((resolve) => {
+  const left = await new Promise<Result<undefined, LeaveError>>((resolve) => {
     leaveCluster({ lanes, id, contacts }, resolve)
   })
   if (left.ok) return ok(undefined)
@@ -105,10 +106,9 @@ function joinRefusal(error: JoinError, address: PeerAddress): JoinRefusal {
       return { kind: 'unreachable', ...where, reason: 'noAnswer' }
     case 'cookieMismatch':
       return { kind: 'unreachable', ...where, reason: 'cookieMismatch' }
-    case 'versionMismatch':
-      return { kind: 'incompatible', text: error.text }
     case 'notRunning':
       return { kind: 'remoteNotRunning' }
+    case 'versionMismatch':
     case 'refused':
       return { kind: 'incompatible', text: error.text }
     case 'joinRefused':

@@ -11,12 +11,18 @@
  *     finds none beside the old file, which then stays: it says the same in more words. What has to have room waits for it.
  */
 import { type Disk, type DiskDone, type DiskFile, DiskFullError } from '@warren/kernel'
-import type { Crc32 } from '../block.ts'
-import { BLOCK_HEADER_BYTES, type BlockOwner, sealBlock } from '../block.ts'
+import { BLOCK_HEADER_BYTES, type BlockOwner, type Crc32, sealBlock } from '../block.ts'
 import { type FileHeader, ownerOf } from '../file-header.ts'
 import { NO_PAUSE, type Pause } from '../pause.ts'
 import { encodeFile, FILE_NAME, lengthOf, type Recovered, recover } from './raft-file.ts'
-import { encodeEntry, encodeHardState, type RaftEntry, type RaftHardState, type RaftSnapshot } from './raft-record.ts'
+import {
+  asBuffer,
+  encodeEntry,
+  encodeHardState,
+  type RaftEntry,
+  type RaftHardState,
+  type RaftSnapshot,
+} from './raft-record.ts'
 import { RaftState } from './raft-state.ts'
 
 /**
@@ -357,10 +363,6 @@ function writeAndSync(file: DiskFile, buffers: readonly Buffer[], offset: number
       else file.sync((syncError) => (syncError === undefined ? resolve() : reject(syncError)))
     })
   })
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
 /** After the caller's turn: a callback that comes before its call returns surprises. */

@@ -160,7 +160,7 @@ function record(kind: number, parts: readonly Buffer[]): Buffer[] {
   return [prefix, ...parts]
 }
 
-function asBuffer(bytes: Uint8Array): Buffer {
+export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
