@@ -86,7 +86,7 @@ export function executeControl(options: ExecuteOptions): Promise<Result<Json | u
             onMessage: (message) => receive(message, options.onRow, finish),
             onEnd: (end) => finish(fail({ kind: 'connectionLost', text: end.text })),
           }
-          opened.send(encodeFrame({ kind: 'request', request: options.request, takesRows: true }))
+          opened.send(encodeFrame({ kind: 'request', request: options.request }))
         },
       },
     })

@@ -43,7 +43,7 @@ export class ControlService {
           return
         }
         isBusy = true
-        const rows = new RowBundle(frame.takesRows ? ROWS_PER_FRAME : 1, (values) => {
+        const rows = new RowBundle((values) => {
           if (!isGone) this.#send(stream, { kind: 'rows', values })
         })
         const emitRow = (value: Json) => rows.add(value)
@@ -84,18 +84,16 @@ export class ControlService {
 
 /** Rows of one turn go out together. */
 class RowBundle {
-  readonly #rowsMax: number
   readonly #sendRows: (rows: readonly Json[]) => void
   #rows: Json[] = []
 
-  constructor(rowsMax: number, sendRows: (rows: readonly Json[]) => void) {
-    this.#rowsMax = rowsMax
+  constructor(sendRows: (rows: readonly Json[]) => void) {
     this.#sendRows = sendRows
   }
 
   add(row: Json): void {
     this.#rows.push(row)
-    if (this.#rows.length >= this.#rowsMax) this.send()
+    if (this.#rows.length >= ROWS_PER_FRAME) this.send()
     else if (this.#rows.length === 1) setImmediate(() => this.send())
   }
 

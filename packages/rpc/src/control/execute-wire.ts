@@ -5,8 +5,7 @@ import { warren } from '../generated/control.js'
 import type { ControlReply, ControlRequest, Json } from './control-handler.ts'
 
 export type ExecuteFrame =
-  /** `takesRows`: they may come several in a frame; clients of before that take one. */
-  | { readonly kind: 'request'; readonly request: ControlRequest; readonly takesRows: boolean }
+  | { readonly kind: 'request'; readonly request: ControlRequest }
   /** At least one. */
   | { readonly kind: 'rows'; readonly values: readonly Json[] }
   | { readonly kind: 'reply'; readonly reply: ControlReply }
@@ -37,7 +36,7 @@ function toWire(frame: ExecuteFrame): warren.control.ControlFrame.$Properties {
           options: JSON.stringify(options),
           columns: [...(columns ?? [])],
           hasColumns: columns !== undefined,
-          takesMoreRows: frame.takesRows,
+          takesMoreRows: true, // Without it, a node of an earlier release sends one row per frame.
           ...(vhost !== undefined && { vhost }),
         },
       }
@@ -59,10 +58,9 @@ function toWire(frame: ExecuteFrame): warren.control.ControlFrame.$Properties {
 function fromWire(frame: warren.control.ControlFrame.$Shape): ExecuteFrame | undefined {
   switch (frame.content) {
     case 'request': {
-      const { command, vhost, arguments: words, options, columns, hasColumns, takesMoreRows } = frame.request
+      const { command, vhost, arguments: words, options, columns, hasColumns } = frame.request
       return {
         kind: 'request',
-        takesRows: takesMoreRows ?? false,
         request: {
           command: command ?? '',
           arguments: words ?? [],

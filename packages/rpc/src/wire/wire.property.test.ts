@@ -62,7 +62,7 @@ test('a damaged ctl frame is refused, or decodes to a frame that can be encoded 
     columns: ['name'],
   }
   const valid = [
-    encodeFrame({ kind: 'request', request, takesRows: true }),
+    encodeFrame({ kind: 'request', request }),
     encodeFrame({ kind: 'rows', values: [{ name: 'q' }, { name: 'r' }] }),
     encodeFrame({ kind: 'reply', reply: { kind: 'error', exitCode: 64, text: 'no' } }),
   ]
