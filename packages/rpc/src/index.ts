@@ -1,7 +1,7 @@
 export { Cookie } from './auth/cookie.ts'
 export type { ControlHandler, ControlReply, ControlRequest, Json } from './control/control-handler.ts'
 export { PeerEndpoint } from './peer-endpoint.ts'
-export { readCertificates, readPrivateKey } from './tls/pem-files.ts'
+export { decodePem, readCertificates, readPrivateKey } from './tls/pem-files.ts'
 export { readTlsFiles, type TlsFiles } from './tls/tls-files.ts'
 export { TlsIdentity } from './tls/tls-identity.ts'
 export { nameLine } from './tls/tls-texts.ts'

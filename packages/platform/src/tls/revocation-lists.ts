@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { createSecureContext } from 'node:tls'
 import { errorMessage, fail, ok, type Result } from '@warren/kernel'
+import { decodePem } from '@warren/rpc'
 
 const LIST = /-----BEGIN X509 CRL-----[\s\S]+?-----END X509 CRL-----/g
 
@@ -12,7 +13,7 @@ export function readRevocationLists(paths: readonly string[]): Result<readonly s
   for (const path of paths) {
     let found: readonly string[]
     try {
-      found = filesOf(path).flatMap((file) => readFileSync(file, 'utf8').match(LIST) ?? [])
+      found = filesOf(path).flatMap(listsIn)
       createSecureContext({ crl: [...found] }) // Node has no other way to parse a list.
     } catch (error) {
       return fail(`${path}: ${errorMessage(error)}`)
@@ -22,6 +23,12 @@ export function readRevocationLists(paths: readonly string[]): Result<readonly s
     for (const list of found) lists.add(list)
   }
   return ok([...lists])
+}
+
+function listsIn(file: string): readonly string[] {
+  const text = decodePem(readFileSync(file))
+  if (!text.ok) throw new Error(text.error)
+  return text.value.match(LIST) ?? []
 }
 
 /** The files of a directory, or else the path itself. Throws if the path cannot be examined. */

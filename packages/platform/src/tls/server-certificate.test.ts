@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { Authority } from '@warren/testkit/certificates'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { TlsConfig } from '../../../config/src/tls/tls-options.ts'
+import { readRevocationLists } from './revocation-lists.ts'
 import { readServerCertificate } from './server-certificate.ts'
 
 let authority: Authority
@@ -41,6 +42,18 @@ function config(password: string | undefined): TlsConfig {
     maxVersion: 'TLSv1.3',
   }
 }
+
+test('lone carriage returns are line breaks, and a file that ends within a certificate is refused', () => {
+  const [cert, key] = [read('server') + read('between'), read('server-key')]
+  expect(problemsOf(cert.replaceAll('\n', '\r'), key.replaceAll('\n', '\r'))).toEqual(['CN=server, 2 shown'])
+  expect(problemsOf(cert.slice(0, -100), key)).toEqual([expect.stringContaining('the file is truncated')])
+})
+
+test('a truncated revocation list is refused, also in UTF-16', () => {
+  writeFileSync(authority.file('list'), '\ufeff-----BEGIN X509 CRL-----\rMIIB', 'utf16le')
+  const lists = readRevocationLists([authority.file('list')])
+  expect(lists).toEqual({ ok: false, error: expect.stringContaining('the file is truncated') })
+})
 
 test('keys are taken in each form that people have', () => {
   const [cert, key] = [read('server') + read('between'), read('server-key')]

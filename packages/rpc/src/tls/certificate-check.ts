@@ -45,8 +45,6 @@ function hostMismatch(host: string, certificate: X509Certificate): string | unde
   return hostMismatchText(host, certificate.subjectAltName ?? nameLine(certificate.subject))
 }
 
-/** `CN=a, O=b` of the lines that Node gives. */
-
 function dateProblems(file: string, certificate: X509Certificate, nowMs: number): readonly string[] {
   const { validFrom, validTo, subject } = certificate
   const whose = `${file}: the certificate of ${nameLine(subject)}`

@@ -58,10 +58,18 @@ function read(file: string, what: string): Result<string, string> {
   } catch (error) {
     return fail(`${file}: cannot be read: ${errorMessage(error)}. Expected a file with ${what} in PEM format`)
   }
+  const text = decodePem(bytes)
+  if (!text.ok) return fail(`${file}: ${text.error}`)
+  const format = text.value.includes('-----BEGIN ') ? undefined : binaryFormat(bytes)
+  return format === undefined ? text : fail(`${file}: ${format}`)
+}
+
+/** Returns text that OpenSSL can parse. Fails if the last block has no end, because it would be skipped unnoticed. */
+export function decodePem(bytes: Buffer): Result<string, string> {
   // PowerShell writes UTF-16 when output is redirected to a file.
-  const text = bytes[0] === 0xff && bytes[1] === 0xfe ? bytes.toString('utf16le') : bytes.toString('utf8')
-  const format = text.includes('-----BEGIN ') ? undefined : binaryFormat(bytes)
-  return format === undefined ? ok(text) : fail(`${file}: ${format}`)
+  const text = bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8').replace(/\r\n?/g, '\n')
+  const isComplete = text.lastIndexOf('-----BEGIN ') <= text.lastIndexOf('-----END ')
+  return isComplete ? ok(text) : fail('the file is truncated: its last PEM block has no -----END line')
 }
 
 /** Recognises the binary formats that are often mistaken for PEM, and says how to convert them. */
