@@ -5,6 +5,7 @@ import {
   DROPPED_RETENTION,
   declareDroppedQueue,
   droppedQueueName,
+  EXPIRY_MS_MAX,
   isDelayQueue,
   isOwnQueue,
   type KeepDroppedSettings,
@@ -15,8 +16,6 @@ import {
 import type { DeadLetterSource } from './dead-letter.ts'
 
 const RETRY_MS = 1_000
-/** Ten years, the limit of a message TTL. Policies are not checked against it. */
-const KEPT_MS_MAX = 315_360_000_000
 
 interface DroppedStoreDependencies {
   readonly metadata: MetadataAccess
@@ -87,7 +86,7 @@ function keepDroppedOf(metadata: Metadata, record: QueueRecord): KeepDroppedSett
 function keepDroppedIn(definition: PolicyDefinition | undefined): KeepDroppedSettings | undefined {
   const { 'retain-dropped': ms, 'retain-dropped-bytes': bytesMax } = definition ?? {}
   if (ms === undefined && bytesMax === undefined) return undefined
-  return { ms: ms === undefined ? undefined : Math.min(ms, KEPT_MS_MAX), bytesMax }
+  return { ms: ms === undefined ? undefined : Math.min(ms, EXPIRY_MS_MAX), bytesMax }
 }
 
 /** The queue of a delayed exchange has that exchange as its dead-letter exchange. */

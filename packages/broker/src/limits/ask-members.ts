@@ -1,6 +1,8 @@
 /** A question about limits to every other node that is there, and what those say that answer in time. */
+
 import type { MetadataAccess } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
+import { parseJson } from '@warren/model'
 
 /** A node that does not answer for so long has nothing, as if it had died: clients do not wait for long. */
 const ANSWER_MS = 1_000
@@ -51,10 +53,6 @@ export function answerMembers(
 }
 
 function parseList(payload: Uint8Array): readonly unknown[] {
-  try {
-    const list: unknown = JSON.parse(Buffer.from(payload).toString())
-    return Array.isArray(list) ? list : []
-  } catch {
-    return [] // As if the node had not answered.
-  }
+  const list = parseJson(Buffer.from(payload).toString())
+  return Array.isArray(list) ? list : []
 }

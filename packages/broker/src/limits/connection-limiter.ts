@@ -76,37 +76,37 @@ export class ConnectionLimiter {
   }
 
   /** For `LimitSlot`. */
-  enter(stay: LimitSlot, done: Entered): void {
-    for (const place of stay.places) this.#at(place).asking.push(stay)
-    this.#ask(stay, done, 1)
+  enter(slot: LimitSlot, done: Entered): void {
+    for (const place of slot.places) this.#at(place).asking.push(slot)
+    this.#ask(slot, done, 1)
   }
 
   /** For `LimitSlot`. */
-  release(stay: LimitSlot): void {
-    for (const place of stay.places) {
+  release(slot: LimitSlot): void {
+    for (const place of slot.places) {
       const taken = this.#at(place)
-      if (stay.isHeld) taken.held -= 1
-      else withdraw(taken, stay)
+      if (slot.isHeld) taken.held -= 1
+      else withdraw(taken, slot)
       if (taken.held === 0 && taken.asking.length === 0) this.#taken.delete(keyOf(place))
     }
   }
 
-  #ask(stay: LimitSlot, done: Entered, attempt: number): void {
-    const limited = this.#limited(stay.places)
-    stay.isOvertaken = false
+  #ask(slot: LimitSlot, done: Entered, attempt: number): void {
+    const limited = this.#limited(slot.places)
+    slot.isOvertaken = false
     this.#askOthers(limited, (answers) => {
-      if (stay.hasEnded) return
-      const full = stay.isOvertaken ? undefined : this.#firstFull(stay, limited, answers)
-      if (!stay.isOvertaken && full === undefined) {
-        this.#letIn(stay)
+      if (slot.hasEnded) return
+      const full = slot.isOvertaken ? undefined : this.#firstFull(slot, limited, answers)
+      if (!slot.isOvertaken && full === undefined) {
+        this.#letIn(slot)
         done(undefined)
       } else if (full !== undefined && (full.isForGood || attempt >= ATTEMPTS_MAX)) {
-        stay.leave()
+        slot.leave()
         done(full)
       } else {
-        const waitMs = stay.isOvertaken ? 0 : Math.min(WAIT_MS * attempt, WAIT_MS_MAX)
+        const waitMs = slot.isOvertaken ? 0 : Math.min(WAIT_MS * attempt, WAIT_MS_MAX)
         this.#options.timers.after(waitMs, () => {
-          if (!stay.hasEnded) this.#ask(stay, done, attempt + 1)
+          if (!slot.hasEnded) this.#ask(slot, done, attempt + 1)
         })
       }
     })
@@ -114,7 +114,7 @@ export class ConnectionLimiter {
 
   /** `isForGood`: also without those who ask. */
   #firstFull(
-    stay: LimitSlot,
+    slot: LimitSlot,
     limited: readonly Place[],
     answers: readonly Answer[],
   ): (FullPlace & { readonly isForGood: boolean }) | undefined {
@@ -122,7 +122,7 @@ export class ConnectionLimiter {
     limited.forEach((place, i) => {
       const { held, asking } = this.#at(place)
       let inside = held
-      let before = asking.indexOf(stay)
+      let before = asking.indexOf(slot)
       for (const { isBefore, counts } of answers) {
         const [theirs = 0, theirAsking = 0] = counts[i] ?? []
         inside += theirs
@@ -136,20 +136,20 @@ export class ConnectionLimiter {
     return first
   }
 
-  #letIn(stay: LimitSlot): void {
-    for (const place of stay.places) {
+  #letIn(slot: LimitSlot): void {
+    for (const place of slot.places) {
       const taken = this.#at(place)
-      withdraw(taken, stay)
+      withdraw(taken, slot)
       taken.held += 1
     }
-    stay.isHeld = true
+    slot.isHeld = true
   }
 
   /** L1 */
   #tell(key: string, isBefore: boolean): Counts {
     const taken = this.#taken.get(key)
     if (taken === undefined) return [0, 0]
-    if (isBefore) for (const stay of taken.asking) stay.isOvertaken = true
+    if (isBefore) for (const slot of taken.asking) slot.isOvertaken = true
     return [taken.held, taken.asking.length]
   }
 
@@ -183,8 +183,8 @@ function keyOf({ what, kind, name }: Place): string {
   return `${what}/${kind}/${name}`
 }
 
-function withdraw({ asking }: Taken, stay: LimitSlot): void {
-  const at = asking.indexOf(stay)
+function withdraw({ asking }: Taken, slot: LimitSlot): void {
+  const at = asking.indexOf(slot)
   if (at >= 0) asking.splice(at, 1)
 }
 

@@ -1,5 +1,7 @@
 /** What is known of a file of kept messages, as its file of facts has it. */
+
 import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
+import { parseJson } from '@warren/model'
 import type { KeptFileFormat } from './kept-file.ts'
 
 /** Pairs of a first index and a count, ascending, neither touching nor overlapping. */
@@ -52,12 +54,8 @@ export function parseKeptFacts(bytes: Uint8Array): KeptFacts | undefined {
 
 /** Undefined: not JSON, or no object. */
 export function parseObject(bytes: Uint8Array): { readonly [key: string]: unknown } | undefined {
-  try {
-    const json: unknown = JSON.parse(Buffer.from(bytes).toString())
-    return typeof json === 'object' && json !== null ? (json as { readonly [key: string]: unknown }) : undefined
-  } catch {
-    return undefined // Said by the result.
-  }
+  const json = parseJson(Buffer.from(bytes).toString())
+  return typeof json === 'object' && json !== null ? (json as { readonly [key: string]: unknown }) : undefined
 }
 
 export function isRuns(value: unknown): value is Runs {

@@ -6,6 +6,7 @@
  * Written once, read from the front in pieces. Numbers are big-endian. In files of format 1 there is an octet of flags (bit 0: persistent)
  * in place of the head.
  */
+import { readU64, writeU64 } from '@warren/codec'
 import { type DiskFile, isRecord, MessageRef } from '@warren/kernel'
 import type { Crc32 } from '@warren/storage'
 import { takeContent } from '../take-content.ts'
@@ -18,7 +19,6 @@ const CHECKED_OFFSET = 8
 const INDEX_OFFSET = 8
 /** Written, and read, at once; a larger entry is alone. */
 const PIECE_BYTES = 262_144
-const TWO_32 = 4294967296
 
 export class KeptFileWriter {
   readonly #file: DiskFile
@@ -39,8 +39,7 @@ export class KeptFileWriter {
     const piece = bytes > PIECE_BYTES ? Buffer.allocUnsafe(bytes) : this.#piece
     const at = this.#used
     piece.writeUInt32BE(bytes, at)
-    piece.writeUInt32BE(Math.floor(index / TWO_32), at + INDEX_OFFSET)
-    piece.writeUInt32BE(index % TWO_32, at + INDEX_OFFSET + 4)
+    writeU64(piece, at + INDEX_OFFSET, index)
     source.copy(piece, at + HEADER_BYTES, start, end)
     piece.writeUInt32BE(this.#crc32(piece.subarray(at + CHECKED_OFFSET, at + bytes)), at + CRC_OFFSET)
     if (piece === this.#piece) this.#used += bytes
@@ -118,7 +117,7 @@ export class KeptFileReader {
     if (!this.#has(offset, bytes) || crc !== this.#crc32(this.#piece.subarray(at + CHECKED_OFFSET, at + bytes))) {
       throw new DamagedKeptFileError(`${this.#file.name} has a damaged record at ${offset}`)
     }
-    const index = this.#piece.readUInt32BE(at + INDEX_OFFSET) * TWO_32 + this.#piece.readUInt32BE(at + INDEX_OFFSET + 4)
+    const index = readU64(this.#piece, at + INDEX_OFFSET)
     this.#take(at + HEADER_BYTES, at + bytes)
     return { index, offset, nextOffset: offset + bytes, message: this.#message }
   }

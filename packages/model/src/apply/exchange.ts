@@ -2,10 +2,8 @@
 import { bool, type FieldTable, fieldInteger, longstr, tableLookup } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
 import {
-  alternateExchange,
   alternateExchangeOf,
   checkTypeArguments,
-  exchangeDeduplication,
   isExchangeType,
   isFurtherType,
 } from '../arguments/exchange-arguments.ts'
@@ -55,22 +53,8 @@ export function decideDeclareExchange(state: MetadataState, command: DeclareExch
   const flag = flagsOf(command).find((one) => !state.featureFlags.has(one.name))?.name
   if (flag !== undefined) return refuse({ kind: 'featureFlagDisabled', flag })
   const { durable, autoDelete, internal, arguments: declared } = command
-  const policy = state.policies.get(vhost)?.match('exchange', name)?.record
   return change((target) => {
-    const exchange: ExchangeRecord = {
-      vhost,
-      name,
-      type,
-      durable,
-      autoDelete,
-      internal,
-      arguments: declared,
-      policy: policy?.name,
-      alternateExchange: alternateExchange(declared, policy?.definition),
-      deduplication: exchangeDeduplication(type, declared, policy?.definition),
-      declaredAt: target.index,
-    }
-    target.addExchange(exchange)
+    const exchange = target.addExchange({ vhost, name, type, durable, autoDelete, internal, arguments: declared })
     const own = declareOwnQueue(state, exchange)
     if (own !== undefined) addQueue(target, command.user === undefined ? own : { ...own, user: command.user })
   })

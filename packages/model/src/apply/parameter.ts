@@ -4,7 +4,6 @@
  */
 
 import type { QueueName, UserName, VhostName } from '@warren/kernel'
-import { alternateExchange } from '../arguments/exchange-arguments.ts'
 import type { ClearParameter, SetParameter } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
 import { RABBITMQ_4_DEFINITIONS } from '../schema/feature-flags.ts'
@@ -51,24 +50,12 @@ export function queueLimitReached(state: MetadataState, vhost: VhostName, name: 
  * declare or delete it, because its name is reserved: events reveal users and objects of every vhost.
  */
 function addEventExchange(target: Change, vhost: VhostName): void {
-  const { featureFlags, policies, vhosts } = target.state
+  const { featureFlags, vhosts } = target.state
   // Without the flag an older member may be applying this command, and would only store the parameter.
   if (!featureFlags.has(RABBITMQ_4_DEFINITIONS.name)) return
   if (vhosts.get(vhost)?.exchanges.has(EVENT_EXCHANGE) !== false) return
-  const policy = policies.get(vhost)?.match('exchange', EVENT_EXCHANGE)?.record
-  target.addExchange({
-    vhost,
-    name: EVENT_EXCHANGE,
-    type: 'topic',
-    durable: true,
-    autoDelete: false,
-    internal: true,
-    arguments: [],
-    policy: policy?.name,
-    alternateExchange: alternateExchange([], policy?.definition),
-    deduplication: undefined,
-    declaredAt: target.index,
-  })
+  const properties = { durable: true, autoDelete: false, internal: true, arguments: [] }
+  target.addExchange({ vhost, name: EVENT_EXCHANGE, type: 'topic', ...properties })
 }
 
 function removeEventExchange(target: Change, vhost: VhostName): void {

@@ -4,7 +4,7 @@
  */
 
 import { fail, ok, type Result, type VhostName } from '@warren/kernel'
-import { alternateExchange, exchangeDeduplication } from '../arguments/exchange-arguments.ts'
+import { exchangeRecord } from '../arguments/exchange-arguments.ts'
 import { areOrderedAlike, formerOf } from '../arguments/former-queue.ts'
 import { queueSettings } from '../arguments/queue-settings.ts'
 import {
@@ -18,7 +18,6 @@ import type { ExchangeNode } from '../routing/graph/node.ts'
 import type { ClearOperatorPolicy, ClearPolicy, SetOperatorPolicy, SetPolicy } from '../schema/command.ts'
 import type { DomainError, PolicyProblem } from '../schema/domain-error.ts'
 import { FEATURE_FLAGS, FEDERATION, LOOK_AROUND, MIRRORED_QUEUES, NEWER_POLICIES } from '../schema/feature-flags.ts'
-import { DEFAULT_EXCHANGE } from '../schema/names.ts'
 import type { ExchangeRecord, PolicyDefinition, PolicyRecord, PolicyTarget, QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
@@ -137,17 +136,8 @@ function policyAfter(
 }
 
 function updateExchange(target: Change, node: ExchangeNode, policy: Policy | undefined): void {
-  const { record } = node
-  const definition = policy?.record.definition
-  // A message to the default exchange goes to a queue or nowhere (RabbitMQ).
-  const alternate = record.name === DEFAULT_EXCHANGE ? undefined : alternateExchange(record.arguments, definition)
-  const deduplication = exchangeDeduplication(record.type, record.arguments, definition)
-  target.replaceExchange(node, {
-    ...record,
-    policy: policy?.record.name,
-    alternateExchange: alternate,
-    deduplication,
-  })
+  const { name, definition } = policy?.record ?? {}
+  target.replaceExchange(node, exchangeRecord(node.record, name, definition, node.record.declaredAt))
 }
 
 /** `queue` names the policies that are its own now, and has the settings of before. */

@@ -30,20 +30,9 @@ export function decideAddVhost(state: MetadataState, command: AddVhost): Decisio
 
 export function addVhost(target: Change, name: VhostName, description: string, tags: readonly string[]): void {
   target.addVhost({ name, description, tags })
-  for (const exchange of PREDECLARED_EXCHANGES) {
-    target.addExchange({
-      vhost: name,
-      name: exchange.name as ExchangeName,
-      type: exchange.type,
-      durable: true,
-      autoDelete: false,
-      internal: exchange.internal ?? false,
-      arguments: [],
-      policy: undefined, // A new vhost has none.
-      alternateExchange: undefined,
-      deduplication: undefined,
-      declaredAt: target.index,
-    })
+  const shared = { vhost: name, durable: true, autoDelete: false, arguments: [] }
+  for (const { name: exchange, type, internal = false } of PREDECLARED_EXCHANGES) {
+    target.addExchange({ ...shared, name: exchange as ExchangeName, type, internal })
   }
 }
 

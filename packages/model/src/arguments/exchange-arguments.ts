@@ -1,8 +1,10 @@
 /** What an exchange.declare may carry. */
+
 import { type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
-import { type ExchangeName, fail, ok, type Result } from '@warren/kernel'
+import { type ExchangeName, fail, ok, type PolicyName, type Result } from '@warren/kernel'
 import type { CacheArgumentProblem } from '../schema/domain-error.ts'
-import type { DeduplicationSettings, ExchangeRecord, ExchangeType, PolicyDefinition } from '../schema/record.ts'
+import { DEFAULT_EXCHANGE } from '../schema/names.ts'
+import type { ExchangeRecord, ExchangeType, PolicyDefinition } from '../schema/record.ts'
 import { deduplicationSettings } from './queue-settings.ts'
 
 /** Of those that a message can be routed by. */
@@ -101,24 +103,6 @@ export function alternateExchangeOf(declared: FieldTable): Result<ExchangeName |
   return value.type === 'longstr' ? ok(value.value as ExchangeName) : fail(value.type) // Any text will do: it need not exist.
 }
 
-/** The argument is a string or absent: a declare with another one is refused. */
-export function alternateExchange(
-  declared: FieldTable,
-  definition: PolicyDefinition | undefined,
-): ExchangeName | undefined {
-  const own = alternateExchangeOf(declared)
-  if (own.ok && own.value !== undefined) return own.value
-  return definition?.['alternate-exchange'] as ExchangeName | undefined // Any text will do: it need not exist.
-}
-
-export function exchangeDeduplication(
-  type: ExchangeType,
-  declared: FieldTable,
-  definition: PolicyDefinition | undefined,
-): DeduplicationSettings | undefined {
-  return type === 'x-message-deduplication' ? deduplicationSettings(declared, definition) : undefined
-}
-
 /** Of an exchange, which has to say how many ids it remembers. */
 function checkCacheArguments(declared: FieldTable): CacheArgumentProblem | undefined {
   const kind = 'invalidCacheArgument'
@@ -134,4 +118,30 @@ function checkCacheArguments(declared: FieldTable): CacheArgumentProblem | undef
 /** `x-cache-persistence` is accepted and has no effect: ids are stored like the messages of their queue. */
 export function isPersistence(value: unknown): boolean {
   return value === 'disk' || value === 'memory'
+}
+
+export type DeclaredExchange = Omit<ExchangeRecord, 'policy' | 'alternateExchange' | 'deduplication' | 'declaredAt'>
+
+/** Adds the settings that follow from the exchange's arguments and its policy. The arguments take precedence. */
+export function exchangeRecord(
+  { vhost, name, type, durable, autoDelete, internal, arguments: declared }: DeclaredExchange,
+  policy: PolicyName | undefined,
+  definition: PolicyDefinition | undefined,
+  declaredAt: number,
+): ExchangeRecord {
+  const own = alternateExchangeOf(declared)
+  const alternate = (own.ok ? own.value : undefined) ?? (definition?.['alternate-exchange'] as ExchangeName | undefined)
+  return {
+    vhost,
+    name,
+    type,
+    durable,
+    autoDelete,
+    internal,
+    arguments: declared,
+    policy,
+    alternateExchange: name === DEFAULT_EXCHANGE ? undefined : alternate, // As in RabbitMQ.
+    deduplication: type === 'x-message-deduplication' ? deduplicationSettings(declared, definition) : undefined,
+    declaredAt,
+  }
 }

@@ -14,12 +14,7 @@ import type {
   UserName,
   VhostName,
 } from '@warren/kernel'
-import {
-  alternateExchange,
-  alternateExchangeOf,
-  exchangeDeduplication,
-  isExchangeType,
-} from '../arguments/exchange-arguments.ts'
+import { alternateExchangeOf, exchangeRecord, isExchangeType } from '../arguments/exchange-arguments.ts'
 import { queueSettings } from '../arguments/queue-settings.ts'
 import { parsePolicyDefinition, policyDefinitionText } from '../policies/policy-definition.ts'
 import type {
@@ -84,24 +79,14 @@ export function writeExchange(exchange: ExchangeRecord): Written<'Exchange'> {
 
 /** `definition` is that of the policy it names. */
 export function readExchange(message: Read<'Exchange'>, definition: PolicyDefinition | undefined): ExchangeRecord {
-  const { type } = message
+  const { type, durable, autoDelete, internal } = message
   const declared = bytesToTable(message.arguments)
   const alternate = alternateExchangeOf(declared)
   if (!isExchangeType(type)) throw new MalformedError('an exchange type is unknown')
   if (!alternate.ok) throw new MalformedError('an alternate exchange is no string')
-  return {
-    vhost: message.vhost as VhostName,
-    name: message.name as ExchangeName,
-    type,
-    durable: message.durable,
-    autoDelete: message.autoDelete,
-    internal: message.internal,
-    arguments: declared,
-    policy: policyName(message.policy),
-    alternateExchange: message.name === '' ? undefined : alternateExchange(declared, definition),
-    deduplication: exchangeDeduplication(type, declared, definition),
-    declaredAt: wireInteger(message.declaredAt),
-  }
+  const names = { vhost: message.vhost as VhostName, name: message.name as ExchangeName }
+  const exchange = { ...names, type, durable, autoDelete, internal, arguments: declared }
+  return exchangeRecord(exchange, policyName(message.policy), definition, wireInteger(message.declaredAt))
 }
 
 export function writeQueue(queue: QueueRecord): Written<'Queue'> {

@@ -7,7 +7,7 @@ import { COUNT, POSITIVE } from '../arguments/value-types.ts'
 import { compilePattern } from '../patterns/pattern.ts'
 import type { PolicyProblem } from '../schema/domain-error.ts'
 import { type FeatureFlag, NEWER_POLICIES, RABBITMQ_4_DEFINITIONS } from '../schema/feature-flags.ts'
-import { isJsonList, type JsonValue } from '../schema/json-value.ts'
+import { isJsonList, type JsonValue, parseJson } from '../schema/json-value.ts'
 import { QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { PolicyDefinition, QueueType } from '../schema/record.ts'
 
@@ -134,14 +134,6 @@ export function policyDefinitionText(definition: PolicyDefinition): string {
 
 export function isForQueueType(type: QueueType, definition: PolicyDefinition): boolean {
   return QUEUE_TYPES[type].policies.foreignKeys.every((key) => definition[key] === undefined)
-}
-
-function parseJson(text: string): JsonValue | undefined {
-  try {
-    return JSON.parse(text) as JsonValue // What else could it be.
-  } catch {
-    return undefined // The parser's only way to say so.
-  }
 }
 
 function firstProblem(fields: Fields): PolicyProblem | undefined {

@@ -1,5 +1,5 @@
 /** The way of a message from exchange to exchange, with the bindings that it takes and those that it only just misses. */
-import { type FieldTable, type FieldValue, tableLookup } from '@warren/codec'
+import { type FieldValue, tableLookup } from '@warren/codec'
 import type { ExchangeName, NodeId } from '@warren/kernel'
 import { type MessageProperty, routingType } from '../arguments/exchange-arguments.ts'
 import { delayQueueName } from '../schema/names.ts'
@@ -7,19 +7,8 @@ import type { BindingRecord, QueueRecord } from '../schema/record.ts'
 import { isDelayed, keptHeaders, routedHeaders } from './delay/delay-headers.ts'
 import type { BindingNode, ExchangeNode, QueueNode, RouteTarget, RouteVisitor } from './graph/node.ts'
 import type { SlotList } from './graph/slot-list.ts'
-import { type Misfit, misfitOf } from './misfit.ts'
+import { type ExplainedMessage, headersByName, type Misfit, misfitOf } from './misfit.ts'
 import type { VhostTopology } from './topology.ts'
-
-export interface ExplainedMessage {
-  /** The node that would receive the message. */
-  readonly localNode?: NodeId | undefined
-  readonly routingKey: string
-  /** Of the headers CC and BCC. */
-  readonly extraKeys: readonly string[]
-  readonly headers: FieldTable
-  /** As `routingProperties` makes them. */
-  readonly properties: FieldTable
-}
 
 interface RouteStep {
   readonly exchange: ExchangeName
@@ -161,9 +150,4 @@ class Reached implements RouteVisitor {
   }
 
   decidesAnew(): void {}
-}
-
-/** The first of equal names. */
-export function headersByName(headers: FieldTable): ReadonlyMap<string, FieldValue> {
-  return new Map([...headers].reverse().map(({ name, value }) => [name, value]))
 }

@@ -1,10 +1,26 @@
 /** Why a binding does not take a message, and by how much it misses it. */
-import { type FieldValue, fieldToPlain } from '@warren/codec'
+import { type FieldTable, type FieldValue, fieldToPlain } from '@warren/codec'
+import type { NodeId } from '@warren/kernel'
 import { routingType } from '../arguments/exchange-arguments.ts'
-import { type ExplainedMessage, headersByName } from './explain-route.ts'
 import type { BindingNode } from './graph/node.ts'
 import { agrees, criteriaOf, isMatch } from './matchers/headers-matcher.ts'
 import { topicWords } from './matchers/topic-matcher.ts'
+
+export interface ExplainedMessage {
+  /** The node that would receive the message. */
+  readonly localNode?: NodeId | undefined
+  readonly routingKey: string
+  /** Of the headers CC and BCC. */
+  readonly extraKeys: readonly string[]
+  readonly headers: FieldTable
+  /** As `routingProperties` makes them. */
+  readonly properties: FieldTable
+}
+
+/** The first of equal names. */
+export function headersByName(headers: FieldTable): ReadonlyMap<string, FieldValue> {
+  return new Map([...headers].reverse().map(({ name, value }) => [name, value]))
+}
 
 export interface Misfit {
   readonly why: string

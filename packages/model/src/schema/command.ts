@@ -10,11 +10,21 @@ import type {
   PolicyName,
   QueueName,
   QueueUid,
-  RoutingKey,
   UserName,
   VhostName,
 } from '@warren/kernel'
-import type { BindingDestination, FormerQueue, HeardNode, MemberRole, ParameterRecord, QueueRecord } from './record.ts'
+import type {
+  BindingRecord,
+  FormerQueue,
+  HeardNode,
+  MemberRole,
+  ParameterRecord,
+  PermissionRecord,
+  QueueRecord,
+  TopicPermissionRecord,
+  UserRecord,
+  VhostRecord,
+} from './record.ts'
 
 /** First boot of a cluster: name, vhost `/`, user guest with the tag administrator and all permissions. Changes nothing the second time. */
 export interface Bootstrap {
@@ -84,12 +94,7 @@ export interface DeleteQueue {
   readonly unusedMs?: number
 }
 
-interface BindingFacts {
-  readonly vhost: VhostName
-  readonly source: ExchangeName
-  readonly destination: BindingDestination
-  readonly routingKey: RoutingKey
-  readonly arguments: FieldTable
+interface BindingFacts extends BindingRecord {
   /** Checked against the owner of an exclusive queue. Absent for the operator's tools. */
   readonly connection?: string
 }
@@ -100,11 +105,8 @@ export interface Unbind extends BindingFacts {
   readonly kind: 'unbind'
 }
 
-export interface AddVhost {
+export interface AddVhost extends VhostRecord {
   readonly kind: 'addVhost'
-  readonly name: VhostName
-  readonly description: string
-  readonly tags: readonly string[]
 }
 
 export interface DeleteVhost {
@@ -112,11 +114,8 @@ export interface DeleteVhost {
   readonly name: VhostName
 }
 
-export interface AddUser {
+export interface AddUser extends UserRecord {
   readonly kind: 'addUser'
-  readonly name: UserName
-  readonly passwordHash: string
-  readonly tags: readonly string[]
 }
 
 export interface DeleteUser {
@@ -137,13 +136,8 @@ export interface SetUserTags {
   readonly tags: readonly string[]
 }
 
-export interface SetPermissions {
+export interface SetPermissions extends PermissionRecord {
   readonly kind: 'setPermissions'
-  readonly user: UserName
-  readonly vhost: VhostName
-  readonly configure: string
-  readonly write: string
-  readonly read: string
 }
 
 export interface ClearPermissions {
@@ -152,13 +146,8 @@ export interface ClearPermissions {
   readonly vhost: VhostName
 }
 
-export interface SetTopicPermissions {
+export interface SetTopicPermissions extends TopicPermissionRecord {
   readonly kind: 'setTopicPermissions'
-  readonly user: UserName
-  readonly vhost: VhostName
-  readonly exchange: ExchangeName
-  readonly write: string
-  readonly read: string
 }
 
 export interface ClearTopicPermissions {
@@ -301,7 +290,7 @@ export interface StartLineage {
 export interface MergeDefinition {
   readonly kind: 'mergeDefinition'
   readonly command: Command
-  /** The changes to this definition that were known there, the last one last: see history/recent-definitions.ts. */
+  /** The changes to this definition that were known there, the last one last: see state/recent-definitions.ts. */
   readonly seen: readonly string[]
   /** It was deleted there, and made again: what is here under its name goes first, with all that belongs to it. */
   readonly isAnew: boolean

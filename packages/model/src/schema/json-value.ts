@@ -26,3 +26,12 @@ function numberTerm(value: number): string {
   const text = String(value).replace('e+', 'e')
   return text.includes('e') && !text.includes('.') ? text.replace('e', '.0e') : text
 }
+
+/** Undefined if the text is not JSON. */
+export function parseJson(text: string): JsonValue | undefined {
+  try {
+    return JSON.parse(text) as JsonValue
+  } catch {
+    return undefined
+  }
+}

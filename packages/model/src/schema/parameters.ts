@@ -1,4 +1,5 @@
 /** The runtime parameters that the broker itself reads: their component names, and the format of limits. */
+import { parseJson } from './json-value.ts'
 
 /** Of a vhost, under the name `limits`: `max-connections`, `max-queues`. */
 export const VHOST_LIMITS = 'vhost-limits'
@@ -25,15 +26,7 @@ export const DEFAULT_QUEUE_TYPE = 'default-queue-type'
 
 /** Undefined for none; a negative one is none too (RabbitMQ), and so is whatever cannot be read. */
 export function limitIn(value: string, name: string): number | undefined {
-  const limit = valueAt(value, name)
+  const limits = parseJson(value)
+  const limit: unknown = typeof limits === 'object' && limits !== null ? Reflect.get(limits, name) : undefined
   return typeof limit === 'number' && limit >= 0 ? limit : undefined
-}
-
-function valueAt(value: string, name: string): unknown {
-  try {
-    const limits: unknown = JSON.parse(value)
-    return typeof limits === 'object' && limits !== null ? Reflect.get(limits, name) : undefined
-  } catch {
-    return undefined // Every replica finds the same.
-  }
 }

@@ -1,5 +1,7 @@
 /** The writing side of the state: each method makes one change, keeps the derived tables in step and records the event. */
+
 import { assert, type NodeId, present, type VhostName } from '@warren/kernel'
+import { type DeclaredExchange, exchangeRecord } from '../arguments/exchange-arguments.ts'
 import { type Policy, PolicyTable } from '../policies/policy-table.ts'
 import type { BindingNode, ExchangeNode } from '../routing/graph/node.ts'
 import { VhostTopology } from '../routing/topology.ts'
@@ -70,9 +72,13 @@ export class Change {
     this.#routed({ kind: 'vhostDeleted', vhost: topology.record })
   }
 
-  addExchange(record: ExchangeRecord): void {
+  /** The new exchange follows the policy that matches its name. */
+  addExchange(declared: DeclaredExchange): ExchangeRecord {
+    const policy = this.state.policies.get(declared.vhost)?.match('exchange', declared.name)?.record
+    const record = exchangeRecord(declared, policy?.name, policy?.definition, this.index)
     this.#topology(record.vhost).addExchange(record)
     this.#routed({ kind: 'exchangeDeclared', exchange: record })
+    return record
   }
 
   replaceExchange(node: ExchangeNode, exchange: ExchangeRecord): void {

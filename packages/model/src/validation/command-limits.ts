@@ -2,11 +2,13 @@
  * The limits on what a command stores. Commands that remove something, and definitions merged after a partition, have
  * none: an object that an earlier release accepted must remain removable and must survive a partition.
  */
+
 import { type FieldTable, tableLookup } from '@warren/codec'
 import { FORMER_MAX } from '../arguments/former-queue.ts'
 import { PATTERN_LENGTH_MAX } from '../patterns/pattern.ts'
 import type { Command, DeclareQueue, SetOperatorPolicy, SetParameter, SetPolicy } from '../schema/command.ts'
 import type { InvalidCommand } from '../schema/domain-error.ts'
+import { parseJson } from '../schema/json-value.ts'
 import { isReservedName, NAME_BYTES_MAX, retainedFrom, stripLineBreaks } from '../schema/names.ts'
 import { integerProblem, jsonProblem, lengthProblem } from './value-problems.ts'
 
@@ -167,12 +169,4 @@ function parameter(command: SetParameter): Problem {
     invalid('parameter name', lengthProblem(command.name, LONG_NAME_BYTES_MAX)) ??
     invalid('parameter value', value === undefined ? 'must be JSON' : jsonProblem(value))
   )
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }
