@@ -1,5 +1,7 @@
 /** Carries out what `ctl` asks: looks the command up, checks the state of the application, runs it, words refusals. */
+
 import { assertNever, type Log } from '@warren/kernel'
+import { carriedByNode, findBodies } from '@warren/migration'
 import { type AppState, answerPeer, type NodeControl } from '@warren/operations'
 import type { ControlHandler, ControlReply, ControlRequest, Json } from '@warren/rpc'
 import {
@@ -15,7 +17,6 @@ import { VHOST_COMMANDS } from './commands/access/vhost-commands.ts'
 import { CLUSTER_COMMANDS } from './commands/cluster/cluster-commands.ts'
 import { COOKIE_COMMANDS } from './commands/cluster/cookie-commands.ts'
 import { DEFINITION_COMMANDS } from './commands/cluster/definition-commands.ts'
-import { FEATURE_FLAG_COMMANDS } from './commands/cluster/feature-flag-commands.ts'
 import { LIFECYCLE_COMMANDS } from './commands/cluster/lifecycle-commands.ts'
 import { RECOVERY_COMMANDS } from './commands/cluster/recovery-commands.ts'
 import { CLUSTER_INSIGHT } from './commands/insight/cluster-insight.ts'
@@ -24,7 +25,6 @@ import { PREVIEW_COMMANDS } from './commands/insight/preview-commands.ts'
 import { FEDERATION_COMMANDS } from './commands/links/federation-commands.ts'
 import { MIGRATE_COMMANDS } from './commands/links/migrate-command.ts'
 import { SHOVEL_COMMANDS } from './commands/links/shovel-commands.ts'
-import { DAMAGE_COMMANDS } from './commands/messages/damage-commands.ts'
 import { MESSAGE_COMMANDS } from './commands/messages/message-commands.ts'
 import { MOVE_COMMANDS } from './commands/messages/move-commands.ts'
 import { CONNECTION_COMMANDS } from './commands/node/connection-commands.ts'
@@ -61,7 +61,6 @@ const COMMANDS: ControlCommandTable = {
   ...LIFECYCLE_COMMANDS,
   ...CLUSTER_COMMANDS,
   ...COOKIE_COMMANDS,
-  ...FEATURE_FLAG_COMMANDS,
   ...DEFINITION_COMMANDS,
   ...RECOVERY_COMMANDS,
   ...USER_COMMANDS,
@@ -73,7 +72,6 @@ const COMMANDS: ControlCommandTable = {
   ...QUEUE_COMMANDS,
   ...QUORUM_COMMANDS,
   ...MESSAGE_COMMANDS,
-  ...DAMAGE_COMMANDS,
   ...MOVE_COMMANDS,
   ...SHOVEL_COMMANDS,
   ...FEDERATION_COMMANDS,
@@ -122,9 +120,9 @@ export class ControlCommands implements ControlHandler {
     }
   }
 
-  /** The answer to another node's `PeerQuery`. Rejects when the application does not run or the query is none. */
+  /** Runs an action that another node has forwarded. Rejects if the application is stopped or the query is invalid. */
   async answerPeer(query: Json): Promise<Json> {
-    return answerPeer(this.#node, query)
+    return answerPeer(this.#node, query, [carriedByNode, findBodies])
   }
 
   async #run(command: ControlCommand, context: CommandContext): Promise<ControlReply> {

@@ -3,6 +3,8 @@ import type {
   ChannelConsumerFacts,
   ChannelFacts,
   ConnectionFacts,
+  ExchangeCount,
+  LocalQueue,
   QueueConsumerFacts,
   QueueContents,
   QueueError,
@@ -60,7 +62,7 @@ export class FakeApp implements AppControl {
   queueError: QueueError | undefined
   deleted: { name: string; ifUnused: boolean; ifEmpty: boolean }[] = []
   purged: string[] = []
-  closed: { serial: number; reason: string }[] = []
+  closed: { serial: number | string; reason: string }[] = []
   unavailable: Unavailable | undefined
   forgotten: NodeId[] = []
   forgetError: ForgetError | undefined
@@ -120,28 +122,18 @@ export class FakeApp implements AppControl {
     throw new Error('not asked by control commands')
   }
   forgetLogins(): void {}
-  listConnections(): readonly ConnectionFacts[] {
-    return this.connections
-  }
-  listChannels(): readonly ChannelFacts[] {
-    return this.channels
-  }
-  listConsumers(): readonly ChannelConsumerFacts[] {
-    return this.consumers
-  }
-  exchangeCounts: ReturnType<AppControl['listExchangeCounts']> = []
-  listExchangeCounts(): ReturnType<AppControl['listExchangeCounts']> {
-    return this.exchangeCounts
-  }
-  listLimitUsage(): ReturnType<AppControl['listLimitUsage']> {
-    return []
+  exchangeCounts: readonly ExchangeCount[] = []
+  readonly clients: AppControl['clients'] = {
+    eachConnection: () => this.connections,
+    eachChannel: () => this.channels,
+    listConsumers: () => this.consumers,
+    listExchangeCounts: () => this.exchangeCounts,
+    listLimitUsage: () => [],
+    closeConnection: (serial, reason) => this.closed.push({ serial, reason }) > 0,
+    tellHeld: () => undefined,
   }
   lastLogins(): ReturnType<AppControl['lastLogins']> {
     return []
-  }
-  closeConnection(serial: number, reason: string): boolean {
-    this.closed.push({ serial, reason })
-    return true
   }
   /** Why clients cannot come again, if they cannot. */
   openingError: Unavailable | undefined
@@ -169,17 +161,12 @@ export class FakeApp implements AppControl {
   readonly mirrorSyncs: string[] = []
   laggingMirrors = 0
 
-  mirrorSync(_uid: QueueUid, action: 'sync' | 'cancel'): number {
-    this.mirrorSyncs.push(action)
-    return this.laggingMirrors
-  }
-
-  endPauses(): number {
-    return 0
-  }
-
-  forgetDamaged(): number {
-    return 0
+  leaderQueue(): LocalQueue {
+    const record = (action: string) => (): number => {
+      this.mirrorSyncs.push(action)
+      return this.laggingMirrors
+    }
+    return { mirrors: { sync: record('sync'), cancelSync: record('cancel') } } as unknown as LocalQueue
   }
   ledQueue(): undefined {}
   ledQueues(): Iterable<never> {
@@ -201,9 +188,7 @@ export class FakeApp implements AppControl {
       return isHere
     },
   }
-  mover(): undefined {}
   messages(): undefined {}
-  tellHeld(): void {}
 
   contents: QueueContents | undefined
   async queueStatistics(uid: QueueUid, contents: boolean): Promise<LeaderStatistics | undefined> {

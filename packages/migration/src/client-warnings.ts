@@ -78,7 +78,7 @@ export function usesOnRabbitmq(queues: readonly OldQueue[], consumers: readonly 
 
 export async function usesOnWarren(place: Place): Promise<QueueUses> {
   const columns = ['vhost', 'queue_name', 'arguments', 'exclusive']
-  const { rows } = await gatherRows(place, { kind: 'list', what: 'consumers', columns })
+  const { rows } = await gatherRows(place, { what: 'consumers', columns })
   const clients = rows.filter((row) => !isOwnRow(row['arguments']))
   const keys = (some: typeof rows): ReadonlySet<string> =>
     new Set(some.map((row) => keyOf(row['vhost'], row['queue_name'])))

@@ -207,7 +207,7 @@ async function clientsOn(
 
 async function connectionsHere(place: Place): Promise<readonly { readonly client: string; readonly name: string }[]> {
   const columns = ['user', 'peer_host', 'client_properties']
-  const { rows } = await gatherRows(place, { kind: 'list', what: 'connections', columns })
+  const { rows } = await gatherRows(place, { what: 'connections', columns })
   return rows.map((row) => ({ client: `${row['user']} from ${row['peer_host']}`, name: connectionName(row) }))
 }
 

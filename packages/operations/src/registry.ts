@@ -2,7 +2,6 @@
 import type { Json } from '@warren/model'
 import * as declared from './actions.ts'
 import type { NodeControl } from './node/node-control.ts'
-import { answerPeer as answerOtherQuery } from './peers/peer-answers.ts'
 import type { AnyAction } from './registry/action.ts'
 import { answerQuery } from './registry/run-action.ts'
 
@@ -14,7 +13,5 @@ export const ACTIONS: readonly AnyAction[] = Object.values<unknown>(declared).fi
 export async function answerPeer(node: NodeControl, query: Json, others: readonly AnyAction[] = []): Promise<Json> {
   const app = node.app()
   if (app === undefined) throw new Error(`the application on node ${node.name} is not running`)
-  const actions = [...ACTIONS, ...others]
-  if (!actions.some(({ name }) => name === (query as { kind: string }).kind)) return answerOtherQuery(node, query)
-  return answerQuery({ node, app }, actions, query)
+  return answerQuery({ node, app }, [...ACTIONS, ...others], query)
 }

@@ -5,7 +5,7 @@
 import { EventEmitter } from 'node:events'
 import { fail, type NodeId, type NodeName, ok, type Timers } from '@warren/kernel'
 import type { Json } from '@warren/model'
-import { type AppControl, type PeerQuery, TakenMessages } from '@warren/operations'
+import { type ActionInput, type AppControl, type settleTakenBatch, TakenMessages } from '@warren/operations'
 import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/session'
 import type { MirrorNode, QueueParts } from '@warren/sim'
 import type { Call } from '../../../packages/management/src/http/call.ts'
@@ -37,6 +37,7 @@ export class HttpNode {
   readonly broker: Broker
   /** Requests that have no response yet. */
   serving = 0
+  readonly #id: NodeId
   readonly #name: NodeName
   readonly #metadata: QueueParts['metadata']
   readonly #app: Pick<AppControl, 'timers' | 'taken' | 'servingBroker' | 'metadata' | 'askPeer'>
@@ -44,6 +45,7 @@ export class HttpNode {
 
   constructor({ id, incarnation, process }: MirrorNode, parts: QueueParts) {
     const { metadata, random, unsyncedBytesMax } = parts
+    this.#id = id
     this.#name = `rabbit@${id}` as NodeName
     this.#metadata = metadata
     this.broker = new Broker({
@@ -69,7 +71,7 @@ export class HttpNode {
       },
     }
     metadata.handle(QUESTION, (_from, payload, answer) => {
-      const query = JSON.parse(Buffer.from(payload).toString()) as Extract<PeerQuery, { kind: 'settleTaken' }> // No other is asked.
+      const query = JSON.parse(Buffer.from(payload).toString()) as ActionInput<typeof settleTakenBatch> // No other is asked.
       void taken.settle(query.token, query.user, query.answer).then((settled) => {
         answer(ok(Buffer.from(JSON.stringify(settled))))
       })
@@ -88,7 +90,7 @@ export class HttpNode {
   serve({ method, path, parameters, body, user }: Request): Served {
     const socket = new EventEmitter()
     const call = {
-      node: { name: this.#name },
+      node: { id: this.#id, name: this.#name },
       app: this.#app,
       parameters,
       vhost: '/',

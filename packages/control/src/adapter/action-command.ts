@@ -9,38 +9,39 @@ import {
   runAction,
   runOnQueue,
 } from '@warren/operations'
-import type { ControlReply } from '@warren/rpc'
+import type { ControlReply, Json } from '@warren/rpc'
 import type { z } from 'zod'
 import {
   type AppContext,
   CommandRefusal,
   type ControlCommand,
   DONE,
+  done,
   exactArguments,
   nameArgument,
   vhostOption,
 } from './command.ts'
-import { changeRefused, type Failure, queueRefusal } from './failures.ts'
+import { changeRefused, queueRefusal, refused } from './failures.ts'
 
 /** Returns RabbitMQ's wording where a command has its own, and undefined for the usual one. */
-export type Wording = (error: ActionError, context: AppContext) => Failure | undefined
+export type Wording = (error: ActionError, context: AppContext) => ControlReply | undefined
 
 interface Mapping<Input, Output> {
   /** The exact number of arguments, the queue included. Undefined: `input` checks them. */
   readonly arguments: number | undefined
   readonly input: (context: AppContext, ...values: string[]) => Input
   /** Default: success without a value. */
-  readonly reply?: (value: Output, context: AppContext) => ControlReply
+  readonly reply?: (value: Output, context: AppContext, input: Input) => ControlReply | Promise<ControlReply>
   readonly refused?: Wording
-  /** The failure if the queue does not exist. */
-  readonly noQueue?: Failure
+  /** Default: `queueArgument`. */
+  readonly queue?: (context: AppContext) => Promise<QueueRecord>
 }
 
 /** The first argument of a queue action is the name of the queue. */
 export function actionCommand<Schema extends z.ZodObject, Output>(
   action: Action<Schema, Output> | QueueAction<Schema, Output>,
   mapping: Mapping<NoInfer<z.input<Schema>>, NoInfer<Output>>,
-): ControlCommand {
+): Extract<ControlCommand, { needs: 'running' }> {
   return {
     needs: 'running',
     async run(context) {
@@ -48,10 +49,10 @@ export function actionCommand<Schema extends z.ZodObject, Output>(
       if (mapping.arguments !== undefined) exactArguments(request, mapping.arguments)
       const input = mapping.input(context, ...request.arguments)
       const outcome = await ('takesQueue' in action
-        ? runOnQueue(context, action, await queueArgument(context, mapping.noQueue), input)
+        ? runOnQueue(context, action, await (mapping.queue ?? queueArgument)(context), input)
         : runAction(context, action, input))
       if (!outcome.ok) return mapping.refused?.(outcome.error, context) ?? changeRefused(outcome.error)
-      return mapping.reply?.(outcome.value, context) ?? DONE
+      return mapping.reply?.(outcome.value, context, input) ?? DONE
     },
   }
 }
@@ -74,4 +75,23 @@ export async function queueArgument(
   const queue = app.metadata.queue(vhost, name)
   if (queue === undefined) throw new CommandRefusal(noQueue)
   return queue
+}
+
+/** For RabbitMQ's commands that report a missing queue with this term. */
+export function queueOrNotFound(context: AppContext): Promise<QueueRecord> {
+  return queueArgument(context, refused('not_found'))
+}
+
+/** Sends the rows of a list. */
+export function rowsReply(context: AppContext, rows: Iterable<Json>, warnings: readonly string[] = []): ControlReply {
+  for (const row of rows) context.emitRow(row)
+  return warnings.length === 0 ? DONE : done({ warnings })
+}
+
+/** Shows the warnings of a command that succeeded. */
+export function warningsReply(warnings: readonly string[], context: AppContext): ControlReply {
+  return rowsReply(
+    context,
+    warnings.map((warning) => ({ warning })),
+  )
 }

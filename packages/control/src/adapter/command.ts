@@ -1,9 +1,9 @@
 /** What a control command is given, and how it reads its arguments. */
 import type { Log } from '@warren/kernel'
-import { compilePattern, NAME_BYTES_MAX, type Pattern } from '@warren/model'
+import { NAME_BYTES_MAX } from '@warren/model'
 import type { AppControl, NodeControl } from '@warren/operations'
 import type { ControlReply, ControlRequest, Json } from '@warren/rpc'
-import { badArgument, type Failure, refused, usage } from './failures.ts'
+import { badArgument, type Failure, usage } from './failures.ts'
 
 export interface CommandContext {
   readonly node: NodeControl
@@ -112,9 +112,13 @@ export function numberOption(request: ControlRequest, name: string): number | un
   return number
 }
 
-/** A regular expression; without one, or with an empty one, all match. Throws CommandRefusal for what is none. */
-export function patternOption({ request }: CommandContext, option: string): Pattern {
-  const pattern = compilePattern(textOption(request, option) || '.*')
-  if (pattern.ok) return pattern.value
-  throw new CommandRefusal(refused(`{:invalid_regexp, '${pattern.error.pattern}', '${pattern.error.reason}'}`))
+/** Applies the metadata that the cluster has committed first, so that every node gives the same result. */
+export function caughtUp(run: (context: AppContext) => Promise<ControlReply>): ControlCommand {
+  return {
+    needs: 'running',
+    async run(context) {
+      await context.app.barrier()
+      return run(context)
+    },
+  }
 }

@@ -8,11 +8,11 @@ import type { ControlReply } from '@warren/rpc'
 
 export type Failure = Extract<ControlReply, { kind: 'error' }>
 
-const EXIT_USAGE = 64
-const EXIT_BAD_DATA = 65
-const EXIT_NO_USER = 67
-const EXIT_UNAVAILABLE = 69
-const EXIT_SOFTWARE = 70
+export const EXIT_USAGE = 64
+export const EXIT_BAD_DATA = 65
+export const EXIT_NO_USER = 67
+export const EXIT_UNAVAILABLE = 69
+export const EXIT_SOFTWARE = 70
 const EXIT_TIMEOUT = 75
 
 const OTHER_STATE = {
@@ -114,13 +114,13 @@ export function clusterWithItself(node: string): Failure {
   return refused(`Error: cannot cluster node with itself: ${node}`, EXIT_SOFTWARE)
 }
 
-/** What a proposed change was refused with. `inPermissions`: the wording of the permission commands. */
-export function changeRefused(error: ActionError, inPermissions = false): Failure {
+/** The usual wording of an action's error. */
+export function changeRefused(error: ActionError): Failure {
   switch (error.kind) {
     case 'noSuchUser':
-      return inPermissions ? refused(`User ${error.user} does not exist`, EXIT_NO_USER) : noSuchUser(error.user)
+      return noSuchUser(error.user)
     case 'noSuchVhost':
-      return inPermissions ? refused(`Virtual host ${error.vhost} does not exist`) : noSuchVhost(error.vhost)
+      return noSuchVhost(error.vhost)
     case 'userExists':
       return refused(`User "${error.user}" already exists`, EXIT_SOFTWARE)
     case 'vhostExists':

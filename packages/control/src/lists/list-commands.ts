@@ -103,14 +103,14 @@ async function listLive<Item>(
   preset: readonly string[],
 ): Promise<Listed> {
   const columns = chosenColumns(context.request.columns, Object.keys(known), preset)
-  const query = { kind: 'list', what, columns } as const
+  const query = { what, columns } as const
   if (context.request.options['local'] === true) return { rows: await localRows(context, query), warnings: [] }
   return gatherRows(context, query)
 }
 
 async function listConsumers(context: AppContext): Promise<Listed> {
   const columns = chosenColumns(context.request.columns, Object.keys(CONSUMER_COLUMNS), CONSUMER_PRESET)
-  const query = { kind: 'list', what: 'consumers', columns: [...columns, 'vhost'] } as const
+  const query = { what: 'consumers', columns: [...columns, 'vhost'] } as const
   const { rows, warnings } = await gatherRows(context, query)
   const vhost = vhostOption(context.request)
   const wanted = rows.filter((row) => row['vhost'] === vhost).map((row) => only(row, columns))

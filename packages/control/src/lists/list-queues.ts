@@ -13,6 +13,7 @@ import {
   isMirrored,
   isQueueDown,
   mayBeSyncing,
+  membersOf,
   messagesIn,
   type QueueView,
   queueMemoryBytes,
@@ -113,7 +114,7 @@ const PRESET = ['name', 'messages']
 export async function listQueues(context: AppContext): Promise<Listed> {
   const { app, request } = context
   const columns = chosenColumns(request.columns, Object.keys(COLUMNS), PRESET)
-  const members = new Map([...app.metadata.members()].map((member) => [member.id, member]))
+  const members = membersOf({ app })
   const isDown = (record: QueueRecord): boolean => isQueueDown(record, members)
   const vhost = vhostOption(request) as VhostName // Looked up only.
   const records = [...app.metadata.queues(vhost)].filter((record) => isWanted(context, record, isDown(record)))
@@ -160,7 +161,7 @@ async function exclusiveConsumers(
   warnings: string[],
 ): Promise<ReadonlyMap<Json, Row>> {
   const columns = ['vhost', 'queue_name', 'channel_pid', 'consumer_tag', 'exclusive']
-  const gathered = await gatherRows(context, { kind: 'list', what: 'consumers', columns })
+  const gathered = await gatherRows(context, { what: 'consumers', columns })
   warnings.push(...gathered.warnings)
   const exclusive = gathered.rows.filter((row) => row['exclusive'] === true && row['vhost'] === vhost)
   return new Map(exclusive.map((row) => [row['queue_name'] ?? ABSENT, row]))

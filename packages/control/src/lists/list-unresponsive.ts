@@ -5,6 +5,7 @@ import {
   ABSENT,
   type Columns,
   isQueueDown,
+  membersOf,
   queueNumbers,
   showQueueProcessId,
   toRow,
@@ -30,7 +31,7 @@ const COLUMNS: Columns<QueueItem> = {
 export async function listUnresponsiveQueues(context: AppContext): Promise<Listed> {
   const { app, node, request } = context
   const columns = chosenColumns(request.columns, Object.keys(COLUMNS), ['name'])
-  const members = new Map([...app.metadata.members()].map((member) => [member.id, member]))
+  const members = membersOf({ app })
   const isAsked = (record: QueueRecord): boolean =>
     !isQueueDown(record, members) && !(flagOption(request, 'local') && record.leader !== node.id)
   const records = [...app.metadata.queues(vhostOption(request) as VhostName)].filter(isAsked) // Looked up only.

@@ -53,8 +53,7 @@ export function sumOf(all: readonly Counters[]): Counters {
 
 /** Of the nodes that run and answer, by name. */
 export async function snapshotsByName(place: Place): Promise<ReadonlyMap<string, NodeSnapshot>> {
-  const running = [...place.app.metadata.members()].filter((member) => member.running)
-  return new Map((await snapshotsOf(place, running, [])).map((snapshot) => [snapshot.name, snapshot]))
+  return new Map((await snapshotsOf(place)).map((snapshot) => [snapshot.name, snapshot]))
 }
 
 export async function nodeFacts(place: Place): Promise<readonly NodeFacts[]> {

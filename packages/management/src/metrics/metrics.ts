@@ -8,8 +8,8 @@ import {
   CHANNEL_COLUMNS,
   CONNECTION_COLUMNS,
   localRows,
-  localStatistics,
   type NodeControl,
+  queueNumbers,
   type Row,
   type StatisticsJson,
 } from '@warren/operations'
@@ -260,7 +260,7 @@ function clusterGauge(name: string, help: string, samples: readonly Sample[]): I
 
 /** Exchanges that clients of this node have published to. */
 function exchangeSubjects(app: AppControl, vhosts: readonly string[] = []): Subjects<ExchangeCounters> {
-  return app
+  return app.clients
     .listExchangeCounts()
     .filter(({ vhost }) => vhosts.length === 0 || vhosts.includes(vhost))
     .map((subject) => ({ labels: labelText({ vhost: subject.vhost, exchange: subject.exchange }), subject }))
@@ -279,13 +279,9 @@ async function queueSubjects(
   for (let at = 0; at < records.length; at += QUEUES_AT_ONCE) {
     if (at > 0) await nextTurn()
     const batch = records.slice(at, at + QUEUES_AT_ONCE)
-    const numbers = await localStatistics(
-      app,
-      batch.map(({ uid }) => uid),
-      contents,
-    )
-    batch.forEach(({ vhost, name }, index) => {
-      const subject = numbers[index] ?? undefined
+    const numbers = await queueNumbers({ node, app }, batch, { contents, warnings: [] })
+    batch.forEach(({ vhost, name, uid }) => {
+      const subject = numbers.get(uid)
       if (subject !== undefined) subjects.push({ labels: labelText({ vhost, queue: name }), subject })
     })
   }
@@ -295,7 +291,7 @@ async function queueSubjects(
 const COLUMNS = { channels: Object.keys(CHANNEL_COLUMNS), connections: Object.keys(CONNECTION_COLUMNS) }
 
 async function rowsOf(node: NodeControl, app: AppControl, what: 'channels' | 'connections'): Promise<Subjects<Row>> {
-  const rows = await localRows({ node, app }, { kind: 'list', what, columns: COLUMNS[what] })
+  const rows = await localRows({ node, app }, { what, columns: COLUMNS[what] })
   const label = what === 'channels' ? 'channel' : 'connection'
   return rows.map((row) => ({ labels: labelText({ [label]: String(row['pid']) }), subject: row }))
 }

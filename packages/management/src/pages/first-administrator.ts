@@ -2,13 +2,13 @@
 
 import type { IncomingMessage } from 'node:http'
 import type { UserName } from '@warren/kernel'
-import type { AppControl, NodeControl } from '@warren/operations'
+import { type AppControl, addUser, type NodeControl, runAction, setPermissions } from '@warren/operations'
 import type { Sessions } from '../access/sessions.ts'
 import type { SetupLink } from '../access/setup-link.ts'
 import type { Answer } from '../http/answer.ts'
 import { HttpRefusal } from '../http/refusal.ts'
 import { readBody } from '../http/request-body.ts'
-import { change } from '../routes/action-endpoint.ts'
+import { accepted } from '../routes/action-endpoint.ts'
 import { escapeHtml, htmlPage } from './html.ts'
 
 const FORM_BYTES_MAX = 10_000
@@ -40,12 +40,12 @@ export async function firstAdministrator(
   if (!setupLink.claim()) return page('<p>This link has just been used.</p>')
   const user = name as UserName // Checked by the metadata.
   try {
-    await change(
-      { app },
-      { kind: 'addUser', name: user, passwordHash: node.hashPassword(password), tags: ['administrator'] },
-    )
-    for (const { name: vhost } of app.metadata.vhosts())
-      await change({ app }, { kind: 'setPermissions', user, vhost, configure: '.*', write: '.*', read: '.*' })
+    accepted(await runAction({ node, app }, addUser, { name, password, tags: ['administrator'] }))
+    for (const { name: vhost } of app.metadata.vhosts()) {
+      accepted(
+        await runAction({ node, app }, setPermissions, { user, vhost, configure: '.*', write: '.*', read: '.*' }),
+      )
+    }
   } catch (error) {
     setupLink.release()
     if (!(error instanceof HttpRefusal)) throw error

@@ -1,7 +1,10 @@
 /** The adapter between HTTP and the registry of operator actions: a request in, RabbitMQ's statuses and JSON out. */
-import type { Access, Command, CommandOk, DomainError, QueueRecord } from '@warren/model'
+
+import type { VhostName } from '@warren/kernel'
+import type { Access, QueueRecord } from '@warren/model'
 import {
   type Action,
+  type ActionContext,
   type ActionError,
   actionErrorText,
   type Outcome,
@@ -10,12 +13,13 @@ import {
   runOnQueue,
 } from '@warren/operations'
 import type { z } from 'zod'
-import { demandAccess, has } from '../access/visitor.ts'
-import { type Answer, DONE } from '../http/answer.ts'
+import { demand, demandAccess, has, maySee } from '../access/visitor.ts'
+import { type Answer, CREATED, DONE } from '../http/answer.ts'
 import type { Call } from '../http/call.ts'
 import { type Endpoint, type EndpointSpec, endpoint, strictEndpoint } from '../http/endpoint.ts'
 import { badRequest, HttpRefusal, missing, unavailable } from '../http/refusal.ts'
 import type { JsonObject } from '../http/request-body.ts'
+import { importRefusals } from './protected-definitions.ts'
 import { queueOf } from './queue-lookup.ts'
 
 type RoutedAction<Schema extends z.ZodObject, Output> = Action<Schema, Output> | QueueAction<Schema, Output>
@@ -35,11 +39,19 @@ interface Mapping<Output> extends Omit<EndpointSpec, 'body'> {
 export function actionEndpoint<Schema extends z.ZodObject, Output>(
   action: RoutedAction<Schema, Output>,
   input: (call: Call, body: JsonObject) => NoInfer<z.input<Schema>>,
-  mapping: Mapping<NoInfer<Output>> & { readonly body?: z.ZodObject } = {},
+  mapping: Mapping<NoInfer<Output>> & {
+    readonly body?: z.ZodObject | 'definitions'
+    /** For a PUT, whose status is 201 if the object did not exist before. */
+    readonly exists?: (call: Call, body: JsonObject) => boolean
+  } = {},
 ): Endpoint {
-  const { summary = action.summary, answer = () => DONE, refused, ...spec } = mapping
-  const run = async (call: Call, body: JsonObject) =>
-    answer(await perform(call, action, input(call, body), refused), call)
+  const { summary = action.summary, answer, exists, refused, ...spec } = mapping
+  const run = async (call: Call, body: JsonObject): Promise<Answer> => {
+    const given = input(call, body)
+    const status = exists?.(call, body) === false ? CREATED : DONE
+    const value = await perform(call, action, given, refused)
+    return answer?.(value, call) ?? status
+  }
   return endpoint(action.permission.tag, summary, run, spec)
 }
 
@@ -55,17 +67,29 @@ export function strictActionEndpoint<Schema extends z.ZodObject, Output>(
   return strictEndpoint(action.permission.tag, summary, run, hasBody ? { ...spec, body: action.input.strict() } : spec)
 }
 
-/** Checks the permission on the queue and runs the action. The route checks the tag. Throws HttpRefusal. */
+/** Checks the permission of the action and runs it. Throws HttpRefusal. */
 export async function perform<Schema extends z.ZodObject, Output>(
   call: Call,
   action: RoutedAction<Schema, Output>,
   input: NoInfer<z.input<Schema>>,
   refused?: Wording,
 ): Promise<Output> {
+  demand(call.visitor, action.permission.tag)
   const outcome = await ('takesQueue' in action
-    ? runOnQueue(call, action, await permittedQueue(call, action.permission.queue), input)
-    : runAction(call, action, input))
+    ? runOnQueue(contextOf(call), action, await permittedQueue(call, action.permission.queue), input)
+    : runAction(contextOf(call), action, input))
   return accepted(outcome, refused)
+}
+
+export function contextOf(call: Call): ActionContext {
+  const { node, app, log, visitor } = call
+  const user = {
+    principal: visitor.user,
+    isMonitor: has(visitor, 'monitoring'),
+    seesVhost: (vhost: VhostName) => maySee(app, visitor, vhost),
+    refusalOf: importRefusals(call),
+  }
+  return { node, app, log, user }
 }
 
 /** Throws HttpRefusal for an error. */
@@ -91,14 +115,4 @@ export async function permittedQueue(call: Call, access: Access | undefined): Pr
     )
   }
   return queue
-}
-
-export async function change(
-  { app }: Pick<Call, 'app'>,
-  command: Command,
-  refuse?: (error: DomainError) => HttpRefusal,
-): Promise<CommandOk> {
-  const outcome = await app.propose(command)
-  if (outcome.ok) return outcome.value
-  throw (outcome.error.kind === 'unavailable' ? undefined : refuse?.(outcome.error)) ?? refusalOf(outcome.error)
 }

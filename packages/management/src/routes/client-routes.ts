@@ -30,8 +30,9 @@ import {
 import { type Answer, DONE, json } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
 import { endpoint, PAGE_QUERY, QUERY_TEXT, RATES_QUERY, type Resources, SORT_QUERY } from '../http/endpoint.ts'
-import { badRequest, notAuthorised, notFound, unavailable } from '../http/refusal.ts'
+import { badRequest, notAuthorised, notFound } from '../http/refusal.ts'
 import type { JsonObject } from '../http/request-body.ts'
+import { accepted } from './action-endpoint.ts'
 import { consumerTimeouts } from './queue-lookup.ts'
 
 export const CONNECTIONS_QUERY = {
@@ -136,7 +137,7 @@ export async function rowsOf(
   what: What,
   asked: Pick<ListQuery, 'columns' | 'pids'> = { columns: COLUMNS[what] },
 ): Promise<readonly Row[]> {
-  const { rows } = await gatherRows(call, { kind: 'list', what, ...asked })
+  const { rows } = await gatherRows(call, { what, ...asked })
   const { visitor, vhost } = call
   const isMonitor = has(visitor, 'monitoring')
   const isMeant = what === 'connections' ? applicationFilter(call.query) : () => true
@@ -164,9 +165,9 @@ function listChannels(call: Call): Promise<Answer> {
 
 async function listConsumers(call: Call): Promise<Answer> {
   const { app, visitor, vhost } = call
-  const consumers = await gatherRows(call, { kind: 'list', what: 'consumers', columns: COLUMNS.consumers })
+  const consumers = await gatherRows(call, { what: 'consumers', columns: COLUMNS.consumers })
   await nextTurn()
-  const channels = await gatherRows(call, { kind: 'list', what: 'channels', columns: ['name', 'user'] })
+  const channels = await gatherRows(call, { what: 'channels', columns: ['name', 'user'] })
   const users = new Map<string, Json>(channels.rows.map((row) => [String(row['name']), row['user'] ?? '']))
   const visible = new Set<Json>(
     [...app.metadata.vhosts()].map(({ name }) => name).filter((name) => maySee(app, visitor, name)),
@@ -194,7 +195,7 @@ async function named(
   what: 'connections' | 'channels',
   seeing: 'monitoring' | 'administrator',
 ): Promise<Row> {
-  const { rows } = await gatherRows(call, { kind: 'list', what, columns: COLUMNS[what] })
+  const { rows } = await gatherRows(call, { what, columns: COLUMNS[what] })
   const row = rows.find((one) => one['name'] === parameter(call, 'name'))
   if (row === undefined) throw notFound()
   if (row['user'] === call.visitor.user.name || has(call.visitor, seeing)) return row
@@ -207,7 +208,7 @@ async function showConnection(call: Call): Promise<Answer> {
 
 async function showChannel(call: Call): Promise<Answer> {
   const row = await named(call, 'channels', 'monitoring')
-  const { rows } = await gatherRows(call, { kind: 'list', what: 'consumers', columns: COLUMNS.consumers })
+  const { rows } = await gatherRows(call, { what: 'consumers', columns: COLUMNS.consumers })
   const users = new Map([[String(row['name']), row['user'] ?? '']])
   const own = rows.filter((one) => one['channel_name'] === row['name']).map(consumerShower(call, users))
   const details = { consumer_details: own, deliveries: [], publishes: [] }
@@ -255,6 +256,5 @@ async function close(call: Call, row: Row): Promise<void> {
   const parsed = parseProcessId(String(row['pid']))
   if (parsed?.kind !== 'connection') throw notFound()
   const reason = call.request.headers['x-reason']
-  const closed = await closeClientConnection(call, parsed.id, String(reason ?? 'Closed via management plugin'))
-  if (!closed.ok) throw unavailable(closed.error.text)
+  accepted(await closeClientConnection(call, parsed.id, String(reason ?? 'Closed via management plugin')))
 }

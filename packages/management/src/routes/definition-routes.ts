@@ -2,19 +2,30 @@
 
 import type { VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
-import { definitionDocument, type ImportOptions, importDefinitions, parseDefinitions } from '@warren/operations'
+import {
+  type ActionError,
+  type ActionInput,
+  definitionDocument,
+  importDocument,
+  parseDefinitions,
+} from '@warren/operations'
 import { type Answer, DONE } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
 import { endpoint, QUERY_TEXT, type Resource, type Resources } from '../http/endpoint.ts'
-import { badRequest, HttpRefusal, missing, unavailable } from '../http/refusal.ts'
+import { badRequest, HttpRefusal, missing } from '../http/refusal.ts'
 import { type JsonObject, parseBodyText } from '../http/request-body.ts'
 import { withWarnings } from '../http/warnings.ts'
-import { importRefusals } from './protected-definitions.ts'
+import { actionEndpoint } from './action-endpoint.ts'
 
 const DOWNLOAD = QUERY_TEXT.describe('A file name: the response is sent as an attachment')
 const OF_CLUSTER: Resource = {
   GET: endpoint('administrator', 'Export definitions', exportDefinitions, { query: { download: DOWNLOAD } }),
-  POST: endpoint('administrator', 'Import definitions', importBody, { body: 'definitions', status: [204] }),
+  POST: actionEndpoint(importDocument, definitionsInput, {
+    body: 'definitions',
+    status: [204],
+    answer: (warnings, call) => withWarnings(call, DONE, warnings),
+    refused: importRefused,
+  }),
 }
 
 export const DEFINITION_ROUTES: Resources = {
@@ -44,22 +55,20 @@ function exportDefinitions(call: Call): Answer {
   }
 }
 
-async function importBody(call: Call): Promise<Answer> {
-  const outcome = await importDefinitions(call, documentOf(call), importOptions(call))
-  if (outcome.ok) return withWarnings(call, DONE, outcome.value.warnings)
-  const { text, cause } = outcome.error
-  if (cause?.kind === 'unavailable') throw unavailable(text)
-  throw cause?.kind === 'noSuchVhost' ? detailed(['no_such_vhost', cause.vhost], text) : badRequest(text)
-}
-
-export function importOptions(call: Call): ImportOptions {
+export function definitionsInput(call: Call): ActionInput<typeof importDocument> {
+  const document = documentOf(call)
   const vhost = vhostOf(call)
   if (vhost !== undefined && call.app.metadata.vhost(vhost) === undefined) throw missing('vhost_not_found')
-  return { user: call.visitor.user.name, refusalOf: importRefusals(call), ...(vhost === undefined ? {} : { vhost }) }
+  return { document, vhost }
+}
+
+function importRefused(error: ActionError): HttpRefusal | undefined {
+  if (error.kind !== 'rejected' || error.cause?.kind !== 'noSuchVhost') return undefined
+  return detailed(['no_such_vhost', error.cause.vhost], error.text)
 }
 
 /** The body is the file itself, or a form with a field `file` (`curl -F file=@...`). */
-export function documentOf({ request, raw }: Call): JsonObject {
+function documentOf({ request, raw }: Call): JsonObject {
   const boundary = /^multipart\/form-data;.*boundary="?([^";]+)"?/i.exec(request.headers['content-type'] ?? '')?.[1]
   const document = parseDefinitions(boundary === undefined ? raw : fileOf(raw, boundary), parseBodyText)
   if (document.ok) return document.value

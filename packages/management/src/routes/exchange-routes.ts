@@ -93,7 +93,7 @@ function exchangeJson(exchange: ExchangeRecord): JsonObject {
 async function exchangeCounts(call: Call): Promise<(exchange: ExchangeRecord) => JsonObject> {
   const { query, growthOf } = call
   if (!isWanted(query, /message_stats/) || query.get('disable_stats') === 'true') return () => ({})
-  const { rows } = await gatherRows(call, { kind: 'list', what: 'exchanges', columns: Object.keys(EXCHANGE_COLUMNS) })
+  const { rows } = await gatherRows(call, { what: 'exchanges', columns: Object.keys(EXCHANGE_COLUMNS) })
   const sums = new Map<string, { publish_in: number; publish_out: number }>()
   for (const row of rows) {
     const key = JSON.stringify([row['vhost'], row['name']])

@@ -7,6 +7,7 @@ import {
   expiringListeners,
   isPeriodUnit,
   isQueueDown,
+  membersOf,
   mirrorCriticalQueues,
   type NodeAlarm,
   PERIOD_UNITS,
@@ -18,7 +19,7 @@ import { type Answer, json } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
 import { endpoint, type Resources, type Run } from '../http/endpoint.ts'
 import { badRequest, HttpRefusal, notFound } from '../http/refusal.ts'
-import { membersOf, queuesOf } from './queue-lookup.ts'
+import { queuesOf } from './queue-lookup.ts'
 
 const check = (summary: string, run: Run) => ({ GET: endpoint('management', summary, run) })
 const OK: Answer = json({ status: 'ok' })

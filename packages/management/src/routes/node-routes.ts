@@ -2,17 +2,23 @@
 
 import type { Json, Metadata } from '@warren/model'
 import {
+  actionErrorText,
   clusterTotals,
+  enableFeatureFlag,
   featureFlagFacts,
   gatherRows,
-  isFlagForShow,
   isQueueDown,
   loginRows,
+  membersOf,
   messagesIn,
   type NodeTotals,
-  PEER_TIMEOUT_MS,
   queueNumbers,
   rebalanceQueues,
+  resetLoginCounts,
+  runAction,
+  runningNodeNamed,
+  runOnNode,
+  setClusterName,
 } from '@warren/operations'
 import { z } from 'zod'
 import { has } from '../access/visitor.ts'
@@ -33,11 +39,11 @@ import { selected, withColumns } from '../answers/selection.ts'
 import { type Answer, DONE, json } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
 import { endpoint, QUERY_FLAG, RATES_QUERY, type Resources, SORT_QUERY, strictEndpoint } from '../http/endpoint.ts'
-import { badRequest, notFound, unavailable } from '../http/refusal.ts'
+import { notFound } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
-import { change } from './action-endpoint.ts'
+import { accepted, actionEndpoint } from './action-endpoint.ts'
 import { DEPRECATED_FEATURE_ROUTES } from './insight/deprecated-feature-routes.ts'
-import { membersOf, vhostsOf } from './queue-lookup.ts'
+import { vhostsOf } from './queue-lookup.ts'
 
 const NAME_BODY = z.object({ name: z.string() })
 const NODE_QUERY = { ...RATES_QUERY, memory: QUERY_FLAG.describe('Include the memory breakdown') }
@@ -52,7 +58,10 @@ export const NODE_ROUTES: Resources = {
     GET: endpoint('management', 'Get the cluster name', ({ app }) =>
       json({ name: app.metadata.clusterName, ...consoleColour(app.metadata) }),
     ),
-    PUT: endpoint('administrator', 'Set the cluster name', setClusterName, { body: NAME_BODY, status: [204] }),
+    PUT: actionEndpoint(setClusterName, (_, { name }) => ({ name: textOf(name, 'name') }), {
+      body: NAME_BODY,
+      status: [204],
+    }),
   },
   '/nodes': { GET: endpoint('monitoring', 'List nodes', listNodes, { query: { ...SORT_QUERY, ...RATES_QUERY } }) },
   '/nodes/:node': { GET: endpoint('monitoring', 'Get a node', showNode, { query: NODE_QUERY }) },
@@ -82,7 +91,7 @@ export const NODE_ROUTES: Resources = {
   '/reset/:node': { DELETE: endpoint('administrator', 'Reset rates and their history', forgetStatistics) },
   '/feature-flags': { GET: endpoint('administrator', 'List feature flags', listFeatureFlags, { query: SORT_QUERY }) },
   '/feature-flags/:name/enable': {
-    PUT: endpoint('administrator', 'Enable a feature flag, or all', enableFeatureFlag, { status: [204] }),
+    PUT: actionEndpoint(enableFeatureFlag, (call) => ({ name: parameter(call, 'name') }), { status: [204] }),
   },
   '/rebalance/queues': {
     POST: endpoint('administrator', 'Start rebalancing queue leaders', rebalance, { status: [204] }),
@@ -152,7 +161,7 @@ async function visibleClients(call: Call): Promise<{ readonly channels: number; 
   const { visitor } = call
   const isMonitor = has(visitor, 'monitoring')
   const count = async (what: 'channels' | 'connections'): Promise<number> => {
-    const { rows } = await gatherRows(call, { kind: 'list', what, columns: ['user', 'vhost'] })
+    const { rows } = await gatherRows(call, { what, columns: ['user', 'vhost'] })
     const here = rows.filter(({ vhost }) => call.vhost === '' || vhost === call.vhost)
     return here.filter(({ user }) => isMonitor || user === visitor.user.name).length
   }
@@ -180,11 +189,6 @@ async function portsJson(call: Call): Promise<JsonObject> {
   const listeners = snapshots.flatMap((one) => one.listeners.map((listener) => listenerJson(listener, one.name)))
   const contexts = snapshots.flatMap((one) => contextsJson(one.listeners, one.name))
   return { node: call.node.name, listeners, contexts }
-}
-
-async function setClusterName(call: Call, body: JsonObject): Promise<Answer> {
-  await change(call, { kind: 'setClusterName', name: textOf(body['name'], 'name') })
-  return DONE
 }
 
 async function listNodes(call: Call): Promise<Answer> {
@@ -237,14 +241,9 @@ async function listLogins(call: Call): Promise<Answer> {
 }
 
 async function forgetLogins(call: Call): Promise<Answer> {
-  const { app, node } = call
-  const member = [...app.metadata.members()].find(({ name }) => name === parameter(call, 'node'))
-  if (member?.running !== true) throw notFound()
-  if (member.id === node.id) app.forgetLogins()
-  else {
-    const answer = await app.askPeer(member.id, { kind: 'forgetLogins' }, PEER_TIMEOUT_MS)
-    if (!answer.ok) throw unavailable(`node ${member.name} did not answer: ${answer.error.text}`)
-  }
+  const node = runningNodeNamed(call, parameter(call, 'node'))
+  if (node === undefined) throw notFound()
+  accepted(await runOnNode(call, resetLoginCounts, node, {}))
   return DONE
 }
 
@@ -268,22 +267,11 @@ function listFeatureFlags({ app, query }: Call): Answer {
   return selected(flags, query)
 }
 
-async function enableFeatureFlag(call: Call): Promise<Answer> {
-  const name = parameter(call, 'name')
-  const flags = featureFlagFacts(call.app.metadata)
-  if (name !== 'all' && !flags.some((flag) => flag.name === name)) throw badRequest('unsupported')
-  for (const flag of name === 'all' ? flags.map((one) => one.name) : [name]) {
-    if (isFlagForShow(flag)) continue
-    await change(call, { kind: 'enableFeatureFlag', name: flag })
-  }
-  return DONE
-}
-
 /** Answers at once (RabbitMQ): it may take long. */
-function rebalance({ app, log }: Call): Answer {
-  rebalanceQueues(app, () => true, log).then(
+function rebalance({ node, app, log }: Call): Answer {
+  runAction({ node, app, log }, rebalanceQueues, { type: 'all' }).then(
     (outcome) => {
-      if (!outcome.ok) log.warn('queues not rebalanced', { reason: outcome.error.text })
+      if (!outcome.ok) log.warn('queues not rebalanced', { reason: actionErrorText(outcome.error) })
     },
     (error: unknown) => log.error('queues not rebalanced', { error }),
   )

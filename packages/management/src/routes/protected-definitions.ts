@@ -1,6 +1,7 @@
 /** What the HTTP API must not change, whether through a single request or through an import. */
+
 import type { UserName } from '@warren/kernel'
-import type { ImportOptions } from '@warren/operations'
+import type { ActingUser } from '@warren/operations'
 import type { Call } from '../http/call.ts'
 
 export const PROTECTED_USER = 'Protected users cannot be modified via the HTTP API'
@@ -10,7 +11,7 @@ export function isProtected({ app }: Call, name: UserName): boolean {
   return app.metadata.user(name)?.tags.includes('protected') === true
 }
 
-export function importRefusals(call: Call): ImportOptions['refusalOf'] {
+export function importRefusals(call: Call): ActingUser['refusalOf'] {
   return (command) => {
     if (command.kind === 'setOperatorPolicy' && call.restrictions.refusesOperatorPolicyChanges) {
       return 'Broker settings disallow editing of operator policies'

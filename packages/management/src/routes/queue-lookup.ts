@@ -1,14 +1,10 @@
 /** Finds what a path names, also when it was declared on another node a moment ago: the API asks for all of that before it answers. */
 import type { ExchangeName, QueueName, VhostName } from '@warren/kernel'
 import type { ExchangeRecord, Metadata, QueueRecord } from '@warren/model'
-import { isQueueDown, type Members, type QueueView, queueNumbers } from '@warren/operations'
+import { isQueueDown, membersOf, type QueueView, queueNumbers } from '@warren/operations'
 import { maySee } from '../access/visitor.ts'
 import { type Call, parameter } from '../http/call.ts'
 import { notFound } from '../http/refusal.ts'
-
-export function membersOf({ app }: Pick<Call, 'app'>): Members {
-  return new Map([...app.metadata.members()].map((member) => [member.id, member]))
-}
 
 /** The one of the path, or all that the visitor may see. */
 export function vhostsOf({ app, visitor, vhost }: Call): readonly VhostName[] {

@@ -6,13 +6,15 @@ import type { FieldTable } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import { declarer, domainErrorText, type QueueRecord, withDefaultType } from '@warren/model'
 import {
+  type ActionInput,
   gatherRows,
   isQueueDown,
+  membersOf,
   messagesIn,
-  PEER_TIMEOUT_MS,
   type QueueView,
   queueNumbers,
   queueOwner,
+  syncMirrors,
 } from '@warren/operations'
 import { z } from 'zod'
 import { bindingJson, defaultBindingJson } from '../answers/binding-json.ts'
@@ -46,7 +48,8 @@ import { demandPermissions } from '../http/permissions.ts'
 import { badRequest, unavailable } from '../http/refusal.ts'
 import { isObject, type JsonObject, textOf } from '../http/request-body.ts'
 import { requestAsUser } from '../messaging/as-user.ts'
-import { consumerTimeouts, membersOf, queueOf, queuesOf, queueViews } from './queue-lookup.ts'
+import { actionEndpoint } from './action-endpoint.ts'
+import { consumerTimeouts, queueOf, queuesOf, queueViews } from './queue-lookup.ts'
 
 /** Some milliseconds. */
 const SHOWN_AT_ONCE = 250
@@ -83,10 +86,7 @@ export const QUEUE_ROUTES: Resources = {
   },
   '/queues/:vhost/:name/contents': { DELETE: endpoint('management', 'Purge a queue', purgeQueue) },
   '/queues/:vhost/:name/actions': {
-    POST: endpoint('administrator', 'Start or cancel mirror synchronisation', actOnQueue, {
-      body: ACTION_BODY,
-      status: [204],
-    }),
+    POST: actionEndpoint(syncMirrors, syncInput, { body: ACTION_BODY, status: [204] }),
   },
 }
 
@@ -132,7 +132,7 @@ async function ownerDetails(call: Call, records: readonly QueueRecord[]): Promis
   const pids = [...new Set(records.flatMap((record) => queueOwner(record, members) ?? []))]
   if (pids.length === 0) return () => ({})
   const columns = ['pid', 'name', 'peer_host', 'peer_port']
-  const { rows } = await gatherRows(call, { kind: 'list', what: 'connections', columns, pids })
+  const { rows } = await gatherRows(call, { what: 'connections', columns, pids })
   const owners = new Map(rows.map(({ pid, ...details }) => [pid, details]))
   return ({ record }) => {
     const details = owners.get(queueOwner(record, members))
@@ -276,19 +276,10 @@ function queueBindings(call: Call): Answer {
   return selected([defaultBindingJson(record), ...bindings.map(bindingJson)], call.query)
 }
 
-/** `sync` fills the mirrors that lag, `cancel_sync` ends that. */
-async function actOnQueue(call: Call, body: JsonObject): Promise<Answer> {
-  const { app, node } = call
-  const record = queueOf(call)
-  const action = body['action'] === 'sync' ? 'sync' : body['action'] === 'cancel_sync' ? 'cancel' : undefined
-  if (action === undefined) throw badRequest(['unknown', body['action'] ?? ''])
-  if (record.leader === node.id) app.mirrorSync(record.uid, action)
-  else {
-    const answer = await app.askPeer(record.leader, { kind: 'mirrorSync', uid: record.uid, action }, PEER_TIMEOUT_MS)
-    const leader = membersOf(call).get(record.leader)?.name ?? record.leader
-    if (!answer.ok) throw unavailable(`node ${leader} did not answer: ${answer.error.text}`)
-  }
-  return DONE
+function syncInput(call: Call, { action }: JsonObject): ActionInput<typeof syncMirrors> {
+  queueOf(call) // RabbitMQ reports a missing queue before an unknown action.
+  if (action !== 'sync' && action !== 'cancel_sync') throw badRequest(['unknown', action ?? ''])
+  return { action: action === 'sync' ? 'sync' : 'cancel' }
 }
 
 /** `true` and `"true"` both are. */

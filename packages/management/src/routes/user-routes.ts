@@ -1,14 +1,22 @@
 /** Users and what they may do. */
-import type { ExchangeName, UserName, VhostName } from '@warren/kernel'
+
+import type { UserName, VhostName } from '@warren/kernel'
+import type { Json, Metadata, PermissionRecord, TopicPermissionRecord, UserRecord } from '@warren/model'
 import {
-  type DomainError,
-  domainErrorText,
-  type Json,
-  type Metadata,
-  type PermissionRecord,
-  type UserRecord,
-} from '@warren/model'
-import { gatherRows, hashingAlgorithm, LOGIN_COLUMNS, limitsOf } from '@warren/operations'
+  type ActionError,
+  type ActionInput,
+  addUser,
+  clearPermissions,
+  clearTopicPermissions,
+  deleteUser,
+  gatherRows,
+  hashingAlgorithm,
+  LOGIN_COLUMNS,
+  limitsOf,
+  setPermissions,
+  setTopicPermissions,
+  updateUser,
+} from '@warren/operations'
 import { z } from 'zod'
 import { selected } from '../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../http/answer.ts'
@@ -16,7 +24,7 @@ import { type Call, parameter } from '../http/call.ts'
 import { endpoint, type Resources, required, SORT_QUERY, TAG_LIST } from '../http/endpoint.ts'
 import { badRequest, type HttpRefusal, notFound } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
-import { change } from './action-endpoint.ts'
+import { actionEndpoint, perform } from './action-endpoint.ts'
 import { isProtected, PROTECTED_USER } from './protected-definitions.ts'
 
 const USER_BODY = z.object({
@@ -49,7 +57,7 @@ export const USER_ROUTES: Resources = {
   '/users/:user': {
     GET: endpoint('administrator', 'Get a user', showUser),
     PUT: endpoint('administrator', 'Create or update a user', putUser, { body: USER_BODY }),
-    DELETE: endpoint('administrator', 'Delete a user', deleteUser),
+    DELETE: actionEndpoint(deleteUser, (call) => ({ name: unprotected(call, userOf(call).name) })),
   },
   '/users/:user/permissions': {
     GET: endpoint('administrator', 'List the permissions of a user', (call) => userRows(call, 'permissions'), {
@@ -67,10 +75,12 @@ export const USER_ROUTES: Resources = {
   '/permissions': { GET: endpoint('administrator', 'List permissions', listPermissions, { query: SORT_QUERY }) },
   '/permissions/:vhost/:user': {
     GET: endpoint('administrator', "Get a user's permissions in a virtual host", showPermission),
-    PUT: endpoint('administrator', "Set a user's permissions in a virtual host", putPermission, {
+    PUT: actionEndpoint(setPermissions, permissionInput, {
       body: PERMISSIONS_BODY,
+      exists: (call) => findPermission(call) !== undefined,
+      refused: permissionRefused,
     }),
-    DELETE: endpoint('administrator', "Clear a user's permissions in a virtual host", deletePermission),
+    DELETE: actionEndpoint(clearPermissions, permissionOf),
   },
   '/vhosts/:vhost/permissions': {
     GET: endpoint('administrator', 'List the permissions in a virtual host', listPermissions, { query: SORT_QUERY }),
@@ -82,13 +92,18 @@ export const USER_ROUTES: Resources = {
     GET: endpoint('administrator', "List a user's topic permissions in a virtual host", listTopicPermissions, {
       query: SORT_QUERY,
     }),
-    PUT: endpoint('administrator', "Set a user's topic permissions on an exchange", putTopicPermission, {
+    PUT: actionEndpoint(setTopicPermissions, topicInput, {
       body: TOPIC_BODY,
+      exists: (call, body) =>
+        topicPermissionsOf(call).some(({ exchange }) => exchange === textOf(body['exchange'], 'exchange')),
+      refused: permissionRefused,
     }),
-    DELETE: endpoint('administrator', "Clear a user's topic permissions in a virtual host", deleteTopicPermission),
+    DELETE: actionEndpoint(clearTopicPermissions, topicSubject),
   },
   '/topic-permissions/:vhost/:user/:exchange': {
-    DELETE: endpoint('administrator', "Clear a user's topic permissions on an exchange", deleteTopicPermission),
+    DELETE: actionEndpoint(clearTopicPermissions, topicSubject, {
+      summary: "Clear a user's topic permissions on an exchange",
+    }),
   },
   '/vhosts/:vhost/topic-permissions': {
     GET: endpoint('administrator', 'List the topic permissions in a virtual host', listTopicPermissions, {
@@ -119,7 +134,7 @@ function userJson(metadata: Metadata, { name, passwordHash, tags }: UserRecord):
 
 /** When each user came last, on any node that runs; null: not since they started. */
 async function lastLogins(call: Call): Promise<(user: UserRecord) => JsonObject> {
-  const { rows } = await gatherRows(call, { kind: 'list', what: 'logins', columns: Object.keys(LOGIN_COLUMNS) })
+  const { rows } = await gatherRows(call, { what: 'logins', columns: Object.keys(LOGIN_COLUMNS) })
   const last = new Map<string, number>()
   for (const { user, at } of rows) last.set(String(user), Math.max(Number(at), last.get(String(user)) ?? 0))
   return ({ name }) => ({ last_login: last.get(name) ?? null })
@@ -155,16 +170,13 @@ function usersWithoutPermissions(call: Call): Answer {
 }
 
 async function putUser(call: Call, body: JsonObject): Promise<Answer> {
-  const name = parameter(call, 'user') as UserName // Checked by the metadata.
-  demandUnprotected(call, name)
-  const tags = tagsOf(body)
-  const passwordHash = hashOf(call, body)
+  const name = unprotected(call, parameter(call, 'user') as UserName) // Checked by the metadata.
+  const user = { name, tags: tagsOf(body), ...credentialsOf(body) }
   if (call.app.metadata.user(name) === undefined) {
-    await change(call, { kind: 'addUser', name, passwordHash, tags })
+    await perform(call, addUser, user)
     return CREATED
   }
-  await change(call, { kind: 'changePassword', name, passwordHash })
-  await change(call, { kind: 'setUserTags', name, tags })
+  await perform(call, updateUser, user)
   return DONE
 }
 
@@ -175,30 +187,19 @@ function tagsOf({ tags }: JsonObject): readonly string[] {
   return [...new Set(given.map((tag) => textOf(tag, 'tags').trim()).filter((tag) => tag !== ''))]
 }
 
-/** Without a password nobody logs in as that user. */
-function hashOf({ node }: Call, { password, password_hash: hash }: JsonObject): string {
+/** A user without a password cannot log in with one. */
+function credentialsOf({ password, password_hash: hash }: JsonObject): { password: string } | { passwordHash: string } {
   if (password !== undefined && hash !== undefined) throw badRequest('both_password_and_password_hash_are_provided')
-  if (password === null) return ''
-  if (password !== undefined) {
-    const plain = textOf(password, 'password')
-    const problem = node.settings.passwordProblem(plain)
-    if (problem !== undefined) throw badRequest(problem)
-    return plain === '' ? '' : node.hashPassword(plain)
-  }
-  const text = textOf(hash, 'password_hash')
-  if (text !== '' && hashingAlgorithm(text) === undefined) throw badRequest(['not_base64', text])
-  return text
+  if (password !== undefined && password !== null) return { password: textOf(password, 'password') }
+  const passwordHash = textOf(hash, 'password_hash')
+  if (passwordHash !== '' && hashingAlgorithm(passwordHash) === undefined)
+    throw badRequest(['not_base64', passwordHash])
+  return { passwordHash }
 }
 
-function demandUnprotected(call: Call, name: UserName): void {
+function unprotected(call: Call, name: UserName): UserName {
   if (isProtected(call, name)) throw badRequest(PROTECTED_USER)
-}
-
-async function deleteUser(call: Call): Promise<Answer> {
-  const { name } = userOf(call)
-  demandUnprotected(call, name)
-  await change(call, { kind: 'deleteUser', name })
-  return DONE
+  return name
 }
 
 async function deleteUsers(call: Call, body: JsonObject): Promise<Answer> {
@@ -207,7 +208,7 @@ async function deleteUsers(call: Call, body: JsonObject): Promise<Answer> {
     if (call.app.metadata.user(textOf(name, 'users') as UserName) === undefined)
       throw badRequest(['no_such_user', name]) // Looked up.
     const user = textOf(name, 'users') as UserName
-    if (!isProtected(call, user)) await change(call, { kind: 'deleteUser', name: user })
+    if (!isProtected(call, user)) await perform(call, deleteUser, { name: user })
   }
   return DONE
 }
@@ -230,8 +231,12 @@ function userRows(call: Call, table: 'permissions' | 'topicPermissions'): Answer
   )
 }
 
+function findPermission(call: Call): PermissionRecord | undefined {
+  return call.app.metadata.permission(parameter(call, 'user') as UserName, call.vhost) // Looked up only.
+}
+
 function permissionOf(call: Call): PermissionRecord {
-  const permission = call.app.metadata.permission(parameter(call, 'user') as UserName, call.vhost) // Looked up only.
+  const permission = findPermission(call)
   if (permission === undefined) throw notFound()
   return permission
 }
@@ -240,29 +245,20 @@ function showPermission(call: Call): Answer {
   return json(permissionJson(permissionOf(call)))
 }
 
-async function putPermission(call: Call, body: JsonObject): Promise<Answer> {
-  const user = parameter(call, 'user') as UserName // Checked by the metadata.
-  const exists = call.app.metadata.permission(user, call.vhost) !== undefined
-  const patterns = {
-    configure: textOf(body['configure'], 'configure'),
-    write: textOf(body['write'], 'write'),
-    read: textOf(body['read'], 'read'),
+function permissionInput(call: Call, body: JsonObject): ActionInput<typeof setPermissions> {
+  const text = (field: string): string => textOf(body[field], field)
+  return {
+    user: parameter(call, 'user'),
+    vhost: call.vhost,
+    configure: text('configure'),
+    write: text('write'),
+    read: text('read'),
   }
-  await change(call, { kind: 'setPermissions', user, vhost: call.vhost, ...patterns }, permissionRefused)
-  return exists ? DONE : CREATED
 }
 
-function permissionRefused(error: DomainError): HttpRefusal {
+function permissionRefused(error: ActionError): HttpRefusal | undefined {
   if (error.kind === 'noSuchUser' || error.kind === 'noSuchVhost') return badRequest('vhost_or_user_not_found')
-  return error.kind === 'invalidRegex'
-    ? badRequest(['invalid_regexp', error.pattern, error.reason])
-    : badRequest(domainErrorText(error).text)
-}
-
-async function deletePermission(call: Call): Promise<Answer> {
-  const { user, vhost } = permissionOf(call)
-  await change(call, { kind: 'clearPermissions', user, vhost })
-  return DONE
+  return error.kind === 'invalidRegex' ? badRequest(['invalid_regexp', error.pattern, error.reason]) : undefined
 }
 
 /** All, those of the vhost, or those of one user there, who must have some. */
@@ -278,25 +274,24 @@ function listTopicPermissions(call: Call): Answer {
   )
 }
 
-async function putTopicPermission(call: Call, body: JsonObject): Promise<Answer> {
-  const { app, vhost } = call
-  const user = parameter(call, 'user') as UserName // Checked by the metadata.
-  const exchange = textOf(body['exchange'], 'exchange') as ExchangeName // Need not exist.
-  const exists = [...app.metadata.topicPermissions()].some(
-    (one) => one.user === user && one.vhost === vhost && one.exchange === exchange,
-  )
-  const patterns = { write: textOf(body['write'], 'write'), read: textOf(body['read'], 'read') }
-  await change(call, { kind: 'setTopicPermissions', user, vhost, exchange, ...patterns }, permissionRefused)
-  return exists ? DONE : CREATED
+function topicInput(call: Call, body: JsonObject): ActionInput<typeof setTopicPermissions> {
+  const text = (field: string): string => textOf(body[field], field)
+  return {
+    user: parameter(call, 'user'),
+    vhost: call.vhost,
+    exchange: text('exchange'),
+    write: text('write'),
+    read: text('read'),
+  }
 }
 
-async function deleteTopicPermission(call: Call): Promise<Answer> {
-  const user = parameter(call, 'user') as UserName // Looked up only.
-  const { vhost, parameters, app } = call
-  const rows = [...app.metadata.topicPermissions()].filter((one) => one.user === user && one.vhost === vhost)
-  if (rows.length === 0) throw notFound()
-  const { exchange } = parameters
-  const which = exchange === undefined ? {} : { exchange: exchange as ExchangeName } // Looked up only.
-  await change(call, { kind: 'clearTopicPermissions', user, vhost, ...which })
-  return DONE
+function topicPermissionsOf(call: Call): readonly TopicPermissionRecord[] {
+  const user = parameter(call, 'user')
+  return [...call.app.metadata.topicPermissions()].filter((one) => one.user === user && one.vhost === call.vhost)
+}
+
+function topicSubject(call: Call): ActionInput<typeof clearTopicPermissions> {
+  if (topicPermissionsOf(call).length === 0) throw notFound()
+  const { exchange } = call.parameters
+  return { user: parameter(call, 'user'), vhost: call.vhost, ...(exchange === undefined ? {} : { exchange }) }
 }

@@ -1,23 +1,22 @@
 /** Virtual hosts. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { UserName, VhostName } from '@warren/kernel'
+import type { VhostName } from '@warren/kernel'
 import type { Json, QueueType, VhostRecord } from '@warren/model'
 import {
+  type ActionInput,
+  addVhost,
   clusterTotals,
-  defaultQueueTypeCommand,
   deleteVhost,
   gatherRows,
   isQueueDown,
   isQueueType,
+  membersOf,
   messagesIn,
   queueNumbers,
-  tracingCommand,
-  vhostDescriptionCommand,
+  setPermissions,
+  updateVhost,
   vhostFacts,
-  vhostLimitReached,
-  vhostProtectionCommand,
-  vhostTagsCommand,
 } from '@warren/operations'
 import { z } from 'zod'
 import { has } from '../access/visitor.ts'
@@ -29,8 +28,8 @@ import { type Call, parameter } from '../http/call.ts'
 import { endpoint, RATES_QUERY, type Resources, SORT_QUERY, TAG_LIST } from '../http/endpoint.ts'
 import { badRequest, notFound } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
-import { actionEndpoint, change } from './action-endpoint.ts'
-import { membersOf, vhostsOf } from './queue-lookup.ts'
+import { actionEndpoint, perform } from './action-endpoint.ts'
+import { vhostsOf } from './queue-lookup.ts'
 import { flag } from './queue-routes.ts'
 
 const VHOST_BODY = z.object({
@@ -51,10 +50,13 @@ export const VHOST_ROUTES: Resources = {
     DELETE: actionEndpoint(deleteVhost, vhostOf),
   },
   '/vhosts/:name/deletion/protection': {
-    POST: endpoint('administrator', 'Protect a virtual host from deletion', (call) => protectVhost(call, true), {
+    POST: actionEndpoint(updateVhost, (call) => ({ name: vhostOf(call).name, isProtected: true }), {
+      summary: 'Protect a virtual host from deletion',
       status: [204],
     }),
-    DELETE: endpoint('administrator', 'Remove the deletion protection', (call) => protectVhost(call, false)),
+    DELETE: actionEndpoint(updateVhost, (call) => ({ name: vhostOf(call).name, isProtected: false }), {
+      summary: 'Remove the deletion protection',
+    }),
   },
   '/vhosts/:vhost/start/:node': {
     POST: endpoint('administrator', 'Start a virtual host on a node', startVhost, { status: [204] }),
@@ -129,7 +131,7 @@ async function messageCounts(call: Call, names: readonly VhostName[]): Promise<R
   }
   if (isWanted(call.query, /message_stats/)) {
     const columns = ['vhost', 'confirmed', 'returned', 'dropped']
-    for (const row of (await gatherRows(call, { kind: 'list', what: 'exchanges', columns })).rows) {
+    for (const row of (await gatherRows(call, { what: 'exchanges', columns })).rows) {
       const count = (name: string): number => Number(row[name] ?? 0) // An older node does not count these.
       const counters = {
         confirm: count('confirmed'),
@@ -153,7 +155,7 @@ async function messageCounts(call: Call, names: readonly VhostName[]): Promise<R
 async function trafficOf(call: Call): Promise<ReadonlyMap<string, JsonObject>> {
   const [totals, { rows }] = await Promise.all([
     clusterTotals(call),
-    gatherRows(call, { kind: 'list', what: 'connections', columns: ['vhost', 'recv_oct', 'send_oct'] }),
+    gatherRows(call, { what: 'connections', columns: ['vhost', 'recv_oct', 'send_oct'] }),
   ])
   const closed = [...totals.values()].flatMap(({ vhostBytes = [] }) => vhostBytes)
   const open = rows.map((row) => [String(row['vhost']), Number(row['recv_oct']), Number(row['send_oct'])] as const)
@@ -177,42 +179,39 @@ function add(sum: Sum, counters: Counters): void {
   for (const name in counters) sum[name] = (sum[name] ?? 0) + (counters[name] ?? 0)
 }
 
-/** Whoever makes a vhost may do everything in it (RabbitMQ). */
+/** The user who creates a vhost gets full permissions in it, as in RabbitMQ. */
 async function putVhost(call: Call, body: JsonObject): Promise<Answer> {
   const name = parameter(call, 'name') as VhostName // Checked by the metadata.
-  const { description, tags, tracing = false } = body
   const known = call.app.metadata.vhost(name)
   if (known !== undefined) {
-    await changeVhost(call, known, body)
+    await perform(call, updateVhost, vhostChanges(call, known, body))
     return DONE
   }
-  const obstacle = vhostLimitReached(call, name)
-  if (obstacle !== undefined) throw badRequest(obstacle)
-  const type = typeIn(body)
-  await change(call, { kind: 'addVhost', name, description: textOf(description, 'description'), tags: tagList(tags) })
-  if (type !== undefined) await change(call, defaultQueueTypeCommand(name, type))
-  const user = call.visitor.user.name as UserName
+  const description = textOf(body['description'], 'description')
+  await perform(call, addVhost, { name, defaultQueueType: typeIn(body), description, tags: tagList(body['tags']) })
+  const { name: user } = call.visitor.user
   // An administrator from an external backend has no record here, and gets its permissions from that backend.
   if (call.app.metadata.user(user) !== undefined) {
-    await change(call, { kind: 'setPermissions', user, vhost: name, configure: '.*', write: '.*', read: '.*' })
+    await perform(call, setPermissions, { user, vhost: name, configure: '.*', write: '.*', read: '.*' })
   }
-  if (flag({ tracing }, 'tracing')) await change(call, tracingCommand(name, true))
+  if (flag(body, 'tracing')) await perform(call, updateVhost, { name, isTraced: true })
   return CREATED
 }
 
-/** What `body` names of a vhost that exists, and differs. */
-async function changeVhost(call: Call, vhost: VhostRecord, body: JsonObject): Promise<void> {
-  const { description, tags, tracing } = body
-  const { name } = vhost
-  const type = typeIn(body)
+/** Only the fields that differ: clients write back what they have read, and a change may need a feature flag. */
+function vhostChanges(call: Call, vhost: VhostRecord, body: JsonObject): ActionInput<typeof updateVhost> {
   const [now] = vhostFacts(call.app.metadata, [vhost])
-  if (description !== undefined && description !== now?.description)
-    await change(call, vhostDescriptionCommand(name, textOf(description, 'description')))
-  const wanted = tagList(tags)
-  if (tags !== undefined && wanted.join() !== now?.tags.join()) await change(call, vhostTagsCommand(name, wanted))
-  const isTraced = flag({ tracing: tracing ?? now?.isTraced ?? false }, 'tracing')
-  if (isTraced !== now?.isTraced) await change(call, tracingCommand(name, isTraced))
-  if (type !== undefined && type !== now?.defaultQueueType) await change(call, defaultQueueTypeCommand(name, type))
+  const { description = now?.description } = body
+  const type = typeIn(body)
+  const tags = tagList(body['tags'])
+  const isTraced = flag({ tracing: body['tracing'] ?? now?.isTraced ?? false }, 'tracing')
+  return {
+    name: vhost.name,
+    description: description === now?.description ? undefined : textOf(description, 'description'),
+    tags: body['tags'] === undefined || tags.join() === now?.tags.join() ? undefined : tags,
+    isTraced: isTraced === now?.isTraced ? undefined : isTraced,
+    defaultQueueType: type === now?.defaultQueueType ? undefined : type,
+  }
 }
 
 /** Programs write back what they have read: `undefined`, where there is none (Terraform). */
@@ -237,9 +236,4 @@ function startVhost(call: Call): Answer {
   const node = parameter(call, 'node')
   if ([...call.app.metadata.members()].some(({ name, running }) => running && name === node)) return DONE
   throw badRequest(`Request to node ${node} failed with nodedown`)
-}
-
-async function protectVhost(call: Call, isProtected: boolean): Promise<Answer> {
-  await change(call, vhostProtectionCommand(vhostOf(call).name, isProtected))
-  return DONE
 }

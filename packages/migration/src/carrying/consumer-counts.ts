@@ -24,7 +24,7 @@ export function bothSides(sides: { readonly here: SideConsumers; readonly there:
 
 export async function consumersHere(place: Place): Promise<SideConsumers> {
   const columns = ['vhost', 'queue_name', 'arguments']
-  const { rows } = await gatherRows(place, { kind: 'list', what: 'consumers', columns })
+  const { rows } = await gatherRows(place, { what: 'consumers', columns })
   const clients = rows.filter((row) => !isOwnRow(row['arguments']))
   return counted(clients.map((row) => keyOf(row['vhost'], row['queue_name'])))
 }

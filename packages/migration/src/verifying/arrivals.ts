@@ -57,7 +57,7 @@ interface Counts {
 const NOTHING: Counts = { counts: new Map() }
 
 async function countsHere(place: Place): Promise<Counts> {
-  const query = { kind: 'list', what: 'exchanges', columns: ['vhost', 'name', 'published'] } as const
+  const query = { what: 'exchanges', columns: ['vhost', 'name', 'published'] } as const
   const { rows, warnings } = await gatherRows(place, query)
   const counts = new Map<string, number>()
   for (const row of rows) {

@@ -1,7 +1,8 @@
 /** What the shovels of a migration have carried, over all nodes that ran them. */
 
-import { PEER_TIMEOUT_MS, type Place } from '@warren/operations'
-import type { BodySample, CarriedReport } from '@warren/shovel'
+import { ok } from '@warren/kernel'
+import { defineAction, NO_INPUT, type Place, runOnAllNodes } from '@warren/operations'
+import type { BodySample } from '@warren/shovel'
 import { queueOfShovel } from '../carrying/carried-queue.ts'
 import type { Side } from '../state/migration-record.ts'
 import { keyOf } from '../state/name-key.ts'
@@ -26,19 +27,22 @@ interface CarriedSums {
   readonly missing: readonly string[]
 }
 
-/** `startedMs`: of the migration. */
-export async function carriedSums({ node, app }: Place, startedMs: number): Promise<CarriedSums> {
-  const missing: string[] = []
-  const reports: CarriedReport[] = []
-  for (const { id, name, running } of app.metadata.members()) {
-    if (id === node.id) reports.push(app.shovels.carried())
-    else {
-      const answer = running ? await app.askPeer(id, { kind: 'carried' }, PEER_TIMEOUT_MS) : undefined
-      if (answer?.ok === true)
-        reports.push(answer.value as CarriedReport) // Its own Shovels.carried.
-      else missing.push(name)
-    }
-  }
+export const carriedByNode = defineAction({
+  name: 'carried',
+  summary: "Count the messages that a node's shovels have moved",
+  input: NO_INPUT,
+  permission: { tag: 'administrator' },
+  runsOn: 'allNodes',
+  run: ({ app }) => ok(app.shovels.carried()),
+})
+
+/** `startedMs` is the start of the migration. */
+export async function carriedSums(place: Place, startedMs: number): Promise<CarriedSums> {
+  const { answers } = await runOnAllNodes(place, carriedByNode, {})
+  const reports = answers.map(({ value }) => value)
+  const missing = [...place.app.metadata.members()]
+    .filter(({ id }) => !answers.some(({ member }) => member.id === id))
+    .map(({ name }) => name)
   const sinceMs = Math.max(startedMs, ...reports.map((report) => report.sinceMs))
   const isWhole = missing.length === 0 && sinceMs === startedMs
   const sums = new Map<string, CarriedSum>()

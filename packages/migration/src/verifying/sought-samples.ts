@@ -1,17 +1,11 @@
 /** Looks for the messages that the links remember by their content, in the queues here. RabbitMQ shows no message without changing it. */
 
-import type { QueueName, QueueUid, VhostName } from '@warren/kernel'
+import type { QueueName, VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import {
-  answerBodies,
-  type BodiesQuery,
-  type FoundBodies,
-  PEER_TIMEOUT_MS,
-  type Place,
-  queueNumbers,
-} from '@warren/operations'
+import { type ActionInput, type Place, queueNumbers, runOnQueue } from '@warren/operations'
 import { keyOf } from '../state/name-key.ts'
 import type { CarriedSum } from './carried-sums.ts'
+import { type FoundBodies, findBodies } from './find-bodies.ts'
 
 export interface SoughtSamples {
   readonly sought: number
@@ -45,12 +39,12 @@ export async function soughtSamples(
 }
 
 async function seek(place: Place, record: QueueRecord, samples: CarriedSum['samples']): Promise<SoughtSamples> {
-  const answer = await askLeader(place, record, { kind: 'bodies', uid: record.uid, samples, isThorough: false })
+  const answer = await search(place, record, { samples, isThorough: false })
   if (answer === null) return NOTHING
   const left = samples.filter((_sample, index) => answer[index] !== true)
   const seen = { sought: samples.length, found: samples.length - left.length, missing: 0 }
   if (left.length === 0 || !(await isUntouched(place, record))) return seen
-  const again = await askLeader(place, record, { kind: 'bodies', uid: record.uid, samples: left, isThorough: true })
+  const again = await search(place, record, { samples: left, isThorough: true })
   // Somebody may have begun to take messages meanwhile.
   if (again === null || !(await isUntouched(place, record))) return seen
   const late = again.filter((isThere) => isThere === true).length
@@ -65,12 +59,12 @@ async function isUntouched(place: Place, record: QueueRecord): Promise<boolean> 
   return delivered + got === 0 && published === messagesReady + messagesUnacknowledged + messagesDelayed
 }
 
-async function askLeader(
-  { node, app }: Place,
-  { leader }: { readonly leader: QueueRecord['leader']; readonly uid: QueueUid },
-  query: BodiesQuery,
+/** Null if the leader does not respond. */
+async function search(
+  place: Place,
+  queue: QueueRecord,
+  query: ActionInput<typeof findBodies>,
 ): Promise<FoundBodies | null> {
-  if (leader === node.id) return answerBodies(app, query)
-  const answer = await app.askPeer(leader, query, PEER_TIMEOUT_MS)
-  return answer.ok ? (answer.value as FoundBodies | null) : null // Its own answerBodies.
+  const found = await runOnQueue(place, findBodies, queue, query)
+  return found.ok ? found.value : null
 }

@@ -1,22 +1,81 @@
-/** What the running nodes say of themselves. */
-import type { MemberRecord } from '@warren/model'
-import { PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
-import type { NodeSnapshot } from '../node/node-snapshot.ts'
+/** The state of each running node, and actions on a single node. */
 
-/** In the order of `running`; each node that does not answer adds a warning. */
-export async function snapshotsOf(
-  { node, app }: Place,
-  running: readonly MemberRecord[],
-  warnings: string[],
-): Promise<readonly NodeSnapshot[]> {
-  const answers = await Promise.all(
-    running.map(async (member) => {
-      if (member.id === node.id) return node.snapshot()
-      const answer = await app.askPeer(member.id, { kind: 'node' }, PEER_TIMEOUT_MS)
-      if (answer.ok) return answer.value as NodeSnapshot // The other node's own snapshot().
-      warnings.push(`node ${member.name} did not answer: ${answer.error.text}`)
-      return undefined
-    }),
-  )
-  return answers.filter((answer) => answer !== undefined)
+import { ok } from '@warren/kernel'
+import { z } from 'zod'
+import type { Place } from '../node/node-control.ts'
+import type { NodeSnapshot } from '../node/node-snapshot.ts'
+import type { NodeTotals } from '../node/node-totals.ts'
+import { defineAction } from '../registry/action.ts'
+import { NO_INPUT } from '../registry/fields.ts'
+import { runOnAllNodes, runOnNode } from '../registry/run-action.ts'
+
+export const nodeSnapshot = defineAction({
+  name: 'node',
+  summary: "Get a node's process state",
+  input: NO_INPUT,
+  permission: { tag: 'monitoring' },
+  runsOn: 'allNodes',
+  run: ({ node }) => ok(node.snapshot()),
+})
+
+export const nodeTotals = defineAction({
+  name: 'totals',
+  summary: "Get a node's counters",
+  input: NO_INPUT,
+  permission: { tag: 'monitoring' },
+  runsOn: 'allNodes',
+  run: ({ app }) => ok(app.totals()),
+})
+
+export const resetLoginCounts = defineAction({
+  name: 'forgetLogins',
+  summary: "Reset a node's authentication counters",
+  input: NO_INPUT,
+  permission: { tag: 'monitoring' },
+  runsOn: 'namedNode',
+  run: ({ app }) => ok(app.forgetLogins()),
+})
+
+/** An older node refuses this action, and follows within 250 ms. */
+export const checkResources = defineAction({
+  name: 'checkResources',
+  summary: "Compare a node's memory and disk use with the limits",
+  input: NO_INPUT,
+  permission: { tag: 'administrator' },
+  runsOn: 'namedNode',
+  run: async ({ app }) => ok(await app.checkResources()),
+})
+
+/** The result is the problem, or null. */
+export const takeCookieStep = defineAction({
+  name: 'cookie',
+  summary: 'Take one step of an Erlang cookie rotation',
+  input: z.object({ step: z.enum(['expect', 'use', 'settle', 'giveUp']), sealed: z.string() }),
+  permission: { tag: 'administrator' },
+  runsOn: 'namedNode',
+  run: ({ node }, { step, sealed }) => ok(node.cookie.take(step, sealed) ?? null),
+})
+
+/** In the order of the members. Each node that does not respond adds a warning. */
+export async function snapshotsOf(place: Place, warnings: string[] = []): Promise<readonly NodeSnapshot[]> {
+  const gathered = await runOnAllNodes(place, nodeSnapshot, {})
+  warnings.push(...gathered.warnings)
+  return gathered.answers.map(({ value }) => value)
+}
+
+/** By node name, without the nodes that do not respond. */
+export async function clusterTotals(place: Place): Promise<ReadonlyMap<string, NodeTotals>> {
+  const { answers } = await runOnAllNodes(place, nodeTotals, {})
+  return new Map(answers.map(({ member, value }) => [member.name, value]))
+}
+
+/**
+ * Applies a changed memory or disk limit without waiting for the next periodic sample. An alarm blocks publishers on every
+ * node. The heartbeat that reports it is sent on the same ordered connection as the request that follows, so a node that
+ * responds has seen it. A node that does not respond follows at its own next sample.
+ */
+export async function enforceResourceLimits(place: Place): Promise<void> {
+  await place.app.checkResources()
+  const others = [...place.app.metadata.members()].filter(({ id, running }) => running && id !== place.node.id)
+  await Promise.all(others.map(({ id }) => runOnNode(place, checkResources, id, {})))
 }

@@ -1,25 +1,15 @@
 /** The cluster as its nodes see it: who is there, who hears whom, what may be stopped. */
-import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { NodeId } from '@warren/kernel'
-import { isBelowMinimum, type Json, type MemberRecord, replicasMin } from '@warren/model'
-import { PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
-import type { AppControl } from '../node/node-control.ts'
-import type { NodeSnapshot } from '../node/node-snapshot.ts'
-import { snapshotsOf } from './cluster-nodes.ts'
 
-/** What one node says of the others. */
-export type NodeView = {
-  /** Who decides about metadata, by name. */
-  readonly leader: string | null
-  /** Names of those that it hears. */
-  readonly reaches: readonly string[]
-  /** Of those that it does not hear: when it noticed, in milliseconds since 1970, if it did. Absent from older nodes. */
-  readonly misses_since?: Readonly<Record<string, number>>
-  /** `alone`: it serves clients without the others. */
-  readonly partition: 'paused' | 'alone' | null
-  /** What helps where nothing is decided any more. */
-  readonly way_out: string | null
-}
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { type NodeId, ok } from '@warren/kernel'
+import { isBelowMinimum, type Json, type MemberRecord, replicasMin } from '@warren/model'
+import type { AppControl, Place } from '../node/node-control.ts'
+import type { NodeView } from '../node/node-reports.ts'
+import type { NodeSnapshot } from '../node/node-snapshot.ts'
+import { defineAction } from '../registry/action.ts'
+import { NO_INPUT } from '../registry/fields.ts'
+import { runOnAllNodes } from '../registry/run-action.ts'
+import { snapshotsOf } from './cluster-nodes.ts'
 
 export type ClusterMember = {
   readonly name: string
@@ -59,13 +49,13 @@ interface QueueCounts {
 export async function clusterFacts(place: Place): Promise<ClusterFacts> {
   const { metadata } = place.app
   const members = [...metadata.members()]
-  const running = members.filter((member) => member.running)
   const warnings: string[] = []
-  const [snapshots, views, counts] = await Promise.all([
-    snapshotsOf(place, running, warnings),
-    viewsOf(place, running),
+  const [snapshots, { answers }, counts] = await Promise.all([
+    snapshotsOf(place, warnings),
+    runOnAllNodes(place, nodeView, {}),
     countQueues(place.app, members),
   ])
+  const views = new Map(answers.map(({ member, value }) => [member.id, value]))
   const byName = new Map(snapshots.map((snapshot) => [snapshot.name, snapshot]))
   const disc = members.filter(({ role }) => role === 'disc')
   const discRunning = disc.filter((member) => member.running).length
@@ -97,17 +87,14 @@ export async function clusterFacts(place: Place): Promise<ClusterFacts> {
   }
 }
 
-/** By node. One that does not answer is left out. */
-async function viewsOf({ node, app }: Place, running: readonly MemberRecord[]): Promise<ReadonlyMap<NodeId, NodeView>> {
-  const answers = await Promise.all(
-    running.map(async ({ id }): Promise<[NodeId, NodeView] | undefined> => {
-      if (id === node.id) return [id, app.view()]
-      const answer = await app.askPeer(id, { kind: 'view' }, PEER_TIMEOUT_MS)
-      return answer.ok ? [id, answer.value as NodeView] : undefined // The other node's own view().
-    }),
-  )
-  return new Map(answers.filter((answer) => answer !== undefined))
-}
+export const nodeView = defineAction({
+  name: 'view',
+  summary: "Get a node's view of the cluster",
+  input: NO_INPUT,
+  permission: { tag: 'monitoring' },
+  runsOn: 'allNodes',
+  run: ({ app }) => ok(app.view()),
+})
 
 async function countQueues(
   { metadata }: AppControl,

@@ -1,6 +1,7 @@
 /** What health checks find, for whoever says it: ctl by exit codes, the HTTP API by 503. */
+
 import type { QueueRecord } from '@warren/model'
-import type { Place } from '../lists/gather.ts'
+import type { Place } from '../node/node-control.ts'
 import type { ListenerSnapshot, LocalAlarm, NodeSnapshot } from '../node/node-snapshot.ts'
 import { isMirrored } from '../queues/queue-view.ts'
 import { snapshotsOf } from './cluster-nodes.ts'
@@ -22,9 +23,8 @@ export function alarmsOf(snapshots: readonly NodeSnapshot[]): readonly NodeAlarm
 export async function clusterAlarms(
   place: Place,
 ): Promise<{ readonly alarms: readonly NodeAlarm[]; readonly warnings: readonly string[] }> {
-  const running = [...place.app.metadata.members()].filter((member) => member.running)
   const warnings: string[] = []
-  return { alarms: alarmsOf(await snapshotsOf(place, running, warnings)), warnings }
+  return { alarms: alarmsOf(await snapshotsOf(place, warnings)), warnings }
 }
 
 /** The name that listeners have for a protocol, as operators call it. */

@@ -1,7 +1,9 @@
 /** The commands for the users, vhosts and permissions of a definitions file. */
+
 import type { UserName, VhostName } from '@warren/kernel'
 import type { Command } from '@warren/model'
 import { hashingAlgorithm } from '../lists/password-hashes.ts'
+import type { JsonObject } from '../registry/fields.ts'
 import {
   defaultQueueTypeCommand,
   isQueueType,
@@ -12,7 +14,6 @@ import {
   vhostProtectionCommand,
   vhostTagsCommand,
 } from '../vhosts/vhost-settings.ts'
-import type { JsonObject } from './definition-document.ts'
 import { flagField, InvalidDefinition, objectField, required, tagsField, textField } from './definition-fields.ts'
 import { type ImportContext, vhostField } from './import-context.ts'
 import { limitCommands } from './rule-commands.ts'

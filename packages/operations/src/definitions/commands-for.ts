@@ -1,9 +1,11 @@
 /** Turns one object of a definitions file into the commands that the corresponding single request would propose. */
+
 import { fail, ok, type Result } from '@warren/kernel'
 import type { Command } from '@warren/model'
-import type { Place } from '../lists/gather.ts'
+import type { Place } from '../node/node-control.ts'
+import type { JsonObject } from '../registry/fields.ts'
 import { permissionCommands, topicPermissionCommands, userCommands, vhostCommands } from './access-commands.ts'
-import type { JsonObject, Section } from './definition-document.ts'
+import type { Section } from './definition-document.ts'
 import { InvalidDefinition } from './definition-fields.ts'
 import type { ImportContext, ImportOptions } from './import-context.ts'
 import { globalParameterCommands, parameterCommands, policyCommands } from './rule-commands.ts'

@@ -1,13 +1,16 @@
 /** What importing a definitions file would do, object by object. Nothing is imported. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { stringifyJson } from '@warren/kernel'
+import { ok, stringifyJson } from '@warren/kernel'
 import { type DomainError, domainErrorText, EVENT_EXCHANGE, type Json } from '@warren/model'
-import type { Place } from '../lists/gather.ts'
+import type { Place } from '../node/node-control.ts'
+import { defineAction } from '../registry/action.ts'
+import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 import { commandsFor, type DefinitionCommands } from './commands-for.ts'
-import { definitionLabel, isJsonObject, type JsonObject, type Section } from './definition-document.ts'
+import { definitionLabel, type Section } from './definition-document.ts'
 import { definitionSections } from './export-definitions.ts'
 import type { ImportOptions } from './import-context.ts'
-import { abridged } from './import-definitions.ts'
+import { abridged, DEFINITIONS_INPUT, optionsOf } from './import-definitions.ts'
 import { type PreparedImport, prepareImport } from './prepare-import.ts'
 
 /** `name` identifies the object within its section. `before` and `after` contain no passwords. */
@@ -45,6 +48,16 @@ const KEYS: { readonly [section in Section]: readonly string[] } = {
   exchanges: ['vhost', 'name'],
   bindings: ['vhost', 'source', 'destination_type', 'destination', 'routing_key', 'arguments'],
 }
+
+export const compareDocument = defineAction({
+  name: 'compareDocument',
+  summary: 'Compare definitions with the current ones, without importing them',
+  input: DEFINITIONS_INPUT,
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run: async (context, { document, vhost }) =>
+    ok(await compareDefinitions(context, document, optionsOf(context, vhost))),
+})
 
 export async function compareDefinitions(
   place: Place,

@@ -1,8 +1,8 @@
 /** The format of RabbitMQ's definitions files, releases 3.x and 4.x. */
+
 import { decodeText, type ExactJson, fail, type JsonProblem, ok, parseJson, type Result } from '@warren/kernel'
 import type { Json } from '@warren/model'
-
-export type JsonObject = { readonly [name: string]: Json }
+import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 
 /** In the order in which they are imported: a section may refer to those before it. */
 export const SECTIONS = [
@@ -46,10 +46,6 @@ export function parseDefinitions(
     if (at >= 0) return fail(`entry ${at + 1} of "${section}" must be an object`)
   }
   return ok(document)
-}
-
-export function isJsonObject(value: Json | undefined): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 /** The objects of a section; an absent section is empty. */

@@ -1,7 +1,8 @@
 /** Typed access to the fields of one object in a definitions file. A field that is null counts as absent. */
+
 import { type FieldTable, plainToTable } from '@warren/codec'
 import type { Json } from '@warren/model'
-import { isJsonObject, type JsonObject } from './definition-document.ts'
+import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 
 /** Thrown while one object is read, and caught by `commandsFor`. */
 export class InvalidDefinition extends Error {

@@ -1,4 +1,5 @@
 /** The definitions of a cluster, or of one vhost, section by section: exclusive queues, predeclared exchanges and implicit bindings are left out. */
+
 import { type FieldTable, tableToPlain } from '@warren/codec'
 import { parseTrustedJson, stringifyJson, type VhostName } from '@warren/kernel'
 import {
@@ -16,8 +17,9 @@ import type { NodeSnapshot } from '../node/node-snapshot.ts'
 import { COMPONENTS } from '../parameters/components.ts'
 import { limitsOf } from '../parameters/limits.ts'
 import { migrationShovel } from '../parameters/migration-shovel.ts'
+import type { JsonObject } from '../registry/fields.ts'
 import { type VhostFacts, vhostFacts } from '../vhosts/vhost-settings.ts'
-import { type JsonObject, OPERATOR_POLICY, PRODUCT_NAME } from './definition-document.ts'
+import { OPERATOR_POLICY, PRODUCT_NAME } from './definition-document.ts'
 
 const LISTED: ReadonlySet<string> = new Set([VHOST_LIMITS, ...COMPONENTS])
 

@@ -1,8 +1,9 @@
 /** What turning a definition into commands depends on, besides the definition itself. */
+
 import type { UserName, VhostName } from '@warren/kernel'
 import type { Command } from '@warren/model'
-import type { Place } from '../lists/gather.ts'
-import type { JsonObject } from './definition-document.ts'
+import type { Place } from '../node/node-control.ts'
+import type { JsonObject } from '../registry/fields.ts'
 import { InvalidDefinition, textField } from './definition-fields.ts'
 
 export interface ImportOptions {

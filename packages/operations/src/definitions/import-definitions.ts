@@ -5,13 +5,18 @@
  * Every object is read and validated before the first change. An error that depends on the cluster, such as a missing
  * vhost, ends the import and leaves the earlier changes in place, as in RabbitMQ.
  */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Unavailable } from '@warren/cluster'
-import { fail, ok, type Result } from '@warren/kernel'
+import { fail, ok, type Result, type VhostName } from '@warren/kernel'
 import { type DomainError, domainErrorText, validateCommand } from '@warren/model'
-import type { Place } from '../lists/gather.ts'
+import { z } from 'zod'
+import type { Place } from '../node/node-control.ts'
+import { type ActionContext, defineAction } from '../registry/action.ts'
+import { unavailable } from '../registry/action-error.ts'
+import { JSON_OBJECT, type JsonObject, VHOST } from '../registry/fields.ts'
 import { commandsFor } from './commands-for.ts'
-import { definitionLabel, type JsonObject, type Section } from './definition-document.ts'
+import { definitionLabel, type Section } from './definition-document.ts'
 import type { ImportOptions } from './import-context.ts'
 import { type PreparedImport, prepareImport } from './prepare-import.ts'
 
@@ -33,6 +38,32 @@ export interface Imported {
 const BATCH_SIZE = 256
 /** A file that differs in every queue must not flood the log or the terminal. */
 const WARNINGS_MAX = 100
+
+/** With `vhost`, every object is imported into that vhost. */
+export const DEFINITIONS_INPUT = z.object({ document: JSON_OBJECT, vhost: VHOST.optional() })
+
+/** The result is the warnings. */
+export const importDocument = defineAction({
+  name: 'importDocument',
+  summary: 'Import definitions',
+  input: DEFINITIONS_INPUT,
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  async run(context, { document, vhost }) {
+    const outcome = await importDefinitions(context, document, optionsOf(context, vhost))
+    if (outcome.ok) return ok(outcome.value.warnings)
+    const { text, cause } = outcome.error
+    if (cause?.kind === 'unavailable') return unavailable(text)
+    return fail({ kind: 'rejected', text, ...(cause === undefined ? {} : { cause }) })
+  },
+})
+
+export function optionsOf({ user }: ActionContext, vhost: VhostName | undefined): ImportOptions {
+  return {
+    ...(vhost === undefined ? {} : { vhost }),
+    ...(user === undefined ? {} : { user: user.principal.name, refusalOf: user.refusalOf }),
+  }
+}
 
 export async function importDefinitions(
   place: Place,

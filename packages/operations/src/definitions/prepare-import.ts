@@ -1,9 +1,9 @@
 /** The steps that concern a definitions file as a whole, before its objects are imported or compared. */
+
 import type { Json, Metadata } from '@warren/model'
+import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 import {
   definitionLabel,
-  isJsonObject,
-  type JsonObject,
   OPERATOR_POLICY,
   PRODUCT_NAME,
   rabbitmqVersionOf,

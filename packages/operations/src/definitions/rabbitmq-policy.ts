@@ -3,8 +3,9 @@
  * keeps the whole policy from applying to queues of that type, but they support different keys. Translating a policy
  * that has been translated changes nothing.
  */
+
 import { isForQueueType, type Json, type PolicyDefinition } from '@warren/model'
-import { isJsonObject, type JsonObject } from './definition-document.ts'
+import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 
 export interface TranslatedPolicy {
   /** Usually one policy. A second one has the suffix `-classic` in its name. */

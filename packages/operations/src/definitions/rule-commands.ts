@@ -1,10 +1,12 @@
 /** The commands for the policies, parameters and limits of a definitions file. */
+
 import { type PolicyName, stringifyJson, type VhostName } from '@warren/kernel'
 import { type Command, type SetOperatorPolicy, type SetPolicy, VHOST_LIMITS } from '@warren/model'
 import { componentCommand } from '../parameters/components.ts'
 import { checkLimits, type LimitOwner, limitsParameter } from '../parameters/limits.ts'
 import { deliveryLimitWarning } from '../previews/policy-preview.ts'
-import { type JsonObject, OPERATOR_POLICY, withObjects } from './definition-document.ts'
+import type { JsonObject } from '../registry/fields.ts'
+import { OPERATOR_POLICY, withObjects } from './definition-document.ts'
 import { InvalidDefinition, integerField, objectField, required, textField } from './definition-fields.ts'
 import { type ImportContext, vhostField } from './import-context.ts'
 

@@ -1,4 +1,5 @@
 /** The commands for the queues, exchanges and bindings of a definitions file. */
+
 import { isDeepStrictEqual } from 'node:util'
 import { type FieldTable, tableToPlain } from '@warren/codec'
 import type { ExchangeName, QueueName, RoutingKey, VhostName } from '@warren/kernel'
@@ -15,8 +16,8 @@ import {
   stripLineBreaks,
   withDefaultType,
 } from '@warren/model'
+import type { JsonObject } from '../registry/fields.ts'
 import { eventExchangeCommand } from '../vhosts/event-exchange.ts'
-import type { JsonObject } from './definition-document.ts'
 import { flagField, InvalidDefinition, listField, objectField, tableField, textField } from './definition-fields.ts'
 import { type ImportContext, vhostField } from './import-context.ts'
 

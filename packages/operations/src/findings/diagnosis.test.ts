@@ -1,7 +1,7 @@
 import { ok } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { expect, test } from 'vitest'
-import type { Place } from '../lists/gather.ts'
+import type { Place } from '../node/node-control.ts'
 import { clusterAttention, diagnoseQueue } from './diagnosis.ts'
 
 const QUEUE = {
@@ -10,7 +10,7 @@ const QUEUE = {
   name: 'q',
   leader: 'b',
   state: 'running',
-  settings: {},
+  settings: { type: 'classic' },
   mirrors: [],
   syncSet: ['b'],
   quorum: [],

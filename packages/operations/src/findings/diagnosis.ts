@@ -1,16 +1,22 @@
 /** What is the matter: with one queue, or anywhere in the cluster. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { Unavailable } from '@warren/cluster'
-import { ok, type QueueUid, type Result, type VhostName } from '@warren/kernel'
+import { ok, type VhostName } from '@warren/kernel'
 import { isBelowMinimum, type QueueRecord } from '@warren/model'
+import { z } from 'zod'
 import { snapshotsOf } from '../cluster/cluster-nodes.ts'
 import { alarmsOf } from '../cluster/health.ts'
-import { gatherRows, PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
-import type { AppControl } from '../node/node-control.ts'
+import { gatherRows } from '../lists/clients.ts'
+import type { AppControl, Place } from '../node/node-control.ts'
+import type { QueueSight } from '../node/node-reports.ts'
 import { holdersOf } from '../queues/holders.ts'
-import { isQueueDown, type Members, messagesIn } from '../queues/queue-view.ts'
+import { isQueueDown, messagesIn } from '../queues/queue-view.ts'
+import { type ActionContext, defineAction, defineQueueAction, type Outcome } from '../registry/action.ts'
+import { NO_INPUT, VHOST } from '../registry/fields.ts'
+import { membersOf } from '../registry/members.ts'
+import { runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
 import { type Finding, type Severity, worstFirst } from './finding.ts'
-import { flowFindings, type QueueSight, replicaFindings } from './queue-findings.ts'
+import { flowFindings, replicaFindings } from './queue-findings.ts'
 
 /** In one answer; of each node and sort so many queues, those with most messages. */
 const FINDINGS_MAX = 500
@@ -24,18 +30,13 @@ export async function diagnoseQueue(
   place: Place,
   record: QueueRecord,
   seesUser: (user: string) => boolean = () => true,
-): Promise<Result<readonly Finding[], Unavailable>> {
-  const { node, app } = place
-  const members = membersOf(app)
+): Promise<Outcome<readonly Finding[]>> {
+  const members = membersOf(place)
   const ofReplicas = replicaFindings(record, members)
   if (isQueueDown(record, members)) return ok(ofReplicas)
-  const query = { kind: 'findings', uid: record.uid } as const
-  const answer =
-    record.leader === node.id
-      ? ok(ledFindings(app, record.uid))
-      : await app.askPeer(record.leader, query, PEER_TIMEOUT_MS)
+  const answer = await runOnQueue(place, flowOfQueue, record, {})
   if (!answer.ok) return answer
-  const flow = answer.value as unknown as readonly Finding[] // The leader's own ledFindings.
+  const flow = answer.value
   const [stopping, lacking] = [ofReplicas.filter(isError), ofReplicas.filter((one) => !isError(one))]
   const found = [...stopping, ...flow.map((one) => withoutHiddenConsumer(one, seesUser)), ...lacking]
   if (!found.some(({ code }) => code === 'stuck')) return ok(found)
@@ -63,30 +64,67 @@ export async function clusterAttention(
   place: Place,
   { sees, isWhole, seesUser = () => true }: AttentionScope,
 ): Promise<readonly Finding[]> {
-  const { node, app } = place
-  const running = [...app.metadata.members()].filter((member) => member.running)
-  const answers = await Promise.all(
-    running.map(async ({ id }) => {
-      if (id === node.id) return nodeFindings(app)
-      const answer = await app.askPeer(id, { kind: 'attention' }, PEER_TIMEOUT_MS)
-      return answer.ok ? (answer.value as unknown as readonly Finding[]) : [] // Its own nodeFindings.
-    }),
-  )
-  const ofQueues = [...(await replicasEverywhere(app)), ...answers.flat()].filter(
+  const { answers } = await runOnAllNodes(place, findingsOnNode, {})
+  const ofQueues = [...(await replicasEverywhere(place.app)), ...answers.flatMap(({ value }) => value)].filter(
     ({ object }) => object.kind === 'queue' && sees(object.vhost as VhostName), // A name that the metadata had.
   )
   const ofNodes = isWhole ? await ofCluster(place) : []
   return worstFirst([...ofNodes, ...ofQueues.map((one) => withoutHiddenConsumer(one, seesUser))]).slice(0, FINDINGS_MAX)
 }
 
-/** Of a queue that is led here. */
-export function ledFindings(app: AppControl, uid: QueueUid): readonly Finding[] {
-  const queue = app.ledQueue(uid)
-  return queue === undefined ? [] : flowFindings(queue, Date.now())
+export const diagnosis = defineQueueAction({
+  name: 'diagnosis',
+  summary: 'Explain why a queue is growing',
+  input: NO_INPUT,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  run: (context, _input, queue) => diagnoseQueue(context, queue, (user) => seesUser(context, user)),
+})
+
+export const flowOfQueue = defineQueueAction({
+  name: 'findings',
+  summary: "Analyse a queue's recent rates on its leader",
+  input: NO_INPUT,
+  permission: { tag: 'monitoring' },
+  runsOn: 'queueLeader',
+  run({ app }, _input, uid) {
+    const queue = app.ledQueue(uid)
+    return ok(queue === undefined ? [] : flowFindings(queue, Date.now()))
+  },
+})
+
+export const findingsOnNode = defineAction({
+  name: 'attention',
+  summary: 'List the problems of the queues that a node leads',
+  input: NO_INPUT,
+  permission: { tag: 'monitoring' },
+  runsOn: 'allNodes',
+  run: async ({ app }) => ok(await nodeFindings(app)),
+})
+
+export const attention = defineAction({
+  name: 'listFindings',
+  summary: 'List the problems that need attention',
+  input: z.object({ vhost: VHOST.optional() }),
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context, { vhost }) {
+    const { user } = context
+    const findings = await clusterAttention(context, {
+      sees: (name) => (vhost === undefined || name === vhost) && (user?.seesVhost(name) ?? true),
+      isWhole: user?.isMonitor ?? true,
+      seesUser: (name) => seesUser(context, name),
+    })
+    return ok(findings)
+  },
+})
+
+function seesUser({ user }: ActionContext, name: string): boolean {
+  return user === undefined || user.isMonitor || user.principal.name === name
 }
 
 /** Of all queues that are led here, those that somebody should look at. */
-export async function nodeFindings(app: AppControl): Promise<readonly Finding[]> {
+async function nodeFindings(app: AppControl): Promise<readonly Finding[]> {
   const found: { readonly finding: Finding; readonly messages: number }[] = []
   let looked = 0
   for (const queue of app.ledQueues()) {
@@ -106,7 +144,7 @@ export async function nodeFindings(app: AppControl): Promise<readonly Finding[]>
 }
 
 async function replicasEverywhere(app: AppControl): Promise<readonly Finding[]> {
-  const members = membersOf(app)
+  const members = membersOf({ app })
   const found: Finding[] = []
   let looked = 0
   for (const queue of [...app.metadata.queues()]) {
@@ -122,11 +160,7 @@ async function replicasEverywhere(app: AppControl): Promise<readonly Finding[]> 
 async function ofCluster(place: Place): Promise<readonly Finding[]> {
   const { app } = place
   const members = [...app.metadata.members()]
-  const snapshots = await snapshotsOf(
-    place,
-    members.filter((member) => member.running),
-    [],
-  )
+  const snapshots = await snapshotsOf(place)
   const node = (
     code: 'alarm' | 'partition' | 'node_down',
     name: string,
@@ -179,7 +213,7 @@ async function ofCluster(place: Place): Promise<readonly Finding[]> {
 }
 
 async function blockedConnections(place: Place): Promise<number> {
-  const { rows } = await gatherRows(place, { kind: 'list', what: 'connections', columns: ['state'] })
+  const { rows } = await gatherRows(place, { what: 'connections', columns: ['state'] })
   return rows.filter(({ state }) => state === 'blocked').length
 }
 
@@ -189,8 +223,4 @@ function isError({ severity }: Finding): boolean {
 
 function lengthOf({ numbers }: QueueSight): number {
   return messagesIn(numbers)
-}
-
-function membersOf(app: AppControl): Members {
-  return new Map([...app.metadata.members()].map((member) => [member.id, member]))
 }

@@ -1,21 +1,10 @@
 /** Why a queue grows, or does not: what its numbers of the last minutes say. The first finding is the answer. */
-import { BURST_FACTOR, type LostMessages, type QueueStatistics, type QueueTrend } from '@warren/broker'
+
+import { BURST_FACTOR, type QueueTrend } from '@warren/broker'
 import { isBelowMinimum, isOwnQueue, type QueueRecord, replicasMin } from '@warren/model'
+import type { QueueSight } from '../node/node-reports.ts'
 import { type Members, messagesIn, synchronisedMirrors } from '../queues/queue-view.ts'
 import type { Finding, QueueFindingCode, Severity } from './finding.ts'
-
-/** What its leader knows. */
-export interface QueueSight {
-  readonly record: QueueRecord
-  readonly numbers: QueueStatistics
-  readonly trend: QueueTrend | undefined
-  /** Messages wait, and no consumer has room for one. */
-  readonly isHeldUp: boolean
-  /** One consumer gets all: it is exclusive, or the single active one. */
-  readonly isOneServed: boolean
-  /** Messages that were damaged on disk, in the order of the queue. */
-  readonly lost: readonly LostMessages[]
-}
 
 const STUCK_MS = 60_000
 /** Looks that a mean needs before it says anything. */

@@ -1,17 +1,15 @@
 /** Columns of list_connections, list_channels and list_consumers, filled from what the broker knows here. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { ChannelConsumerFacts, ChannelFacts, ConnectionFacts, ExchangeCount, OwnerUsage } from '@warren/broker'
 import { assertNever, type QueueName, type VhostName } from '@warren/kernel'
-import type { AppControl } from '../node/node-control.ts'
-import type { ListQuery } from '../peers/peer-query.ts'
+import { z } from 'zod'
+import type { AppControl, Place } from '../node/node-control.ts'
+import { STRINGS } from '../registry/fields.ts'
 import { ABSENT, type Columns, type Row, toRow } from './columns.ts'
 import { parseProcessId, showProcessId } from './process-id.ts'
 import { typedTable } from './typed-table.ts'
 
-interface Here {
-  readonly node: string
-  readonly app: AppControl
-}
 type ConnectionItem = { readonly facts: ConnectionFacts; readonly pid: string }
 type ChannelItem = { readonly facts: ChannelFacts; readonly pid: string; readonly connectionPid: string }
 type ConsumerItem = { readonly facts: ChannelConsumerFacts; readonly channelPid: string; readonly isActive: boolean }
@@ -138,22 +136,31 @@ function textOf({ clientProperties }: ConnectionFacts, property: string): string
   return found?.type === 'longstr' ? found.value : ''
 }
 
-export async function localListRows(here: Here, query: ListQuery): Promise<readonly Row[]> {
+export const LIST_QUERY = z.object({
+  /** Older nodes refuse `exchanges`, `logins` and `usage`. */
+  what: z.enum(['connections', 'channels', 'consumers', 'exchanges', 'logins', 'usage']),
+  columns: STRINGS,
+  /** Only the rows with these process ids. Older nodes ignore this field. */
+  pids: STRINGS.optional(),
+})
+export type ListQuery = z.output<typeof LIST_QUERY>
+
+export async function localRows(here: Place, query: ListQuery): Promise<readonly Row[]> {
   const { node, app } = here
-  const pid = (serial: number): string => showProcessId({ node, incarnation: app.incarnation, serial })
+  const pid = (serial: number): string => showProcessId({ node: node.name, incarnation: app.incarnation, serial })
   const { columns } = query
   const serials = query.pids && serialsIn(query.pids, here)
   switch (query.what) {
     case 'connections':
-      return inTurns(app.listConnections(serials), (facts) =>
+      return inTurns(app.clients.eachConnection(serials), (facts) =>
         toRow({ facts, pid: pid(facts.serial) }, CONNECTION_COLUMNS, columns),
       )
     case 'channels':
-      return inTurns(app.listChannels(serials), (facts) =>
+      return inTurns(app.clients.eachChannel(serials), (facts) =>
         toRow({ facts, pid: pid(facts.serial), connectionPid: pid(facts.connectionSerial) }, CHANNEL_COLUMNS, columns),
       )
     case 'consumers': {
-      const consumers = app.listConsumers()
+      const consumers = app.clients.listConsumers()
       const isWhole = columns.some((column) => column.startsWith('activ'))
       const waiting = isWhole ? await waitingConsumers(app, consumers) : NOBODY
       return inTurns(consumers, (facts) => {
@@ -162,9 +169,9 @@ export async function localListRows(here: Here, query: ListQuery): Promise<reado
       })
     }
     case 'exchanges':
-      return app.listExchangeCounts().map((count) => toRow(count, EXCHANGE_COLUMNS, columns))
+      return app.clients.listExchangeCounts().map((count) => toRow(count, EXCHANGE_COLUMNS, columns))
     case 'usage':
-      return app.listLimitUsage().map((usage) => toRow(usage, USAGE_COLUMNS, columns))
+      return app.clients.listLimitUsage().map((usage) => toRow(usage, USAGE_COLUMNS, columns))
     case 'logins':
       return Array.from(app.lastLogins(), (login) => toRow(login, LOGIN_COLUMNS, columns))
     default:
@@ -186,13 +193,13 @@ async function inTurns<Item>(items: Iterable<Item>, show: (item: Item) => Row): 
 }
 
 /** Of the process ids those of this node, as it runs now. */
-function serialsIn(pids: readonly string[], { node, app }: Here): ReadonlySet<number> {
+function serialsIn(pids: readonly string[], { node, app }: Place): ReadonlySet<number> {
   const serials = new Set<number>()
   for (const pid of pids) {
     const parsed = parseProcessId(pid)
     if (parsed?.kind !== 'connection') continue
     const { node: name, incarnation, serial } = parsed.id
-    if (name === node && incarnation === app.incarnation) serials.add(serial)
+    if (name === node.name && incarnation === app.incarnation) serials.add(serial)
   }
   return serials
 }

@@ -1,18 +1,21 @@
-/** Messages that were damaged on disk, and that no other node has: known to their queues until an operator lets them go. */
-import type { Unavailable } from '@warren/cluster'
-import { ok, type QueueUid, type Result } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
-import { type Gathered, PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
-import type { AppControl } from '../node/node-control.ts'
+/** Messages that were damaged on disk and have no other replica. Their queue lists them until an operator clears the list. */
 
-/** Neighbours in their queue. */
+import { forgetLost } from '@warren/broker'
+import { ok } from '@warren/kernel'
+import { type Gathered, gathered } from '../lists/clients.ts'
+import type { Place } from '../node/node-control.ts'
+import { defineAction, defineQueueAction } from '../registry/action.ts'
+import { NO_INPUT } from '../registry/fields.ts'
+import { runOnAllNodes } from '../registry/run-action.ts'
+
+/** A run of consecutive messages of one queue. */
 export type DamagedRow = {
   readonly vhost: string
   readonly queue: string
-  /** Of the first of them; the others follow. */
+  /** The index of the first message. */
   readonly index: number
   readonly messages: number
-  /** Whose disk it was, in which file of its message log, and where in that the first one began. */
+  /** The node, the message log segment and the offset of the first message. */
   readonly node: string
   readonly file: string
   readonly offset: number
@@ -20,41 +23,35 @@ export type DamagedRow = {
   readonly found: number
 }
 
-/** Of the queues that this node leads. */
-export function ledDamaged(app: AppControl): readonly DamagedRow[] {
-  return [...app.ledQueues()].flatMap(({ record, lost }) =>
-    lost.map(({ first, count, node, file, offset, foundMs }) => {
-      const { vhost, name: queue } = record
-      return { vhost, queue, index: first, messages: count, node, file, offset, found: foundMs }
-    }),
-  )
-}
+export const damagedOnNode = defineAction({
+  name: 'damaged',
+  summary: 'List the damaged messages of the queues that a node leads',
+  input: NO_INPUT,
+  permission: { tag: 'monitoring' },
+  runsOn: 'allNodes',
+  run({ app }) {
+    const rows = [...app.ledQueues()].flatMap(({ record: { vhost, name: queue }, lost }) =>
+      lost.map(({ first, count, node, file, offset, foundMs }): DamagedRow => {
+        return { vhost, queue, index: first, messages: count, node, file, offset, found: foundMs }
+      }),
+    )
+    return ok(rows)
+  },
+})
 
-/** In the whole cluster, as `DamagedRow`; a warning for each node that did not answer. */
-export async function listDamaged({ node, app }: Place): Promise<Gathered> {
-  const others = [...app.metadata.members()].filter((member) => member.running && member.id !== node.id)
-  const warnings: string[] = []
-  const answers = await Promise.all(
-    others.map(async ({ id, name }) => {
-      const answer = await app.askPeer(id, { kind: 'damaged' }, PEER_TIMEOUT_MS)
-      if (answer.ok) return answer.value as readonly DamagedRow[] // Its own ledDamaged.
-      warnings.push(`node ${name} did not answer: ${answer.error.text}`)
-      return []
-    }),
-  )
-  return { rows: [...ledDamaged(app), ...answers.flat()], warnings }
-}
+/** The result is the number of messages that were listed. */
+export const forgetDamaged = defineQueueAction({
+  name: 'forgetDamaged',
+  summary: 'Clear the list of damaged messages of a queue',
+  input: NO_INPUT,
+  permission: { tag: 'management', queue: 'read' },
+  runsOn: 'queueLeader',
+  run({ app }, _input, uid) {
+    const queue = app.leaderQueue(uid)
+    return ok(queue === undefined ? 0 : forgetLost(queue))
+  },
+})
 
-/** How many messages the queue knows no more of. */
-export async function forgetDamaged(
-  { node, app }: Place,
-  { leader, uid }: QueueRecord,
-): Promise<Result<number, Unavailable>> {
-  if (leader === node.id) return ok(app.forgetDamaged(uid))
-  const answer = await app.askPeer(leader, { kind: 'forgetDamaged', uid }, PEER_TIMEOUT_MS)
-  return answer.ok ? ok(Number(answer.value)) : answer
-}
-
-export function answerForgetDamaged(app: AppControl, uid: number): number {
-  return app.forgetDamaged(uid as QueueUid) // Looked up only.
+export async function listDamaged(place: Place): Promise<Gathered> {
+  return gathered(place, await runOnAllNodes(place, damagedOnNode, {}))
 }

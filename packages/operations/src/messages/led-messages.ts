@@ -1,10 +1,10 @@
 /** Looks at the messages of a queue on its leader, in slices: clients and heartbeats come in between. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { MessagePeek, PeekedMessage } from '@warren/broker'
-import { contentBodyBytes, copyBodyPart } from '@warren/codec'
 import type { LogIndex } from '@warren/kernel'
-import type { BodyPart, BodyQuery, MessagesPage, MessagesQuery } from './message-query.ts'
-import { isWanted, type MessageView, messageView } from './message-view.ts'
+import { z } from 'zod'
+import { isWanted, MESSAGE_FILTER, type MessageView, messageView } from './message-view.ts'
 
 /** For one question, and without a pause. */
 const SEARCH_MS = 200
@@ -12,6 +12,26 @@ const SLICE_MS = 4
 const INDEXES_AT_ONCE = 256
 /** Payloads in one answer. */
 const PAGE_BYTES_MAX = 1024 ** 2
+
+export const MESSAGES_QUERY = MESSAGE_FILTER.extend({
+  /** The first index to scan. Absent: the oldest message, or the newest with `isBackwards`. */
+  from: z.number().optional(),
+  /** Instead of `from`: an arrival time in milliseconds since 1970. */
+  fromMs: z.number().optional(),
+  isBackwards: z.boolean(),
+  count: z.number(),
+  bytesMax: z.number(),
+  isBase64: z.boolean(),
+})
+export type MessagesQuery = z.output<typeof MESSAGES_QUERY>
+
+export type MessagesPage = {
+  readonly items: readonly MessageView[]
+  /** The index to continue from; null at the end. */
+  readonly next: number | null
+  readonly scanned: number
+  readonly end: boolean
+}
 
 export async function ledMessages(look: MessagePeek, query: MessagesQuery): Promise<MessagesPage> {
   const { isBackwards, count } = query
@@ -42,14 +62,6 @@ export async function ledMessages(look: MessagePeek, query: MessagesQuery): Prom
     if (last === undefined || indexes.length < INDEXES_AT_ONCE) return { items, next: null, scanned, end: true }
     from = isBackwards ? last - 1 : last + 1
   }
-}
-
-/** Undefined when the message is not there. */
-export function ledBodyPart(look: MessagePeek, query: BodyQuery): Promise<BodyPart | undefined> {
-  return seen(look, query.index as LogIndex, ({ source, contentStart, contentEnd }) => ({
-    bodyBytes: contentBodyBytes(source, contentStart),
-    base64: copyBodyPart(source, contentStart, contentEnd, query).toString('base64'),
-  }))
 }
 
 /** What `take` makes of the message during the look; undefined for one that is not there. */

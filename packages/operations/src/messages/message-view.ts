@@ -15,6 +15,8 @@ import {
   tableLookup,
 } from '@warren/codec'
 import type { Json } from '@warren/model'
+import { z } from 'zod'
+import { isJsonObject } from '../registry/fields.ts'
 import { propertiesJson } from './message-properties.ts'
 
 /** Who has been handed a message. */
@@ -51,13 +53,18 @@ export type MessageView = {
   readonly payload_encoding: 'string' | 'base64'
 }
 
-export type MessageFilter = {
-  /** Anywhere in exchange, key, properties, headers or body, letter by letter. */
-  readonly contains?: string
-  readonly routingKey?: string
-  /** Values as text; an empty one: it has that header. */
-  readonly headers?: { readonly [name: string]: string }
-}
+export const MESSAGE_FILTER = z.object({
+  /** A substring of the exchange, routing key, properties, headers or body. */
+  contains: z.string().optional(),
+  routingKey: z.string().optional(),
+  /** An empty value matches any value. `z.record` would drop a header named `__proto__`, and select more messages. */
+  headers: z
+    .custom<{ readonly [name: string]: string }>(
+      (value) => isJsonObject(value) && Object.values(value).every((text) => typeof text === 'string'),
+    )
+    .optional(),
+})
+export type MessageFilter = z.output<typeof MESSAGE_FILTER>
 
 export type PayloadForm = {
   readonly bytesMax: number

@@ -1,5 +1,7 @@
 /** Explains what a finished job did not do. */
-import type { JobFacts, MoveSelection, SkipReason } from '../node/move-order.ts'
+
+import type { JobFacts, SkipReason } from '../node/jobs.ts'
+import type { MoveSelection } from './move-order.ts'
 
 /** Messages that do not match the filter were never selected, so they are no shortfall. */
 const SKIP_REASON_TEXTS: Readonly<Record<Exclude<SkipReason, 'not_matched'>, string>> = {

@@ -1,12 +1,13 @@
 /** Moves messages of one queue, on its leader, until all that were there at the beginning have had their turn. */
+
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import type { MessageMover, MessagePeek, MoveOutcome, PeekedMessage } from '@warren/broker'
 import type { LogIndex } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
 import { isWanted } from '../messages/message-view.ts'
-import type { Job } from '../node/jobs.ts'
-import type { JobFacts, JobState, MoveForecast, MoveObstacle, MoveOrder, SkipReason } from '../node/move-order.ts'
+import type { Job, JobFacts, JobState, MoveObstacle, SkipReason } from '../node/jobs.ts'
 import type { AppControl } from '../node/node-control.ts'
+import type { MoveForecast, MoveOrder } from './move-order.ts'
 import { type MovePlan, planMove } from './move-plan.ts'
 
 const INDEXES_AT_ONCE = 256
@@ -88,7 +89,7 @@ export class MoveJob implements Job {
   }
 
   async #moveAll(): Promise<void> {
-    const mover = this.#app.mover(this.#record.uid)
+    const mover = this.#app.leaderQueue(this.#record.uid)?.mover
     this.#mover = mover
     if (mover === undefined) return
     let pauseMs = performance.now() + SLICE_MS
@@ -159,7 +160,7 @@ export class MoveJob implements Job {
 
   /** By the same leadership as at the beginning: nobody answers for those that another one had under way. */
   #isLed(): boolean {
-    return this.#mover !== undefined && this.#app.mover(this.#record.uid) === this.#mover
+    return this.#mover !== undefined && this.#app.leaderQueue(this.#record.uid)?.mover === this.#mover
   }
 }
 

@@ -1,98 +1,86 @@
-/** Has messages moved by the leader of their queue, from any node; and what jobs there are. */
-import type { Unavailable } from '@warren/cluster'
-import {
-  assertNever,
-  type ExchangeName,
-  fail,
-  type NodeId,
-  ok,
-  type QueueName,
-  type QueueUid,
-  type Result,
-} from '@warren/kernel'
-import { type Json, NAME_BYTES_MAX, type QueueRecord } from '@warren/model'
-import { PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
-import type { JobFacts, MoveForecast, MoveOrder } from '../node/move-order.ts'
-import type { AppControl } from '../node/node-control.ts'
+/** Starts, lists and stops the jobs that move messages. A job runs on the leader of its source queue. */
+
+import { type ExchangeName, type NodeId, ok, type QueueName, type QueueUid } from '@warren/kernel'
+import { type Metadata, NAME_BYTES_MAX, type QueueRecord } from '@warren/model'
+import { z } from 'zod'
+import type { JobFacts } from '../node/jobs.ts'
+import type { Place } from '../node/node-control.ts'
+import { defineAction, defineQueueAction, type Outcome } from '../registry/action.ts'
+import { refusal, unavailable } from '../registry/action-error.ts'
+import { NO_INPUT } from '../registry/fields.ts'
+import { runningNodeNamed } from '../registry/members.ts'
+import { runOnAllNodes, runOnNode, runOnQueue } from '../registry/run-action.ts'
 import { forecastMove, MoveJob } from './move-job.ts'
+import { MOVE_INPUT, MOVE_ORDER, type MoveForecast, type MoveOrder } from './move-order.ts'
 
-export type MoveRefusal =
-  | { readonly kind: 'noTarget' | 'sameQueue' | 'internalExchange'; readonly name: string }
-  | { readonly kind: 'copyOfNothing' | 'keyTooLong' | 'tooManyJobs' | 'notLed' }
-  | Unavailable
-
-/** Whether the request itself is wrong, so that retrying cannot help. */
-export function isInvalidMove({ kind }: MoveRefusal): boolean {
-  return kind === 'sameQueue' || kind === 'internalExchange' || kind === 'copyOfNothing' || kind === 'keyTooLong'
-}
-
-export function moveRefusalText(refusal: MoveRefusal): string {
-  switch (refusal.kind) {
-    case 'noTarget':
-      return `destination '${refusal.name}' does not exist`
-    case 'sameQueue':
-      return `the destination '${refusal.name}' is the source queue`
-    case 'internalExchange':
-      return `cannot publish to internal exchange '${refusal.name}'`
-    case 'copyOfNothing':
-      return 'messages cannot be both copied and deleted'
-    case 'keyTooLong':
-      return `the routing key is longer than ${NAME_BYTES_MAX} bytes`
-    case 'tooManyJobs':
-      return 'too many jobs are running on the leader of the queue; retry when one has ended'
-    case 'notLed':
-      return 'the leader of the queue is changing; retry in a moment'
-    case 'unavailable':
-      return refusal.text
-    default:
-      return assertNever(refusal)
-  }
-}
-
-/** What the leader answers. */
 type Started =
-  | { readonly refused: 'tooManyJobs' | 'notLed' }
+  | { readonly refused: keyof typeof LEADER_REFUSALS }
   | { readonly job: JobFacts }
   | { readonly forecast: MoveForecast }
 
-export async function moveMessages(
-  { node, app }: Place,
-  record: QueueRecord,
-  order: Omit<MoveOrder, 'kind' | 'uid'>,
-): Promise<Result<JobFacts | MoveForecast, MoveRefusal>> {
-  const { to, select } = order
-  const { metadata } = app
-  if (to.kind === 'nowhere' && order.isCopy) return fail({ kind: 'copyOfNothing' })
-  if (to.kind === 'queue' && metadata.queue(record.vhost, to.name as QueueName)?.uid === record.uid) {
-    return fail({ kind: 'sameQueue', name: to.name })
-  }
-  if (to.kind === 'exchange' && Buffer.byteLength(to.routingKey ?? '') > NAME_BYTES_MAX)
-    return fail({ kind: 'keyTooLong' })
-  const isThere =
-    to.kind === 'origin' ||
-    to.kind === 'nowhere' ||
-    (to.kind === 'queue'
-      ? metadata.queue(record.vhost, to.name as QueueName)
-      : metadata.exchange(record.vhost, to.name as ExchangeName)) !== undefined // Looked up.
-  if (!isThere) return fail({ kind: 'noTarget', name: to.name })
-  if (to.kind === 'exchange' && metadata.exchange(record.vhost, to.name as ExchangeName)?.internal === true)
-    return fail({ kind: 'internalExchange', name: to.name })
-  const kind = select.kind === 'first' && select.filter !== undefined ? 'moveFirstMatching' : 'move'
-  const asked: MoveOrder = { ...order, kind, uid: record.uid }
-  const answer =
-    record.leader === node.id
-      ? ok(await startMove(app, asked, node.name))
-      : await app.askPeer(record.leader, asked, PEER_TIMEOUT_MS)
-  if (!answer.ok) return answer
-  const started = answer.value as Started // The leader's own startMove.
-  if ('refused' in started) return fail({ kind: started.refused })
-  return ok('job' in started ? started.job : started.forecast)
+const LEADER_REFUSALS = {
+  tooManyJobs: 'too many jobs are running on the leader of the queue; retry when one has ended',
+  notLed: 'the leader of the queue is changing; retry in a moment',
 }
 
-/** On the leader. The job goes on by itself. */
-export async function startMove(app: AppControl, order: MoveOrder, node: string): Promise<Started> {
+export const moveMessages = defineQueueAction({
+  name: 'moveMessages',
+  summary: 'Start a job that moves, copies or deletes messages',
+  input: MOVE_INPUT,
+  permission: { tag: 'management', queue: 'read' },
+  runsOn: 'thisNode',
+  async run(context, input, queue): Promise<Outcome<JobFacts | MoveForecast>> {
+    const problem = destinationProblem(context.app.metadata, queue, input)
+    if (problem !== undefined) return problem
+    const { select } = input
+    const user = context.user?.principal
+    const order = { ...input, user: user?.name, isLimited: user !== undefined && user.rights === undefined }
+    const action = select.kind === 'first' && select.filter !== undefined ? startFilteredMove : startMove
+    const started = await runOnQueue(context, action, queue, order)
+    if (!started.ok) return started
+    if ('refused' in started.value) return unavailable(LEADER_REFUSALS[started.value.refused])
+    return ok('job' in started.value ? started.value.job : started.value.forecast)
+  },
+})
+
+export const startMove = defineQueueAction({
+  name: 'move',
+  summary: "Start a job on the queue's leader",
+  input: MOVE_ORDER,
+  permission: { tag: 'management', queue: 'read' },
+  runsOn: 'queueLeader',
+  run: async (place, order, uid) => ok(await startJob(place, order, uid)),
+})
+
+/** An older leader would ignore the filter of a `first` selection. The separate name makes it refuse the order. */
+export const startFilteredMove = { ...startMove, name: 'moveFirstMatching' }
+
+function destinationProblem(
+  metadata: Metadata,
+  { vhost, uid }: QueueRecord,
+  { to, isCopy }: Pick<MoveOrder, 'to' | 'isCopy'>,
+): Outcome<never> | undefined {
+  if (to.kind === 'origin') return undefined
+  if (to.kind === 'nowhere')
+    return isCopy ? refusal('invalid', 'messages cannot be both copied and deleted') : undefined
+  const missing = refusal('missing', `destination '${to.name}' does not exist`)
+  if (to.kind === 'queue') {
+    const target = metadata.queue(vhost, to.name as QueueName) // Only looked up.
+    if (target === undefined) return missing
+    return target.uid === uid ? refusal('invalid', `the destination '${to.name}' is the source queue`) : undefined
+  }
+  if (Buffer.byteLength(to.routingKey ?? '') > NAME_BYTES_MAX) {
+    return refusal('invalid', `the routing key is longer than ${NAME_BYTES_MAX} bytes`)
+  }
+  const exchange = metadata.exchange(vhost, to.name as ExchangeName) // Only looked up.
+  if (exchange === undefined) return missing
+  return exchange.internal ? refusal('invalid', `cannot publish to internal exchange '${to.name}'`) : undefined
+}
+
+/** Runs on the leader. The job continues in the background. */
+async function startJob({ app, node }: Place, order: MoveOrder, uid: QueueUid): Promise<Started> {
   await app.barrier() // The target may have been declared on another node a moment ago.
-  const record = app.metadata.queueByUid(order.uid as QueueUid) // Looked up only.
+  const record = app.metadata.queueByUid(uid)
   if (record === undefined) return { refused: 'notLed' }
   if (order.isDryRun) return { forecast: await forecastMove(app, record, order) }
   if (!app.jobs.hasRoom) return { refused: 'tooManyJobs' }
@@ -104,45 +92,49 @@ export async function startMove(app: AppControl, order: MoveOrder, node: string)
       : select.kind === 'first'
         ? Math.min(select.count, messagesReady)
         : messagesReady
-  const job = new MoveJob(app, record, order, { id: app.jobs.nextId(node), total })
+  const job = new MoveJob(app, record, order, { id: app.jobs.nextId(node.name), total })
   app.jobs.add(job)
-  void job.run() // Which never rejects.
+  void job.run() // It never rejects.
   return { job: job.facts }
 }
 
-/** Of all nodes, the newest first. */
-export async function listJobs({ node, app }: Place): Promise<readonly JobFacts[]> {
-  const running = [...app.metadata.members()].filter((member) => member.running)
-  const answers = await Promise.all(
-    running.map(async ({ id }) => {
-      if (id === node.id) return app.jobs.list()
-      const answer = await app.askPeer(id, { kind: 'jobs' }, PEER_TIMEOUT_MS)
-      return answer.ok ? (answer.value as unknown as readonly JobFacts[]) : [] // Its own list.
-    }),
-  )
-  return answers.flat().sort((one, other) => other.started - one.started)
+export const jobsOnNode = defineAction({
+  name: 'jobs',
+  summary: "List a node's jobs",
+  input: NO_INPUT,
+  permission: { tag: 'monitoring' },
+  runsOn: 'allNodes',
+  run: ({ app }) => ok(app.jobs.list()),
+})
+
+export const stopJobOnNode = defineAction({
+  name: 'stopJob',
+  summary: 'Stop a job',
+  input: z.object({ id: z.string() }),
+  permission: { tag: 'administrator' },
+  runsOn: 'namedNode',
+  run: ({ app }, { id }) => ok(app.jobs.stop(id)),
+})
+
+/** The jobs of all nodes, newest first. */
+export async function listJobs(place: Place): Promise<readonly JobFacts[]> {
+  const { answers } = await runOnAllNodes(place, jobsOnNode, {})
+  return answers.flatMap(({ value }) => value).sort((one, other) => other.started - one.started)
 }
 
-/** Asks only the node that runs the job. Null if that node is down or does not know the job. */
-export async function findJob({ node, app }: Place, id: string): Promise<Result<JobFacts | null, Unavailable>> {
-  const member = runningOwner(app, id)
-  if (member === undefined) return ok(null)
-  const answer = member === node.id ? ok(app.jobs.list()) : await app.askPeer(member, { kind: 'jobs' }, PEER_TIMEOUT_MS)
-  if (!answer.ok) return answer
-  const jobs = answer.value as readonly JobFacts[] // The owner's own list.
-  return ok(jobs.find((job) => job.id === id) ?? null)
+/** Undefined if the node that runs the job is down, does not respond or does not know the job. */
+export async function findJob(place: Place, id: string): Promise<JobFacts | undefined> {
+  const node = nodeOfJob(place, id)
+  const jobs = node === undefined ? undefined : await runOnNode(place, jobsOnNode, node, {})
+  return jobs?.ok === true ? jobs.value.find((job) => job.id === id) : undefined
 }
 
-function runningOwner(app: AppControl, jobId: string): NodeId | undefined {
-  const name = jobId.slice(jobId.indexOf('.') + 1)
-  return [...app.metadata.members()].find((member) => member.name === name && member.running)?.id
+/** The result is null if no running node knows the job. */
+export async function stopJob(place: Place, id: string): Promise<Outcome<JobFacts | null>> {
+  const node = nodeOfJob(place, id)
+  return node === undefined ? ok(null) : runOnNode(place, stopJobOnNode, node, { id })
 }
 
-/** Null if no running node knows the job. */
-export async function stopJob({ node, app }: Place, id: string): Promise<Result<JobFacts | null, Unavailable>> {
-  const member = runningOwner(app, id)
-  if (member === undefined) return ok(null)
-  if (member === node.id) return ok(app.jobs.stop(id))
-  const answer = await app.askPeer(member, { kind: 'stopJob', id }, PEER_TIMEOUT_MS)
-  return answer.ok ? ok(answer.value as JobFacts & Json) : answer // Its own stop.
+function nodeOfJob(place: Place, id: string): NodeId | undefined {
+  return runningNodeNamed(place, id.slice(id.indexOf('.') + 1))
 }

@@ -19,7 +19,8 @@ import {
   type QueueRecord,
   routedHeaders,
 } from '@warren/model'
-import type { MoveDestination, MoveObstacle, MoveOrder } from '../node/move-order.ts'
+import type { MoveDestination, MoveObstacle } from '../node/jobs.ts'
+import type { MoveOrder } from './move-order.ts'
 
 /** The newest first: what comes back twice can be seen. */
 const MOVES = 'x-moved'

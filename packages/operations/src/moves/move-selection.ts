@@ -1,7 +1,8 @@
 /** Validates which messages an operator selected. ctl and the HTTP API share these rules, so neither drops a criterion. */
+
 import { fail, ok, type Result } from '@warren/kernel'
 import type { MessageFilter } from '../messages/message-view.ts'
-import type { MoveSelection } from '../node/move-order.ts'
+import type { MoveSelection } from './move-order.ts'
 
 export interface SelectionCriteria {
   readonly all?: boolean | undefined

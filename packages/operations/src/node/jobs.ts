@@ -1,5 +1,50 @@
-/** What this node is about for operators, and what it has ended lately. It is kept while the application runs. */
-import type { JobFacts } from './move-order.ts'
+/** The running and recently ended jobs of this node. They are kept in memory while the application runs. */
+
+/** `origin`: the queue that each message has died in last. */
+export type MoveDestination =
+  | { readonly kind: 'queue'; readonly name: string }
+  /** Without a key each message keeps its own. */
+  | { readonly kind: 'exchange'; readonly name: string; readonly routingKey?: string }
+  | { readonly kind: 'origin' }
+  /** They are deleted. */
+  | { readonly kind: 'nowhere' }
+
+/** Why a message has no destination. `refused`: the user lacks the write permission. */
+export type MoveObstacle = 'no_origin' | 'gone' | 'unroutable' | 'refused' | 'invalid_deliver_at'
+
+/** Why a job left a message in its queue; see `SKIP_REASON_TEXTS`. */
+export type SkipReason = MoveObstacle | 'not_matched' | 'unacked' | 'not_found'
+
+export type JobState = 'running' | 'done' | 'stopped' | 'failed'
+
+export type JobFacts = {
+  /** Ends in the name of its node. */
+  readonly id: string
+  readonly kind: 'move'
+  readonly vhost: string
+  readonly queue: string
+  readonly to: MoveDestination
+  readonly copy: boolean
+  /** Null for one of the command line. */
+  readonly user: string | null
+  readonly state: JobState
+  /** Why it failed. */
+  readonly reason: string | null
+  readonly done: number
+  /** They are back in the queue. */
+  readonly failed: number
+  /** Messages that the job left untouched. */
+  readonly skipped: number
+  /** The `skipped` messages by reason. Absent in the job of an older node. */
+  readonly skipped_reasons?: { readonly [reason in SkipReason]?: number }
+  /** As far as it is known: messages that were there at the beginning. */
+  readonly total: number
+  /** A second, since it began. */
+  readonly rate: number
+  /** Milliseconds since 1970. */
+  readonly started: number
+  readonly ended: number | null
+}
 
 export interface Job {
   readonly facts: JobFacts

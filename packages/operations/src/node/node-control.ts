@@ -5,24 +5,13 @@
  */
 
 import type {
-  ChannelConsumerFacts,
-  ChannelFacts,
-  ConnectionFacts,
   Credentials,
-  ExchangeCount,
-  HeldDelivery,
+  LocalQueue,
   LoginError,
-  MessageMover,
   MessagePeek,
-  OwnerUsage,
   Principal,
   QueueConsumerFacts,
-  QueueContents,
   QueueError,
-  QueueStatistics,
-  QueueWaits,
-  RecentRates,
-  SeenFacts,
 } from '@warren/broker'
 import type { ForgetError, Unavailable } from '@warren/cluster'
 import type { Incarnation, NodeId, NodeName, QueueUid, Result, Timers } from '@warren/kernel'
@@ -38,10 +27,8 @@ import type {
 } from '@warren/model'
 import type { Broker } from '@warren/session'
 import type { CarriedReport, FederationLinkStatus, ShovelStatus } from '@warren/shovel'
-import type { NodeView } from '../cluster/cluster-view.ts'
-import type { QueueSight } from '../findings/queue-findings.ts'
-import type { ReplicationFacts } from '../queues/replicas.ts'
 import type { Jobs } from './jobs.ts'
+import type { LeaderStatistics, NodeView, QueueSight } from './node-reports.ts'
 import type { NodeSettings } from './node-settings.ts'
 import type { ListenerSnapshot, NodeSnapshot } from './node-snapshot.ts'
 import type { NodeTotals } from './node-totals.ts'
@@ -118,19 +105,17 @@ export type ForceRefusal =
   | { readonly kind: 'notMember' }
   | { readonly kind: 'ramNodeOrOthersRun' }
 
-/**
- * `replication`: of a quorum queue. `syncing`: how many messages have been sent to mirrors that are being filled; absent when none is. Contents: only if asked for, and
- * not from older nodes.
- */
-export type LeaderStatistics = QueueStatistics &
-  Partial<QueueContents> &
-  Partial<QueueWaits> &
-  SeenFacts & {
-    readonly syncing?: number
-    readonly replication?: ReplicationFacts
-    /** Absent for a queue that is not in use, and from older nodes. */
-    readonly recent?: RecentRates
-  }
+/** The clients of this node. */
+export type ClientControl = Pick<
+  Broker,
+  | 'eachConnection'
+  | 'eachChannel'
+  | 'listConsumers'
+  | 'listExchangeCounts'
+  | 'listLimitUsage'
+  | 'closeConnection'
+  | 'tellHeld'
+>
 
 export interface ShovelControl {
   list(): readonly ShovelStatus[]
@@ -165,12 +150,8 @@ export interface AppControl {
   view(): NodeView
   /** What helps, with its commands, where the cluster decides nothing any more; undefined elsewhere. */
   readonly wayOut: string | undefined
-  /** Asks another running member, whose ControlCommands answers with `answerPeer`. Fails after `timeoutMs`. */
-  askPeer<Query extends { readonly kind: string }>(
-    id: NodeId,
-    query: Query,
-    timeoutMs: number,
-  ): Promise<Result<Json, Unavailable>>
+  /** The transport of `run-action.ts`: the other node responds with `answerPeer`. Fails after `timeoutMs`. */
+  askPeer(id: NodeId, query: { readonly kind: string }, timeoutMs: number): Promise<Result<Json, Unavailable>>
   /** Takes a member out whose application is stopped; durable queues that only it holds are deleted. */
   forgetMember(id: NodeId): Promise<Result<void, ForgetError>>
 
@@ -184,16 +165,9 @@ export interface AppControl {
   /** Those counted by `totals().logins`. */
   forgetLogins(): void
 
-  /** What lives on this node only (Broker's methods of these names). `serials`: only those. */
-  listConnections(serials?: ReadonlySet<number>): Iterable<ConnectionFacts>
-  listChannels(serials?: ReadonlySet<number>): Iterable<ChannelFacts>
-  listConsumers(): readonly ChannelConsumerFacts[]
-  listExchangeCounts(): readonly ExchangeCount[]
-  listLimitUsage(): readonly OwnerUsage[]
-  /** Who has logged in since the node started, and when last, in milliseconds since 1970. */
+  readonly clients: ClientControl
+  /** The users that have logged in since the node started, with their last login in milliseconds since 1970. */
   lastLogins(): Iterable<readonly [user: string, atMs: number]>
-  /** The client gets 320 `CONNECTION_FORCED - <reason>`. False when there is none such here. */
-  closeConnection(serial: number, reason: string): boolean
   /** For opening sessions. Undefined while the node is paused. */
   readonly servingBroker: Pick<Broker, 'connect' | 'services'> | undefined
   /** For maintenance: clients get 320, and nobody is let in until `openToClients`. Returns how many were sent away. */
@@ -219,21 +193,10 @@ export interface AppControl {
   /** Those that run on this node. */
   readonly shovels: ShovelControl
   readonly federationLinks: FederationControl
-  /** Carries messages of a queue that is led here elsewhere. */
-  mover(uid: QueueUid): MessageMover | undefined
+  /** Undefined unless this node leads the queue and has opened it. */
+  leaderQueue(uid: QueueUid): LocalQueue | undefined
   /** For a look at the messages of a queue that is led here. */
   messages(uid: QueueUid): MessagePeek | undefined
-  /** What the clients of this node hold of a queue, wherever it lives. O(unacknowledged). */
-  tellHeld(uid: QueueUid, take: (delivery: HeldDelivery) => void): void
-
-  /** Of a queue that is led here: messages that were damaged on disk are known no more. Returns how many. */
-  forgetDamaged(uid: QueueUid): number
-
-  /** Of a queue that is led here: messages that came back and rest are ready now. Returns how many. */
-  endPauses(uid: QueueUid): number
-
-  /** How many mirrors of the queue are filled from now on, or no more. Undefined when it is not led here. */
-  mirrorSync(uid: QueueUid, action: 'sync' | 'cancel'): number | undefined
 
   /** The rest works wherever the queue lives (QueueHandle's methods). */
   queueConsumers(record: QueueRecord): Promise<Result<readonly QueueConsumerFacts[], QueueError>>

@@ -3,9 +3,7 @@
  * answered in time comes back when that client goes. Whichever node is asked hands the answer on to the one that the token names.
  */
 import { randomUUID } from 'node:crypto'
-import type { Unavailable } from '@warren/cluster'
-import { ok, type Result, type Timer, type Timers } from '@warren/kernel'
-import { PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
+import type { Timer, Timers } from '@warren/kernel'
 
 /** By the numbers of the messages in their batch; `all` for those that are left. */
 export type TakenTags = readonly number[] | 'all'
@@ -74,18 +72,4 @@ export class TakenMessages {
     this.#batches.delete(token)
     known.batch.release()
   }
-}
-
-export async function settleTaken(
-  { node, app }: Place,
-  token: string,
-  user: string,
-  answer: TakenAnswer,
-): Promise<Result<SettledBatch | null, Unavailable>> {
-  const name = token.slice(token.indexOf('.') + 1)
-  if (name === node.name) return ok(await app.taken.settle(token, user, answer))
-  const member = [...app.metadata.members()].find((one) => one.name === name && one.running)
-  if (member === undefined) return ok(null)
-  const settled = await app.askPeer(member.id, { kind: 'settleTaken', token, user, answer }, PEER_TIMEOUT_MS)
-  return settled.ok ? ok(settled.value as SettledBatch | null) : settled // Its own `settle`.
 }

@@ -1,4 +1,6 @@
 /** Parameters of components that RabbitMQ has as plugins: checked in their words before the metadata is told of them. */
+
+import { mayEnter, type Principal } from '@warren/broker'
 import { fail, ok, type Result, stringifyJson, type VhostName } from '@warren/kernel'
 import { type Command, FEDERATION, type FeatureFlag, type Json, type Metadata, SHOVELS } from '@warren/model'
 import {
@@ -11,7 +13,10 @@ import {
   upstreamFaults,
   upstreamSetFaults,
 } from '@warren/shovel'
-import { isJsonObject } from '../definitions/definition-document.ts'
+import { z } from 'zod'
+import { defineAction } from '../registry/action.ts'
+import { refusal } from '../registry/action-error.ts'
+import { isJsonObject, JSON_VALUE, VHOST } from '../registry/fields.ts'
 
 export interface ComponentParameter {
   readonly component: string
@@ -30,41 +35,36 @@ const FLAGS: Readonly<Record<string, FeatureFlag>> = {
 }
 export const COMPONENTS: readonly string[] = Object.keys(FLAGS)
 
-/** The HTTP user who sets a parameter. */
-interface Author {
-  readonly user: string
-  readonly tags: readonly string[]
-  readonly vhost: (vhost: VhostName) => boolean
-}
-
-/** The change to propose, or what is wrong. `mayEnter`: whether who asks may go to a vhost; undefined: to all. */
+/** The change to propose, or the validation error. `author` is the HTTP user, who must have access to each vhost named. */
 export function componentCommand(
   metadata: Metadata,
   { component, vhost, name, value }: ComponentParameter,
-  mayEnter?: Author,
+  author?: Principal,
 ): Result<Setting, string> {
   const flag = Object.hasOwn(FLAGS, component) ? FLAGS[component] : undefined
   if (flag === undefined) return invalid([`component ${component} not found`])
   if (!metadata.featureFlags.has(flag.name))
     return fail(`The feature flag '${flag.name}' has to be enabled first: older members would not run it`)
-  const refusal = (wanted: string): string | undefined => {
-    const isOpen = metadata.vhost(wanted as VhostName) !== undefined && mayEnter?.vhost(wanted as VhostName) === true // Looked up.
-    return mayEnter === undefined || isOpen ? undefined : `user "${mayEnter.user}" may not connect to vhost "${wanted}"`
+  const vhostProblem = (text: string): string | undefined => {
+    const wanted = text as VhostName // Only looked up.
+    if (author === undefined || (metadata.vhost(wanted) !== undefined && mayEnter(metadata, author, wanted)))
+      return undefined
+    return `user "${author.name}" may not connect to vhost "${wanted}"`
   }
   const faults =
     component === SHOVEL
-      ? shovelFaults(name, value, refusal)
+      ? shovelFaults(name, value, vhostProblem)
       : component === UPSTREAM
-        ? upstreamFaults(name, value, refusal, vhost)
+        ? upstreamFaults(name, value, vhostProblem, vhost)
         : upstreamSetFaults(name, value)
   if (faults.length > 0) return invalid(faults)
-  if (component === SHOVEL && mayEnter !== undefined && forgesUserId(value, mayEnter))
-    return invalid([`user "${mayEnter.user}" needs the tag impersonator to publish with another user's user_id`])
+  if (component === SHOVEL && author !== undefined && forgesUserId(value, author))
+    return invalid([`user "${author.name}" needs the tag impersonator to publish with another user's user_id`])
   return ok({ kind: 'setParameter', component, vhost, name, value: stringifyJson(value) })
 }
 
 /** Without a host and a user, a shovel publishes as an impersonator. An administrator can give itself that tag. */
-function forgesUserId(shovel: Json, { user, tags }: Author): boolean {
+function forgesUserId(shovel: Json, { name: user, tags }: Principal): boolean {
   if (!isJsonObject(shovel) || tags.includes('impersonator') || tags.includes('administrator')) return false
   const { addresses, properties } = readShovel(shovel).destination
   if (properties.userId === undefined || properties.userId === user) return false
@@ -77,3 +77,40 @@ function forgesUserId(shovel: Json, { user, tags }: Author): boolean {
 function invalid(faults: readonly string[]): Result<never, string> {
   return fail(`Validation failed\n\n${faults.join('\n')}\n`)
 }
+
+const PARAMETER = { component: z.string(), vhost: VHOST, name: z.string() }
+
+export const setParameter = defineAction({
+  name: 'setParameter',
+  summary: 'Set a runtime parameter',
+  input: z.object({ ...PARAMETER, value: JSON_VALUE }),
+  permission: { tag: 'policymaker' },
+  runsOn: 'thisNode',
+  run({ app, user }, parameter) {
+    const command = componentCommand(app.metadata, parameter, user?.principal)
+    return command.ok ? app.propose(command.value) : refusal('rejected', command.error)
+  },
+})
+
+export const setGlobalParameter = defineAction({
+  name: 'setGlobalParameter',
+  summary: 'Set a global parameter',
+  input: z.object({ name: z.string(), value: JSON_VALUE }),
+  permission: { tag: 'policymaker' },
+  runsOn: 'thisNode',
+  run: ({ app }, { name, value }) =>
+    app.propose({ kind: 'setParameter', component: '', vhost: '', name, value: stringifyJson(value) }),
+})
+
+/** A global parameter has an empty component and vhost. */
+export const clearParameter = defineAction({
+  name: 'clearParameter',
+  summary: 'Delete a runtime parameter',
+  input: z.object(PARAMETER),
+  permission: { tag: 'policymaker' },
+  runsOn: 'thisNode',
+  async run({ app }, parameter) {
+    const outcome = await app.propose({ kind: 'clearParameter', ...parameter })
+    return outcome.ok && !outcome.value.changed ? refusal('missing', 'Parameter does not exist') : outcome
+  },
+})

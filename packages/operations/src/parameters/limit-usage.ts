@@ -1,10 +1,12 @@
 /** How full the limits of vhosts and users are, over all nodes. */
+
 import { grouped, type VhostName } from '@warren/kernel'
 import { type Json, type Metadata, USER_LIMITS, VHOST_LIMITS } from '@warren/model'
-import type { JsonObject } from '../definitions/definition-document.ts'
+import { gatherRows } from '../lists/clients.ts'
 import type { Row } from '../lists/columns.ts'
-import { gatherRows, type Place } from '../lists/gather.ts'
 import { USAGE_COLUMNS } from '../lists/live-columns.ts'
+import type { Place } from '../node/node-control.ts'
+import type { JsonObject } from '../registry/fields.ts'
 import { LIMIT_NAMES, type LimitOwner, parsedLimits } from './limits.ts'
 
 export type LimitUsage = {
@@ -28,7 +30,7 @@ export async function limitUsages(
   names: readonly string[],
 ): Promise<LimitUsages> {
   const { metadata } = place.app
-  const query = { kind: 'list', what: 'usage', columns: Object.keys(USAGE_COLUMNS) } as const
+  const query = { what: 'usage', columns: Object.keys(USAGE_COLUMNS) } as const
   const { rows, warnings } = await gatherRows(place, query)
   const byName = grouped(
     rows.filter((row) => row['kind'] === kind),

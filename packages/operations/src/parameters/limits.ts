@@ -1,7 +1,19 @@
 /** Limits of vhosts and users: what operators may ask for, and how it is kept. */
-import { fail, ok, type Result } from '@warren/kernel'
-import { erlangTermOfJson, type Json, LIMITS_NAME, type Metadata, USER_LIMITS, VHOST_LIMITS } from '@warren/model'
-import { isJsonObject, type JsonObject } from '../definitions/definition-document.ts'
+
+import { fail, ok, type Result, stringifyJson, type VhostName } from '@warren/kernel'
+import {
+  type Command,
+  erlangTermOfJson,
+  type Json,
+  LIMITS_NAME,
+  type Metadata,
+  USER_LIMITS,
+  VHOST_LIMITS,
+} from '@warren/model'
+import { z } from 'zod'
+import { defineAction } from '../registry/action.ts'
+import { refusal } from '../registry/action-error.ts'
+import { isJsonObject, JSON_VALUE, type JsonObject } from '../registry/fields.ts'
 
 /** Whose they are. */
 export type LimitOwner = { readonly kind: 'vhost' | 'user'; readonly name: string }
@@ -47,4 +59,42 @@ export function checkLimits(kind: LimitOwner['kind'], limits: Json): Result<Json
     if (typeof value !== 'number') return fail(`${name} should be a number, actually was ${erlangTermOfJson(value)}`)
   }
   return ok(limits)
+}
+
+const OWNER = z.object({ kind: z.enum(['vhost', 'user']), name: z.string() })
+
+/** Replaces all limits of the owner. */
+export const setLimits = defineAction({
+  name: 'setLimits',
+  summary: 'Set the limits of a virtual host or user',
+  input: z.object({ owner: OWNER, limits: JSON_VALUE }),
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run({ app }, { owner, limits }) {
+    const checked = checkLimits(owner.kind, limits)
+    if (!checked.ok) return refusal('rejected', `Validation failed\n\n${checked.error}\n`)
+    return app.propose(limitsCommand(owner, checked.value))
+  },
+})
+
+export const clearLimits = defineAction({
+  name: 'clearLimits',
+  summary: 'Clear one or all limits of a virtual host or user',
+  input: z.object({ owner: OWNER, limit: z.string().optional() }),
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run({ app }, { owner, limit }) {
+    const others = Object.entries(limitsOf(app.metadata, owner)).filter(
+      ([name]) => limit !== undefined && name !== limit,
+    )
+    return app.propose(limitsCommand(owner, Object.fromEntries(others)))
+  },
+})
+
+function limitsCommand(owner: LimitOwner, limits: JsonObject): Command {
+  const { component, vhost, name } = limitsParameter(owner)
+  const parameter = { component, vhost: vhost as VhostName, name } // Validated with the command.
+  return Object.keys(limits).length === 0
+    ? { kind: 'clearParameter', ...parameter }
+    : { kind: 'setParameter', ...parameter, value: stringifyJson(limits) }
 }

@@ -1,7 +1,8 @@
 /** Recognises the shovels that a migration creates, so that exports omit them and listings hide their credentials. */
+
 import type { Json, ParameterRecord } from '@warren/model'
 import { SHOVEL, shownAddress } from '@warren/shovel'
-import { isJsonObject, type JsonObject } from '../definitions/definition-document.ts'
+import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 
 export const MIGRATION_SHOVEL_PREFIX = 'migrate-'
 /** Begins the name of the short-lived shovel that tests the AMQP login. */

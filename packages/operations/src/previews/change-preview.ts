@@ -1,30 +1,30 @@
 /** `change_queue --dry-run`: validates a change as the real command does, and describes it without applying it. */
+
 import { tableToPlain } from '@warren/codec'
-import { ok, type Result } from '@warren/kernel'
-import type { DomainError, Json, QueueRecord } from '@warren/model'
-import type { Place } from '../lists/gather.ts'
-import { changeCommand, type QueueWishes } from '../queues/change-queue.ts'
+import { type NodeId, ok } from '@warren/kernel'
+import type { Json, QueueRecord } from '@warren/model'
+import { changeCommand, QUEUE_CHANGE } from '../queues/change-queue.ts'
 import { queueNumbers } from '../queues/queue-numbers.ts'
+import { defineQueueAction } from '../registry/action.ts'
 import { queueEffects } from './queue-effects.ts'
 
-export type ChangePreview = { readonly before: Json; readonly after: Json; readonly effects: readonly string[] }
-
-export async function previewQueueChange(
-  place: Place,
-  before: QueueRecord,
-  wishes: QueueWishes,
-): Promise<Result<ChangePreview, DomainError>> {
-  const { metadata } = place.app
-  const after = metadata.previewChange(changeCommand(before, wishes))
-  if (!after.ok) return after
-  const numbers = await queueNumbers(place, [before], { contents: false, warnings: [] })
-  const effects = queueEffects(
-    { before, after: after.value },
-    numbers.get(before.uid),
-    (node) => metadata.member(node)?.name ?? node,
-  )
-  return ok({ before: factsOf(before), after: factsOf(after.value), effects })
-}
+export const previewQueueChange = defineQueueAction({
+  name: 'previewQueueChange',
+  summary: 'Preview the effects of changing a queue',
+  input: QUEUE_CHANGE,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(place, change, before) {
+    const { metadata } = place.app
+    const command = changeCommand(before, change)
+    const after = command.ok ? metadata.previewChange(command.value) : command
+    if (!after.ok) return after
+    const numbers = await queueNumbers(place, [before], { contents: false, warnings: [] })
+    const nameOf = (node: NodeId): string => metadata.member(node)?.name ?? node
+    const effects = queueEffects({ before, after: after.value }, numbers.get(before.uid), nameOf)
+    return ok({ before: factsOf(before), after: factsOf(after.value), effects })
+  },
+})
 
 function factsOf({ name, former, settings, arguments: declared, policy, operatorPolicy }: QueueRecord): Json {
   return {

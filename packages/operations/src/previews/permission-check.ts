@@ -1,16 +1,21 @@
 /** Whether a user may do something, and by which line; and what patterns would let a user do. */
-import { type ExchangeName, fail, ok, type Result, type UserName, type VhostName } from '@warren/kernel'
-import { type Access, compilePattern, type Metadata, servedResource } from '@warren/model'
 
-export interface PermissionQuestion {
-  readonly user: string
-  readonly vhost: string
-  readonly action: Access
-  /** A queue or an exchange; empty for the default exchange. */
-  readonly object: string
-  /** To publish with, or to bind: topic permissions are looked at, too. */
-  readonly routingKey: string | undefined
-}
+import { type ExchangeName, fail, ok, type VhostName } from '@warren/kernel'
+import { compilePattern, type Metadata, servedResource } from '@warren/model'
+import { z } from 'zod'
+import { defineAction, type Outcome } from '../registry/action.ts'
+import { refusal } from '../registry/action-error.ts'
+import { USER, VHOST } from '../registry/fields.ts'
+
+const QUESTION = z.object({
+  user: USER,
+  vhost: VHOST,
+  action: z.enum(['configure', 'write', 'read']),
+  /** A queue or an exchange. */
+  object: z.string(),
+  /** With a routing key, topic permissions are checked too. */
+  routingKey: z.string().optional(),
+})
 
 export type PermissionAnswer = {
   readonly allowed: boolean
@@ -21,9 +26,19 @@ export type PermissionAnswer = {
   }
 }
 
-export function checkPermission(metadata: Metadata, question: PermissionQuestion): PermissionAnswer {
-  const { action, object, routingKey } = question
-  const [user, vhost, exchange] = [question.user as UserName, question.vhost as VhostName, object as ExchangeName] // Looked up only.
+export const checkPermission = defineAction({
+  name: 'checkPermission',
+  summary: 'Check whether a user has a permission',
+  input: QUESTION,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  run: ({ app }, question) => ok(decide(app.metadata, question)),
+})
+
+function decide(metadata: Metadata, question: z.output<typeof QUESTION>): PermissionAnswer {
+  const { user, vhost, action, routingKey } = question
+  const object = question.object === 'amq.default' ? '' : question.object
+  const exchange = object as ExchangeName // Only looked up.
   const refused = (kind: PermissionAnswer['by']['kind'], pattern: string | null = null): PermissionAnswer => ({
     allowed: false,
     by: { kind, pattern },
@@ -55,10 +70,19 @@ const NAMES_MAX = 100
 /** A pattern may take some µs a name. */
 const COMPARED_MAX = 20_000
 
-/** Fails with what is wrong with the pattern. */
-export function matchedObjects(metadata: Metadata, vhost: VhostName, pattern: string): Result<MatchedObjects, string> {
+export const previewPermission = defineAction({
+  name: 'previewPermission',
+  summary: 'List the objects that a permission pattern matches',
+  input: z.object({ vhost: VHOST, pattern: z.string() }),
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run: ({ app }, { vhost, pattern }) => matchedObjects(app.metadata, vhost, pattern),
+})
+
+function matchedObjects(metadata: Metadata, vhost: VhostName, pattern: string): Outcome<MatchedObjects> {
+  if (metadata.vhost(vhost) === undefined) return fail({ kind: 'noSuchVhost', vhost })
   const compiled = compilePattern(pattern)
-  if (!compiled.ok) return fail(compiled.error.reason)
+  if (!compiled.ok) return refusal('invalid', compiled.error.reason)
   const matching = (names: Iterable<{ readonly name: string }>): string[] => {
     const found: string[] = []
     let left = COMPARED_MAX

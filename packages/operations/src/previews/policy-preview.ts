@@ -1,4 +1,5 @@
 /** What a policy would do, queue by queue, before anybody sets it. */
+
 import { isDeepStrictEqual } from 'node:util'
 import { grouped, ok, parseJson, type Result } from '@warren/kernel'
 import {
@@ -11,9 +12,13 @@ import {
   type PreviewedQueue,
   type SetPolicy,
 } from '@warren/model'
-import type { Place } from '../lists/gather.ts'
+import { z } from 'zod'
+import type { Place } from '../node/node-control.ts'
 import { queueNumbers } from '../queues/queue-numbers.ts'
 import { isQueueDown } from '../queues/queue-view.ts'
+import { defineAction } from '../registry/action.ts'
+import { POLICY, VHOST } from '../registry/fields.ts'
+import { membersOf } from '../registry/members.ts'
 import { queueEffects, queueLosses } from './queue-effects.ts'
 
 export type PolicyEffect = {
@@ -42,7 +47,27 @@ type Previewed = PreviewedQueue | PolicyPreview['exchanges'][number]
 
 const ITEMS_MAX = 500
 
-export async function policyEffects(
+/** `definition` is JSON text. The metadata validates every field. */
+export const POLICY_RULE = z.object({
+  vhost: VHOST,
+  name: POLICY,
+  pattern: z.string(),
+  definition: z.string(),
+  applyTo: z.string(),
+  priority: z.number(),
+})
+
+export const previewPolicy = defineAction({
+  name: 'previewPolicy',
+  summary: 'Preview the effects of a policy',
+  input: POLICY_RULE.extend({ isOperator: z.boolean() }),
+  permission: { tag: 'policymaker' },
+  runsOn: 'thisNode',
+  run: (place, { isOperator, ...rule }) =>
+    policyEffects(place, { kind: isOperator ? 'setOperatorPolicy' : 'setPolicy', ...rule }),
+})
+
+async function policyEffects(
   place: Place,
   command: Extract<Command, { kind: 'setPolicy' | 'setOperatorPolicy' }>,
 ): Promise<Result<PolicyEffects, DomainError>> {
@@ -50,7 +75,7 @@ export async function policyEffects(
   const preview = metadata.previewPolicy(command)
   if (!preview.ok) return preview
   const { queues, exchanges, rivals } = preview.value
-  const members = new Map([...metadata.members()].map((member) => [member.id, member]))
+  const members = membersOf(place)
   const isOperators = command.kind === 'setOperatorPolicy'
   const named = ({ policy, operatorPolicy }: PreviewedQueue['before']): string | null =>
     (isOperators ? operatorPolicy : policy) ?? null

@@ -1,7 +1,8 @@
 /** Describes the consequences of new settings for a queue. Used by the previews of policies and of `change_queue`. */
+
 import type { NodeId } from '@warren/kernel'
 import type { QueueRecord, QueueSettings } from '@warren/model'
-import type { StatisticsJson } from '../peers/peer-answers.ts'
+import type { StatisticsJson } from '../node/node-reports.ts'
 
 interface QueueChange {
   readonly before: QueueRecord

@@ -1,23 +1,24 @@
 /** Changes the name, the type and the arguments of a queue in place, by one change of the metadata: see `changeQueue` of the model. */
-import type { Unavailable } from '@warren/cluster'
-import { type FieldTable, longstr, type PlainTable, plainToTable } from '@warren/codec'
-import type { QueueName, Result } from '@warren/kernel'
-import type { ChangeQueue, CommandOk, DomainError, QueueRecord } from '@warren/model'
-import type { AppControl } from '../node/node-control.ts'
 
-/** What is left out stays as it is. */
-export interface QueueWishes {
-  readonly name?: string
-  readonly type?: string
-  /** By name; null for one that is to go. */
-  readonly arguments?: { readonly [name: string]: unknown }
-  /** Former names, and arguments that it was declared with, hold no more. */
-  readonly forgets: boolean
-}
+import { type FieldTable, fieldToPlain, longstr, type PlainTable, plainToTable, tableLookup } from '@warren/codec'
+import { ok, type QueueName } from '@warren/kernel'
+import { type ChangeQueue, GROUPS_BY_ROUTING_KEY, type Json, type QueueRecord } from '@warren/model'
+import { z } from 'zod'
+import { defineQueueAction, type Outcome } from '../registry/action.ts'
+import { refusal } from '../registry/action-error.ts'
+import { JSON_OBJECT, NO_INPUT } from '../registry/fields.ts'
+import { runOnQueue } from '../registry/run-action.ts'
 
-export type ChangeRefusal = DomainError | Unavailable
+/** An omitted field keeps its value. */
+export const QUEUE_CHANGE = z.object({
+  name: z.string().optional(),
+  type: z.string().optional(),
+  arguments: JSON_OBJECT.optional().describe('The arguments to set; null removes one'),
+  forget: z.boolean().default(false).describe('Stop accepting former names and arguments'),
+})
+type QueueChange = z.output<typeof QUEUE_CHANGE>
 
-/** They say something of one type only, and nothing that a queue of the other one would be without: they go with it. */
+/** These arguments apply to one queue type only, and are removed when the type changes. */
 const ARGUMENTS_OF_TYPE: { readonly [type: string]: readonly string[] } = {
   classic: ['x-queue-mode', 'x-queue-version', 'x-queue-master-locator'],
   quorum: [
@@ -26,27 +27,37 @@ const ARGUMENTS_OF_TYPE: { readonly [type: string]: readonly string[] } = {
   ],
 }
 
-export async function changeQueue(
-  app: Pick<AppControl, 'propose'>,
-  queue: QueueRecord,
-  wishes: QueueWishes,
-): Promise<Result<CommandOk, ChangeRefusal>> {
-  return await app.propose(changeCommand(queue, wishes))
-}
+/** The permissions that a change needs depend on the new name and arguments: see `permissionsToChangeQueue`. */
+export const changeQueue = defineQueueAction({
+  name: 'changeQueue',
+  summary: 'Change the name, type or arguments of a queue',
+  input: QUEUE_CHANGE,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run({ app }, change, queue) {
+    const command = changeCommand(queue, change)
+    const outcome = command.ok ? await app.propose(command.value) : command
+    return outcome.ok ? ok({ vhost: queue.vhost, name: change.name ?? queue.name }) : outcome
+  },
+})
 
-export function changeCommand(queue: QueueRecord, wishes: QueueWishes): ChangeQueue {
-  const { name = queue.name } = wishes
-  return {
+export function changeCommand(queue: QueueRecord, change: QueueChange): Outcome<ChangeQueue> {
+  const { name = queue.name, type, forget } = change
+  const typeArgument = change.arguments?.['x-queue-type']
+  if (type !== undefined && typeArgument !== undefined && typeArgument !== type) {
+    return refusal('invalid', '"type" differs from the argument "x-queue-type"')
+  }
+  return ok({
     kind: 'changeQueue',
     uid: queue.uid,
     name: name as QueueName, // Validated with the command.
-    forgets: wishes.forgets,
-    arguments: changedArguments(queue, wishes),
-  }
+    forgets: forget,
+    arguments: changedArguments(queue, change),
+  })
 }
 
-export function changedArguments({ arguments: declared, settings }: QueueRecord, wishes: QueueWishes): FieldTable {
-  const { type = settings.type, arguments: wanted = {} } = wishes
+function changedArguments({ arguments: declared, settings }: QueueRecord, change: QueueChange): FieldTable {
+  const { type = settings.type, arguments: wanted = {} } = change
   const given = new Set(Object.keys(wanted))
   const isTyped = type !== settings.type
   const gone = isTyped ? ['x-queue-type', ...(ARGUMENTS_OF_TYPE[settings.type] ?? [])] : []
@@ -54,4 +65,56 @@ export function changedArguments({ arguments: declared, settings }: QueueRecord,
   const values = Object.entries(wanted).filter(([, value]) => value !== null)
   const added = plainToTable(Object.fromEntries(values) as PlainTable) // JSON has nothing else.
   return [...kept, ...added, ...(isTyped ? [{ name: 'x-queue-type', value: longstr(type) }] : [])]
+}
+
+const GROUP_KEY = 'x-message-group-key'
+const SINGLE = 'x-single-active-consumer'
+
+/** Lets several consumers work off a backlog that must stay in order by key: each key becomes a message group. */
+export const spreadQueue = defineQueueAction({
+  name: 'spreadQueue',
+  summary: 'Spread a queue over several consumers by message group',
+  input: z.object({ by: z.string().describe('header:NAME or routing-key') }),
+  permission: { tag: 'management', queue: 'configure' },
+  runsOn: 'thisNode',
+  run(context, { by }, queue) {
+    const key = by === 'routing-key' ? GROUPS_BY_ROUTING_KEY : /^header:(.+)$/s.exec(by)?.[1]
+    if (key === undefined) return refusal('invalid', '"by" must be header:NAME or routing-key')
+    return runOnQueue(context, changeQueue, queue, { arguments: { [GROUP_KEY]: key, [SINGLE]: null } })
+  },
+})
+
+/** The queue delivers as it did before it was spread. Other changes since then are kept. */
+export const joinQueue = defineQueueAction({
+  name: 'joinQueue',
+  summary: 'Join a spread queue',
+  input: NO_INPUT,
+  permission: { tag: 'management', queue: 'configure' },
+  runsOn: 'thisNode',
+  run(context, _input, queue) {
+    const before = beforeSpreading(queue)
+    if (before === undefined) return refusal('rejected', 'the queue is not spread')
+    const restored = { [GROUP_KEY]: plainOf(before, GROUP_KEY), [SINGLE]: plainOf(before, SINGLE) }
+    return runOnQueue(context, changeQueue, queue, { arguments: restored })
+  },
+})
+
+/** Whether the queue can be joined. A queue that was declared with message groups cannot. */
+export function isSpread(queue: QueueRecord): boolean {
+  return beforeSpreading(queue) !== undefined
+}
+
+function beforeSpreading(queue: QueueRecord): FieldTable | undefined {
+  const { original, declarations } = queue.former ?? { original: queue.arguments, declarations: [] }
+  const now = plainOf(queue.arguments, GROUP_KEY)
+  if (now === null) return undefined
+  // An earlier spread by another key is skipped. A queue that always had groups returns to its first key.
+  const ungrouped = [original, ...declarations].findLast((declared) => plainOf(declared, GROUP_KEY) === null)
+  return ungrouped ?? (plainOf(original, GROUP_KEY) === now ? undefined : original)
+}
+
+/** Null, which removes the argument, if it is absent. */
+function plainOf(declared: FieldTable, name: string): Json {
+  const value = tableLookup(declared, name)
+  return value === undefined ? null : (fieldToPlain(value) as Json)
 }

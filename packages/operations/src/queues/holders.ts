@@ -1,7 +1,11 @@
 /** Who holds how many messages of a queue: consumers that have not acknowledged them, wherever they are connected. */
-import type { QueueUid } from '@warren/kernel'
-import { PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
-import type { AppControl } from '../node/node-control.ts'
+
+import { ok, type QueueUid } from '@warren/kernel'
+import { z } from 'zod'
+import type { AppControl, Place } from '../node/node-control.ts'
+import { defineAction } from '../registry/action.ts'
+import { QUEUE_UID } from '../registry/fields.ts'
+import { runOnAllNodes } from '../registry/run-action.ts'
 
 /** Of one node. */
 const HOLDERS_MAX = 500
@@ -17,10 +21,10 @@ export type Holder = {
 }
 
 /** Of the clients of this node, those with most messages first. O(unacknowledged). */
-export function heldHere(app: AppControl, uid: QueueUid): readonly Holder[] {
+function heldHere(app: AppControl, uid: QueueUid): readonly Holder[] {
   const held = new Map<string, { -readonly [Field in keyof Holder]: Holder[Field] }>()
   let last: { -readonly [Field in keyof Holder]: Holder[Field] } | undefined
-  app.tellHeld(uid, ({ channelName, consumerTag, user, heldMs }) => {
+  app.clients.tellHeld(uid, ({ channelName, consumerTag, user, heldMs }) => {
     // A channel tells one after the other, and most have one consumer.
     if (last?.channel !== channelName || last.consumer_tag !== consumerTag) {
       const key = JSON.stringify([channelName, consumerTag])
@@ -33,17 +37,19 @@ export function heldHere(app: AppControl, uid: QueueUid): readonly Holder[] {
   return mostFirst([...held.values()]).slice(0, HOLDERS_MAX)
 }
 
-/** On all nodes; one that does not answer leaves its part out. */
-export async function holdersOf({ node, app }: Place, uid: QueueUid): Promise<readonly Holder[]> {
-  const running = [...app.metadata.members()].filter((member) => member.running)
-  const answers = await Promise.all(
-    running.map(async ({ id }) => {
-      if (id === node.id) return heldHere(app, uid)
-      const answer = await app.askPeer(id, { kind: 'heldByConsumer', uid }, PEER_TIMEOUT_MS)
-      return answer.ok ? (answer.value as readonly Holder[]) : [] // Its own heldHere.
-    }),
-  )
-  return mostFirst(answers.flat())
+export const heldByConsumer = defineAction({
+  name: 'heldByConsumer',
+  summary: "Count a queue's unacknowledged messages by consumer",
+  input: z.object({ uid: QUEUE_UID }),
+  permission: { tag: 'monitoring' },
+  runsOn: 'allNodes',
+  run: ({ app }, { uid }) => ok(heldHere(app, uid)),
+})
+
+/** Without the consumers of a node that does not respond. */
+export async function holdersOf(place: Place, uid: QueueUid): Promise<readonly Holder[]> {
+  const { answers } = await runOnAllNodes(place, heldByConsumer, { uid })
+  return mostFirst(answers.flatMap(({ value }) => value))
 }
 
 function mostFirst(holders: Holder[]): readonly Holder[] {

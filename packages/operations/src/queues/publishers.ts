@@ -1,15 +1,17 @@
 /** Who publishes to a queue: channels whose last message had an address that leads there. */
+
 import type { ExchangeName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import { gatherRows } from '../lists/clients.ts'
 import type { Row } from '../lists/columns.ts'
-import { gatherRows, type Place } from '../lists/gather.ts'
+import type { Place } from '../node/node-control.ts'
 
 const COLUMNS = ['pid', 'name', 'user', 'vhost', 'published', 'last_exchange', 'last_routing_key']
 
 /** Rows with the columns pid, name, user, published, last_exchange and last_routing_key, those that have published most first. */
 export async function publishersOf(place: Place, record: QueueRecord): Promise<readonly Row[]> {
   const { metadata } = place.app
-  const { rows } = await gatherRows(place, { kind: 'list', what: 'channels', columns: COLUMNS })
+  const { rows } = await gatherRows(place, { what: 'channels', columns: COLUMNS })
   const sources = metadata.router.sourcesOf(record.vhost, record.name)
   const known = new Map<string, boolean>()
   const leadsHere = (exchange: ExchangeName, routingKey: string): boolean => {

@@ -1,12 +1,21 @@
 /** The live numbers of queues: each queue's leader has them, and is asked once for all of its own. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { NodeId, QueueUid } from '@warren/kernel'
+import { type NodeId, ok, type QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import { PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
-import { localStatistics, type StatisticsJson } from '../peers/peer-answers.ts'
+import { z } from 'zod'
+import type { Place } from '../node/node-control.ts'
+import type { StatisticsJson } from '../node/node-reports.ts'
+import { defineAction } from '../registry/action.ts'
+import { actionErrorText } from '../registry/action-error.ts'
+import { QUEUE_UID } from '../registry/fields.ts'
+import { runOnNode } from '../registry/run-action.ts'
 
 /** Queues in one question: some 10 KiB asked and some 400 KiB answered. */
 const ASKED_AT_ONCE = 2000
+
+/** Read in one turn of the event loop: a few milliseconds. */
+const QUEUES_AT_ONCE = 250
 
 export type QueueNumbers = ReadonlyMap<QueueUid, StatisticsJson>
 
@@ -27,13 +36,13 @@ export async function queueNumbers(
     for (let at = 0; at < uids.length; at += ASKED_AT_ONCE) {
       if (at > 0) await nextTurn() // Clients and heartbeats come in between.
       const batch = uids.slice(at, at + ASKED_AT_ONCE)
-      const answers = await askLeader(place, leader, batch, options.contents)
-      if (typeof answers === 'string') {
-        options.warnings.push(answers)
+      const answers = await runOnNode(place, queueStatistics, leader, { uids: batch, contents: options.contents })
+      if (!answers.ok) {
+        options.warnings.push(actionErrorText(answers.error))
         return
       }
       batch.forEach((uid, index) => {
-        const statistics = answers[index] ?? undefined
+        const statistics = answers.value[index] ?? undefined
         if (statistics !== undefined) found.set(uid, statistics)
       })
     }
@@ -42,15 +51,20 @@ export async function queueNumbers(
   return found
 }
 
-/** The numbers of queues that it leads; a text when it does not answer. */
-export async function askLeader(
-  { node, app }: Place,
-  leader: NodeId,
-  uids: readonly QueueUid[],
-  contents: boolean,
-): Promise<readonly (StatisticsJson | null)[] | string> {
-  if (leader === node.id) return localStatistics(app, uids, contents)
-  const answer = await app.askPeer(leader, { kind: 'queueStatistics', uids, contents }, PEER_TIMEOUT_MS)
-  if (!answer.ok) return `node ${app.metadata.member(leader)?.name ?? leader} did not answer: ${answer.error.text}`
-  return answer.value as readonly (StatisticsJson | null)[] // The other node's own localStatistics.
-}
+/** In the order of `uids`; null for a queue that the node does not lead. */
+export const queueStatistics = defineAction({
+  name: 'queueStatistics',
+  summary: 'Get the statistics of queues that a node leads',
+  input: z.object({ uids: z.array(QUEUE_UID).readonly(), contents: z.boolean().optional() }),
+  permission: { tag: 'monitoring' },
+  runsOn: 'namedNode',
+  async run({ app }, { uids, contents = false }) {
+    const found: (StatisticsJson | null)[] = []
+    for (let at = 0; at < uids.length; at += QUEUES_AT_ONCE) {
+      if (at > 0) await nextTurn() // Clients and heartbeats come in between.
+      const batch = uids.slice(at, at + QUEUES_AT_ONCE)
+      found.push(...(await Promise.all(batch.map(async (uid) => (await app.queueStatistics(uid, contents)) ?? null))))
+    }
+    return ok(found)
+  },
+})

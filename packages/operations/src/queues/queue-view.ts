@@ -1,8 +1,9 @@
 /** A queue as operators see it: its definition from the metadata, its numbers from its leader. */
+
 import type { NodeId } from '@warren/kernel'
 import { isBelowMinimum, type MemberRecord, type PolicyDefinition, type QueueRecord, replicasMin } from '@warren/model'
 import { showProcessId } from '../lists/process-id.ts'
-import type { StatisticsJson } from '../peers/peer-answers.ts'
+import type { StatisticsJson } from '../node/node-reports.ts'
 
 export type Members = ReadonlyMap<NodeId, MemberRecord>
 

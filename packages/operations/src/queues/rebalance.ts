@@ -1,21 +1,51 @@
 /** Leaders of mirrored queues are spread evenly, one after the other, over the synchronised mirrors there are. */
-import type { Unavailable } from '@warren/cluster'
-import { type Log, type NodeId, ok, type QueueUid, type Result } from '@warren/kernel'
-import type { MemberRecord, QueueRecord } from '@warren/model'
-import type { AppControl } from '../node/node-control.ts'
 
-export interface LeaderCount {
+import { fail, type NodeId, ok, type QueueUid } from '@warren/kernel'
+import { compilePattern, type MemberRecord, type QueueRecord } from '@warren/model'
+import { z } from 'zod'
+import { type ActionContext, defineAction, type Outcome } from '../registry/action.ts'
+import { refusal } from '../registry/action-error.ts'
+
+export type LeaderCount = {
   readonly node: string
   readonly classic: number
   readonly quorum: number
 }
 
-/** Only queues with mirrors are counted and moved, as in RabbitMQ. Resolves to the nodes that lead some of them, and how many. */
-export async function rebalanceQueues(
-  app: AppControl,
+/** Regular expressions. An absent or empty one matches every name. */
+export const QUEUE_PATTERNS = { vhostPattern: z.string().optional(), queuePattern: z.string().optional() }
+
+export function queueMatcher(
+  patterns: z.output<z.ZodObject<typeof QUEUE_PATTERNS>>,
+): Outcome<(queue: QueueRecord) => boolean> {
+  const vhosts = compilePattern(patterns.vhostPattern || '.*')
+  if (!vhosts.ok) return fail({ ...vhosts.error, kind: 'invalidRegex' })
+  const names = compilePattern(patterns.queuePattern || '.*')
+  if (!names.ok) return fail({ ...names.error, kind: 'invalidRegex' })
+  return ok(({ vhost, name }) => vhosts.value.matches(vhost) && names.value.matches(name))
+}
+
+/** Only replicated queues are counted and moved, as in RabbitMQ. The result is the number of leaders on each node. */
+export const rebalanceQueues = defineAction({
+  name: 'rebalanceQueues',
+  summary: 'Rebalance queue leaders',
+  input: z.object({ type: z.string(), ...QUEUE_PATTERNS }),
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run(context, { type, ...patterns }) {
+    if (!['all', 'classic', 'quorum'].includes(type)) {
+      return refusal('rejected', `type ${type} is not supported. Try one of all, classic, quorum.`)
+    }
+    const matches = queueMatcher(patterns)
+    if (!matches.ok) return matches
+    return rebalance(context, (queue) => (type === 'all' || queue.settings.type === type) && matches.value(queue))
+  },
+})
+
+async function rebalance(
+  { app, log }: ActionContext,
   isWanted: (queue: QueueRecord) => boolean,
-  log: Log,
-): Promise<Result<readonly LeaderCount[], Unavailable>> {
+): Promise<Outcome<readonly LeaderCount[]>> {
   await app.barrier() // Best effort.
   const isMeant = (queue: QueueRecord): boolean =>
     queue.state === 'running' && queue.settings.mirroring !== undefined && isWanted(queue)
@@ -26,7 +56,7 @@ export async function rebalanceQueues(
     const outcome = await app.propose({ kind: 'transferLeader', uid, to })
     if (outcome.ok) continue
     if (outcome.error.kind === 'unavailable') return { ok: false, error: outcome.error }
-    log.info('queue not moved', { uid, to, reason: outcome.error.kind })
+    log?.info('queue not moved', { uid, to, reason: outcome.error.kind })
   }
   const [classic, quorum] = (['classic', 'quorum'] as const).map((type) =>
     leadersOf(queuesNow().filter(({ settings }) => settings.type === type)),

@@ -1,29 +1,50 @@
-/** Replicas of quorum queues, as operators see them and have them changed. */
-import type { Unavailable } from '@warren/cluster'
-import { EPOCH_INDEXES, type NodeId, type Result } from '@warren/kernel'
-import type { DomainError, MemberRecord, QueueRecord } from '@warren/model'
-import type { AppControl } from '../node/node-control.ts'
-import { quorumMembers } from './queue-view.ts'
+/** Lists and changes the replicas of queues. */
 
-/** How far the leader of a quorum queue is: the last index that it has given out, the last that is confirmed, and what each replica has. */
-export type ReplicationFacts = {
-  readonly last: number
-  readonly safe: number
-  /** By the ids of nodes. */
-  readonly reached: { readonly [node: string]: number }
-}
+import type { Unavailable } from '@warren/cluster'
+import { EPOCH_INDEXES, type NodeId, ok, type Result } from '@warren/kernel'
+import type { CommandOk, DomainError, MemberRecord, QueueRecord } from '@warren/model'
+import { z } from 'zod'
+import type { AppControl, Place } from '../node/node-control.ts'
+import type { ReplicationFacts } from '../node/node-reports.ts'
+import { defineAction, defineQueueAction, type Outcome } from '../registry/action.ts'
+import { refusal } from '../registry/action-error.ts'
+import { NO_INPUT } from '../registry/fields.ts'
+import { memberNamed, membersOf, runningNodeNamed } from '../registry/members.ts'
+import { runOnNode } from '../registry/run-action.ts'
+import { queueStatistics } from './queue-numbers.ts'
+import { quorumMembers } from './queue-view.ts'
+import { QUEUE_PATTERNS, queueMatcher } from './rebalance.ts'
 
 export interface ReplicaStatus {
   readonly node: string
   readonly state: 'leader' | 'follower' | 'noproc'
-  /** Of the messages that the queue has taken in its epoch; undefined when nobody says. */
+  /** Counted from the start of the epoch; undefined if the leader did not report it. */
   readonly logIndex: number | undefined
   readonly commitIndex: number | undefined
   readonly epoch: number
 }
 
-/** `facts`: undefined when its leader did not answer. */
-export function replicaStatus(
+const NODE = z.object({ node: z.string() })
+const NOT_QUORUM = refusal('rejected', 'not a quorum queue')
+const NO_NODE = refusal('missing', 'node_not_running')
+
+export const listReplicas = defineQueueAction({
+  name: 'listReplicas',
+  summary: 'List the replicas of a quorum queue',
+  input: NO_INPUT,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(place, _input, queue) {
+    if (queue.settings.type !== 'quorum') return NOT_QUORUM
+    const statistics = await runOnNode(place, queueStatistics, queue.leader, { uids: [queue.uid], contents: false })
+    const facts = statistics.ok ? statistics.value[0]?.replication : undefined
+    // A leader reports nothing about a queue that it has not opened yet.
+    return ok({ replicas: replicaStatus(queue, membersOf(place), facts), isIdle: statistics.ok && facts === undefined })
+  },
+})
+
+/** `facts` is undefined if the leader reported none. */
+function replicaStatus(
   queue: QueueRecord,
   members: ReadonlyMap<NodeId, MemberRecord>,
   facts: ReplicationFacts | undefined,
@@ -42,7 +63,7 @@ export function replicaStatus(
   })
 }
 
-/** What became of one queue; `size`: of its group afterwards. */
+/** The outcome for one queue; `size` is its number of replicas afterwards. */
 export interface ReplicaChange {
   readonly vhost: string
   readonly name: string
@@ -50,20 +71,92 @@ export interface ReplicaChange {
   readonly error: DomainError | Unavailable | undefined
 }
 
-/** Adds a replica on `node` to each of the wanted quorum queues that has none there. */
-export function growQueues(
-  app: AppControl,
-  node: NodeId,
-  isWanted: (queue: QueueRecord, size: number) => boolean,
-): Promise<readonly ReplicaChange[]> {
-  return changeReplicas(app, 'addReplica', node, (queue, replicas) => {
-    return queue.state === 'running' && !replicas.includes(node) && isWanted(queue, replicas.length)
-  })
-}
+export const addReplica = defineQueueAction({
+  name: 'addReplica',
+  summary: 'Add a replica to a quorum queue',
+  input: NODE,
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run: (place, { node }, queue) => changeReplica(place, 'addReplica', queue, node),
+})
 
-/** Takes the replica on `node` out of each quorum queue that has one there. */
-export function shrinkQueues(app: AppControl, node: NodeId): Promise<readonly ReplicaChange[]> {
-  return changeReplicas(app, 'removeReplica', node, (_, replicas) => replicas.includes(node))
+export const removeReplica = defineQueueAction({
+  name: 'removeReplica',
+  summary: 'Remove a replica from a quorum queue',
+  input: NODE,
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run: (place, { node }, queue) => changeReplica(place, 'removeReplica', queue, node),
+})
+
+export const growQueues = defineAction({
+  name: 'growQueues',
+  summary: 'Add replicas of matching quorum queues to a node',
+  input: NODE.extend({ strategy: z.string(), ...QUEUE_PATTERNS }),
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  async run(place, input) {
+    const { strategy } = input
+    if (strategy !== 'all' && strategy !== 'even')
+      return refusal('invalid', `strategy '${strategy}' is not recognised.`)
+    const matches = queueMatcher(input)
+    if (!matches.ok) return matches
+    const node = runningNodeNamed(place, input.node)
+    if (node === undefined) return NO_NODE
+    return changeReplicas(place.app, 'addReplica', node, (queue, replicas) => {
+      const isWanted = (strategy === 'all' || replicas.length % 2 === 0) && matches.value(queue)
+      return isWanted && queue.state === 'running' && !replicas.includes(node)
+    })
+  },
+})
+
+export const shrinkQueues = defineAction({
+  name: 'shrinkQueues',
+  summary: 'Remove all quorum queue replicas from a node',
+  input: NODE,
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run(place, input) {
+    const node = memberNamed(place, input.node)?.id
+    if (node === undefined) return NO_NODE
+    return changeReplicas(place.app, 'removeReplica', node, (_, replicas) => replicas.includes(node))
+  },
+})
+
+export const transferLeader = defineQueueAction({
+  name: 'transferLeader',
+  summary: "Move a queue's leader to a node with an in-sync replica",
+  input: NODE,
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run(place, { node }, { uid }) {
+    const to = memberNamed(place, node)?.id
+    return to === undefined ? NO_NODE : place.app.propose({ kind: 'transferLeader', uid, to })
+  },
+})
+
+/** The result is the number of mirrors affected; null if the node does not lead the queue. */
+export const syncMirrors = defineQueueAction({
+  name: 'mirrorSync',
+  summary: 'Start or cancel mirror synchronisation',
+  input: z.object({ action: z.enum(['sync', 'cancel']) }),
+  permission: { tag: 'administrator' },
+  runsOn: 'queueLeader',
+  run({ app }, { action }, uid) {
+    const mirrors = app.leaderQueue(uid)?.mirrors
+    return ok((action === 'sync' ? mirrors?.sync() : mirrors?.cancelSync()) ?? null)
+  },
+})
+
+async function changeReplica(
+  place: Place,
+  kind: 'addReplica' | 'removeReplica',
+  queue: QueueRecord,
+  name: string,
+): Promise<Outcome<CommandOk>> {
+  if (queue.settings.type !== 'quorum') return NOT_QUORUM
+  const node = memberNamed(place, name)?.id
+  return node === undefined ? NO_NODE : place.app.propose({ kind, uid: queue.uid, node })
 }
 
 async function changeReplicas(
@@ -71,7 +164,7 @@ async function changeReplicas(
   kind: 'addReplica' | 'removeReplica',
   node: NodeId,
   isMeant: (queue: QueueRecord, replicas: readonly NodeId[]) => boolean,
-): Promise<readonly ReplicaChange[]> {
+): Promise<Outcome<readonly ReplicaChange[]>> {
   await app.barrier() // Best effort.
   const changes: ReplicaChange[] = []
   for (const queue of [...app.metadata.queues()]) {
@@ -82,5 +175,5 @@ async function changeReplicas(
     const size = now === undefined ? 0 : 1 + now.mirrors.length
     changes.push({ vhost: queue.vhost, name: queue.name, size, error: outcome.ok ? undefined : outcome.error })
   }
-  return changes
+  return ok(changes)
 }

@@ -11,11 +11,19 @@ import { type DomainError, domainErrorText } from '@warren/model'
  */
 const REFUSAL_KINDS = ['invalid', 'rejected', 'missing', 'protected'] as const
 
-export type Refusal = { readonly kind: (typeof REFUSAL_KINDS)[number]; readonly text: string }
+export type Refusal = {
+  readonly kind: (typeof REFUSAL_KINDS)[number]
+  readonly text: string
+  readonly cause?: DomainError
+}
 export type ActionError = Refusal | DomainError | Unavailable
 
 export function refusal(kind: Refusal['kind'], text: string): Failure<ActionError> {
   return fail({ kind, text })
+}
+
+export function unavailable(text: string): Failure<ActionError> {
+  return fail({ kind: 'unavailable', text })
 }
 
 export function actionErrorText(error: ActionError): string {

@@ -2,8 +2,9 @@
  * An operator action is declared once, with its input schema, its permission and the node that runs it. ctl commands
  * and HTTP routes only translate arguments and results. `run-action.ts` validates the input and forwards the action.
  */
-import type { QueueUid, Result } from '@warren/kernel'
-import type { Access, QueueRecord } from '@warren/model'
+import type { Principal } from '@warren/broker'
+import type { Log, QueueUid, Result, VhostName } from '@warren/kernel'
+import type { Access, Command, QueueRecord } from '@warren/model'
 import type { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
 import type { ActionError } from './action-error.ts'
@@ -16,6 +17,22 @@ export interface Permission {
   readonly tag: 'management' | 'monitoring' | 'policymaker' | 'administrator'
   /** The permission that the user needs on the queue of a queue action. */
   readonly queue?: Access
+}
+
+/** The HTTP user on whose behalf an action runs. */
+export interface ActingUser {
+  readonly principal: Principal
+  /** Whether the user may see nodes, and the connections of all users. */
+  readonly isMonitor: boolean
+  seesVhost(vhost: VhostName): boolean
+  /** The reason if the HTTP API forbids this change in a definitions import. */
+  refusalOf(command: Command): string | undefined
+}
+
+/** `log` and `user` are the caller's, and are not forwarded to another node. ctl has no user. */
+export interface ActionContext extends Place {
+  readonly log?: Log
+  readonly user?: ActingUser
 }
 
 interface Declaration<Schema extends z.ZodObject> {
@@ -32,19 +49,19 @@ type NodeChoice = 'thisNode' | 'namedNode' | 'allNodes'
 export interface Action<Schema extends z.ZodObject, Output, On extends NodeChoice = 'thisNode'>
   extends Declaration<Schema> {
   readonly runsOn: On
-  run(place: Place, input: z.output<Schema>): Returned<Output>
+  run(context: ActionContext, input: z.output<Schema>): Returned<Output>
 }
 
 /** Works on one queue, which the caller has looked up. */
 interface LocalQueueAction<Schema extends z.ZodObject, Output> extends Declaration<Schema> {
   readonly runsOn: 'thisNode'
-  run(place: Place, input: z.output<Schema>, queue: QueueRecord): Returned<Output>
+  run(context: ActionContext, input: z.output<Schema>, queue: QueueRecord): Returned<Output>
 }
 
 /** The queue may have been deleted, or may have another leader, by the time the action runs. */
 interface LeaderAction<Schema extends z.ZodObject, Output> extends Declaration<Schema> {
   readonly runsOn: 'queueLeader'
-  run(place: Place, input: z.output<Schema>, uid: QueueUid): Returned<Output>
+  run(context: ActionContext, input: z.output<Schema>, uid: QueueUid): Returned<Output>
 }
 
 type QueueDeclaration<Schema extends z.ZodObject, Output> =

@@ -19,9 +19,10 @@ export const STRINGS = z.array(z.string()).readonly()
 
 /** A value that was parsed within the limits on JSON input. It is not copied, so a key named `__proto__` is kept. */
 export const JSON_VALUE = z.custom<Json>((value) => value !== undefined)
-export const JSON_OBJECT = z
-  .custom<{ readonly [name: string]: Json }>(
-    (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
-    'expected an object',
-  )
-  .meta({ type: 'object' })
+export const JSON_OBJECT = z.custom<JsonObject>(isJsonObject, 'expected an object').meta({ type: 'object' })
+
+export type JsonObject = { readonly [name: string]: Json }
+
+export function isJsonObject(value: unknown): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}

@@ -8,8 +8,8 @@ import { fail, type NodeId, ok } from '@warren/kernel'
 import type { Json, MemberRecord, QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
-import type { Action, AnyAction, Outcome, QueueAction } from './action.ts'
-import { type ActionError, actionErrorText, refusal } from './action-error.ts'
+import type { Action, ActionContext, AnyAction, Outcome, QueueAction } from './action.ts'
+import { type ActionError, actionErrorText, refusal, unavailable } from './action-error.ts'
 import { QUEUE_UID } from './fields.ts'
 
 /** Well below ctl's default timeout, so that one dead node does not cost a whole list. */
@@ -19,7 +19,7 @@ const QUERY = z.object({ kind: z.string() })
 const QUEUE_QUERY = z.object({ uid: QUEUE_UID })
 
 export async function runAction<Schema extends z.ZodObject, Output>(
-  place: Place,
+  place: ActionContext,
   action: Action<Schema, Output>,
   input: z.input<Schema>,
 ): Promise<Outcome<Output>> {
@@ -28,7 +28,7 @@ export async function runAction<Schema extends z.ZodObject, Output>(
 }
 
 export async function runOnQueue<Schema extends z.ZodObject, Output>(
-  place: Place,
+  place: ActionContext,
   action: QueueAction<Schema, Output>,
   queue: QueueRecord,
   input: z.input<Schema>,
@@ -78,12 +78,11 @@ export async function runOnAllNodes<Schema extends z.ZodObject, Output>(
 async function forward<Output>(
   { app }: Place,
   node: NodeId,
-  query: { readonly kind: string },
+  query: { readonly kind: string; readonly uid?: number },
 ): Promise<Outcome<Output>> {
   const answer = await app.askPeer(node, query, PEER_TIMEOUT_MS)
   if (!answer.ok) {
-    const text = `node ${app.metadata.member(node)?.name ?? node} did not answer: ${answer.error.text}`
-    return fail({ kind: 'unavailable', text })
+    return unavailable(`node ${app.metadata.member(node)?.name ?? node} did not answer: ${answer.error.text}`)
   }
   // The other node is an authenticated member, and has run the same action.
   const { value } = answer

@@ -1,9 +1,10 @@
 /** Follows a message before it is sent: which way it would go, and what each queue would do with it. Nothing is published. */
+
 import { type FieldTable, tableLookup, tableToPlain } from '@warren/codec'
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import { type BindingRecord, isBelowMinimum, type Json, type QueueRecord } from '@warren/model'
-import type { Place } from '../lists/gather.ts'
-import type { StatisticsJson } from '../peers/peer-answers.ts'
+import type { Place } from '../node/node-control.ts'
+import type { StatisticsJson } from '../node/node-reports.ts'
 import { queueNumbers } from '../queues/queue-numbers.ts'
 import { isQueueDown } from '../queues/queue-view.ts'
 

@@ -1,7 +1,9 @@
 /** Finds objects of all kinds by a part of their names. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { VhostName } from '@warren/kernel'
-import { gatherRows, type Place } from '../lists/gather.ts'
+import { gatherRows } from '../lists/clients.ts'
+import type { Place } from '../node/node-control.ts'
 
 export type FoundKind = 'queue' | 'exchange' | 'policy' | 'vhost' | 'user' | 'node' | 'connection'
 
@@ -51,7 +53,7 @@ export async function findObjects(place: Place, text: string, rights: SearchRigh
   await take('vhost', null, vhosts)
   if (rights.seesUsers) await take('user', null, [...metadata.users()])
   if (rights.seesNodes) await take('node', null, [...metadata.members()])
-  const { rows } = await gatherRows(place, { kind: 'list', what: 'connections', columns: ['name', 'user', 'vhost'] })
+  const { rows } = await gatherRows(place, { what: 'connections', columns: ['name', 'user', 'vhost'] })
   const connections = rows.filter(({ user }) => rights.seesConnection(String(user)))
   for (const { name, vhost } of connections) await take('connection', String(vhost), [{ name: String(name) }])
   return found.flat().slice(0, FOUND_MAX)

@@ -1,67 +1,68 @@
-/** The shovels and federation links of all nodes: each runs on one. */
-import type { Json, MemberRecord } from '@warren/model'
+/** The shovels and federation links of the cluster. Each runs on one node. */
+
+import { ok } from '@warren/kernel'
 import { type FederationLinkStatus, NO_VHOST, type ShovelStatus } from '@warren/shovel'
-import { PEER_TIMEOUT_MS, type Place } from '../lists/gather.ts'
-import type { PeerQuery } from '../peers/peer-query.ts'
+import { z } from 'zod'
+import type { Place } from '../node/node-control.ts'
+import { defineAction } from '../registry/action.ts'
+import { NO_INPUT } from '../registry/fields.ts'
+import { type NodeAnswers, runOnAllNodes } from '../registry/run-action.ts'
 
 export type ListedShovel = ShovelStatus & { readonly node: string; readonly type: 'static' | 'dynamic' }
 export type ListedLink = FederationLinkStatus & { readonly node: string }
 
-/** By vhost and name. What runs on a node that does not answer is missing. */
+export const shovelsOnNode = defineAction({
+  name: 'shovels',
+  summary: "List a node's shovels",
+  input: NO_INPUT,
+  permission: { tag: 'monitoring' },
+  runsOn: 'allNodes',
+  run: ({ app }) => ok(app.shovels.list()),
+})
+
+export const linksOnNode = defineAction({
+  name: 'federationLinks',
+  summary: "List a node's federation links",
+  input: NO_INPUT,
+  permission: { tag: 'monitoring' },
+  runsOn: 'allNodes',
+  run: ({ app }) => ok(app.federationLinks.list()),
+})
+
+/** The result is true on the node that runs the shovel. */
+export const restartShovel = defineAction({
+  name: 'restartShovel',
+  summary: 'Restart a shovel',
+  input: z.object({ vhost: z.string(), name: z.string() }),
+  permission: { tag: 'policymaker' },
+  runsOn: 'allNodes',
+  run: ({ app }, { vhost, name }) => ok(app.shovels.restart(vhost, name)),
+})
+
+/** The result is true on the node that runs the link. */
+export const restartFederationLink = defineAction({
+  name: 'restartFederationLink',
+  summary: 'Restart a federation link',
+  input: z.object({ id: z.string() }),
+  permission: { tag: 'policymaker' },
+  runsOn: 'allNodes',
+  run: ({ app }, { id }) => ok(app.federationLinks.restart(id)),
+})
+
+/** Without the shovels of a node that does not respond. */
 export async function listShovels(place: Place): Promise<readonly ListedShovel[]> {
-  const answers = await askAll(place, { kind: 'shovels' }, () => place.app.shovels.list())
-  return answers
-    .flatMap(({ member, answer }) =>
-      Array.isArray(answer)
-        ? (answer as readonly ShovelStatus[]).map(
-            (one): ListedShovel => ({ ...one, node: member.name, type: one.vhost === NO_VHOST ? 'static' : 'dynamic' }),
-          )
-        : [],
-    )
-    .sort((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1))
+  const shovels = byVhostAndName(await runOnAllNodes(place, shovelsOnNode, {}))
+  return shovels.map((shovel) => ({ ...shovel, type: shovel.vhost === NO_VHOST ? 'static' : 'dynamic' }))
 }
 
-/** False when it runs nowhere. */
-export async function restartShovel(place: Place, vhost: string, name: string): Promise<boolean> {
-  const here = (): boolean => place.app.shovels.restart(vhost, name)
-  const answers = await askAll(place, { kind: 'restartShovel', vhost, name }, here)
-  return answers.some(({ answer }) => answer === true)
-}
-
-/** As `listShovels`. */
 export async function listFederationLinks(place: Place): Promise<readonly ListedLink[]> {
-  const answers = await askAll(place, { kind: 'federationLinks' }, () => place.app.federationLinks.list())
+  return byVhostAndName(await runOnAllNodes(place, linksOnNode, {}))
+}
+
+function byVhostAndName<Item extends { readonly vhost: string; readonly name: string }>({
+  answers,
+}: NodeAnswers<readonly Item[]>): readonly (Item & { readonly node: string })[] {
   return answers
-    .flatMap(({ member, answer }) =>
-      Array.isArray(answer)
-        ? (answer as readonly FederationLinkStatus[]).map((one) => ({ ...one, node: member.name }))
-        : [],
-    )
+    .flatMap(({ member, value }) => value.map((item) => ({ ...item, node: member.name })))
     .sort((one, other) => (`${one.vhost}\0${one.name}` < `${other.vhost}\0${other.name}` ? -1 : 1))
-}
-
-/** False when it runs nowhere. */
-export async function restartFederationLink(place: Place, id: string): Promise<boolean> {
-  const here = (): boolean => place.app.federationLinks.restart(id)
-  const answers = await askAll(place, { kind: 'restartFederationLink', id }, here)
-  return answers.some(({ answer }) => answer === true)
-}
-
-function keyOf({ vhost, name }: ShovelStatus): string {
-  return `${vhost}\0${name}`
-}
-
-async function askAll(
-  { node, app }: Place,
-  query: PeerQuery,
-  here: () => Json,
-): Promise<readonly { readonly member: MemberRecord; readonly answer: Json | undefined }[]> {
-  const running = [...app.metadata.members()].filter((member) => member.running)
-  return Promise.all(
-    running.map(async (member) => {
-      if (member.id === node.id) return { member, answer: here() }
-      const answer = await app.askPeer(member.id, query, PEER_TIMEOUT_MS)
-      return { member, answer: answer.ok ? answer.value : undefined }
-    }),
-  )
 }

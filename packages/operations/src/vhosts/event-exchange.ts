@@ -1,17 +1,11 @@
 /** Enables and disables `amq.rabbitmq.event` for the whole cluster (RabbitMQ: the plugin `rabbitmq_event_exchange`). */
-import type { Unavailable } from '@warren/cluster'
-import { fail, ok, type Result, type VhostName } from '@warren/kernel'
-import {
-  type Command,
-  type DomainError,
-  EVENT_EXCHANGE_PARAMETER,
-  type Metadata,
-  RABBITMQ_4_DEFINITIONS,
-} from '@warren/model'
-import type { AppControl } from '../node/node-control.ts'
 
-type App = Pick<AppControl, 'metadata' | 'propose'>
-type Outcome = Result<void, DomainError | Unavailable>
+import { fail, type VhostName } from '@warren/kernel'
+import { type Command, EVENT_EXCHANGE_PARAMETER, type Metadata, RABBITMQ_4_DEFINITIONS } from '@warren/model'
+import { z } from 'zod'
+import { defineAction } from '../registry/action.ts'
+import { NO_INPUT, VHOST } from '../registry/fields.ts'
+import { proposeAll } from '../registry/metadata-changes.ts'
 
 const PLACE = { component: EVENT_EXCHANGE_PARAMETER, name: EVENT_EXCHANGE_PARAMETER }
 
@@ -25,22 +19,34 @@ export function eventExchangeCommand(vhost: VhostName): Command {
 }
 
 /** Creates the vhost if it is missing, as RabbitMQ does. */
-export async function enableEventExchange(app: App, vhost: VhostName): Promise<Outcome> {
-  const flag = RABBITMQ_4_DEFINITIONS.name
-  if (!app.metadata.featureFlags.has(flag)) return fail({ kind: 'featureFlagDisabled', flag })
-  if (app.metadata.vhost(vhost) === undefined) {
-    const added = await app.propose({ kind: 'addVhost', name: vhost, description: '', tags: [] })
-    if (!added.ok && added.error.kind !== 'vhostExists') return added
-  }
-  const set = await app.propose(eventExchangeCommand(vhost))
-  return set.ok ? ok(undefined) : set
-}
+export const enableEventExchange = defineAction({
+  name: 'enableEventExchange',
+  summary: 'Enable the event exchange',
+  input: z.object({ vhost: VHOST }),
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  async run({ app }, { vhost }) {
+    const flag = RABBITMQ_4_DEFINITIONS.name
+    if (!app.metadata.featureFlags.has(flag)) return fail({ kind: 'featureFlagDisabled', flag })
+    if (app.metadata.vhost(vhost) === undefined) {
+      const added = await app.propose({ kind: 'addVhost', name: vhost, description: '', tags: [] })
+      if (!added.ok && added.error.kind !== 'vhostExists') return added
+    }
+    return app.propose(eventExchangeCommand(vhost))
+  },
+})
 
-/** Deletes the exchange with its bindings. */
-export async function disableEventExchange(app: App): Promise<Outcome> {
-  for (const vhost of eventExchangeVhosts(app.metadata)) {
-    const cleared = await app.propose({ kind: 'clearParameter', ...PLACE, vhost })
-    if (!cleared.ok) return cleared
-  }
-  return ok(undefined)
-}
+export const disableEventExchange = defineAction({
+  name: 'disableEventExchange',
+  summary: 'Delete the event exchange with its bindings',
+  input: NO_INPUT,
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run(place) {
+    const vhosts = eventExchangeVhosts(place.app.metadata)
+    return proposeAll(
+      place,
+      vhosts.map((vhost) => ({ kind: 'clearParameter', ...PLACE, vhost })),
+    )
+  },
+})

@@ -1,9 +1,10 @@
 /** Vhosts: how many there may be, their descriptions and tags, the type of their queues, and whether their messages are traced. */
 
-import type { VhostName } from '@warren/kernel'
+import { fail, type VhostName } from '@warren/kernel'
 import {
   type Command,
   DEFAULT_QUEUE_TYPE,
+  isQueueType,
   type Metadata,
   type QueueType,
   TRACING,
@@ -13,10 +14,11 @@ import {
   type VhostRecord,
 } from '@warren/model'
 import { z } from 'zod'
-import type { Place } from '../lists/gather.ts'
+import type { Place } from '../node/node-control.ts'
 import { defineAction } from '../registry/action.ts'
 import { refusal } from '../registry/action-error.ts'
-import { VHOST } from '../registry/fields.ts'
+import { STRINGS, VHOST } from '../registry/fields.ts'
+import { proposeAll } from '../registry/metadata-changes.ts'
 
 /** What is shown of a vhost. */
 export interface VhostFacts {
@@ -89,6 +91,59 @@ export function vhostDescriptionCommand(vhost: VhostName, description: string): 
   return { kind: 'setParameter', component: VHOST_DESCRIPTION, vhost, name: VHOST_DESCRIPTION, value }
 }
 
+export function vhostProtectionCommand(vhost: VhostName, isProtected: boolean): Command {
+  const place = { component: VHOST_PROTECTION, vhost, name: VHOST_PROTECTION }
+  return isProtected ? { kind: 'setParameter', ...place, value: 'true' } : { kind: 'clearParameter', ...place }
+}
+
+const QUEUE_TYPE = z.custom<QueueType>(isQueueType, 'expected a queue type').optional()
+
+export const addVhost = defineAction({
+  name: 'addVhost',
+  summary: 'Create a virtual host',
+  input: z.object({ name: VHOST, description: z.string(), tags: STRINGS, defaultQueueType: QUEUE_TYPE }),
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run(place, { defaultQueueType, ...vhost }) {
+    const obstacle = vhostLimitReached(place, vhost.name)
+    if (obstacle !== undefined) return refusal('rejected', obstacle)
+    const typed = defaultQueueType === undefined ? [] : [defaultQueueTypeCommand(vhost.name, defaultQueueType)]
+    return proposeAll(place, [{ kind: 'addVhost', ...vhost }, ...typed])
+  },
+})
+
+/** An omitted field keeps its value. */
+export const updateVhost = defineAction({
+  name: 'updateVhost',
+  summary: 'Update a virtual host',
+  input: z.object({
+    name: VHOST,
+    description: z.string().optional(),
+    tags: STRINGS.optional(),
+    isTraced: z.boolean().optional(),
+    defaultQueueType: QUEUE_TYPE,
+    isProtected: z.boolean().optional(),
+  }),
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run(place, { name, description, tags, isTraced, defaultQueueType, isProtected }) {
+    const { metadata } = place.app
+    if (metadata.vhost(name) === undefined) return fail({ kind: 'noSuchVhost', vhost: name })
+    const commands: Command[] = []
+    if (description !== undefined) commands.push(vhostDescriptionCommand(name, description))
+    if (tags !== undefined) commands.push(vhostTagsCommand(name, tags))
+    if (isTraced !== undefined) commands.push(tracingCommand(name, isTraced))
+    if (defaultQueueType !== undefined) commands.push(defaultQueueTypeCommand(name, defaultQueueType))
+    if (isProtected !== undefined) commands.push(vhostProtectionCommand(name, isProtected))
+    // All changes are checked first, so that an invalid one does not leave the others applied.
+    for (const command of commands) {
+      const checked = metadata.evaluate(command)
+      if (checked?.ok === false) return checked
+    }
+    return proposeAll(place, commands)
+  },
+})
+
 export const deleteVhost = defineAction({
   name: 'deleteVhost',
   summary: 'Delete a virtual host',
@@ -104,8 +159,3 @@ export const deleteVhost = defineAction({
       : app.propose({ kind: 'deleteVhost', name })
   },
 })
-
-export function vhostProtectionCommand(vhost: VhostName, isProtected: boolean): Command {
-  const place = { component: VHOST_PROTECTION, vhost, name: VHOST_PROTECTION }
-  return isProtected ? { kind: 'setParameter', ...place, value: 'true' } : { kind: 'clearParameter', ...place }
-}

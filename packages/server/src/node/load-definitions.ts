@@ -3,14 +3,15 @@ import { createHash } from 'node:crypto'
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Config } from '@warren/config'
-import type { Log, VhostName } from '@warren/kernel'
-import { domainErrorText } from '@warren/model'
+import type { Log } from '@warren/kernel'
 import {
   type AppControl,
+  actionErrorText,
   enableEventExchange,
   importDefinitions,
   type NodeControl,
   parseDefinitions,
+  runAction,
 } from '@warren/operations'
 
 /** The internal parameter that holds the hash of the last import. It is neither listed nor exported. */
@@ -22,11 +23,9 @@ export async function applyConfiguredTopology(node: NodeControl, config: Config,
   if (app === undefined) return
   if (config.hasEventExchange) {
     // First, because the definitions may bind queues to it.
-    const enabled = await enableEventExchange(app, (config.eventExchangeVhost ?? config.defaultVhost) as VhostName)
-    if (!enabled.ok) {
-      const reason = enabled.error.kind === 'unavailable' ? enabled.error.text : domainErrorText(enabled.error).text
-      log.warn('event exchange not enabled', { reason })
-    }
+    const vhost = config.eventExchangeVhost ?? config.defaultVhost
+    const enabled = await runAction({ node, app }, enableEventExchange, { vhost })
+    if (!enabled.ok) log.warn('event exchange not enabled', { reason: actionErrorText(enabled.error) })
   }
   const { definitionsFile: path, skipsUnchangedDefinitions } = config
   if (path === undefined) return

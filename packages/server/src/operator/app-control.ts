@@ -1,18 +1,10 @@
 /** What ctl commands ask of the running application, over Raft's service and the broker; callbacks become promises here. */
 import {
-  type ChannelConsumerFacts,
-  type ChannelFacts,
-  type ConnectionFacts,
   type Credentials,
-  type ExchangeCount,
-  forgetLost,
-  type HeldDelivery,
   IDLE_STATISTICS,
   type LocalQueue,
   type LoginError,
-  type MessageMover,
   type MessagePeek,
-  type OwnerUsage,
   type Principal,
   type QueueConsumerFacts,
   type QueueError,
@@ -23,6 +15,7 @@ import { fail, type Incarnation, type NodeId, type NodeName, ok, type QueueUid, 
 import type { Command, CommandOk, DomainError, Metadata, QueueRecord, UserRecord } from '@warren/model'
 import {
   type AppControl,
+  type ClientControl,
   type FederationControl,
   Jobs,
   type LeaderStatistics,
@@ -183,32 +176,12 @@ export class RunningApp implements AppControl {
     return this.#application.isPaused ? undefined : this.#application.broker
   }
 
-  listConnections(serials?: ReadonlySet<number>): Iterable<ConnectionFacts> {
-    return this.#application.broker.eachConnection(serials)
-  }
-
-  listChannels(serials?: ReadonlySet<number>): Iterable<ChannelFacts> {
-    return this.#application.broker.eachChannel(serials)
-  }
-
-  listConsumers(): readonly ChannelConsumerFacts[] {
-    return this.#application.broker.listConsumers()
-  }
-
-  listExchangeCounts(): readonly ExchangeCount[] {
-    return this.#application.broker.listExchangeCounts()
-  }
-
-  listLimitUsage(): readonly OwnerUsage[] {
-    return this.#application.broker.listLimitUsage()
+  get clients(): ClientControl {
+    return this.#application.broker
   }
 
   lastLogins(): Iterable<readonly [user: string, atMs: number]> {
     return this.#application.broker.counters.lastLogins.entries()
-  }
-
-  closeConnection(serial: number, reason: string): boolean {
-    return this.#application.broker.closeConnection(serial, reason)
   }
 
   closeToClients(): number {
@@ -254,7 +227,7 @@ export class RunningApp implements AppControl {
   }
 
   ledQueue(uid: QueueUid): QueueSight | undefined {
-    const queue = this.#ledHere(uid) && this.#application.broker.directory.localQueue(uid)
+    const queue = this.leaderQueue(uid)
     return queue && sightOf(queue, this.#application.broker)
   }
 
@@ -263,32 +236,14 @@ export class RunningApp implements AppControl {
     for (const queue of [...broker.directory.localQueues()]) if (!queue.isClosed) yield sightOf(queue, broker)
   }
 
-  mover(uid: QueueUid): MessageMover | undefined {
-    return this.#ledHere(uid) && this.#application.broker.directory.localQueue(uid)?.mover
+  leaderQueue(uid: QueueUid): LocalQueue | undefined {
+    return this.#ledHere(uid) && this.#application.broker.directory.localQueue(uid)
   }
 
   messages(uid: QueueUid): MessagePeek | undefined {
     const record = this.#ledHere(uid)
     const { directory } = this.#application.broker
     return record === undefined || directory.isIdle(record) ? undefined : directory.localQueue(uid)?.peek()
-  }
-
-  tellHeld(uid: QueueUid, take: (delivery: HeldDelivery) => void): void {
-    this.#application.broker.tellHeld(uid, take)
-  }
-
-  mirrorSync(uid: QueueUid, action: 'sync' | 'cancel'): number | undefined {
-    const mirrors = this.#application.broker.directory.localQueue(uid)?.mirrors
-    return action === 'sync' ? mirrors?.sync() : mirrors?.cancelSync()
-  }
-
-  endPauses(uid: QueueUid): number {
-    return (this.#ledHere(uid) && this.#application.broker.directory.localQueue(uid))?.endRetryDelays() ?? 0
-  }
-
-  forgetDamaged(uid: QueueUid): number {
-    const queue = this.#ledHere(uid) && this.#application.broker.directory.localQueue(uid)
-    return queue === undefined ? 0 : forgetLost(queue)
   }
 
   queueConsumers(record: QueueRecord): Promise<Result<readonly QueueConsumerFacts[], QueueError>> {

@@ -1,6 +1,14 @@
-/** What a user may do in a vhost: set_permissions clear_permissions set_topic_permissions clear_topic_permissions. */
-import type { ExchangeName, UserName, VhostName } from '@warren/kernel'
-import type { ControlReply } from '@warren/rpc'
+/** The commands that set and clear permissions and topic permissions. */
+import {
+  type ActionError,
+  clearPermissions,
+  clearTopicPermissions,
+  runAction,
+  setPermissions,
+  setTopicPermissions,
+} from '@warren/operations'
+import type { ControlReply, ControlRequest } from '@warren/rpc'
+import { actionCommand } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   type ControlCommandTable,
@@ -9,61 +17,57 @@ import {
   nameArgument,
   vhostOption,
 } from '../../adapter/command.ts'
-import { changeRefused } from '../../adapter/failures.ts'
+import { changeRefused, EXIT_NO_USER, type Failure, refused } from '../../adapter/failures.ts'
 
 export const PERMISSION_COMMANDS: ControlCommandTable = {
-  set_permissions: { needs: 'running', run: setPermissions },
+  set_permissions: actionCommand(setPermissions, {
+    arguments: 4,
+    input: ({ request }, _user, configure, write, read) => ({ ...subject(request), configure, write, read }),
+    refused: permissionRefused,
+  }),
   set_permissions_globally: { needs: 'running', run: setPermissionsGlobally },
-  clear_permissions: { needs: 'running', run: clearPermissions },
-  set_topic_permissions: { needs: 'running', run: setTopicPermissions },
-  clear_topic_permissions: { needs: 'running', run: clearTopicPermissions },
+  clear_permissions: actionCommand(clearPermissions, {
+    arguments: 1,
+    input: ({ request }) => subject(request),
+    refused: permissionRefused,
+  }),
+  set_topic_permissions: actionCommand(setTopicPermissions, {
+    arguments: 4,
+    input: ({ request }, _user, _exchange, write, read) => ({ ...topicSubject(request), write, read }),
+    refused: permissionRefused,
+  }),
+  clear_topic_permissions: actionCommand(clearTopicPermissions, {
+    arguments: undefined,
+    input({ request }) {
+      const hasExchange = request.arguments.length > 1
+      exactArguments(request, hasExchange ? 2 : 1)
+      return hasExchange ? topicSubject(request) : subject(request)
+    },
+    refused: permissionRefused,
+  }),
 }
 
-async function setPermissions({ app, request }: AppContext): Promise<ControlReply> {
-  const [, configure = '', write = '', read = ''] = exactArguments(request, 4)
-  const outcome = await app.propose({ kind: 'setPermissions', ...subject(request), configure, write, read })
-  return outcome.ok ? DONE : changeRefused(outcome.error, true)
-}
-
-/** In each vhost that there is now. */
-async function setPermissionsGlobally({ app, request }: AppContext): Promise<ControlReply> {
-  const [, configure = '', write = '', read = ''] = exactArguments(request, 4)
-  const { user } = subject(request)
-  for (const { name: vhost } of [...app.metadata.vhosts()]) {
-    const outcome = await app.propose({ kind: 'setPermissions', user, vhost, configure, write, read })
-    if (!outcome.ok && outcome.error.kind !== 'noSuchVhost') return changeRefused(outcome.error, true)
+/** A vhost that is deleted meanwhile is skipped. */
+async function setPermissionsGlobally(context: AppContext): Promise<ControlReply> {
+  const [, configure = '', write = '', read = ''] = exactArguments(context.request, 4)
+  const { user } = subject(context.request)
+  for (const { name: vhost } of [...context.app.metadata.vhosts()]) {
+    const outcome = await runAction(context, setPermissions, { user, vhost, configure, write, read })
+    if (!outcome.ok && outcome.error.kind !== 'noSuchVhost') return permissionRefused(outcome.error)
   }
   return DONE
 }
 
-async function clearPermissions({ app, request }: AppContext): Promise<ControlReply> {
-  exactArguments(request, 1)
-  const outcome = await app.propose({ kind: 'clearPermissions', ...subject(request) })
-  return outcome.ok ? DONE : changeRefused(outcome.error, true)
+function subject(request: ControlRequest): { readonly user: string; readonly vhost: string } {
+  return { user: nameArgument(request, 0, 'user'), vhost: vhostOption(request) }
 }
 
-/** The exchange need not exist. */
-async function setTopicPermissions({ app, request }: AppContext): Promise<ControlReply> {
-  const [, , write = '', read = ''] = exactArguments(request, 4)
-  const permission = { ...subject(request), exchange: exchangeArgument(request), write, read }
-  const outcome = await app.propose({ kind: 'setTopicPermissions', ...permission })
-  return outcome.ok ? DONE : changeRefused(outcome.error, true)
+function topicSubject(request: ControlRequest): ReturnType<typeof subject> & { readonly exchange: string } {
+  return { ...subject(request), exchange: nameArgument(request, 1, 'exchange') }
 }
 
-/** Without an exchange: for all of the vhost. */
-async function clearTopicPermissions({ app, request }: AppContext): Promise<ControlReply> {
-  const hasExchange = request.arguments.length > 1
-  exactArguments(request, hasExchange ? 2 : 1)
-  const which = { ...subject(request), ...(hasExchange ? { exchange: exchangeArgument(request) } : {}) }
-  const outcome = await app.propose({ kind: 'clearTopicPermissions', ...which })
-  return outcome.ok ? DONE : changeRefused(outcome.error, true)
-}
-
-function exchangeArgument(request: AppContext['request']): ExchangeName {
-  return nameArgument(request, 1, 'exchange') as ExchangeName // Checked: 1 to 255 bytes.
-}
-
-function subject(request: AppContext['request']): { user: UserName; vhost: VhostName } {
-  const user = nameArgument(request, 0, 'user') as UserName // Checked: 1 to 255 bytes.
-  return { user, vhost: vhostOption(request) as VhostName } // One that is no name is refused as not existing.
+/** RabbitMQ's permission commands do not quote the name. */
+function permissionRefused(error: ActionError): Failure {
+  if (error.kind === 'noSuchUser') return refused(`User ${error.user} does not exist`, EXIT_NO_USER)
+  return error.kind === 'noSuchVhost' ? refused(`Virtual host ${error.vhost} does not exist`) : changeRefused(error)
 }

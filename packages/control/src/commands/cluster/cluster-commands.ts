@@ -1,13 +1,16 @@
 /** The cluster as a whole: cluster_status set_cluster_name forget_cluster_node await_online_nodes. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ForgetError } from '@warren/cluster'
 import { assertNever, type NodeName, withoutPort } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
-import { type NodeSnapshot, snapshotsOf } from '@warren/operations'
+import { enableFeatureFlag, type NodeSnapshot, setClusterName, snapshotsOf } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
+import { actionCommand } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   type CommandContext,
+  CommandRefusal,
   type ControlCommandTable,
   DONE,
   done,
@@ -17,7 +20,9 @@ import {
   positiveArgument,
 } from '../../adapter/command.ts'
 import {
-  changeRefused,
+  badArgument,
+  EXIT_SOFTWARE,
+  EXIT_USAGE,
   type Failure,
   notClusterNode,
   onlyDiscNode,
@@ -30,7 +35,21 @@ import { forgetFromOffline, onlineWithOfflineFlag } from './recovery-commands.ts
 
 export const CLUSTER_COMMANDS: ControlCommandTable = {
   cluster_status: { needs: 'running', run: clusterStatus },
-  set_cluster_name: { needs: 'running', run: setClusterName },
+  set_cluster_name: actionCommand(setClusterName, { arguments: 1, input: (_, name) => ({ name }) }),
+  enable_feature_flag: actionCommand(enableFeatureFlag, {
+    arguments: 1,
+    input(_, name) {
+      if (name === '') throw new CommandRefusal(badArgument('feature_flag cannot be an empty string.'))
+      return { name }
+    },
+    refused(error, { node }) {
+      if (error.kind !== 'invalid' && error.kind !== 'featureFlagUnsupported') return undefined
+      return refused(
+        `This feature flag is not supported by node ${'node' in error ? error.node : node.name}`,
+        EXIT_USAGE,
+      )
+    },
+  }),
   // Says something of its own about an application that is stopped.
   forget_cluster_node: { needs: 'anything', run: forget },
   await_online_nodes: { needs: 'running', run: awaitOnlineNodes },
@@ -38,7 +57,6 @@ export const CLUSTER_COMMANDS: ControlCommandTable = {
 
 const AWAIT_NODES_SECONDS = 300
 const AWAIT_POLL_MS = 100
-const EXIT_SOFTWARE = 70
 
 /** Value: the facts under the names of RabbitMQ's JSON form. */
 async function clusterStatus(context: AppContext): Promise<ControlReply> {
@@ -49,7 +67,7 @@ async function clusterStatus(context: AppContext): Promise<ControlReply> {
   const running = members.filter((member) => member.running)
   const warnings: string[] = barrier.ok ? [] : [`this may be out of date: ${barrier.error.text}`]
   warnings.push(...quorumLossWarnings(app.wayOut))
-  const snapshots = await snapshotsOf(context, running, warnings)
+  const snapshots = await snapshotsOf(context, warnings)
   return done({
     alarms: snapshots.flatMap((node) => node.alarms.map((alarm) => alarmFact(alarm, node.name))),
     cluster_name: app.metadata.clusterName,
@@ -64,12 +82,6 @@ async function clusterStatus(context: AppContext): Promise<ControlReply> {
     versions: byNode(snapshots, versionFacts),
     ...(warnings.length > 0 ? { warnings } : {}),
   })
-}
-
-async function setClusterName({ app, request }: AppContext): Promise<ControlReply> {
-  const [name = ''] = exactArguments(request, 1)
-  const outcome = await app.propose({ kind: 'setClusterName', name })
-  return outcome.ok ? DONE : changeRefused(outcome.error)
 }
 
 async function forget(context: CommandContext): Promise<ControlReply> {

@@ -1,5 +1,5 @@
 /** rotate_cookie: another secret for all nodes, while they run. */
-import { type CookieStep, PEER_TIMEOUT_MS } from '@warren/operations'
+import { actionErrorText, type CookieStep, runOnNode, takeCookieStep } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import { type AppContext, type ControlCommandTable, DONE, exactArguments } from '../../adapter/command.ts'
 import { refused } from '../../adapter/failures.ts'
@@ -23,9 +23,9 @@ async function rotateCookie({ node, app, request, log }: AppContext): Promise<Co
   const tell = async (step: CookieStep): Promise<string | undefined> => {
     const problems = await Promise.all(
       members.map(async ({ id, name }) => {
-        if (id === node.id) return say(name, node.cookie.take(step, sealed))
-        const answer = await app.askPeer(id, { kind: 'cookie', step, sealed }, PEER_TIMEOUT_MS)
-        return say(name, answer.ok ? answer.value : answer.error.text)
+        const taken = await runOnNode({ node, app }, takeCookieStep, id, { step, sealed })
+        if (!taken.ok) return actionErrorText(taken.error)
+        return taken.value === null ? undefined : `${name}: ${taken.value}`
       }),
     )
     return problems.find((problem) => problem !== undefined)
@@ -41,8 +41,4 @@ async function rotateCookie({ node, app, request, log }: AppContext): Promise<Co
   }
   log.info('Erlang cookie rotated', { nodes: members.length })
   return DONE
-}
-
-function say(name: string, problem: unknown): string | undefined {
-  return typeof problem === 'string' ? `${name}: ${problem}` : undefined
 }

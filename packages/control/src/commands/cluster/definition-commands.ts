@@ -1,16 +1,22 @@
 /** Definitions: export_definitions import_definitions. ctl reads and writes the files. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { definitionDocument, importDefinitions, parseDefinitions } from '@warren/operations'
+import { type ActionInput, definitionDocument, importDocument, parseDefinitions } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { type AppContext, type ControlCommandTable, DONE, exactArguments } from '../../adapter/command.ts'
-import { refused } from '../../adapter/failures.ts'
+import { actionCommand, warningsReply } from '../../adapter/action-command.ts'
+import { type AppContext, CommandRefusal, type ControlCommandTable, DONE } from '../../adapter/command.ts'
+import { EXIT_BAD_DATA, refused } from '../../adapter/failures.ts'
 
 export const DEFINITION_COMMANDS: ControlCommandTable = {
   export_definitions: { needs: 'running', run: exportDefinitions },
-  import_definitions: { needs: 'running', run: importPart },
+  import_definitions: actionCommand(importDocument, {
+    arguments: 1,
+    input: documentArgument,
+    reply: warningsReply,
+    refused: (error) => (error.kind === 'rejected' ? refused(error.text, EXIT_BAD_DATA) : undefined),
+  }),
 }
 
-const EXIT_BAD_DATA = 65
 /** Characters in one row. */
 const PART_LENGTH = 65_536
 
@@ -29,16 +35,9 @@ async function exportDefinitions({ app, node, emitRow }: AppContext): Promise<Co
   return DONE
 }
 
-/** Takes a whole file, or one part of a large one. */
-async function importPart(context: AppContext): Promise<ControlReply> {
-  const [text = ''] = exactArguments(context.request, 1)
+/** A whole file, or one part of a large one. */
+function documentArgument(_: AppContext, text: string): ActionInput<typeof importDocument> {
   const document = parseDefinitions(text)
-  if (!document.ok) return refused(`Failed to deserialise input (format: JSON): ${document.error}`, EXIT_BAD_DATA)
-  const outcome = await importDefinitions(context, document.value)
-  if (!outcome.ok) {
-    const { text: reason, cause } = outcome.error
-    return cause?.kind === 'unavailable' ? refused(reason) : refused(reason, EXIT_BAD_DATA)
-  }
-  for (const warning of outcome.value.warnings) context.emitRow({ warning })
-  return DONE
+  if (document.ok) return { document: document.value }
+  throw new CommandRefusal(refused(`Failed to deserialise input (format: JSON): ${document.error}`, EXIT_BAD_DATA))
 }

@@ -1,5 +1,5 @@
 /** federation_status restart_federation_link */
-import { type ListedLink, listFederationLinks, restartFederationLink } from '@warren/operations'
+import { type ListedLink, listFederationLinks, restartFederationLink, runOnAllNodes } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import { type AppContext, type ControlCommandTable, DONE, exactArguments, flagOption } from '../../adapter/command.ts'
 import { refused } from '../../adapter/failures.ts'
@@ -41,5 +41,6 @@ function rowOf(link: ListedLink) {
 
 async function restart(context: AppContext): Promise<ControlReply> {
   const [id = ''] = exactArguments(context.request, 1)
-  return (await restartFederationLink(context, id)) ? DONE : refused('Link with the given ID was not found')
+  const { answers } = await runOnAllNodes(context, restartFederationLink, { id })
+  return answers.some(({ value }) => value) ? DONE : refused('Link with the given ID was not found')
 }

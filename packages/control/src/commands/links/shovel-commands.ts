@@ -1,22 +1,20 @@
 /** shovel_status restart_shovel delete_shovel */
-import type { VhostName } from '@warren/kernel'
-import { type ListedShovel, listShovels, restartShovel } from '@warren/operations'
+
+import { clearParameter, type ListedShovel, listShovels, restartShovel, runOnAllNodes } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import { SHOVEL } from '@warren/shovel'
-import {
-  type AppContext,
-  CommandRefusal,
-  type ControlCommandTable,
-  DONE,
-  exactArguments,
-  vhostOption,
-} from '../../adapter/command.ts'
-import { changeRefused, refused } from '../../adapter/failures.ts'
+import { actionCommand } from '../../adapter/action-command.ts'
+import { type AppContext, type ControlCommandTable, DONE, exactArguments, vhostOption } from '../../adapter/command.ts'
+import { refused } from '../../adapter/failures.ts'
 
 export const SHOVEL_COMMANDS: ControlCommandTable = {
   shovel_status: { needs: 'running', run: showShovels },
   restart_shovel: { needs: 'running', run: restart },
-  delete_shovel: { needs: 'running', run: remove },
+  delete_shovel: actionCommand(clearParameter, {
+    arguments: 1,
+    input: ({ request }, name) => ({ component: SHOVEL, vhost: vhostOption(request), name }),
+    refused: ({ kind }, context) => (kind === 'missing' ? absent(context) : undefined),
+  }),
 }
 
 async function showShovels(context: AppContext): Promise<ControlReply> {
@@ -52,21 +50,12 @@ function rowOf(shovel: ListedShovel) {
 
 async function restart(context: AppContext): Promise<ControlReply> {
   const [name = ''] = exactArguments(context.request, 1)
-  const vhost = vhostOption(context.request)
-  return (await restartShovel(context, vhost, name)) ? DONE : absent(context, vhost)
+  const { answers } = await runOnAllNodes(context, restartShovel, { vhost: vhostOption(context.request), name })
+  return answers.some(({ value }) => value) ? DONE : absent(context)
 }
 
-async function remove(context: AppContext): Promise<ControlReply> {
-  const [name = ''] = exactArguments(context.request, 1)
-  const vhost = vhostOption(context.request)
-  const place = { component: SHOVEL, vhost: vhost as VhostName, name } // Looked up.
-  const outcome = await context.app.propose({ kind: 'clearParameter', ...place })
-  if (!outcome.ok) throw new CommandRefusal(changeRefused(outcome.error))
-  return outcome.value.changed ? DONE : absent(context, vhost)
-}
-
-function absent({ node }: AppContext, vhost: string): ControlReply {
+function absent({ node, request }: AppContext): ControlReply {
   return refused(
-    `Shovel with the given name was not found on the target node '${node.name}' and / or virtual host '${vhost}'`,
+    `Shovel with the given name was not found on the target node '${node.name}' and / or virtual host '${vhostOption(request)}'`,
   )
 }

@@ -1,112 +1,100 @@
-/** Jobs that move or delete messages: move_messages redrive restore_dropped cancel_scheduled_messages list_jobs stop_job. */
+/** The commands that start, list and stop the jobs that move or delete messages. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Result } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
 import {
+  type ActionInput,
   findJob,
-  isInvalidMove,
   type JobFacts,
   jobShortfall,
   listJobs,
+  type MessageFilter,
   type MoveDestination,
   type MoveForecast,
-  type MoveRefusal,
-  type MoveSelection,
   moveMessages,
-  moveRefusalText,
-  restoreRetained,
+  parseSelection,
+  restoreDropped,
   stopJob,
 } from '@warren/operations'
-import type { ControlReply } from '@warren/rpc'
+import type { ControlReply, ControlRequest } from '@warren/rpc'
+import { accepted, actionCommand, rowsReply } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   allowOptions,
   CommandRefusal,
+  type ControlCommand,
   type ControlCommandTable,
   DONE,
   done,
   exactArguments,
   flagOption,
+  numberOption,
+  textOption,
 } from '../../adapter/command.ts'
-import { badArgument, queueRefusal, refused } from '../../adapter/failures.ts'
-import { findQueue } from '../queues/queue-commands.ts'
-import { findScheduleQueue } from './message-commands.ts'
-import { DESTINATION_OPTIONS, destinationOf, JOB_OPTIONS, jobOptions } from './move-options.ts'
+import { badArgument, refused } from '../../adapter/failures.ts'
+import { filterOptions, scheduleArgument } from './message-commands.ts'
+
+const FILTER_OPTIONS = ['contains', 'routing-key', 'header']
+const SELECTION_OPTIONS = ['all', 'first', 'indexes', ...FILTER_OPTIONS]
+const JOB_OPTIONS: readonly string[] = [...SELECTION_OPTIONS, 'rate', 'dry-run', 'wait']
+const DESTINATION_OPTIONS: readonly string[] = ['to-queue', 'to-exchange', 'to-key', 'to-origin', 'delete']
+const POLL_MS = 100
+const PROGRESS_EVERY_MS = 1_000
+
+const MOVE = moveCommand(destinationOf, DESTINATION_OPTIONS)
+const RESTORE = actionCommand(restoreDropped, {
+  arguments: 1,
+  input: ({ request }) => jobOptions(request, 'all'),
+  reply: jobReply,
+  refused: (error) => (error.kind === 'missing' ? refused(error.text.replace(/^queue/, 'Queue')) : undefined),
+})
 
 export const MOVE_COMMANDS: ControlCommandTable = {
-  move_messages: { needs: 'running', run: moveToDestination },
-  redrive: { needs: 'running', run: (context) => move(context, { kind: 'origin' }, ['copy']) },
-  restore_dropped: { needs: 'running', run: restoreDropped },
+  move_messages: MOVE,
+  redrive: moveCommand(() => ({ kind: 'origin' }), []),
+  restore_dropped: RESTORE,
   // ctl uses these names for options that an older node would misread.
-  move_messages_strict: { needs: 'running', run: moveToDestination },
-  restore_dropped_strict: { needs: 'running', run: restoreDropped },
-  cancel_scheduled_messages: { needs: 'running', run: cancelScheduled },
+  move_messages_strict: MOVE,
+  restore_dropped_strict: RESTORE,
+  cancel_scheduled_messages: actionCommand(moveMessages, {
+    arguments: 1,
+    queue: scheduleArgument,
+    input: ({ request }) => ({ ...jobOptions(request, 'refuse'), to: { kind: 'nowhere' } as const, isCopy: false }),
+    reply: jobReply,
+  }),
   list_jobs: {
     needs: 'running',
     async run(context) {
       exactArguments(context.request, 0)
-      for (const job of await listJobs(context)) context.emitRow(job)
-      return DONE
+      return rowsReply(context, await listJobs(context))
     },
   },
   stop_job: {
     needs: 'running',
     async run(context) {
       const [id = ''] = exactArguments(context.request, 1)
-      const stopped = await stopJob(context, id)
-      if (!stopped.ok) return refused(stopped.error.text)
-      return stopped.value === null ? refused(`Job ${id} not found`) : DONE
+      return accepted(await stopJob(context, id)) === null ? refused(`Job ${id} not found`) : DONE
     },
   },
 }
 
-const POLL_MS = 100
-const PROGRESS_EVERY_MS = 1_000
-
-function moveToDestination(context: AppContext): Promise<ControlReply> {
-  return move(context, destinationOf(context.request), [...DESTINATION_OPTIONS, 'copy'])
+function moveCommand(to: (request: ControlRequest) => MoveDestination, options: readonly string[]): ControlCommand {
+  return actionCommand(moveMessages, {
+    arguments: 1,
+    input: ({ request }) => ({
+      to: to(request),
+      ...jobOptions(request, 'all', [...options, 'copy']),
+      isCopy: flagOption(request, 'copy'),
+    }),
+    reply: jobReply,
+  })
 }
 
-async function move(context: AppContext, to: MoveDestination, options: readonly string[]): Promise<ControlReply> {
-  const { request } = context
-  allowOptions(request, [...JOB_OPTIONS, ...options])
-  const order = { ...jobOptions(request, 'all'), to, isCopy: flagOption(request, 'copy') }
-  return answer(context, order.select, await moveMessages(context, await sourceQueue(context), order))
-}
-
-async function restoreDropped(context: AppContext): Promise<ControlReply> {
-  allowOptions(context.request, JOB_OPTIONS)
-  const order = jobOptions(context.request, 'all')
-  const record = await sourceQueue(context)
-  const outcome = await restoreRetained(context, record, order)
-  if (outcome.ok) return answer(context, order.select, outcome)
-  const { error } = outcome
-  if (error.kind === 'nothingKept') return refused(`Queue '${record.name}' has no retained dropped messages`)
-  return answer(context, order.select, { ok: false, error })
-}
-
-async function cancelScheduled(context: AppContext): Promise<ControlReply> {
-  allowOptions(context.request, JOB_OPTIONS)
-  exactArguments(context.request, 1)
-  const order = { ...jobOptions(context.request, 'refuse'), to: { kind: 'nowhere' } } as const
-  return answer(context, order.select, await moveMessages(context, await findScheduleQueue(context), order))
-}
-
-async function sourceQueue(context: AppContext): Promise<QueueRecord> {
-  exactArguments(context.request, 1)
-  const record = await findQueue(context)
-  if (record === undefined) throw new CommandRefusal(queueRefusal('Queue not found'))
-  return record
-}
-
-async function answer(
+async function jobReply(
+  started: JobFacts | MoveForecast,
   context: AppContext,
-  select: MoveSelection,
-  outcome: Result<JobFacts | MoveForecast, MoveRefusal>,
+  { select }: ActionInput<typeof restoreDropped>,
 ): Promise<ControlReply> {
-  if (!outcome.ok) return (isInvalidMove(outcome.error) ? badArgument : refused)(moveRefusalText(outcome.error))
-  if (!('id' in outcome.value) || !flagOption(context.request, 'wait')) return done(outcome.value)
-  const job = await awaitJob(context, outcome.value)
+  if (!('id' in started) || !flagOption(context.request, 'wait')) return done(started)
+  const job = await awaitJob(context, started)
   const warnings = jobShortfall(job, select)
   return done({ ...job, complete: warnings.length === 0, warnings })
 }
@@ -123,11 +111,64 @@ async function awaitJob(context: AppContext, started: JobFacts): Promise<JobFact
     }
     await sleep(POLL_MS)
     const found = context.node.app() === undefined ? undefined : await findJob(context, job.id)
-    if (found?.ok !== true || found.value === null) {
+    if (found === undefined) {
       const text = `Lost track of job ${job.id} after ${job.done} messages: a node stopped or did not respond. Check list_jobs before retrying.`
       throw new CommandRefusal(refused(text))
     }
-    job = found.value
+    job = found
   }
   return job
+}
+
+/** `withoutSelection` is what happens if no option selects messages. */
+function jobOptions(
+  request: ControlRequest,
+  withoutSelection: 'all' | 'refuse',
+  otherOptions: readonly string[] = [],
+): ActionInput<typeof restoreDropped> {
+  allowOptions(request, [...JOB_OPTIONS, ...otherOptions])
+  const hasSelection = SELECTION_OPTIONS.some((name) => request.options[name] !== undefined)
+  const select = parseSelection({
+    all: hasSelection ? flagOption(request, 'all') : withoutSelection === 'all',
+    first: numberOption(request, 'first'),
+    indexes: textOption(request, 'indexes')
+      ?.split(',')
+      .map((index) => (/^\s*\d+\s*$/.test(index) ? Number(index) : Number.NaN)),
+    filter: filterOf(request),
+  })
+  if (!select.ok) throw new CommandRefusal(badArgument(select.error))
+  const rate = numberOption(request, 'rate') || undefined
+  return { select: select.value, isDryRun: flagOption(request, 'dry-run'), rate }
+}
+
+function filterOf(request: ControlRequest): MessageFilter | undefined {
+  if (FILTER_OPTIONS.every((name) => request.options[name] === undefined)) return undefined
+  const header = textOption(request, 'header')
+  // `--header customer=$UNSET` must not select the messages of all customers.
+  if (header !== undefined && /^[^=]+=$/.test(header)) {
+    throw new CommandRefusal(
+      badArgument(`--header ${header} has no value; use --header ${header.slice(0, -1)} to match any value`),
+    )
+  }
+  return filterOptions(request)
+}
+
+function destinationOf(request: ControlRequest): MoveDestination {
+  const [queue, exchange, routingKey] = ['to-queue', 'to-exchange', 'to-key'].map((name) => textOption(request, name))
+  const isOrigin = flagOption(request, 'to-origin')
+  const isDeletion = flagOption(request, 'delete')
+  if ([queue !== undefined, exchange !== undefined, isOrigin, isDeletion].filter(Boolean).length !== 1) {
+    throw new CommandRefusal(badArgument('specify exactly one of --to-queue, --to-exchange, --to-origin and --delete'))
+  }
+  if (routingKey !== undefined && exchange === undefined) {
+    throw new CommandRefusal(badArgument('--to-key requires --to-exchange'))
+  }
+  if (isDeletion) return { kind: 'nowhere' }
+  if (queue !== undefined) return { kind: 'queue', name: queue }
+  if (exchange === undefined) return { kind: 'origin' }
+  return {
+    kind: 'exchange',
+    name: exchange === 'amq.default' ? '' : exchange,
+    ...(routingKey === undefined ? {} : { routingKey }),
+  }
 }

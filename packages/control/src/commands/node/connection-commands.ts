@@ -1,6 +1,13 @@
 /** Clients' connections: close_connection close_all_connections. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { closeClientConnection, gatherRows, localRows, type ProcessId, parseProcessId } from '@warren/operations'
+import {
+  actionErrorText,
+  closeClientConnection,
+  gatherRows,
+  localRows,
+  type ProcessId,
+  parseProcessId,
+} from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
 import {
   type AppContext,
@@ -51,7 +58,7 @@ async function closeAll(context: AppContext): Promise<ControlReply> {
 /** On every node. */
 async function closeAllOfUser(context: AppContext): Promise<ControlReply> {
   const [user = '', reason = ''] = exactArguments(context.request, 2)
-  const { rows } = await gatherRows(context, { kind: 'list', what: 'connections', columns: ['pid', 'user'] })
+  const { rows } = await gatherRows(context, { what: 'connections', columns: ['pid', 'user'] })
   for (const row of rows) {
     const parsed = parseProcessId(String(row['pid']))
     if (row['user'] === user && parsed?.kind === 'connection') await close(context, parsed.id, reason)
@@ -61,7 +68,7 @@ async function closeAllOfUser(context: AppContext): Promise<ControlReply> {
 
 /** With --global those of this node, in whatever vhost; otherwise those of one vhost, on every node. */
 async function chosenPids({ app, node, request }: AppContext): Promise<readonly Json[]> {
-  const list = { kind: 'list', what: 'connections', columns: ['pid', 'vhost'] } as const
+  const list = { what: 'connections', columns: ['pid', 'vhost'] } as const
   if (flagOption(request, 'global')) return (await localRows({ app, node }, list)).map((row) => row['pid'] ?? '')
   const { rows } = await gatherRows({ app, node }, list)
   const vhost = vhostOption(request)
@@ -71,5 +78,5 @@ async function chosenPids({ app, node, request }: AppContext): Promise<readonly 
 async function close(context: AppContext, id: ProcessId, reason: string): Promise<void> {
   const closed = await closeClientConnection(context, id, reason)
   if (closed.ok) return
-  context.log.warn('connection not closed', { node: id.node, serial: id.serial, reason: closed.error.text })
+  context.log.warn('connection not closed', { node: id.node, serial: id.serial, reason: actionErrorText(closed.error) })
 }

@@ -5,11 +5,10 @@
 import type { MemberRecord } from '@warren/model'
 import type { ControlReply } from '@warren/rpc'
 import { type AppContext, argument, type ControlCommandTable, done, exactArguments } from '../../adapter/command.ts'
-import { refused } from '../../adapter/failures.ts'
+import { EXIT_BAD_DATA, refused } from '../../adapter/failures.ts'
 
 export const EVAL_COMMANDS: ControlCommandTable = { eval: { needs: 'running', run: evaluate } }
 
-const EXIT_BAD_DATA = 65
 type Answer = (context: AppContext) => string
 type Choice = (member: MemberRecord, context: AppContext) => boolean
 

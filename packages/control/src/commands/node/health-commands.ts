@@ -14,7 +14,7 @@ import {
   exactArguments,
   positiveArgument,
 } from '../../adapter/command.ts'
-import { failure, refused } from '../../adapter/failures.ts'
+import { EXIT_UNAVAILABLE, failure, refused } from '../../adapter/failures.ts'
 import { listenerFact } from './status-facts.ts'
 
 export const HEALTH_COMMANDS: ControlCommandTable = {
@@ -35,7 +35,6 @@ export const HEALTH_COMMANDS: ControlCommandTable = {
   report: { needs: 'running', run: report },
 }
 
-const EXIT_UNAVAILABLE = 69
 const ALARM_NAMES: Readonly<Record<string, string>> = {
   memory: 'Memory alarm',
   disk: 'Free disk space alarm',

@@ -1,5 +1,5 @@
 /**
- * Before and after a node is stopped for a while: post_upgrade drain revive check_if_node_is_mirror_sync_critical
+ * Before and after a node is stopped for a while: drain revive check_if_node_is_mirror_sync_critical
  * await_online_synchronized_mirror check_if_node_is_quorum_critical await_online_quorum_plus_one.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -13,18 +13,9 @@ import {
   exactArguments,
   numberOption,
 } from '../../adapter/command.ts'
-import { changeRefused, type Failure, failure, refused, wrongState } from '../../adapter/failures.ts'
-
-import { rebalance } from '../queues/rebalance.ts'
+import { changeRefused, EXIT_UNAVAILABLE, type Failure, failure, refused, wrongState } from '../../adapter/failures.ts'
 
 export const MAINTENANCE_COMMANDS: ControlCommandTable = {
-  post_upgrade: {
-    needs: 'running',
-    run(context) {
-      exactArguments(context.request, 0)
-      return rebalance({ ...context, request: { ...context.request, arguments: ['all'] } })
-    },
-  },
   drain: { needs: 'running', run: drain },
   revive: { needs: 'running', run: revive },
   check_if_node_is_mirror_sync_critical: { needs: 'running', run: checkCritical },
@@ -33,7 +24,6 @@ export const MAINTENANCE_COMMANDS: ControlCommandTable = {
   await_online_quorum_plus_one: { needs: 'running', run: awaitQuorum },
 }
 
-const EXIT_UNAVAILABLE = 69
 const AWAIT_SECONDS = 120
 const AWAIT_POLL_MS = 100
 

@@ -1,7 +1,6 @@
 /** What a node tells of its process: server_version plugins memory_breakdown certificates check_certificate_expiration. */
 
 import { BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN } from '@warren/config/plugins'
-import type { VhostName } from '@warren/kernel'
 import {
   type CertifiedListener,
   certifiedListeners,
@@ -11,8 +10,10 @@ import {
   expiringListeners,
   isPeriodUnit,
   PERIOD_UNITS,
+  runAction,
 } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
+import { accepted } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   type CommandContext,
@@ -23,7 +24,7 @@ import {
   numberOption,
   textOption,
 } from '../../adapter/command.ts'
-import { changeRefused, refused, usage, wrongState } from '../../adapter/failures.ts'
+import { refused, usage, wrongState } from '../../adapter/failures.ts'
 
 export const PROCESS_COMMANDS: ControlCommandTable = {
   server_version: {
@@ -38,24 +39,25 @@ export const PROCESS_COMMANDS: ControlCommandTable = {
 
 const WITHIN = 4
 
-/** Resident memory by what it is for, the largest part first. */
 /** Lists the enabled plugins. With the option `event-exchange`, first enables or disables that plugin. */
 async function plugins({ node, request }: CommandContext): Promise<ControlReply> {
   const app = node.app()
   if (request.options['event-exchange'] !== undefined) {
     if (app === undefined) return wrongState('running')
     const settings = node.environment()
-    const vhost = String(settings['event_exchange.vhost'] ?? settings['default_vhost'] ?? '/') as VhostName // Validated with the command.
-    const outcome = await (flagOption(request, 'event-exchange')
-      ? enableEventExchange(app, vhost)
-      : disableEventExchange(app))
-    if (!outcome.ok) return changeRefused(outcome.error)
+    const vhost = String(settings['event_exchange.vhost'] ?? settings['default_vhost'] ?? '/')
+    const isEnabled = flagOption(request, 'event-exchange')
+    const place = { node, app }
+    accepted<unknown>(
+      await (isEnabled ? runAction(place, enableEventExchange, { vhost }) : runAction(place, disableEventExchange, {})),
+    )
   }
   const hasEvents = app !== undefined && eventExchangeVhosts(app.metadata).length > 0
   const enabled = [...BUILT_IN_PLUGINS, ...(hasEvents ? [EVENT_EXCHANGE_PLUGIN] : [])]
   return done({ plugins: enabled.map(({ name }) => name), version: node.snapshot().rabbitmqVersion })
 }
 
+/** Resident memory by purpose, the largest part first. */
 async function memoryBreakdown({ node, request }: AppContext): Promise<ControlReply> {
   exactArguments(request, 0)
   const { totalBytes, parts } = node.snapshot().memory

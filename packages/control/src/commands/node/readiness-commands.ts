@@ -1,6 +1,6 @@
 /** The health checks that RabbitMQ added after 3.10, for readiness probes and rolling upgrades. */
 import { compilePattern, type QueueRecord } from '@warren/model'
-import { isQueueDown } from '@warren/operations'
+import { isQueueDown, membersOf } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import {
   type AppContext,
@@ -52,7 +52,7 @@ async function checkLeaders({ node, app, request }: AppContext): Promise<Control
   const pattern = compilePattern(text)
   if (!pattern.ok) return badArgument(`invalid pattern '${text}': ${pattern.error.reason}`)
   const vhost = flagOption(request, 'across-all-vhosts') ? undefined : vhostOption(request)
-  const members = new Map([...app.metadata.members()].map((member) => [member.id, member]))
+  const members = membersOf({ app })
   const leaderless = quorumQueues(app).filter(
     (queue) =>
       (vhost === undefined || queue.vhost === vhost) &&

@@ -1,11 +1,12 @@
 /** Mirrors of queues: sync_queue cancel_sync_queue. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { QueueRecord } from '@warren/model'
-import { askLeader } from '@warren/operations'
+import { queueStatistics, runOnNode, runOnQueue, syncMirrors } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
+import { queueOrNotFound } from '../../adapter/action-command.ts'
 import { type AppContext, type ControlCommandTable, DONE, done } from '../../adapter/command.ts'
 import { refused, wrongState } from '../../adapter/failures.ts'
-import { findQueue } from './queue-commands.ts'
 
 export const MIRROR_COMMANDS: ControlCommandTable = {
   sync_queue: { needs: 'running', run: syncQueue },
@@ -13,7 +14,6 @@ export const MIRROR_COMMANDS: ControlCommandTable = {
 }
 
 const POLL_MS = 50
-const ASK_MS = 5000
 /** A mirror that has everything is not in the sync set before that has been decided; longer than that takes. */
 const UNFILLED_MS = 2000
 
@@ -22,8 +22,7 @@ const UNFILLED_MS = 2000
  * obeyed. The queue goes on meanwhile.
  */
 async function syncQueue(context: AppContext): Promise<ControlReply> {
-  const record = await findQueue(context)
-  if (record === undefined) return refused('not_found')
+  const record = await queueOrNotFound(context)
   if (record.mirrors.length === 0) return refused('not_mirrored')
   const { app, node } = context
   let asked: QueueRecord | undefined
@@ -51,14 +50,13 @@ function isAsFilled({ epoch, mirrorsChangedAt }: QueueRecord, asked: QueueRecord
 
 /** Whether a mirror is being filled; true when its leader does not say. */
 async function isFilled(context: AppContext, { leader, uid }: QueueRecord): Promise<boolean> {
-  const answers = await askLeader(context, leader, [uid], false)
-  return typeof answers === 'string' || answers[0]?.syncing !== undefined
+  const statistics = await runOnNode(context, queueStatistics, leader, { uids: [uid], contents: false })
+  return !statistics.ok || statistics.value[0]?.syncing !== undefined
 }
 
 /** `not_syncing` is no error, also of a queue without mirrors (RabbitMQ). */
 async function cancelSyncQueue(context: AppContext): Promise<ControlReply> {
-  const record = await findQueue(context)
-  if (record === undefined) return refused('not_found')
+  const record = await queueOrNotFound(context)
   const stopped = await toLeader(context, record, 'cancel')
   return stopped > 0 ? DONE : done('not_syncing')
 }
@@ -67,8 +65,8 @@ function laggards({ app }: AppContext, { mirrors, syncSet }: QueueRecord): numbe
   return mirrors.filter((node) => !syncSet.includes(node) && app.metadata.member(node)?.running === true).length
 }
 
-async function toLeader({ app, node }: AppContext, record: QueueRecord, action: 'sync' | 'cancel'): Promise<number> {
-  if (record.leader === node.id) return app.mirrorSync(record.uid, action) ?? 0
-  const answer = await app.askPeer(record.leader, { kind: 'mirrorSync', uid: record.uid, action }, ASK_MS)
-  return answer.ok && typeof answer.value === 'number' ? answer.value : 0
+/** The number of mirrors affected; 0 if the leader does not respond. */
+async function toLeader(context: AppContext, record: QueueRecord, action: 'sync' | 'cancel'): Promise<number> {
+  const outcome = await runOnQueue(context, syncMirrors, record, { action })
+  return outcome.ok ? (outcome.value ?? 0) : 0
 }

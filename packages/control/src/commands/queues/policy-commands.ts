@@ -1,41 +1,44 @@
 /** Policies: set_policy clear_policy set_operator_policy clear_operator_policy. The metadata checks them; the lists are among the lists. */
-import type { PolicyName, VhostName } from '@warren/kernel'
-import { deliveryLimitWarning } from '@warren/operations'
-import type { ControlReply, ControlRequest } from '@warren/rpc'
+
+import { type ActionInput, clearOperatorPolicy, clearPolicy, setOperatorPolicy, setPolicy } from '@warren/operations'
+import type { ControlRequest } from '@warren/rpc'
+import { actionCommand, warningsReply } from '../../adapter/action-command.ts'
 import {
   type AppContext,
-  argument,
   CommandRefusal,
   type ControlCommandTable,
-  DONE,
-  exactArguments,
   textOption,
   vhostOption,
 } from '../../adapter/command.ts'
-import { changeRefused, usage } from '../../adapter/failures.ts'
+import { usage } from '../../adapter/failures.ts'
 
 export const POLICY_COMMANDS: ControlCommandTable = {
-  set_policy: { needs: 'running', run: (context) => setPolicy(context, 'setPolicy') },
-  clear_policy: { needs: 'running', run: (context) => clearPolicy(context, 'clearPolicy') },
-  set_operator_policy: { needs: 'running', run: (context) => setPolicy(context, 'setOperatorPolicy') },
-  clear_operator_policy: { needs: 'running', run: (context) => clearPolicy(context, 'clearOperatorPolicy') },
+  set_policy: actionCommand(setPolicy, { arguments: 3, input: policyRule, reply: warningsReply }),
+  clear_policy: actionCommand(clearPolicy, { arguments: 1, input: policyKey }),
+  set_operator_policy: actionCommand(setOperatorPolicy, { arguments: 3, input: policyRule, reply: warningsReply }),
+  clear_operator_policy: actionCommand(clearOperatorPolicy, { arguments: 1, input: policyKey }),
 }
 
-async function setPolicy(context: AppContext, kind: 'setPolicy' | 'setOperatorPolicy'): Promise<ControlReply> {
-  const { app, request, emitRow } = context
-  const rule = policyRule(request)
-  const outcome = await app.propose({ kind, ...subject(request), ...rule })
-  if (!outcome.ok) return changeRefused(outcome.error)
-  const warning = deliveryLimitWarning(rule)
-  if (warning !== undefined) emitRow({ warning })
-  return DONE
+/** Any name is valid, also the empty one, as in RabbitMQ. */
+function policyKey({ request }: AppContext, name: string): ActionInput<typeof clearPolicy> {
+  return { vhost: vhostOption(request), name }
 }
 
-/** Behind its name: the pattern, and the definition in JSON. Throws CommandRefusal. */
-export function policyRule(request: ControlRequest) {
-  const [, pattern = '', definition = ''] = exactArguments(request, 3)
+export function policyRule(
+  context: AppContext,
+  name: string,
+  pattern: string,
+  definition: string,
+): ActionInput<typeof setPolicy> {
+  const { request } = context
   const applyTo = textOption(request, 'apply-to') ?? 'all'
-  return { pattern, definition: doubleQuoted(definition), applyTo, priority: priorityOption(request) }
+  return {
+    ...policyKey(context, name),
+    pattern,
+    definition: doubleQuoted(definition),
+    applyTo,
+    priority: priorityOption(request),
+  }
 }
 
 /** RabbitMQ's JSON takes strings in single quotes too, and scripts have them: `"{'ha-mode':'all'}"`. */
@@ -48,20 +51,6 @@ export function doubleQuoted(json: string): string {
 function escapedForDouble(character: string): string {
   if (character === '"') return '\\"'
   return character === "\\'" ? "'" : character
-}
-
-async function clearPolicy(
-  { app, request }: AppContext,
-  kind: 'clearPolicy' | 'clearOperatorPolicy',
-): Promise<ControlReply> {
-  exactArguments(request, 1)
-  const outcome = await app.propose({ kind, ...subject(request) })
-  return outcome.ok ? DONE : changeRefused(outcome.error)
-}
-
-/** Any text will do for the name, also the empty one (RabbitMQ). */
-function subject(request: ControlRequest): { readonly vhost: VhostName; readonly name: PolicyName } {
-  return { vhost: vhostOption(request) as VhostName, name: argument(request, 0) as PolicyName } // The vhost is looked up.
 }
 
 function priorityOption(request: ControlRequest): number {

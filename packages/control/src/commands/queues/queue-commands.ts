@@ -1,98 +1,113 @@
-/** Queues: change_queue delete_queue end_pauses join_queue purge_queue rebalance spread_queue transfer_leader. */
+/** The commands that change, delete, purge and move queues. */
 
-import type { QueueError } from '@warren/broker'
-import { assertNever, type QueueName, type VhostName, withoutPort } from '@warren/kernel'
-import { isDelayQueue, type QueueRecord } from '@warren/model'
-import { endPauses } from '@warren/operations'
-import type { ControlReply } from '@warren/rpc'
-import { actionCommand } from '../../adapter/action-command.ts'
+import { parseJson, withoutPort } from '@warren/kernel'
+import {
+  type ActionError,
+  type ActionInput,
+  actionErrorText,
+  changeQueue,
+  deleteQueue,
+  endPauses,
+  isJsonObject,
+  type JsonObject,
+  joinQueue,
+  previewQueueChange,
+  purgeQueue,
+  rebalanceQueues,
+  spreadQueue,
+  transferLeader,
+} from '@warren/operations'
+import type { ControlRequest } from '@warren/rpc'
+import { actionCommand, queueOrNotFound } from '../../adapter/action-command.ts'
 import {
   type AppContext,
+  allowOptions,
+  CommandRefusal,
   type ControlCommandTable,
-  DONE,
   done,
-  exactArguments,
   flagOption,
-  nameArgument,
-  vhostOption,
+  textOption,
 } from '../../adapter/command.ts'
-import { changeRefused, notClusterNode, queueRefusal, refused } from '../../adapter/failures.ts'
-import { CHANGE_DRY_RUN, change, join, spread } from './change-commands.ts'
-import { rebalance } from './rebalance.ts'
+import { badArgument, type Failure, notClusterNode, queueRefusal, refused } from '../../adapter/failures.ts'
+import { doubleQuoted } from './policy-commands.ts'
+
+const CHANGE = actionCommand(changeQueue, { arguments: 1, input: changeOptions, refused: queueChangeRefused })
+const PREVIEW = actionCommand(previewQueueChange, {
+  arguments: 1,
+  input: changeOptions,
+  reply: done,
+  refused: queueChangeRefused,
+})
 
 export const QUEUE_COMMANDS: ControlCommandTable = {
-  change_queue: { needs: 'running', run: change },
-  [CHANGE_DRY_RUN]: { needs: 'running', run: change },
-  delete_queue: { needs: 'running', run: deleteQueue },
-  purge_queue: { needs: 'running', run: purgeQueue },
+  change_queue: {
+    needs: 'running',
+    run: (context) => (flagOption(context.request, 'dry-run') ? PREVIEW : CHANGE).run(context),
+  },
+  // A dry run has its own command name: an older node would ignore an option, and apply the change.
+  check_queue_change: PREVIEW,
+  spread_queue: actionCommand(spreadQueue, {
+    arguments: 1,
+    input: ({ request }) => ({ by: textOption(request, 'by') ?? '' }),
+    refused: (error) =>
+      error.kind === 'invalid'
+        ? badArgument('--by must be header:NAME or routing-key')
+        : refused(actionErrorText(error)),
+  }),
+  join_queue: actionCommand(joinQueue, {
+    arguments: 1,
+    input: () => ({}),
+    refused: (error) => refused(error.kind === 'rejected' ? 'The queue is not spread' : actionErrorText(error)),
+  }),
+  delete_queue: actionCommand(deleteQueue, {
+    arguments: 1,
+    input: ({ request }) => ({ ifUnused: flagOption(request, 'if-unused'), ifEmpty: flagOption(request, 'if-empty') }),
+    reply: (count) => done({ ready_messages: count }),
+    refused: (error) => queueRefusal(actionErrorText(error)),
+  }),
+  purge_queue: actionCommand(purgeQueue, {
+    arguments: 1,
+    queue: queueOrNotFound,
+    input: () => ({}),
+    refused: ({ kind }) => (kind === 'missing' ? refused('not_found') : undefined),
+  }),
   end_pauses: actionCommand(endPauses, { arguments: 1, input: () => ({}), reply: done }),
-  join_queue: { needs: 'running', run: join },
-  rebalance: { needs: 'running', run: rebalance },
-  spread_queue: { needs: 'running', run: spread },
-  transfer_leader: { needs: 'running', run: transferLeader },
+  transfer_leader: actionCommand(transferLeader, {
+    arguments: 2,
+    input: (_, _queue, node) => ({ node: withoutPort(node) }),
+    refused: ({ kind }) => (kind === 'missing' ? notClusterNode() : undefined),
+  }),
+  rebalance: actionCommand(rebalanceQueues, {
+    arguments: 1,
+    input: ({ request }, type) => ({ type, ...queuePatterns(request) }),
+    reply: done,
+  }),
+  post_upgrade: actionCommand(rebalanceQueues, { arguments: 0, input: () => ({ type: 'all' }), reply: done }),
 }
 
-async function deleteQueue(context: AppContext): Promise<ControlReply> {
-  const { app, request } = context
-  exactArguments(request, 1)
-  const record = await findQueue(context)
-  if (record === undefined) return queueRefusal('Queue not found')
-  if (isDelayQueue(record.name))
-    return queueRefusal('This queue holds the scheduled messages of an exchange, and is deleted with that exchange')
-  const options = { ifUnused: flagOption(request, 'if-unused'), ifEmpty: flagOption(request, 'if-empty') }
-  const outcome = await app.deleteQueue(record, options)
-  return outcome.ok ? done({ ready_messages: outcome.value }) : queueRefusal(describe(outcome.error, record, context))
+export function queuePatterns(request: ControlRequest): Record<'vhostPattern' | 'queuePattern', string | undefined> {
+  return { vhostPattern: textOption(request, 'vhost-pattern'), queuePattern: textOption(request, 'queue-pattern') }
 }
 
-async function purgeQueue(context: AppContext): Promise<ControlReply> {
-  exactArguments(context.request, 1)
-  const record = await findQueue(context)
-  if (record === undefined) return refused('not_found')
-  const outcome = await context.app.purgeQueue(record)
-  if (outcome.ok) return DONE
-  return outcome.error.kind === 'notFound' ? refused('not_found') : refused(describe(outcome.error, record, context))
-}
-
-/** To a node that has a synchronised mirror. Not of RabbitMQ's command line. */
-async function transferLeader(context: AppContext): Promise<ControlReply> {
-  const { app, request } = context
-  const [, node = ''] = exactArguments(request, 2)
-  const record = await findQueue(context)
-  if (record === undefined) return queueRefusal('Queue not found')
-  const to = [...app.metadata.members()].find((member) => member.name === withoutPort(node))
-  if (to === undefined) return notClusterNode()
-  const outcome = await app.propose({ kind: 'transferLeader', uid: record.uid, to: to.id })
-  return outcome.ok ? DONE : changeRefused(outcome.error)
-}
-
-/** Looks again after a barrier, for the queue may have been declared on another node a moment ago. */
-export async function findQueue({ app, request }: AppContext): Promise<QueueRecord | undefined> {
-  const name = nameArgument(request, 0, 'queue name') as QueueName // Checked: 1 to 255 bytes.
-  const vhost = vhostOption(request) as VhostName // Only looked up.
-  const found = app.metadata.queue(vhost, name)
-  if (found !== undefined) return found
-  await app.barrier()
-  return app.metadata.queue(vhost, name)
-}
-
-function describe(error: QueueError, record: QueueRecord, { app }: AppContext): string {
-  switch (error.kind) {
-    case 'notFound':
-      return 'Queue not found'
-    case 'inUse':
-    case 'exclusiveUse':
-      return 'Queue is in use'
-    case 'notEmpty':
-      return 'Queue is not empty'
-    case 'ownerDown': {
-      const home = app.metadata.member(record.leader)?.name ?? record.leader
-      return `home node '${home}' of queue '${record.name}' in vhost '${record.vhost}' is down or inaccessible`
-    }
-    case 'timeout':
-      return 'The queue leader did not respond in time. Check whether the command was applied before retrying.'
-    case 'unavailable':
-      return error.text
-    default:
-      return assertNever(error)
+function changeOptions({ request }: AppContext): ActionInput<typeof changeQueue> {
+  allowOptions(request, ['name', 'type', 'arguments', 'forget', 'dry-run'])
+  const [name, type, json] = ['name', 'type', 'arguments'].map((option) => textOption(request, option))
+  const forget = flagOption(request, 'forget')
+  if (name === undefined && type === undefined && json === undefined && !forget) {
+    throw new CommandRefusal(badArgument('specify at least one of --name, --type, --arguments and --forget'))
   }
+  return { name, type, arguments: json === undefined ? undefined : argumentsIn(json), forget }
+}
+
+function argumentsIn(json: string): JsonObject {
+  const parsed = parseJson(doubleQuoted(json))
+  if (!parsed.ok && parsed.error.kind !== 'syntax') throw new CommandRefusal(badArgument(parsed.error.message))
+  if (parsed.ok && isJsonObject(parsed.value)) return parsed.value
+  throw new CommandRefusal(badArgument('--arguments must be a JSON object, such as {"x-max-length":1000}'))
+}
+
+function queueChangeRefused(error: ActionError): Failure {
+  return error.kind === 'invalid'
+    ? badArgument('--type differs from x-queue-type in --arguments')
+    : refused(actionErrorText(error))
 }

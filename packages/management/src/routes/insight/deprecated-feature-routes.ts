@@ -37,7 +37,7 @@ const FEATURES: readonly DeprecatedFeature[] = [
     name: 'global_qos',
     description: 'A prefetch limit that the consumers of a channel share',
     isUsed: async (call) => {
-      const { rows } = await gatherRows(call, { kind: 'list', what: 'channels', columns: ['global_prefetch_count'] })
+      const { rows } = await gatherRows(call, { what: 'channels', columns: ['global_prefetch_count'] })
       return rows.some((row) => Number(row['global_prefetch_count']) > 0)
     },
   },

@@ -1,8 +1,8 @@
 /** What a change would do, before anybody makes it: of policies, permissions and definitions. */
 
-import type { PolicyName, VhostName } from '@warren/kernel'
-import { domainErrorText } from '@warren/model'
-import { checkPermission, compareDefinitions, matchedObjects, policyEffects } from '@warren/operations'
+import type { VhostName } from '@warren/kernel'
+import type { Json } from '@warren/model'
+import { actionErrorText, checkPermission, compareDocument, previewPermission, previewPolicy } from '@warren/operations'
 import { z } from 'zod'
 import { has } from '../../access/visitor.ts'
 import { type Answer, json } from '../../http/answer.ts'
@@ -10,7 +10,8 @@ import type { Call } from '../../http/call.ts'
 import { type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { badRequest, missing, notAuthorised } from '../../http/refusal.ts'
 import type { JsonObject } from '../../http/request-body.ts'
-import { documentOf, importOptions } from '../definition-routes.ts'
+import { perform } from '../action-endpoint.ts'
+import { definitionsInput } from '../definition-routes.ts'
 import { POLICY_BODY, policyRule } from '../rules/policy-routes.ts'
 
 /** Matching a permission takes time in proportion to the name, and no name or routing key is longer. */
@@ -37,14 +38,14 @@ const PATTERNS_BODY = z.strictObject({
   read: z.string().optional(),
 })
 const COMPARE = {
-  POST: strictEndpoint('administrator', 'Compare definitions with the current ones, without importing them', compare, {
+  POST: strictEndpoint(compareDocument.permission.tag, compareDocument.summary, compare, {
     body: 'definitions',
   }),
 }
 
 export const PREVIEW_ROUTES: Resources = {
   '/policy-preview/:vhost': {
-    POST: strictEndpoint('policymaker', 'Preview the effects of a policy', previewPolicy, { body: PREVIEW_BODY }),
+    POST: strictEndpoint('policymaker', 'Preview the effects of a policy', policyEffects, { body: PREVIEW_BODY }),
   },
   '/permission-check': {
     POST: strictEndpoint('management', 'Check whether a user has a permission', check, { body: CHECK_BODY }),
@@ -60,44 +61,35 @@ export const PREVIEW_ROUTES: Resources = {
 }
 
 /** A policy as it is put, and its name; with `operator` one of the operator's. */
-async function previewPolicy(call: Call, body: z.infer<typeof PREVIEW_BODY>): Promise<Answer> {
+async function policyEffects(call: Call, body: z.infer<typeof PREVIEW_BODY>): Promise<Answer> {
   if ((body.vhost ?? call.vhost) !== call.vhost) throw badRequest('"vhost" differs from the vhost in the path')
-  const isOperators = body.operator === true
-  const effects = await policyEffects(call, {
-    kind: isOperators ? 'setOperatorPolicy' : 'setPolicy',
-    vhost: call.vhost,
-    name: (body.name ?? '') as PolicyName, // Any text will do.
-    ...policyRule(body as JsonObject, isOperators),
-  })
-  if (!effects.ok) throw badRequest(domainErrorText(effects.error).text)
-  return json(effects.value)
+  const isOperator = body.operator === true
+  const rule = { vhost: call.vhost, name: body.name ?? '', ...policyRule(body as JsonObject, isOperator) }
+  return json(await perform(call, previewPolicy, { ...rule, isOperator }))
 }
 
-/** Everybody may ask about themselves. */
-function check({ visitor, app }: Call, body: z.infer<typeof CHECK_BODY>): Answer {
-  const { vhost, action, object, user = visitor.user.name } = body
+/** Every user may check their own permissions. */
+async function check(call: Call, body: z.infer<typeof CHECK_BODY>): Promise<Answer> {
+  const { visitor } = call
+  const { user = visitor.user.name, routing_key: routingKey, ...question } = body
   if (user !== visitor.user.name && !has(visitor, 'administrator')) throw notAuthorised('Not administrator user')
-  const resource = object === 'amq.default' ? '' : object
-  return json(
-    checkPermission(app.metadata, { user, vhost, action, object: resource, routingKey: body.routing_key ?? undefined }),
-  )
+  return json(await perform(call, checkPermission, { ...question, user, routingKey: routingKey ?? undefined }))
 }
 
-/** Of each of the three patterns that is given. */
-function previewPermissions(call: Call, body: z.infer<typeof PATTERNS_BODY>): Answer {
-  const vhost = body.vhost as VhostName // Looked up.
-  const { metadata } = call.app
-  if (metadata.vhost(vhost) === undefined) throw missing('vhost_not_found')
-  const matched = (['configure', 'write', 'read'] as const).flatMap((action) => {
-    const pattern = body[action]
-    if (pattern === undefined) return []
-    const objects = matchedObjects(metadata, vhost, pattern)
-    if (!objects.ok) throw badRequest(`${action}: ${objects.error}`)
-    return [[action, objects.value] as const]
-  })
-  return json(Object.fromEntries(matched))
+async function previewPermissions(call: Call, body: z.infer<typeof PATTERNS_BODY>): Promise<Answer> {
+  const vhost = body.vhost as VhostName // Only looked up.
+  if (call.app.metadata.vhost(vhost) === undefined) throw missing('vhost_not_found')
+  const matched: Record<string, Json> = {}
+  for (const access of ['configure', 'write', 'read'] as const) {
+    const pattern = body[access]
+    if (pattern === undefined) continue
+    matched[access] = await perform(call, previewPermission, { vhost, pattern }, (error) =>
+      badRequest(`${access}: ${actionErrorText(error)}`),
+    )
+  }
+  return json(matched)
 }
 
 async function compare(call: Call): Promise<Answer> {
-  return json(await compareDefinitions(call, documentOf(call), importOptions(call)))
+  return json(await perform(call, compareDocument, definitionsInput(call)))
 }

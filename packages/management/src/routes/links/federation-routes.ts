@@ -1,5 +1,5 @@
 /** Federation links as RabbitMQ's plugin shows them; they are made by parameters and policies. */
-import { type ListedLink, listFederationLinks, restartFederationLink } from '@warren/operations'
+import { type ListedLink, listFederationLinks, restartFederationLink, runOnAllNodes } from '@warren/operations'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, DONE } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
@@ -24,7 +24,7 @@ export const FEDERATION_ROUTES: Resources = {
   '/federation-links/:vhost': LIST,
   '/federation-links/:vhost/state/down': DOWN,
   '/federation-links/vhost/:vhost/:id/:node/restart': {
-    DELETE: endpoint('policymaker', 'Restart a federation link', restart),
+    DELETE: endpoint(restartFederationLink.permission.tag, restartFederationLink.summary, restart),
   },
 }
 
@@ -37,7 +37,9 @@ async function list(call: Call, isShown: (link: ListedLink) => boolean): Promise
 async function restart(call: Call): Promise<Answer> {
   const id = parameter(call, 'id')
   const isIts = (await listFederationLinks(call)).some((link) => link.id === id && link.vhost === call.vhost)
-  if (!isIts || !(await restartFederationLink(call, id))) throw notFound()
+  if (!isIts) throw notFound()
+  const { answers } = await runOnAllNodes(call, restartFederationLink, { id })
+  if (!answers.some(({ value }) => value)) throw notFound()
   return DONE
 }
 

@@ -1,12 +1,20 @@
 /** Shovels as RabbitMQ's plugin shows them; they are made as parameters. */
-import { type ListedShovel, listShovels, restartShovel, SHOVEL } from '@warren/operations'
+
+import {
+  clearParameter,
+  type ListedShovel,
+  listShovels,
+  restartShovel,
+  runOnAllNodes,
+  SHOVEL,
+} from '@warren/operations'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, DONE, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
 import { endpoint, type Resource, type Resources, SORT_QUERY } from '../../http/endpoint.ts'
 import { notFound } from '../../http/refusal.ts'
 import type { JsonObject } from '../../http/request-body.ts'
-import { change } from '../action-endpoint.ts'
+import { actionEndpoint } from '../action-endpoint.ts'
 import { vhostsOf } from '../queue-lookup.ts'
 
 const LIST: Resource = {
@@ -16,7 +24,11 @@ const LIST: Resource = {
 }
 const ONE: Resource = {
   GET: endpoint('monitoring', 'Get the status of a shovel', showShovel),
-  DELETE: endpoint('policymaker', 'Delete a shovel', deleteShovel),
+  DELETE: actionEndpoint(
+    clearParameter,
+    (call) => ({ component: SHOVEL, vhost: call.vhost, name: parameter(call, 'name') }),
+    { summary: 'Delete a shovel', refused: ({ kind }) => (kind === 'missing' ? notFound() : undefined) },
+  ),
 }
 
 export const SHOVEL_ROUTES: Resources = {
@@ -24,7 +36,9 @@ export const SHOVEL_ROUTES: Resources = {
   '/shovels/:vhost': LIST,
   '/shovels/:vhost/:name': ONE,
   '/shovels/vhost/:vhost/:name': ONE,
-  '/shovels/vhost/:vhost/:name/restart': { DELETE: endpoint('policymaker', 'Restart a shovel', restart) },
+  '/shovels/vhost/:vhost/:name/restart': {
+    DELETE: endpoint(restartShovel.permission.tag, restartShovel.summary, restart),
+  },
 }
 
 async function shown(call: Call): Promise<JsonObject[]> {
@@ -41,15 +55,9 @@ async function showShovel(call: Call): Promise<Answer> {
   return json(found)
 }
 
-async function deleteShovel(call: Call): Promise<Answer> {
-  const place = { component: SHOVEL, vhost: call.vhost, name: parameter(call, 'name') }
-  const { changed } = await change(call, { kind: 'clearParameter', ...place })
-  if (!changed) throw notFound()
-  return DONE
-}
-
 async function restart(call: Call): Promise<Answer> {
-  if (!(await restartShovel(call, call.vhost, parameter(call, 'name')))) throw notFound()
+  const { answers } = await runOnAllNodes(call, restartShovel, { vhost: call.vhost, name: parameter(call, 'name') })
+  if (!answers.some(({ value }) => value)) throw notFound()
   return DONE
 }
 

@@ -3,7 +3,7 @@
 import type { ContentParts } from '@warren/codec'
 import type { ExchangeName, QueueName } from '@warren/kernel'
 import { deliverAtProblem, isDelayQueue, type QueueRecord, stripLineBreaks } from '@warren/model'
-import { type SettledBatch, settleTaken, type TakenAnswer, type TakenTags } from '@warren/operations'
+import { actionErrorText, type SettledBatch, settleTaken, type TakenAnswer, type TakenTags } from '@warren/operations'
 import { z } from 'zod'
 import { PROPERTIES, readProperties, shortString } from '../../answers/properties-json.ts'
 import { type Answer, json } from '../../http/answer.ts'
@@ -169,7 +169,7 @@ async function giveBack(call: Call): Promise<Answer> {
 
 async function settled(call: Call, answered: TakenAnswer): Promise<Extract<SettledBatch, { left: number }>> {
   const outcome = await settleTaken(call, parameter(call, 'token'), call.visitor.user.name, answered)
-  if (!outcome.ok) throw unavailable(outcome.error.text)
+  if (!outcome.ok) throw unavailable(actionErrorText(outcome.error))
   if (outcome.value === null) throw missing('unknown token: its messages have been settled or requeued')
   if ('refusal' in outcome.value) throw badRequest(outcome.value.refusal)
   return outcome.value

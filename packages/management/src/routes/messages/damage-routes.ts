@@ -2,18 +2,17 @@
 
 import { forgetDamaged, listDamaged } from '@warren/operations'
 import { maySee } from '../../access/visitor.ts'
-import { type Answer, DONE, list } from '../../http/answer.ts'
+import { type Answer, list } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'
 import { type Resources, strictEndpoint } from '../../http/endpoint.ts'
-import { unavailable } from '../../http/refusal.ts'
+import { strictActionEndpoint } from '../action-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
-import { readableQueue } from './look-routes.ts'
 
 export const DAMAGE_ROUTES: Resources = {
   '/damaged-messages': { GET: strictEndpoint('management', 'List messages damaged on disk', all) },
   '/damaged-messages/:vhost/:name': {
     GET: strictEndpoint('management', 'List the damaged messages of a queue', ofQueue),
-    DELETE: strictEndpoint('management', 'Clear the list of damaged messages of a queue', forget),
+    DELETE: strictActionEndpoint(forgetDamaged),
   },
 }
 
@@ -27,11 +26,4 @@ async function ofQueue(call: Call): Promise<Answer> {
   const { vhost, name } = queueOf(call)
   const { rows } = await listDamaged(call)
   return list(rows.filter((row) => row['vhost'] === vhost && row['queue'] === name))
-}
-
-/** They are taken out of sight, as if somebody had read them. */
-async function forget(call: Call): Promise<Answer> {
-  const forgotten = await forgetDamaged(call, await readableQueue(call))
-  if (!forgotten.ok) throw unavailable(forgotten.error.text)
-  return DONE
 }

@@ -51,8 +51,7 @@ export function jobOptions(body: JobBody): Pick<MoveOrder, 'select' | 'rate' | '
   const { found, ...criteria } = body.select
   const select = parseSelection({ ...criteria, filter: found && filterOf(found) })
   if (!select.ok) throw badRequest(`invalid field "select": ${select.error}`)
-  const { rate } = body
-  return { select: select.value, isDryRun: body.dry_run === true, ...(typeof rate === 'number' ? { rate } : {}) }
+  return { select: select.value, isDryRun: body.dry_run === true, rate: body.rate ?? undefined }
 }
 
 function filterOf({ contains, routing_key: routingKey, headers }: z.infer<typeof FILTER>): MessageFilter {
@@ -60,11 +59,7 @@ function filterOf({ contains, routing_key: routingKey, headers }: z.infer<typeof
     if (typeof value !== 'object') return [name, String(value)]
     throw badRequest('invalid field "select.found.headers": each value must be a string, a number or a boolean')
   })
-  return {
-    ...(contains === undefined ? {} : { contains }),
-    ...(routingKey === undefined ? {} : { routingKey }),
-    ...(headers === undefined ? {} : { headers: Object.fromEntries(texts) }),
-  }
+  return { contains, routingKey, headers: headers && Object.fromEntries(texts) }
 }
 
 export function destinationOf(to: MoveBody['to']): MoveDestination {

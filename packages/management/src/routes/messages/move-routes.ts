@@ -1,24 +1,15 @@
 /** Moves messages of a queue elsewhere, as a job. */
 
 import type { ExchangeName, VhostName } from '@warren/kernel'
-import {
-  isInvalidMove,
-  type JobFacts,
-  listJobs,
-  type MoveDestination,
-  type MoveRefusal,
-  moveMessages,
-  moveRefusalText,
-  stopJob,
-} from '@warren/operations'
+import { type JobFacts, listJobs, type MoveDestination, moveMessages, runOnQueue, stopJob } from '@warren/operations'
 import { demandAccess, has, maySee } from '../../access/visitor.ts'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, DONE, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
 import { PAGE_QUERY, type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { demandPublish, seesUser } from '../../http/permissions.ts'
-import { badRequest, type HttpRefusal, missing, notAuthorised, notFound, unavailable } from '../../http/refusal.ts'
-import { readableQueue } from './look-routes.ts'
+import { badRequest, notAuthorised, notFound } from '../../http/refusal.ts'
+import { accepted, contextOf, permittedQueue } from '../action-endpoint.ts'
 import { destinationOf, jobOptions, MOVE_BODY, type MoveBody } from './move-input.ts'
 
 export const MOVE_ROUTES: Resources = {
@@ -40,14 +31,11 @@ export const MOVE_ROUTES: Resources = {
 }
 
 async function move(call: Call, body: MoveBody): Promise<Answer> {
-  const record = await readableQueue(call)
+  const record = await permittedQueue(call, 'read')
   const to = destinationOf(body.to)
   await demandTarget(call, to)
-  const { name: user, rights } = call.visitor.user
-  const order = { ...jobOptions(body), to, user, isLimited: rights === undefined, isCopy: body.copy === true }
-  const outcome = await moveMessages(call, record, order)
-  if (!outcome.ok) throw moveRefused(outcome.error)
-  return json(outcome.value)
+  const input = { ...jobOptions(body), to, isCopy: body.copy === true }
+  return json(accepted(await runOnQueue(contextOf(call), moveMessages, record, input)))
 }
 
 /** A move publishes: to the exchange, or through the default exchange to a queue. The job checks each message again. */
@@ -61,12 +49,6 @@ export async function demandTarget(call: Call, to: MoveDestination): Promise<voi
   // The job runs on the queue's leader, which cannot ask an authentication backend about this user.
   if (dependsOnMessage && visitor.user.rights !== undefined)
     throw badRequest('a user of an authentication backend cannot move to the origin or a topic exchange: name a queue')
-}
-
-export function moveRefused(refusal: MoveRefusal): HttpRefusal {
-  const text = moveRefusalText(refusal)
-  if (refusal.kind === 'noTarget') return missing(text)
-  return isInvalidMove(refusal) ? badRequest(text) : unavailable(text)
 }
 
 async function visibleJobs(call: Call): Promise<readonly JobFacts[]> {
@@ -86,7 +68,6 @@ async function stop(call: Call): Promise<Answer> {
   const { id, user } = await jobOf(call)
   if (user !== call.visitor.user.name && !has(call.visitor, 'administrator'))
     throw notAuthorised('User not authorised to access object')
-  const stopped = await stopJob(call, id)
-  if (!stopped.ok) throw unavailable(stopped.error.text)
+  accepted(await stopJob(call, id))
   return DONE
 }

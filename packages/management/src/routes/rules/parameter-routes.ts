@@ -1,15 +1,20 @@
 /** Runtime parameters, and the limits that are kept as such. */
 
-import { mayEnter } from '@warren/broker'
-import { parseTrustedJson, stringifyJson, type UserName, type VhostName } from '@warren/kernel'
-import { type DomainError, domainErrorText, type Json, type ParameterRecord, VHOST_LIMITS } from '@warren/model'
+import { parseTrustedJson, type UserName } from '@warren/kernel'
+import { type Json, type ParameterRecord, VHOST_LIMITS } from '@warren/model'
 import {
+  type ActionError,
+  type ActionInput,
   COMPONENTS,
-  checkLimits,
-  componentCommand,
+  clearLimits,
+  clearOperatorPolicy,
+  clearParameter,
   type LimitOwner,
   limitsOf,
   limitsParameter,
+  setGlobalParameter,
+  setLimits,
+  setParameter,
   shownParameterValue,
 } from '@warren/operations'
 import { z } from 'zod'
@@ -18,11 +23,11 @@ import { selected } from '../../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
 import { endpoint, type Resource, type Resources, type Run, SORT_QUERY, withRequiredKeys } from '../../http/endpoint.ts'
-import { badRequest, escaped, type HttpRefusal, notFound } from '../../http/refusal.ts'
+import { badRequest, type HttpRefusal, notFound } from '../../http/refusal.ts'
 import { isObject, type JsonObject } from '../../http/request-body.ts'
-import { change } from '../action-endpoint.ts'
+import { actionEndpoint, perform } from '../action-endpoint.ts'
 import { vhostsOf } from '../queue-lookup.ts'
-import { deletePolicy, POLICY_BODY, policyJson, putPolicy } from './policy-routes.ts'
+import { escapedRefusal, POLICY_BODY, policyJson, policyOf, putPolicy } from './policy-routes.ts'
 
 const OPERATOR_POLICY = 'operator_policy'
 const VALUE_BODY = z.object({ value: z.unknown() })
@@ -40,7 +45,11 @@ export const PARAMETER_ROUTES: Resources = {
   },
   '/parameters/:component/:vhost/:name': {
     GET: endpoint('policymaker', 'Get a runtime parameter', showParameter),
-    PUT: endpoint('policymaker', 'Set a runtime parameter', putParameter, { body: VALUE_BODY }),
+    PUT: actionEndpoint(setParameter, (call, { value = null }) => ({ ...parameterKey(call), value }), {
+      body: VALUE_BODY,
+      exists: (call) => findParameter(call) !== undefined,
+      refused: (error) => (error.kind === 'rejected' ? escapedRefusal(error) : undefined),
+    }),
     DELETE: endpoint('policymaker', 'Delete a runtime parameter', deleteParameter),
   },
   // These change the same as `/vhost-limits` and `/operator-policies`, and so require the same tag.
@@ -48,42 +57,32 @@ export const PARAMETER_ROUTES: Resources = {
   [`/parameters/${OPERATOR_POLICY}/:vhost/:name`]: operatorComponent(
     OPERATOR_POLICY,
     (call, body) => putPolicy(call, withRequiredKeys(objectValueOf(body), POLICY_BODY), 'operatorPolicies'),
-    (call) => deletePolicy(call, 'operatorPolicies'),
+    async (call) => {
+      await perform(call, clearOperatorPolicy, policyOf(call, 'operatorPolicies'))
+      return DONE
+    },
   ),
   '/global-parameters': { GET: endpoint('policymaker', 'List global parameters', listGlobal, { query: SORT_QUERY }) },
   '/global-parameters/:name': {
     GET: endpoint('policymaker', 'Get a global parameter', (call) => json(globalJson(globalOf(call) ?? missing()))),
-    PUT: endpoint('policymaker', 'Set a global parameter', putGlobal, { body: VALUE_BODY }),
-    DELETE: endpoint('policymaker', 'Delete a global parameter', deleteGlobal),
+    PUT: actionEndpoint(setGlobalParameter, (call, { value = null }) => ({ name: parameter(call, 'name'), value }), {
+      body: VALUE_BODY,
+      exists: (call) => globalOf(call) !== undefined,
+    }),
+    DELETE: actionEndpoint(clearParameter, (call) => globalOf(call) ?? missing(), {
+      summary: 'Delete a global parameter',
+    }),
   },
   '/vhost-limits': { GET: endpoint('management', 'List virtual host limits', listVhostLimits, { query: SORT_QUERY }) },
   '/vhost-limits/:vhost': {
     GET: endpoint('management', 'List the limits of a virtual host', listVhostLimits, { query: SORT_QUERY }),
   },
-  '/vhost-limits/:vhost/:limit': {
-    PUT: endpoint(
-      'administrator',
-      'Set a virtual host limit',
-      (call, body) => putLimit(call, body, { kind: 'vhost', name: call.vhost }),
-      { body: LIMIT_BODY, status: [204] },
-    ),
-    DELETE: endpoint('administrator', 'Clear a virtual host limit', (call) =>
-      deleteLimit(call, { kind: 'vhost', name: call.vhost }),
-    ),
-  },
+  '/vhost-limits/:vhost/:limit': limitResource('virtual host', (call) => ({ kind: 'vhost', name: call.vhost })),
   '/user-limits': { GET: endpoint('administrator', 'List user limits', listUserLimits, { query: SORT_QUERY }) },
   '/user-limits/:user': {
     GET: endpoint('administrator', 'List the limits of a user', listUserLimits, { query: SORT_QUERY }),
   },
-  '/user-limits/:user/:limit': {
-    PUT: endpoint(
-      'administrator',
-      'Set a user limit',
-      (call, body) => putLimit(call, body, { kind: 'user', name: parameter(call, 'user') }),
-      { body: LIMIT_BODY, status: [204] },
-    ),
-    DELETE: endpoint('administrator', 'Clear a user limit', (call) => deleteLimit(call, userOf(call))),
-  },
+  '/user-limits/:user/:limit': limitResource('user', (call) => ({ kind: 'user', name: parameter(call, 'user') })),
 }
 
 const LISTED: ReadonlySet<string> = new Set([VHOST_LIMITS, ...COMPONENTS])
@@ -110,10 +109,8 @@ async function putLimitsParameter(call: Call, body: JsonObject): Promise<Answer>
   const owner = { kind: 'vhost', name: call.vhost } as const
   const { name } = limitsParameter(owner)
   if (parameter(call, 'name') !== name) throw badRequest(`the parameter of ${VHOST_LIMITS} must be named "${name}"`)
-  const checked = checkLimits('vhost', objectValueOf(body))
-  if (!checked.ok) throw badRequest(`Validation failed\n\n${checked.error}\n`)
   const exists = parametersOf(call).length > 0
-  await store(call, owner, checked.value)
+  await perform(call, setLimits, { owner, limits: objectValueOf(body) })
   return exists ? DONE : CREATED
 }
 
@@ -145,33 +142,21 @@ function listParameters(call: Call): Answer {
   return selected([...parametersOf(call)], call.query)
 }
 
-function showParameter(call: Call): Answer {
-  return json(parametersOf(call).find(({ name }) => name === parameter(call, 'name')) ?? missing())
+function findParameter(call: Call): JsonObject | undefined {
+  return parametersOf(call).find(({ name }) => name === parameter(call, 'name'))
 }
 
-/** For the components of plugins. */
-async function putParameter(call: Call, body: JsonObject): Promise<Answer> {
-  const { app, vhost, visitor } = call
-  const [component, name] = [parameter(call, 'component'), parameter(call, 'name')]
-  const command = componentCommand(
-    app.metadata,
-    { component, vhost, name, value: body['value'] ?? null },
-    {
-      user: visitor.user.name,
-      tags: visitor.user.tags,
-      vhost: (wanted) => mayEnter(app.metadata, visitor.user, wanted),
-    },
-  )
-  if (!command.ok) throw badRequest(escaped(command.error))
-  const exists = parametersOf(call).some((one) => one['name'] === name)
-  await change(call, command.value)
-  return exists ? DONE : CREATED
+function showParameter(call: Call): Answer {
+  return json(findParameter(call) ?? missing())
+}
+
+function parameterKey(call: Call): ActionInput<typeof clearParameter> {
+  return { component: parameter(call, 'component'), vhost: call.vhost, name: parameter(call, 'name') }
 }
 
 async function deleteParameter(call: Call): Promise<Answer> {
-  showParameter(call)
-  const [component, name] = [parameter(call, 'component'), parameter(call, 'name')]
-  await change(call, { kind: 'clearParameter', component, vhost: call.vhost, name })
+  if (findParameter(call) === undefined) throw notFound()
+  await perform(call, clearParameter, parameterKey(call))
   return DONE
 }
 
@@ -189,19 +174,6 @@ function listGlobal(call: Call): Answer {
 
 function globalOf(call: Call): ParameterRecord | undefined {
   return globals(call).find(({ name }) => name === parameter(call, 'name'))
-}
-
-async function putGlobal(call: Call, body: JsonObject): Promise<Answer> {
-  const exists = globalOf(call) !== undefined
-  const value = stringifyJson(body['value'])
-  await change(call, { kind: 'setParameter', component: '', vhost: '', name: parameter(call, 'name'), value })
-  return exists ? DONE : CREATED
-}
-
-async function deleteGlobal(call: Call): Promise<Answer> {
-  const { component, vhost, name } = globalOf(call) ?? missing()
-  await change(call, { kind: 'clearParameter', component, vhost, name })
-  return DONE
 }
 
 function listVhostLimits(call: Call): Answer {
@@ -229,29 +201,30 @@ function userOf(call: Call): LimitOwner {
   return { kind: 'user', name }
 }
 
-async function putLimit(call: Call, body: JsonObject, owner: LimitOwner): Promise<Answer> {
-  const changed = { ...limitsOf(call.app.metadata, owner), [parameter(call, 'limit')]: body['value'] ?? null }
-  const checked = checkLimits(owner.kind, changed)
-  if (!checked.ok && owner.kind === 'user') throw badRequest(checked.error.replace(/in limits$/, 'in user-limits'))
-  if (!checked.ok) throw badRequest(`Validation failed\n\n${checked.error}\n`)
-  await store(call, owner, checked.value)
-  return DONE
+function limitResource(noun: 'virtual host' | 'user', ownerOf: (call: Call) => LimitOwner): Resource {
+  const withLimit = (call: Call, { value = null }: JsonObject): ActionInput<typeof setLimits> => {
+    const owner = ownerOf(call)
+    return { owner, limits: { ...limitsOf(call.app.metadata, owner), [parameter(call, 'limit')]: value } }
+  }
+  const isUser = noun === 'user'
+  return {
+    PUT: actionEndpoint(setLimits, withLimit, {
+      summary: `Set a ${noun} limit`,
+      body: LIMIT_BODY,
+      status: [204],
+      refused: (error) => (isUser ? userLimitRefused(error) : undefined),
+    }),
+    DELETE: actionEndpoint(
+      clearLimits,
+      (call) => ({ owner: isUser ? userOf(call) : ownerOf(call), limit: parameter(call, 'limit') }),
+      { summary: `Clear a ${noun} limit` },
+    ),
+  }
 }
 
-async function deleteLimit(call: Call, owner: LimitOwner): Promise<Answer> {
-  const { [parameter(call, 'limit')]: _gone, ...rest } = limitsOf(call.app.metadata, owner)
-  await store(call, owner, rest)
-  return DONE
-}
-
-async function store(call: Call, owner: LimitOwner, limits: JsonObject): Promise<void> {
-  const { component, vhost, name } = limitsParameter(owner)
-  const place = { component, vhost: vhost as VhostName, name } // It was looked up.
-  if (Object.keys(limits).length === 0) await change(call, { kind: 'clearParameter', ...place })
-  else await change(call, { kind: 'setParameter', ...place, value: stringifyJson(limits) }, refused)
-}
-
-function refused(error: DomainError): HttpRefusal {
+/** RabbitMQ words the errors of user limits without the heading. */
+function userLimitRefused(error: ActionError): HttpRefusal | undefined {
   if (error.kind === 'noSuchUser') return badRequest(['no_such_user', error.user])
-  return badRequest(domainErrorText(error).text)
+  if (error.kind !== 'rejected') return undefined
+  return badRequest(error.text.replace(/^Validation failed\n\n|\n$/g, '').replace(/in limits$/, 'in user-limits'))
 }

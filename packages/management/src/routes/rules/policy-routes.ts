@@ -1,7 +1,15 @@
 /** Policies, and the operator's beside them. */
-import { type PolicyName, stringifyJson } from '@warren/kernel'
-import { type DomainError, domainErrorText, type Json, type PolicyRecord } from '@warren/model'
-import { deliveryLimitWarning } from '@warren/operations'
+
+import { stringifyJson } from '@warren/kernel'
+import type { Json, PolicyRecord } from '@warren/model'
+import {
+  type ActionError,
+  actionErrorText,
+  clearOperatorPolicy,
+  clearPolicy,
+  setOperatorPolicy,
+  setPolicy,
+} from '@warren/operations'
 import { z } from 'zod'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../../http/answer.ts'
@@ -10,10 +18,15 @@ import { endpoint, FREE_OBJECT, type Resource, type Resources, SORT_QUERY } from
 import { badRequest, escaped, type HttpRefusal, notFound } from '../../http/refusal.ts'
 import { type JsonObject, textOf } from '../../http/request-body.ts'
 import { withWarnings } from '../../http/warnings.ts'
-import { change } from '../action-endpoint.ts'
+import { actionEndpoint, perform } from '../action-endpoint.ts'
 import { vhostsOf } from '../queue-lookup.ts'
 
 type Table = 'policies' | 'operatorPolicies'
+
+const POLICY_ACTIONS = {
+  policies: { set: setPolicy, clear: clearPolicy },
+  operatorPolicies: { set: setOperatorPolicy, clear: clearOperatorPolicy },
+}
 
 export const POLICY_BODY = z.object({
   pattern: z.string().describe('A regular expression for the names of queues and exchanges'),
@@ -31,7 +44,7 @@ export const POLICY_ROUTES: Resources = {
       query: SORT_QUERY,
     }),
   },
-  '/policies/:vhost/:name': policyResource('policies', 'policymaker'),
+  '/policies/:vhost/:name': policyResource('policies'),
   '/operator-policies': {
     GET: endpoint('management', 'List operator policies', (call) => listPolicies(call, 'operatorPolicies'), {
       query: SORT_QUERY,
@@ -45,22 +58,17 @@ export const POLICY_ROUTES: Resources = {
       { query: SORT_QUERY },
     ),
   },
-  '/operator-policies/:vhost/:name': policyResource('operatorPolicies', 'administrator'),
+  '/operator-policies/:vhost/:name': policyResource('operatorPolicies'),
 }
 
-function policyResource(table: Table, needs: 'policymaker' | 'administrator'): Resource {
+function policyResource(table: Table): Resource {
+  const { set, clear } = POLICY_ACTIONS[table]
   const noun = table === 'policies' ? 'a policy' : 'an operator policy'
   return {
     GET: endpoint('management', `Get ${noun}`, (call) => json(policyJson(policyOf(call, table)))),
-    PUT: endpoint(needs, `Set ${noun}`, (call, body) => putPolicy(call, body, table), { body: POLICY_BODY }),
-    DELETE: endpoint(needs, `Delete ${noun}`, (call) => deletePolicy(call, table)),
+    PUT: endpoint(set.permission.tag, set.summary, (call, body) => putPolicy(call, body, table), { body: POLICY_BODY }),
+    DELETE: actionEndpoint(clear, (call) => policyOf(call, table)),
   }
-}
-
-export async function deletePolicy(call: Call, table: Table): Promise<Answer> {
-  const { vhost, name } = policyOf(call, table)
-  await change(call, { kind: table === 'operatorPolicies' ? 'clearOperatorPolicy' : 'clearPolicy', vhost, name })
-  return DONE
 }
 
 export function policyJson({ vhost, name, pattern, applyTo, definition, priority }: PolicyRecord): JsonObject {
@@ -79,7 +87,7 @@ function find(call: Call, table: Table): PolicyRecord | undefined {
   return [...call.app.metadata[table](call.vhost)].find(({ name }) => name === parameter(call, 'name'))
 }
 
-function policyOf(call: Call, table: Table): PolicyRecord {
+export function policyOf(call: Call, table: Table): PolicyRecord {
   const policy = find(call, table)
   if (policy === undefined) throw notFound()
   return policy
@@ -88,19 +96,10 @@ function policyOf(call: Call, table: Table): PolicyRecord {
 export async function putPolicy(call: Call, body: JsonObject, table: Table): Promise<Answer> {
   const exists = find(call, table) !== undefined
   const isOperators = table === 'operatorPolicies'
-  const rule = policyRule(body, isOperators)
-  await change(
-    call,
-    {
-      kind: isOperators ? 'setOperatorPolicy' : 'setPolicy',
-      vhost: call.vhost,
-      name: parameter(call, 'name') as PolicyName, // Validated with the command.
-      ...rule,
-    },
-    (error) => policyRefused(error, isOperators),
-  )
-  const warning = deliveryLimitWarning(rule)
-  return withWarnings(call, exists ? DONE : CREATED, warning === undefined ? [] : [warning])
+  const rule = { vhost: call.vhost, name: parameter(call, 'name'), ...policyRule(body, isOperators) }
+  // RabbitMQ escapes the error texts of ordinary policies only.
+  const warnings = await perform(call, POLICY_ACTIONS[table].set, rule, isOperators ? undefined : escapedRefusal)
+  return withWarnings(call, exists ? DONE : CREATED, warnings)
 }
 
 /** The body has a pattern and a definition. */
@@ -119,8 +118,6 @@ function priorityOf({ priority }: JsonObject): number {
   throw badRequest(`Validation failed\n\npriority should be a number, actually was ${stringifyJson(priority)}\n`)
 }
 
-/** Only the texts of ordinary policies are escaped for HTML (RabbitMQ). */
-function policyRefused(error: DomainError, isOperators: boolean): HttpRefusal {
-  const { text: whole } = domainErrorText(error)
-  return badRequest(isOperators ? whole : escaped(whole))
+export function escapedRefusal(error: ActionError): HttpRefusal | undefined {
+  return error.kind === 'unavailable' ? undefined : badRequest(escaped(actionErrorText(error)))
 }

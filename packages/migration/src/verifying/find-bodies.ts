@@ -1,19 +1,13 @@
 /** Looks for messages by their content where they lie, on the node that leads their queue. They stay as they are. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { MessagePeek, PeekedMessage } from '@warren/broker'
 import { contentBodyBytes, contentBodyOffset, contentHeaderOffset } from '@warren/codec'
-import type { QueueUid } from '@warren/kernel'
+import { ok } from '@warren/kernel'
+import { defineQueueAction, firstArrivedFrom, seen } from '@warren/operations'
 import { type BodySample, fingerprint } from '@warren/shovel'
-import type { AppControl } from '../node/node-control.ts'
-import { firstArrivedFrom, seen } from './led-messages.ts'
+import { z } from 'zod'
 
-export type BodiesQuery = {
-  readonly kind: 'bodies'
-  readonly uid: number
-  readonly samples: readonly BodySample[]
-  /** From the oldest message on, not only around the time when they came. */
-  readonly isThorough: boolean
-}
 /** By place in `samples`; null: it was not looked through to the end. */
 export type FoundBodies = readonly (boolean | null)[]
 
@@ -24,13 +18,24 @@ const NEAR_MAX = 5_000
 const CLOCK_MS = 50
 const THOROUGH_MS = 5_000
 
-/** Null where the queue is not led here. */
-export async function answerBodies(app: AppControl, query: BodiesQuery): Promise<FoundBodies | null> {
-  const look = app.messages(query.uid as QueueUid) // Looked up only.
-  return look === undefined ? null : ledBodies(look, query)
-}
+/** The result is null if the node does not lead the queue. */
+export const findBodies = defineQueueAction({
+  name: 'bodies',
+  summary: 'Search a queue for messages by their content',
+  input: z.object({
+    samples: z.array(z.object({ atMs: z.number(), bytes: z.number(), hash: z.number() })).readonly(),
+    /** Search from the oldest message, not only around the time of arrival. */
+    isThorough: z.boolean(),
+  }),
+  permission: { tag: 'administrator' },
+  runsOn: 'queueLeader',
+  async run({ app }, { samples, isThorough }, uid) {
+    const look = app.messages(uid)
+    return ok(look === undefined ? null : await ledBodies(look, samples, isThorough))
+  },
+})
 
-async function ledBodies(look: MessagePeek, { samples, isThorough }: BodiesQuery): Promise<FoundBodies> {
+async function ledBodies(look: MessagePeek, samples: readonly BodySample[], isThorough: boolean): Promise<FoundBodies> {
   if (isThorough) return findAll(look, samples)
   const found: boolean[] = []
   for (const sample of samples) {

@@ -1,0 +1,63 @@
+/** The cluster's name and its feature flags. */
+
+import { ok } from '@warren/kernel'
+import { FEATURE_FLAG_NAMES, FEATURE_FLAGS, type FeatureFlag, type Metadata } from '@warren/model'
+import { z } from 'zod'
+import { defineAction } from '../registry/action.ts'
+import { refusal } from '../registry/action-error.ts'
+
+/** `unavailable`: some member's software does not have it. */
+export type FeatureFlagFacts = FeatureFlag & { readonly state: 'enabled' | 'disabled' | 'unavailable' }
+
+/** Clients such as NServiceBus do not start without this flag. It is always listed as enabled. */
+const COMPATIBILITY_FLAG: FeatureFlagFacts = {
+  name: 'stream_queue',
+  description: 'For programs that ask for this flag; there are no streams here',
+  stability: 'stable',
+  commands: [],
+  state: 'enabled',
+}
+
+export const setClusterName = defineAction({
+  name: 'setClusterName',
+  summary: 'Set the cluster name',
+  input: z.object({ name: z.string() }),
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run: ({ app }, { name }) => app.propose({ kind: 'setClusterName', name }),
+})
+
+/** `all` enables the flags in their order, and stops at the first that cannot be enabled. */
+export const enableFeatureFlag = defineAction({
+  name: 'enableFeatureFlag',
+  summary: 'Enable a feature flag, or all',
+  input: z.object({ name: z.string() }),
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  async run({ app, log }, { name }) {
+    if (name === COMPATIBILITY_FLAG.name) return ok(undefined)
+    if (name !== 'all' && !FEATURE_FLAG_NAMES.includes(name)) return refusal('invalid', 'unsupported')
+    for (const flag of name === 'all' ? FEATURE_FLAG_NAMES : [name]) {
+      const outcome = await app.propose({ kind: 'enableFeatureFlag', name: flag })
+      if (!outcome.ok) {
+        log?.warn('feature flag cannot be enabled', { flag, ...outcome.error })
+        return outcome
+      }
+      if (outcome.value.changed) log?.info('feature flag enabled', { flag })
+    }
+    return ok(undefined)
+  },
+})
+
+/** By name. */
+export function featureFlagFacts(metadata: Metadata): readonly FeatureFlagFacts[] {
+  const facts: FeatureFlagFacts[] = FEATURE_FLAGS.map((flag) => ({ ...flag, state: stateOf(flag.name, metadata) }))
+  facts.push(COMPATIBILITY_FLAG)
+  return facts.sort((left, right) => (left.name < right.name ? -1 : 1))
+}
+
+function stateOf(name: string, metadata: Metadata): FeatureFlagFacts['state'] {
+  if (metadata.featureFlags.has(name)) return 'enabled'
+  for (const member of metadata.members()) if (!member.featureFlags.includes(name)) return 'unavailable'
+  return 'disabled'
+}

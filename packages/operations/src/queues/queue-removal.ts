@@ -1,0 +1,64 @@
+/** Deletes and purges queues for ctl. The HTTP API does both through a session of its user, as RabbitMQ does. */
+import type { QueueError } from '@warren/broker'
+import { assertNever } from '@warren/kernel'
+import { isDelayQueue, type QueueRecord } from '@warren/model'
+import { z } from 'zod'
+import type { AppControl } from '../node/node-control.ts'
+import { defineQueueAction, type Outcome } from '../registry/action.ts'
+import { refusal, unavailable } from '../registry/action-error.ts'
+import { NO_INPUT } from '../registry/fields.ts'
+
+/** The result is the number of ready messages that were deleted. */
+export const deleteQueue = defineQueueAction({
+  name: 'deleteQueue',
+  summary: 'Delete a queue',
+  input: z.object({ ifUnused: z.boolean(), ifEmpty: z.boolean() }),
+  permission: { tag: 'management', queue: 'configure' },
+  runsOn: 'thisNode',
+  async run({ app }, options, queue) {
+    if (isDelayQueue(queue.name)) {
+      return refusal(
+        'rejected',
+        'This queue holds the scheduled messages of an exchange, and is deleted with that exchange',
+      )
+    }
+    const outcome = await app.deleteQueue(queue, options)
+    return outcome.ok ? outcome : queueRefusal(app, queue, outcome.error)
+  },
+})
+
+export const purgeQueue = defineQueueAction({
+  name: 'purgeQueue',
+  summary: 'Purge a queue',
+  input: NO_INPUT,
+  permission: { tag: 'management', queue: 'read' },
+  runsOn: 'thisNode',
+  async run({ app }, _input, queue) {
+    const outcome = await app.purgeQueue(queue)
+    return outcome.ok ? outcome : queueRefusal(app, queue, outcome.error)
+  },
+})
+
+function queueRefusal(app: AppControl, { leader, name, vhost }: QueueRecord, error: QueueError): Outcome<never> {
+  switch (error.kind) {
+    case 'notFound':
+      return refusal('missing', 'Queue not found')
+    case 'inUse':
+    case 'exclusiveUse':
+      return refusal('rejected', 'Queue is in use')
+    case 'notEmpty':
+      return refusal('rejected', 'Queue is not empty')
+    case 'ownerDown': {
+      const home = app.metadata.member(leader)?.name ?? leader
+      return unavailable(`home node '${home}' of queue '${name}' in vhost '${vhost}' is down or inaccessible`)
+    }
+    case 'timeout':
+      return unavailable(
+        'The queue leader did not respond in time. Check whether the command was applied before retrying.',
+      )
+    case 'unavailable':
+      return unavailable(error.text)
+    default:
+      return assertNever(error)
+  }
+}
