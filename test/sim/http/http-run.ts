@@ -92,18 +92,7 @@ export class HttpRun {
     for (const name of QUEUES) {
       const table = plainToTable(this.#world.chance(0.5) ? { 'x-queue-type': 'quorum' } : {})
       const leader = this.#world.pick([...nodes.keys()]) as NodeId // There are two at least.
-      consensus.decide({
-        kind: 'declareQueue',
-        vhost: VHOST,
-        name,
-        durable: true,
-        autoDelete: false,
-        exclusive: false,
-        serverNamed: false,
-        arguments: table,
-        leader,
-        mirrors: [],
-      })
+      consensus.declareQueue({ vhost: VHOST, name, durable: true, arguments: table, leader })
     }
   }
 

@@ -99,18 +99,7 @@ export class CarriedRun {
 
   #declare(name: QueueName, table: Readonly<Record<string, string | number>>): void {
     const leader = this.#world.pick([...this.#cluster.nodes.keys()]) as NodeId // There are at least two nodes.
-    this.#cluster.consensus.decide({
-      kind: 'declareQueue',
-      vhost: VHOST,
-      name,
-      durable: true,
-      autoDelete: false,
-      exclusive: false,
-      serverNamed: false,
-      arguments: plainToTable(table),
-      leader,
-      mirrors: [],
-    })
+    this.#cluster.consensus.declareQueue({ vhost: VHOST, name, durable: true, arguments: plainToTable(table), leader })
   }
 
   /** Runs until all owed messages have arrived and all queues are empty. */

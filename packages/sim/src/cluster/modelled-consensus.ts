@@ -16,6 +16,8 @@ import { type Command, Metadata, type MetadataEvent, type Proposal, proposerName
 import type { SimProcess } from '../process/sim-process.ts'
 import type { World } from '../world/world.ts'
 
+type DeclareQueue = Extract<Command, { readonly kind: 'declareQueue' }>
+
 const DEADLINE_MS = 5_000
 const RETRY_MS = 40
 const LOST_CHANCE = 0.05
@@ -66,6 +68,18 @@ export class ModelledConsensus {
   /** Commits a command on behalf of the operator or the failure detector. */
   decide(command: Command): void {
     this.commit({ proposer: 'cluster', sequence: this.#log.length + 1, floor: 0, command })
+  }
+
+  /** Declares a queue that is neither exclusive nor auto-delete. A policy adds its mirrors. */
+  declareQueue(queue: Pick<DeclareQueue, 'vhost' | 'name' | 'durable' | 'arguments' | 'leader'>): void {
+    this.decide({
+      kind: 'declareQueue',
+      autoDelete: false,
+      exclusive: false,
+      serverNamed: false,
+      mirrors: [],
+      ...queue,
+    })
   }
 
   add(replica: ConsensusReplica): void {

@@ -71,17 +71,12 @@ export class MirrorWorkload {
     const { durable, isAlone } = options
     if (isAlone) this.#alone.add(name)
     const leader = this.#world.pick(this.#nodes())?.id ?? ('a' as NodeId)
-    this.#consensus.decide({
-      kind: 'declareQueue',
+    this.#consensus.declareQueue({
       vhost: VHOST,
       name: name as QueueName,
       durable,
-      autoDelete: false,
-      exclusive: false,
-      serverNamed: false,
       arguments: this.#typed(this.#rules.arguments(name), durable),
       leader,
-      mirrors: [],
     })
   }
 

@@ -213,18 +213,7 @@ export class SalvageRun {
     const up = [...nodes].filter((id) => truth.member(id)?.running === true)
     const leader = world.pick(up)
     if (leader === undefined) return
-    consensus.decide({
-      kind: 'declareQueue',
-      vhost: VHOST,
-      name,
-      durable: true,
-      autoDelete: false,
-      exclusive: false,
-      serverNamed: false,
-      arguments: [],
-      leader,
-      mirrors: [],
-    })
+    consensus.declareQueue({ vhost: VHOST, name, durable: true, arguments: [], leader })
   }
 
   /** Cuts the cluster, lets both sides continue, heals it, and starts salvage under faults. */
