@@ -2,8 +2,9 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { request } from 'node:https'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { chromiumPath, signIn, visit } from '@warren/testkit/browser'
+import { FIXED_CERTIFICATES } from '@warren/testkit/certificates'
 import { freePort, startCluster, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -217,7 +218,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const folder = mkdtempSync(join(tmpdir(), 'warren-tls-'))
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
     const port = await freePort()
-    const files = resolve(import.meta.dirname, '../../packages/rpc/test-support/certificates')
+    const files = FIXED_CERTIFICATES
     const settings = {
       'ssl.port': port,
       'ssl.ip': '127.0.0.1',

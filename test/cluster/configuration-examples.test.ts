@@ -3,11 +3,11 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { pemFile, tlsFiles } from '@warren/testkit/certificates'
 import { readMarkdown } from '@warren/testkit/markdown'
 import { freePort, LocalNode } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { expect, onTestFinished, test } from 'vitest'
-import { pemFile, tlsFiles } from '../../packages/rpc/test-support/certificates.ts'
 
 const ROOT = resolve(import.meta.dirname, '../..')
 const PAGES = [

@@ -1,16 +1,16 @@
 // A cluster whose nodes speak TLS with each other and with ctl, by real processes.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
+import { FIXED_CERTIFICATES } from '@warren/testkit/certificates'
 import { open } from '@warren/testkit/clients'
 import { clusterStatus, freePort, LocalNode, type LocalNodeOptions, nodeNumber, until } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 
-const CERTIFICATES = resolve(import.meta.dirname, '../../packages/rpc/test-support/certificates')
 const TLS = {
-  caCertFile: join(CERTIFICATES, 'ca.pem'),
-  certFile: join(CERTIFICATES, 'node.pem'),
-  keyFile: join(CERTIFICATES, 'node-key.pem'),
+  caCertFile: join(FIXED_CERTIFICATES, 'ca.pem'),
+  certFile: join(FIXED_CERTIFICATES, 'node.pem'),
+  keyFile: join(FIXED_CERTIFICATES, 'node-key.pem'),
   checksHost: true,
 }
 
@@ -110,7 +110,7 @@ test('a node whose certificate files do not fit says which and why, and ends wit
   expect(missing.logTail()).toMatch(
     /^warren: TLS between nodes: .*no-key\.pem: cannot be read: ENOENT.*Expected a file with/,
   )
-  const expired = await newNode(6, { tls: { ...TLS, certFile: join(CERTIFICATES, 'expired.pem') } })
+  const expired = await newNode(6, { tls: { ...TLS, certFile: join(FIXED_CERTIFICATES, 'expired.pem') } })
   expired.start()
   expect(await expired.exited()).toBe(78)
   expect(expired.logTail()).toMatch(/^warren: TLS between nodes: .*expired\.pem: .* expired on 2001-01-01/)

@@ -9,8 +9,8 @@
 import { fork } from 'node:child_process'
 import { LANE_ROOM_BYTES, type Peer } from '@warren/cluster'
 import { type NodeId, type NodeName, SILENT_LOG } from '@warren/kernel'
+import { tlsIdentity } from '@warren/testkit/certificates'
 import { PeerEndpoint } from '../src/index.ts'
-import { tlsIdentity } from '../test-support/certificates.ts'
 
 const RECORD_BYTES = 1024
 const BATCHES = [64 * 1024, 256 * 1024]

@@ -4,8 +4,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Peer } from '@warren/cluster'
+import { tlsIdentity } from '@warren/testkit/certificates'
 import type { ControlHandler } from '../src/control/control-handler.ts'
-import { tlsIdentity } from './certificates.ts'
 import { batchOf, heartbeat, openNode } from './endpoints.ts'
 
 /** Longer than a peer may be silent. */

@@ -2,12 +2,12 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { request } from 'node:https'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
+import { FIXED_CERTIFICATES } from '@warren/testkit/certificates'
 import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 
-const CERTIFICATES = resolve(import.meta.dirname, '../../../packages/rpc/test-support/certificates')
-const file = (name: string): string => join(CERTIFICATES, name)
+const file = (name: string): string => join(FIXED_CERTIFICATES, name)
 
 let cluster: ProcessCluster
 let folder = ''

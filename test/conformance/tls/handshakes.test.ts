@@ -2,15 +2,15 @@
 import { copyFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { request } from 'node:https'
 import { connect as tcpConnect } from 'node:net'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
-import { Authority } from '@warren/testkit/certificates'
+import { Authority, FIXED_CERTIFICATES } from '@warren/testkit/certificates'
 import { freePort, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { connect as connectAmqp } from 'amqplib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 
 /** Made by hand with dates of the past. */
-const EXPIRED = resolve(import.meta.dirname, '../../../packages/rpc/test-support/certificates')
+const EXPIRED = FIXED_CERTIFICATES
 const PROTOCOL_HEADER = Buffer.from('AMQP\0\0\x09\x01', 'latin1')
 
 let authority: Authority

@@ -1,17 +1,14 @@
-import { join } from 'node:path'
 import type { NodeLocation } from '@warren/rpc/client'
+import { pemFile } from '@warren/testkit/certificates'
 import { expect, test } from 'vitest'
 import { findTls, type TlsOptions } from './tls.ts'
 
 const NONE: TlsOptions = { caCertFile: undefined, certFile: undefined, keyFile: undefined, checksHost: true }
 const LOCATION: NodeLocation = { name: 'rabbit@hare', host: 'hare', port: 25672, tlsHost: 'hare', source: 'default' }
-const CA = pem('ca')
-const CERTIFICATE = pem('node')
-const KEY = pem('node-key')
+const CA = pemFile('ca')
+const CERTIFICATE = pemFile('node')
+const KEY = pemFile('node-key')
 
-function pem(name: string): string {
-  return join(import.meta.dirname, '../../../rpc/test-support/certificates', `${name}.pem`)
-}
 function find(
   options: Partial<TlsOptions>,
   environment: Record<string, string> = {},
@@ -53,7 +50,7 @@ test('the files of a node of this machine do, and when they cannot be read that 
 })
 
 test('an encrypted key takes its password from the environment', () => {
-  const files = { caCertFile: CA, certFile: CERTIFICATE, keyFile: pem('node-key-encrypted') }
+  const files = { caCertFile: CA, certFile: CERTIFICATE, keyFile: pemFile('node-key-encrypted') }
   expect(find(files, { WARREN_CLUSTER_TLS_PASSWORD: 'hush' }).ok).toBe(true)
   expect(find(files)).toMatchObject({ ok: false, error: expect.stringContaining('the key is encrypted') })
 })

@@ -1,8 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { pemFile, tlsFiles, WHEN_ALL_ARE_VALID_MS } from '@warren/testkit/certificates'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { pemFile, tlsFiles, WHEN_ALL_ARE_VALID_MS } from '../../test-support/certificates.ts'
 import { readTlsFiles, type TlsFiles } from './tls-files.ts'
 
 let folder = ''

@@ -3,8 +3,8 @@ import { createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import type { Peer } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
+import { tlsIdentity } from '@warren/testkit/certificates'
 import { afterEach, expect, test } from 'vitest'
-import { tlsIdentity } from '../../test-support/certificates.ts'
 import { batchOf, openNode, type TestNode, until } from '../../test-support/endpoints.ts'
 
 let child: ChildProcess | undefined

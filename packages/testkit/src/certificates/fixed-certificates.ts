@@ -1,13 +1,14 @@
-/** The committed certificates; certificates/make.sh says what each is for. */
+/** Committed certificates, for tests that need no CA of their own. fixed/make.sh describes each. */
 import { join } from 'node:path'
-import { readTlsFiles, type TlsFiles } from '../src/tls/tls-files.ts'
-import type { TlsIdentity } from '../src/tls/tls-identity.ts'
+import { readTlsFiles, type TlsFiles, type TlsIdentity } from '@warren/rpc/client'
 
-/** Inside the validity of `expired`, and of all others. */
+export const FIXED_CERTIFICATES = join(import.meta.dirname, 'fixed')
+
+/** A time at which all certificates are valid, including `expired`. */
 export const WHEN_ALL_ARE_VALID_MS = Date.UTC(2000, 6)
 
 export function pemFile(name: string): string {
-  return join(import.meta.dirname, 'certificates', `${name}.pem`)
+  return join(FIXED_CERTIFICATES, `${name}.pem`)
 }
 
 export function tlsFiles(parts: {
@@ -26,7 +27,7 @@ export function tlsFiles(parts: {
   }
 }
 
-/** Also one that others will refuse: it is judged as of the year 2000 and for no host. */
+/** Also loads certificates that peers will refuse, because it validates them as of the year 2000 and for no host. */
 export function tlsIdentity(parts: Parameters<typeof tlsFiles>[0] = {}): TlsIdentity {
   const read = readTlsFiles(tlsFiles(parts), { nowMs: WHEN_ALL_ARE_VALID_MS })
   if (!read.ok) throw new Error(read.error.join('\n'))

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Makes the certificates of the TLS tests anew, valid from 2000 to 2126: sh make.sh (OpenSSL 3). They protect nothing.
+# Regenerates the certificates of the TLS tests, valid from 2000 to 2126: sh make.sh (OpenSSL 3). They protect nothing.
 set -eu
 cd "$(dirname "$0")"
 work=$(mktemp -d)
