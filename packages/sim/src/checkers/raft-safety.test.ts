@@ -28,7 +28,7 @@ test('another entry applied at one index is found', () => {
   expect(() => safety.applied('b', entry(1, 2, 'x'), 2)).toThrow('applied another entry at 1')
 })
 
-test('an acknowledgement of what is not on the disk is found', () => {
+test('an acknowledgement of an entry that is not on disk is detected', () => {
   const safety = checker()
   const reply = {
     kind: 'appendEntriesReply',

@@ -1,4 +1,6 @@
-/** A write fails, the process starts again, and only later the power goes: what the restart found is there after that. */
+/**
+ * A write fails, the process restarts, and the power fails later. The data that the restart found must survive that.
+ */
 import { crc32 } from 'node:zlib'
 import { type Disk, type QueueUid, SeededRandom, SILENT_LOG } from '@warren/kernel'
 import { MessageLog, RaftLog } from '@warren/storage'
@@ -20,7 +22,7 @@ function fail(disk: SimDisk, isFailing: boolean): void {
     isFailing && (operation === 'write' || operation === 'sync') ? new Error('input/output error') : undefined
 }
 
-test('the Raft log has after a power loss what it had after the restart', async () => {
+test('the Raft log keeps the entries of a restart through a later power loss', async () => {
   const found = new Set<number>()
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     const { timers, disk } = setUp(seed)
@@ -42,7 +44,7 @@ test('the Raft log has after a power loss what it had after the restart', async 
   expect([...found].sort()).toEqual([1, 2])
 })
 
-test('the message log has after a power loss what it had after the restart, and what was confirmed since', async () => {
+test('the message log keeps the messages of a restart, and later confirmed ones, through a power loss', async () => {
   const found = new Set<string>()
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     const { timers, disk } = setUp(seed)

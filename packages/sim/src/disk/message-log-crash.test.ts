@@ -20,7 +20,7 @@ import { SimDisk } from './sim-disk.ts'
 
 const SEEDS = Number(process.env['SEEDS'] ?? 300)
 const LIVES = 5
-/** What finds no room; on some file systems writes and syncs, too. */
+/** The operations that fail on a full disk. On some file systems they include writes and syncs. */
 const FULL = ['grow', 'make']
 
 type Message = {
@@ -70,11 +70,11 @@ class Run {
   readonly #slack: number
   /** Small: contents leave memory all the time. */
   readonly #memoryBytes: number
-  /** What is certain since the last recovery. */
+  /** The state that is durable since the last recovery. */
   #base: State = new Map()
-  /** What was appended in this life, in order. */
+  /** The appends since the last start, in order. */
   #appends: Append[] = []
-  /** What the queues hold now. */
+  /** The current contents of the queues. */
   #now: State = new Map()
   #released = new Set<number>()
   readonly #resting = new Set<number>()
@@ -113,7 +113,8 @@ class Run {
       this.largestDiskBytes = Math.max(this.largestDiskBytes, log.diskBytes)
     }
     if (isLast || this.#random.next() < 0.1) {
-      if (this.#failures === 0) this.#disk.fault = () => undefined // On a full disk it ends without what waits.
+      // On a full disk the log closes without its pending appends.
+      if (this.#failures === 0) this.#disk.fault = () => undefined
       await this.#timers.until(log.close())
       if (this.#failures === 0) expect(this.#reported).toBe(log.appendedSequence)
     }
@@ -187,7 +188,7 @@ class Run {
     })
   }
 
-  /** What was recovered must be what some prefix of the appends gives, one that has all that was reported durable. */
+  /** The recovered state must result from a prefix of the appends that includes all those reported as durable. */
   async #check(log: MessageLog, recovered: RecoveredQueues): Promise<MessageLog> {
     const found = await this.#timers.until(signatureOf(log, recovered, this.#released))
     const state = this.#base
@@ -201,10 +202,8 @@ class Run {
       isFound = signature(state, this.#released) === found
     }
     if (!isFound)
-      throw new Error(
-        `recovered is no prefix of what was appended:\n${found}\nbut\n${signature(state, this.#released)}`,
-      )
-    // What the metadata no longer knows is found again until its segments are gone.
+      throw new Error(`recovered is not a prefix of the appends:\n${found}\nbut\n${signature(state, this.#released)}`)
+    // Messages of queues that the metadata no longer has are recovered until their segments are deleted.
     for (const uid of this.#released) {
       state.delete(uid)
       const unclaimed = recovered.get(uid as QueueUid)
@@ -497,7 +496,7 @@ function hereAt(log: MessageLog, position: Position): Buffer {
   return buffer.subarray(contentStart, contentEnd)
 }
 
-test('after any end the log holds a prefix of what was appended, with all that was reported durable or found again', async () => {
+test('after any end the log holds a prefix of the appends, including all durable and previously recovered ones', async () => {
   let largest = 0
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     const run = new Run(seed)

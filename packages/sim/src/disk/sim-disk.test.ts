@@ -21,7 +21,7 @@ function sync(file: DiskFile): Promise<void> {
 
 const text = (bytes: Uint8Array | undefined) => (bytes === undefined ? undefined : Buffer.from(bytes).toString())
 
-test('what was synced survives a power loss, what was not may be lost', async () => {
+test('synced data survives a power loss, and unsynced data may be lost', async () => {
   const { disk, run } = setUp()
   const file = await run(disk.open('a', 'create'))
   await run(disk.syncDirectory())
@@ -75,7 +75,7 @@ test('a replaced file is the old one or the new one after a power loss in betwee
   expect([...seen].sort()).toEqual(['new', 'old'])
 })
 
-test('what a failed sync gave up is not made durable by a later one that succeeds', async () => {
+test('the data of a failed sync is not made durable by a later one that succeeds', async () => {
   let lost = 0
   for (let seed = 1; seed <= 20; seed += 1) {
     const { disk, run } = setUp(seed)
@@ -92,7 +92,7 @@ test('what a failed sync gave up is not made durable by a later one that succeed
   expect(lost).toBeGreaterThan(3)
 })
 
-test('what a failed sync gave up is durable once it was written again and synced', async () => {
+test('the data of a failed sync is durable once it was written again and synced', async () => {
   for (let seed = 1; seed <= 20; seed += 1) {
     const { disk, run } = setUp(seed)
     const file = await run(disk.open('a', 'create'))
@@ -107,7 +107,7 @@ test('what a failed sync gave up is durable once it was written again and synced
   }
 })
 
-test('a process that ends leaves what it wrote, which is no more durable than it was', async () => {
+test('a process that ends leaves its unsynced writes readable but not durable', async () => {
   const [found, left] = [new Set<string | undefined>(), new Set<string | undefined>()]
   for (let seed = 1; seed <= 40; seed += 1) {
     const { disk, run } = setUp(seed)
@@ -118,7 +118,8 @@ test('a process that ends leaves what it wrote, which is no more durable than it
     found.add(text(await run(next.readFile('a'))))
     left.add(text(await run(next.crash('allLost').readFile('a'))))
   }
-  expect([...found].sort()).toEqual(['new', 'old']) // Old: what could not be written back has left the cache.
+  // The old data shows once the page that failed to be written back is evicted.
+  expect([...found].sort()).toEqual(['new', 'old'])
   expect([...left].sort()).toEqual(['new', 'old'])
 })
 

@@ -65,7 +65,7 @@ test('messages arrive in order, and not without a stream', () => {
   expect(a.events).toEqual(['connected b'])
 })
 
-test('a cut delays what is on its way until it is mended', () => {
+test('a cut delays messages in flight until it heals', () => {
   const { world, network, a, b } = connected()
   network.cut('a', 'b')
   a.send(b, 1)
@@ -77,7 +77,7 @@ test('a cut delays what is on its way until it is mended', () => {
   expect(b.events).toEqual(['1', '2'])
 })
 
-test('a restart of the receiver breaks the stream and loses what was on its way', () => {
+test('a restart of the receiver breaks the stream and loses the messages in flight', () => {
   const { world, a, b } = connected()
   a.send(b, 1)
   b.process.crash()
@@ -87,7 +87,7 @@ test('a restart of the receiver breaks the stream and loses what was on its way'
   expect(a.events).toEqual(['connected b', 'closed b', 'connected b'])
 })
 
-test('nobody listens where no process is', () => {
+test('a request to an address without a process is refused', () => {
   const { world, a, b } = connected()
   b.process.crash()
   a.send(b, 1)

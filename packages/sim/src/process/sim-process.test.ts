@@ -9,7 +9,7 @@ function started(): { world: World; process: SimProcess; happened: string[] } {
   return { world, process, happened: [] }
 }
 
-test('what a process scheduled dies with it', () => {
+test('a crash cancels the timers of a process', () => {
   const { world, process, happened } = started()
   process.after(10, () => happened.push('before the crash'))
   process.crash()
@@ -31,7 +31,7 @@ test('a stopped process does everything when it goes on, in order', () => {
   expect(happened).toEqual(['timer', 'message'])
 })
 
-test('a crash while stopped loses what waited', () => {
+test('a crash while stopped loses the delayed callbacks', () => {
   const { world, process, happened } = started()
   process.stop()
   process.run(() => happened.push('message'))

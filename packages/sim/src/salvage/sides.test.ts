@@ -1,4 +1,4 @@
-/** What goes on with a side is all that its nodes had in their logs, whatever has become of them since. */
+/** A side continues with all entries that its nodes had in their logs, even if those nodes have since failed. */
 import type { NodeId, NodeName } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { LaneFabric } from '../cluster/lane-fabric.ts'
@@ -38,7 +38,7 @@ async function cluster(seed: number) {
   return { world, sides, a, b }
 }
 
-test('a node that starts anew goes alone with all that it had applied, though it has read back less', async () => {
+test('a node that restarts continues alone with all entries that it had applied, although it has replayed fewer', async () => {
   for (let seed = 1; seed <= 20; seed += 1) {
     const { world, sides, a } = await cluster(seed)
     const applied = a.appliedIndex
@@ -49,7 +49,7 @@ test('a node that starts anew goes alone with all that it had applied, though it
     a.start()
     await world.runSettled(world.nowMs + WAIT_MS, () => side?.isGoing === true)
 
-    // What it had, and the beginning of the new history behind.
+    // Its earlier entries, followed by the first entry of the new history.
     expect(side?.consensus.length).toBeGreaterThan(applied)
   }
 })
