@@ -69,3 +69,9 @@ test('the rates of a queue that has been watched for a short while are not taken
   expect(recent).toEqual({ publish: 50, deliver_get: 0, ack: 0, redeliver: 0 })
   expect(watchedQueue((second) => ({ published: second * 50 }), 9).recent).toBeUndefined()
 })
+
+test('the latest rates follow a change at once, while the means lag behind', () => {
+  const trend = watched((second) => ({ published: second * 50, acknowledged: Math.max(0, second - 280) * 80 }), 300)
+  expect(trend?.latest).toMatchObject({ published: 50, acknowledged: 80 })
+  expect(trend?.acknowledged).toBeLessThan(50)
+})

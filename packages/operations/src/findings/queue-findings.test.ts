@@ -4,7 +4,7 @@ import type { QueueRecord } from '@warren/model'
 import { expect, test } from 'vitest'
 import { flowFindings } from './queue-findings.ts'
 
-const TREND: QueueTrend = {
+const TREND: Omit<QueueTrend, 'latest'> = {
   published: 0,
   acknowledged: 0,
   delivered: 0,
@@ -38,7 +38,7 @@ function findings(
   const sight = {
     record,
     numbers: { ...IDLE_STATISTICS, ...numbers },
-    trend: { ...TREND, ...trend },
+    trend: { ...TREND, latest: { ...TREND, ...trend }, ...trend },
     isHeldUp,
     isOneServed,
     lost,
@@ -125,4 +125,25 @@ test('of a queue with nothing wrong it is told when it will be empty, or full', 
 
 test('what an exchange keeps for itself waits for its time, not for consumers', () => {
   expect(findings({ messagesReady: 5 }, {}, { name: 'amq.delayed.later' })).toMatchObject([{ code: 'steady' }])
+})
+
+test('findings report the latest rates, and end as soon as those contradict the mean', () => {
+  const numbers = { consumers: 2, messagesReady: 600 }
+  const mean = { published: 12, publishedHourly: 30, acknowledged: 8, growth: 4 }
+  const latest = { published: 30, acknowledged: 20, delivered: 20, redelivered: 0, growth: 10 }
+  expect(findings(numbers, { ...mean, latest }, { isHeldUp: true })).toMatchObject([
+    { code: 'too_slow', facts: { published_per_second: 30, acknowledged_per_second: 20, ms_per_message: 100 } },
+  ])
+  expect(findings(numbers, { ...mean, latest: { ...latest, published: 0, growth: -20 } }, { isHeldUp: true })).toMatchObject([
+    { code: 'steady', facts: { empty_in_seconds: 30 } },
+  ])
+  expect(findings(numbers, { latest: undefined })).toMatchObject([{ code: 'steady', facts: { measured: false } }])
+})
+
+test('consumers on standby do not count towards the time per message', () => {
+  const trend = { published: 30, publishedHourly: 30, acknowledged: 20, growth: 10 }
+  expect(findings({ consumers: 4, messagesReady: 9 }, trend, { isHeldUp: true, isOneServed: true })).toMatchObject([
+    { code: 'one_works' },
+    { code: 'too_slow', facts: { consumers: 1, ms_per_message: 50 } },
+  ])
 })

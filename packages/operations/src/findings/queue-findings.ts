@@ -71,9 +71,9 @@ const CHECKS: readonly Check[] = [
     return finding(record, 'stuck', 'error', facts, Math.round(wallMs - trend.stuckMs))
   },
   ({ record, trend }) => {
-    if (trend === undefined || trend.delivered < SLOW_GROWTH || trend.redelivered < trend.delivered / 2)
-      return undefined
-    const facts = { delivered_per_second: rate(trend.delivered), redelivered_per_second: rate(trend.redelivered) }
+    if (trend?.latest === undefined || !isLooping(trend) || !isLooping(trend.latest)) return undefined
+const { delivered, redelivered } = trend.latest
+const facts = { delivered_per_second: rate(delivered), redelivered_per_second: rate(redelivered) }
     return finding(record, 'in_circles', 'warning', facts)
   },
   ({ record, numbers, isOneServed }) => {
@@ -84,10 +84,10 @@ const CHECKS: readonly Check[] = [
     })
   },
   ({ record, trend }, wallMs) => {
-    if (!isGrowing(trend) || trend.published < Math.max(1, trend.publishedHourly * BURST_FACTOR)) return undefined
+    if (!isGrowing(trend) || Math.min(trend.published, trend.latest.published) < Math.max(1, trend.publishedHourly * BURST_FACTOR)) return undefined
     // Within the first hour there is nothing to compare with but a quieter beginning.
     if (trend.watchedMs < 10 * STUCK_MS) return undefined
-    const facts = { published_per_second: rate(trend.published), usual_per_second: rate(trend.publishedHourly) }
+    const facts = { published_per_second: rate(trend.latest.published), usual_per_second: rate(trend.publishedHourly) }
     return finding(
       record,
       'burst',
@@ -98,27 +98,40 @@ const CHECKS: readonly Check[] = [
   },
   ({ record, numbers, trend, isHeldUp, isOneServed }) => {
     if (!isGrowing(trend) || !isHeldUp || numbers.consumers === 0) return undefined
-    const { published, acknowledged } = trend
+    const { published, acknowledged } = trend.latest
+// Consumers on standby take no messages.
+const consumers = isOneServed ? 1 : numbers.consumers
     return finding(record, 'too_slow', 'warning', {
       published_per_second: rate(published),
       acknowledged_per_second: rate(acknowledged),
-      consumers: numbers.consumers,
-      consumers_needed: acknowledged > 0 ? Math.ceil((numbers.consumers * published) / acknowledged) : null,
-      ms_per_message: acknowledged > 0 ? Math.round((1000 * numbers.consumers) / acknowledged) : null,
+      consumers,
+consumers_needed: acknowledged > 0 ? Math.ceil((consumers * published) / acknowledged) : null,
+      ms_per_message: acknowledged > 0 ? Math.round((1000 * consumers) / acknowledged) : null,
       // Their hands are full, so that what they hold is their prefetch.
-      one_at_a_time: numbers.messagesUnacknowledged === (isOneServed ? 1 : numbers.consumers),
+      one_at_a_time: numbers.messagesUnacknowledged === consumers,
     })
   },
 ]
 
-function isGrowing(trend: QueueTrend | undefined): trend is QueueTrend {
-  return trend !== undefined && trend.watchedMs >= WATCHED_MS && trend.growth > SLOW_GROWTH
+type LatestRates = NonNullable<QueueTrend['latest']>
+
+function isLooping({ delivered, redelivered }: LatestRates): boolean {
+  return delivered >= SLOW_GROWTH && redelivered >= delivered / 2
+}
+
+/**
+ * The one-minute mean rules out a blip, and the latest interval rules out a problem that is over. Findings report the
+ * latest rates, so that they agree with the queue's current figures.
+ */
+function isGrowing(trend: QueueTrend | undefined): trend is QueueTrend & { readonly latest: LatestRates } {
+  if (trend?.latest === undefined || trend.watchedMs < WATCHED_MS) return false
+  return trend.growth > SLOW_GROWTH && trend.latest.growth > 0
 }
 
 /** When it will be empty, or at its limit, at this pace. */
 function steady({ record, numbers, trend }: QueueSight): Finding {
   const messages = messagesIn(numbers)
-  const growth = trend?.growth ?? 0
+  const growth = trend?.latest?.growth ?? 0
   const { messagesMax } = record.settings
   const emptyInSeconds = growth < -SLOW_GROWTH && messages > 0 ? Math.ceil(messages / -growth) : null
   const isFilling = growth > SLOW_GROWTH && messagesMax !== undefined
@@ -128,6 +141,7 @@ function steady({ record, numbers, trend }: QueueSight): Finding {
     ...facts,
     empty_in_seconds: emptyInSeconds,
     full_in_seconds: fullInSeconds,
+measured: trend?.latest !== undefined,
   })
 }
 

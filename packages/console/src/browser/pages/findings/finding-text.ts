@@ -71,7 +71,7 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     title: `consumers are too slow: ${rateText(come)} published, ${rateText(go)} acknowledged`,
     advice:
       (isKnown(needed)
-        ? `Each message takes ${durationText(each)}. Keeping up needs ${countText(needed)} consumers; there ${consumers === 1 ? 'is' : 'are'} ${countText(consumers)}.`
+        ? `Each message takes ${number(each) < 1000 ? `${countText(each)} ms` : durationText(each)}. Keeping up needs ${countText(needed)} consumers; there ${consumers === 1 ? 'is' : 'are'} ${countText(consumers)}.`
         : 'Add consumers or increase their prefetch.') + (isOneAtATime === true ? ROUND_TRIP : ''),
   }),
   lacks_replicas: ({ mirrors_in_step: has, mirrors_wanted: wanted, missing }) => ({
@@ -86,14 +86,14 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     advice:
       'The messages are lost, and the queue continues without them. Check the disk. The queue’s page lists the damaged messages.',
   }),
-  steady: ({ messages, growth_per_second: growth, empty_in_seconds: empty, full_in_seconds: full }) => ({
+  steady: ({ messages, growth_per_second: growth, empty_in_seconds: empty, full_in_seconds: full, measured }) => ({
     title: isKnown(empty)
       ? `draining: empty in ${durationText(empty * 1000)} at the current rate`
       : isKnown(full)
         ? `filling: full in ${durationText(full * 1000)} at the current rate`
         : messages === 0
           ? 'healthy: the queue is empty'
-          : number(growth) > 0
+          : measured === false ? 'measuring the queue’s rates' : number(growth) > 0
             ? `growing by ${rateText(growth)}`
             : 'healthy: the queue length is stable',
     advice: '',
