@@ -14,8 +14,8 @@ export interface QueueTrend {
   /** Of messages in the queue; below 0 while it shrinks. */
   readonly growth: number
   readonly publishedHourly: number
-/** The rates between the last two samples, which the one-minute means lag behind. Undefined after the first sample. */
-readonly latest: LatestRates | undefined
+  /** The rates between the last two samples, which the one-minute means lag behind. Undefined after the first sample. */
+  readonly latest: LatestRates | undefined
   /** For how long `BURST_FACTOR` times the hourly mean has been published; undefined while it is less. */
   readonly burstMs: number | undefined
   /** For how long it has been watched. */
@@ -61,7 +61,15 @@ interface Entry {
   lastConsumer: { readonly seenMs: number; readonly channelName: string; readonly user: string } | undefined
 }
 
-const STILL = { published: 0, acknowledged: 0, delivered: 0, redelivered: 0, growth: 0, publishedHourly: 0, latest: undefined }
+const STILL = {
+  published: 0,
+  acknowledged: 0,
+  delivered: 0,
+  redelivered: 0,
+  growth: 0,
+  publishedHourly: 0,
+  latest: undefined,
+}
 
 export class QueueTrends {
   readonly #entries = new Map<QueueUid, Entry>()
@@ -136,14 +144,14 @@ export class QueueTrends {
     // In the first hour, of what has been seen: else an even rate would pass for a burst after the silence that nobody saw.
     const usualOverMs = Math.min(HOUR_MS, entry.atMs - entry.sinceMs)
     const perSecond = (grown: number): number => (grown * 1000) / elapsedMs
-entry.trend = {
-latest: {
-published: perSecond(numbers.published - before.published),
-acknowledged: perSecond(numbers.acknowledged - before.acknowledged),
-delivered: perSecond(delivered),
-redelivered: perSecond(numbers.redelivered - before.redelivered),
-growth: perSecond(lengthOf(numbers) - lengthOf(before)),
-},
+    entry.trend = {
+      latest: {
+        published: perSecond(numbers.published - before.published),
+        acknowledged: perSecond(numbers.acknowledged - before.acknowledged),
+        delivered: perSecond(delivered),
+        redelivered: perSecond(numbers.redelivered - before.redelivered),
+        growth: perSecond(lengthOf(numbers) - lengthOf(before)),
+      },
       published: of('published'),
       acknowledged: of('acknowledged'),
       redelivered: of('redelivered'),

@@ -1,5 +1,6 @@
 /** What is the matter: with one queue, or anywhere in the cluster. */
 
+import { deadLetterTargets } from '../queues/dead-letter-sources.ts'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { ok, type VhostName } from '@warren/kernel'
 import { isBelowMinimum, type QueueRecord } from '@warren/model'
@@ -89,7 +90,7 @@ export const flowOfQueue = defineQueueAction({
   runsOn: 'queueLeader',
   run({ app }, _input, uid) {
     const queue = app.ledQueue(uid)
-    return ok(queue === undefined ? [] : flowFindings(queue, Date.now()))
+    return ok(queue === undefined ? [] : flowFindings(queue, Date.now(), deadLetterTargets(app.metadata)))
   },
 })
 
@@ -126,11 +127,12 @@ function seesUser({ user }: ActionContext, name: string): boolean {
 /** Of all queues that are led here, those that somebody should look at. */
 async function nodeFindings(app: AppControl): Promise<readonly Finding[]> {
   const found: { readonly finding: Finding; readonly messages: number }[] = []
-  let looked = 0
-  for (const queue of app.ledQueues()) {
+  const isDeadLetterTarget = deadLetterTargets(app.metadata)
+let looked = 0
+for (const queue of app.ledQueues()) {
     looked += 1
     if (looked % QUEUES_AT_ONCE === 0) await nextTurn()
-    const [finding] = flowFindings(queue, Date.now()).filter(({ severity }) => severity !== 'info')
+    const [finding] = flowFindings(queue, Date.now(), isDeadLetterTarget).filter(({ severity }) => severity !== 'info')
     if (finding !== undefined) found.push({ finding, messages: lengthOf(queue) })
   }
   found.sort((one, other) => other.messages - one.messages)

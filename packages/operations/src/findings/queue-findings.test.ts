@@ -43,7 +43,7 @@ function findings(
     isOneServed,
     lost,
   }
-  return flowFindings(sight, 1_000_000).map(({ code, since, facts }) => ({ code, since, facts }))
+  return flowFindings(sight, 1_000_000, () => false).map(({ code, since, facts }) => ({ code, since, facts }))
 }
 
 test('nobody consumes: since when, and who was the last', () => {
@@ -134,9 +134,9 @@ test('findings report the latest rates, and end as soon as those contradict the 
   expect(findings(numbers, { ...mean, latest }, { isHeldUp: true })).toMatchObject([
     { code: 'too_slow', facts: { published_per_second: 30, acknowledged_per_second: 20, ms_per_message: 100 } },
   ])
-  expect(findings(numbers, { ...mean, latest: { ...latest, published: 0, growth: -20 } }, { isHeldUp: true })).toMatchObject([
-    { code: 'steady', facts: { empty_in_seconds: 30 } },
-  ])
+  expect(
+    findings(numbers, { ...mean, latest: { ...latest, published: 0, growth: -20 } }, { isHeldUp: true }),
+  ).toMatchObject([{ code: 'steady', facts: { empty_in_seconds: 30 } }])
   expect(findings(numbers, { latest: undefined })).toMatchObject([{ code: 'steady', facts: { measured: false } }])
 })
 

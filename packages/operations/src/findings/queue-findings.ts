@@ -38,12 +38,13 @@ function wantedMirrors({ mirrors, settings }: QueueRecord, members: Members): nu
 }
 
 /** In the order in which they explain most; `steady` only where there is nothing else. */
-export function flowFindings(sight: QueueSight, wallMs: number): readonly Finding[] {
-  const found = CHECKS.flatMap((check) => check(sight, wallMs) ?? [])
+export function flowFindings(sight: QueueSight, wallMs: number, isDeadLetterTarget: QueueTest): readonly Finding[] {
+  const found = CHECKS.flatMap((check) => check(sight, wallMs, isDeadLetterTarget) ?? [])
   return found.length > 0 ? found : [steady(sight)]
 }
 
-type Check = (sight: QueueSight, wallMs: number) => Finding | undefined
+type QueueTest = (queue: QueueRecord) => boolean
+type Check = (sight: QueueSight, wallMs: number, isDeadLetterTarget: QueueTest) => Finding | undefined
 
 const CHECKS: readonly Check[] = [
   ({ record, lost }) => {
@@ -57,12 +58,16 @@ const CHECKS: readonly Check[] = [
     const { deadLetterExchange: exchange = null, deadLetterRoutingKey: key = null } = record.settings
     return finding(record, 'dead_letters_blocked', 'warning', { messages, exchange, routing_key: key })
   },
-  ({ record, numbers, trend }, wallMs) => {
+  ({ record, numbers, trend }, wallMs, isDeadLetterTarget) => {
     if (numbers.consumers > 0 || numbers.messagesReady === 0 || isOwnQueue(record.name)) return undefined
     const last = trend?.deserted
     const since = last === undefined ? null : Math.round(wallMs - last.forMs)
     const who = last === undefined ? null : { channel: last.channelName, user: last.user }
     const facts = { messages_ready: numbers.messagesReady, last_consumer: who }
+    // A dead-letter queue is meant to hold messages. A work queue in a retry loop also receives dead-lettered messages,
+    // but it has a dead letter exchange of its own, or has had a consumer.
+    if (last === undefined && record.settings.deadLetterExchange === undefined && isDeadLetterTarget(record))
+      return finding(record, 'no_consumers', 'info', { ...facts, dead_letter_queue: true })
     return finding(record, 'no_consumers', 'warning', facts, since)
   },
   ({ record, numbers, trend }, wallMs) => {
@@ -72,8 +77,8 @@ const CHECKS: readonly Check[] = [
   },
   ({ record, trend }) => {
     if (trend?.latest === undefined || !isLooping(trend) || !isLooping(trend.latest)) return undefined
-const { delivered, redelivered } = trend.latest
-const facts = { delivered_per_second: rate(delivered), redelivered_per_second: rate(redelivered) }
+    const { delivered, redelivered } = trend.latest
+    const facts = { delivered_per_second: rate(delivered), redelivered_per_second: rate(redelivered) }
     return finding(record, 'in_circles', 'warning', facts)
   },
   ({ record, numbers, isOneServed }) => {
@@ -84,7 +89,11 @@ const facts = { delivered_per_second: rate(delivered), redelivered_per_second: r
     })
   },
   ({ record, trend }, wallMs) => {
-    if (!isGrowing(trend) || Math.min(trend.published, trend.latest.published) < Math.max(1, trend.publishedHourly * BURST_FACTOR)) return undefined
+    if (
+      !isGrowing(trend) ||
+      Math.min(trend.published, trend.latest.published) < Math.max(1, trend.publishedHourly * BURST_FACTOR)
+    )
+      return undefined
     // Within the first hour there is nothing to compare with but a quieter beginning.
     if (trend.watchedMs < 10 * STUCK_MS) return undefined
     const facts = { published_per_second: rate(trend.latest.published), usual_per_second: rate(trend.publishedHourly) }
@@ -99,13 +108,13 @@ const facts = { delivered_per_second: rate(delivered), redelivered_per_second: r
   ({ record, numbers, trend, isHeldUp, isOneServed }) => {
     if (!isGrowing(trend) || !isHeldUp || numbers.consumers === 0) return undefined
     const { published, acknowledged } = trend.latest
-// Consumers on standby take no messages.
-const consumers = isOneServed ? 1 : numbers.consumers
+    // Consumers on standby take no messages.
+    const consumers = isOneServed ? 1 : numbers.consumers
     return finding(record, 'too_slow', 'warning', {
       published_per_second: rate(published),
       acknowledged_per_second: rate(acknowledged),
       consumers,
-consumers_needed: acknowledged > 0 ? Math.ceil((consumers * published) / acknowledged) : null,
+      consumers_needed: acknowledged > 0 ? Math.ceil((consumers * published) / acknowledged) : null,
       ms_per_message: acknowledged > 0 ? Math.round((1000 * consumers) / acknowledged) : null,
       // Their hands are full, so that what they hold is their prefetch.
       one_at_a_time: numbers.messagesUnacknowledged === consumers,
@@ -141,7 +150,7 @@ function steady({ record, numbers, trend }: QueueSight): Finding {
     ...facts,
     empty_in_seconds: emptyInSeconds,
     full_in_seconds: fullInSeconds,
-measured: trend?.latest !== undefined,
+    measured: trend?.latest !== undefined,
   })
 }
 

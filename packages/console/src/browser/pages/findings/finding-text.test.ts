@@ -23,7 +23,9 @@ test('each finding says what is so with its numbers, and what would help', () =>
 
 test('slow consumers that take one message at a time are told of the round trip', () => {
   const slow = { consumers: 1, consumers_needed: 2, ms_per_message: 40, one_at_a_time: true }
-  expect(told('too_slow', slow).advice).toContain('40 ms. Keeping up needs 2 consumers; there is 1. With a prefetch of 1, every message waits')
+  expect(told('too_slow', slow).advice).toContain(
+    '40 ms. Keeping up needs 2 consumers; there is 1. With a prefetch of 1, every message waits',
+  )
 })
 
 test('a finding of a newer node is shown as it is', () => {

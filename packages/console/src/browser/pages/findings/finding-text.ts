@@ -29,12 +29,18 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
               ? 'Persistent messages become available when the node restarts. Unreplicated messages are lost if the node is not recovered.'
               : 'The queue is transient, so its messages are lost.',
         },
-  no_consumers: ({ messages_ready: count, last_consumer: last }) => ({
-    title: `no consumers, ${ready(count)}`,
-    advice: isTable(last)
-      ? `The last consumer was ${String(last['user'])}, on ${String(last['channel'])}.`
-      : 'No consumer has connected recently. Check that the application is running and uses this queue name.',
-  }),
+  no_consumers: ({ messages_ready: count, last_consumer: last, dead_letter_queue: isDeadLetterQueue }) =>
+    isDeadLetterQueue === true
+      ? {
+          title: `dead-letter queue with ${counted(number(count), 'message')}`,
+          advice: 'Inspect or redrive the messages in the “Messages” tab.',
+        }
+      : {
+          title: `no consumers, ${ready(count)}`,
+          advice: isTable(last)
+            ? `The last consumer was ${String(last['user'])}, on ${String(last['channel'])}.`
+            : 'No consumer has connected recently. Check that the application is running and uses this queue name.',
+        },
   stuck: ({ messages_unacknowledged: held, holders }) => ({
     title: `consumers are stuck with ${counted(number(held), 'message')} unacknowledged`,
     advice: `${holderText(holders)}If the client is hung, close its connection to requeue the messages.`,
@@ -93,9 +99,11 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
         ? `filling: full in ${durationText(full * 1000)} at the current rate`
         : messages === 0
           ? 'healthy: the queue is empty'
-          : measured === false ? 'measuring the queue’s rates' : number(growth) > 0
-            ? `growing by ${rateText(growth)}`
-            : 'healthy: the queue length is stable',
+          : measured === false
+            ? 'measuring the queue’s rates'
+            : number(growth) > 0
+              ? `growing by ${rateText(growth)}`
+              : 'healthy: the queue length is stable',
     advice: '',
   }),
   alarm: ({ resource }) => ({
