@@ -20,7 +20,8 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   session: ['kernel', 'codec', 'model', 'storage', 'cluster', 'broker'],
   amqp: ['kernel', 'codec', 'model', 'session'],
   operations: ['kernel', 'codec', 'model', 'cluster', 'broker', 'session', 'shovel'],
-  console: [],
+  // Types only: the console runs in a browser.
+  console: ['operations/types', 'migration'],
   migration: ['kernel', 'codec', 'model', 'broker', 'shovel', 'operations', 'platform'],
   management: ['kernel', 'codec', 'model', 'broker', 'session', 'amqp', 'operations', 'migration', 'console'],
   rpc: ['node-files', 'kernel', 'cluster', 'broker'],

@@ -42,7 +42,7 @@ const NUMBERS = [
   'found',
 ] as const
 
-type MigrationProof = Pick<MigrationStatus, 'from' | 'goal' | 'left'> & {
+export type MigrationProof = Pick<MigrationStatus, 'from' | 'goal' | 'left'> & {
   /** What was carried before is not counted. */
   readonly since: number
   readonly queues: readonly VerifiedQueue[]

@@ -4,6 +4,7 @@
  * broker's work. So a timer looks how much of the time since its last look the loop did not wait for anything: no turn in it was longer.
  * The processor time that the thread had meanwhile tells a node that had much to do from one whose machine gave it no turn.
  */
+import { performance } from 'node:perf_hooks'
 import type { Log } from '@warren/kernel'
 
 /**

@@ -1,5 +1,7 @@
 /** The layout around every page: menu, cluster name, alarms and preferences. */
+
 import { computed, signal } from '@preact/signals'
+import type { Finding } from '@warren/operations/types'
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { ConfirmationDialog } from '../parts/confirmation.tsx'
@@ -9,7 +11,7 @@ import { Notice } from '../parts/notice.tsx'
 import { At } from '../parts/time.tsx'
 import { address } from '../state/address-bar.ts'
 import { ApiError, apiPath, callApi, withQuery } from '../state/api.ts'
-import type { Finding, Node } from '../state/api-types.ts'
+import type { Node } from '../state/api-types.ts'
 import {
   type Alarm,
   alarms,

@@ -1,7 +1,9 @@
 /**
  * The search dialog (Ctrl-K or `/`). It finds objects, pages and actions; `purge orders` opens the purge confirmation.
  */
+
 import { signal } from '@preact/signals'
+import type { FoundObject } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { confirmDelete, confirmPurge } from '../pages/queues/queue-confirmations.ts'
@@ -13,7 +15,7 @@ import type { Queue } from '../state/api-types.ts'
 import { mayAccess } from '../state/permissions.ts'
 import { theme } from '../state/settings.ts'
 import { hashOf } from '../text/address.ts'
-import { type FoundObject, placeOf } from '../text/similar-names.ts'
+import { placeOf } from '../text/similar-names.ts'
 import { menu } from './menu.ts'
 
 interface Entry {

@@ -1,8 +1,9 @@
 /** Suggests objects with a name similar to one that was not found. */
+import type { FoundObject } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { withQuery } from '../state/api.ts'
 import { useLive } from '../state/live.ts'
-import { type FoundObject, placeOf, wordOf } from '../text/similar-names.ts'
+import { placeOf, wordOf } from '../text/similar-names.ts'
 import { ObjectLink } from './name.tsx'
 
 const SHOWN_MAX = 6

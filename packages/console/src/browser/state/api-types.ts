@@ -264,12 +264,3 @@ export interface Vhost {
   readonly messages_unacknowledged?: number
   readonly message_stats?: Counted
 }
-
-export interface Finding {
-  readonly code: string
-  readonly severity: 'error' | 'warning' | 'info'
-  readonly object: { readonly kind: string; readonly name: string; readonly vhost?: string }
-  /** Unix time in milliseconds. */
-  readonly since: number | null
-  readonly facts: Table
-}

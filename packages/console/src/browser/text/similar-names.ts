@@ -1,11 +1,6 @@
 /** Helpers for the results of the search API. */
+import type { FoundObject } from '@warren/operations/types'
 import { exchangePart, hashOf } from './address.ts'
-
-export interface FoundObject {
-  readonly kind: string
-  readonly vhost: string | null
-  readonly name: string
-}
 
 const PLURALS: Readonly<Record<string, string>> = { policy: 'policies' }
 

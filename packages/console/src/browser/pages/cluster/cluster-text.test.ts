@@ -7,7 +7,7 @@ import {
   unsafeToStopReason,
 } from './cluster-text.ts'
 
-const VIEW = { leader: null, reaches: ['a', 'b', 'c'], partition: null }
+const VIEW = { leader: null, reaches: ['a', 'b', 'c'], partition: null, way_out: null }
 const member = (name: string, changes: Partial<ClusterMember> = {}): ClusterMember => ({
   name,
   type: 'disc',
@@ -25,6 +25,7 @@ const member = (name: string, changes: Partial<ClusterMember> = {}): ClusterMemb
 const cluster = (running: number, members: readonly ClusterMember[]): ClusterFacts => ({
   name: 'c',
   metadata_leader: null,
+  warnings: [],
   disc_nodes: { total: 3, running, majority: 2 },
   members,
 })

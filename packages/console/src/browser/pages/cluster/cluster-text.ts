@@ -1,53 +1,12 @@
 /** Summarises the quorum status and which nodes can be stopped safely. */
+import type { ClusterFacts as Facts, KeptAside, ClusterMember as Member } from '@warren/operations/types'
 import { counted } from '../../text/amounts.ts'
 
-/** Messages that a node saved from the losing side of a partition. */
-export interface KeptMessages {
-  readonly vhost: string
-  readonly queue: string
-  readonly messages: number
-  readonly file: string
-  readonly state: 'publishing' | 'waiting' | 'kept'
-  readonly reason: string
-  readonly published: number
+/** The node types `state` as plain JSON, because it comes from members of any version. */
+export type ClusterMember = Omit<Member, 'state'> & {
+  readonly state: { readonly connections?: number; readonly kept_aside?: readonly KeptAside[] } | null
 }
-
-export interface ClusterMember {
-  readonly name: string
-  readonly type: 'disc' | 'ram'
-  readonly running: boolean
-  readonly maintenance: boolean
-  readonly queues_led: number
-  readonly mirrors: number
-  readonly mirrors_in_step: number
-  readonly queues_stopping: number
-  readonly may_be_stopped: boolean
-  readonly view: {
-    readonly leader: string | null
-    readonly reaches: readonly string[]
-    /** When each unreachable node was first missed, in Unix milliseconds. */
-    readonly misses_since?: Readonly<Record<string, number>>
-    readonly partition: 'paused' | 'alone' | null
-  } | null
-  readonly state: {
-    readonly version?: string
-    readonly uptime_seconds?: number
-    readonly memory_bytes?: number
-    readonly memory_limit_bytes?: number
-    readonly disk_free_bytes?: number
-    readonly disk_free_limit_bytes?: number
-    readonly connections?: number
-    readonly alarms?: readonly string[]
-    readonly kept_aside?: readonly KeptMessages[]
-  } | null
-}
-
-export interface ClusterFacts {
-  readonly name: string
-  readonly metadata_leader: string | null
-  readonly disc_nodes: { readonly total: number; readonly running: number; readonly majority: number }
-  readonly members: readonly ClusterMember[]
-}
+export type ClusterFacts = Omit<Facts, 'members'> & { readonly members: readonly ClusterMember[] }
 
 export interface ClusterSummary {
   readonly tone: 'good' | 'fair' | 'bad'

@@ -1,3 +1,4 @@
+import type { FeatureFlagFacts } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { confirmAction } from '../../parts/confirmation.tsx'
 import type { Column } from '../../parts/list/column.ts'
@@ -6,11 +7,7 @@ import { ListPage } from '../../parts/list/list-page.tsx'
 import { State } from '../../parts/name.tsx'
 import { apiPath, callApi } from '../../state/api.ts'
 
-interface Flag {
-  readonly name: string
-  readonly desc: string
-  readonly state: string
-}
+type Flag = Pick<FeatureFlagFacts, 'name' | 'state'> & { readonly desc: string }
 
 function confirmEnable(name: string): void {
   confirmAction({

@@ -1,4 +1,5 @@
 /** Messages saved from the losing side of a partition, and the state of their republishing. */
+import type { KeptAside } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { Section } from '../../parts/facts.tsx'
 import type { Column } from '../../parts/list/column.ts'
@@ -6,9 +7,9 @@ import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
-import type { ClusterMember, KeptMessages } from './cluster-text.ts'
+import type { ClusterMember } from './cluster-text.ts'
 
-type Kept = KeptMessages & { readonly node: string }
+type Kept = KeptAside & { readonly node: string }
 
 /** Must match the reason that the node reports. */
 const NO_QUEUE = 'there is no such queue'

@@ -1,4 +1,5 @@
 /** Previews a definitions import, object by object. */
+import type { DefinitionComparison } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { Name } from '../../parts/name.tsx'
 import { Loading, Notice } from '../../parts/notice.tsx'
@@ -8,19 +9,6 @@ import { countText } from '../../text/amounts.ts'
 import { exactText } from '../../text/exact-json.ts'
 
 type Outcome = 'refuse' | 'change' | 'keep' | 'create'
-
-interface Compared {
-  readonly section: string
-  readonly name: string
-  readonly before?: unknown
-  readonly after?: unknown
-  readonly reason?: string
-}
-
-type Comparisons = Readonly<Record<Outcome, readonly Compared[]>> & {
-  readonly totals: Readonly<Record<Outcome | 'same', number>>
-  readonly warnings: readonly string[]
-}
 
 const OUTCOMES: readonly (readonly [Outcome, string])[] = [
   ['refuse', 'will be refused'],
@@ -33,7 +21,7 @@ const SHOWN_MAX = 100
 /** Needs a new `key` for each file: two files look alike to `usePreview`. */
 export function Comparison({ vhost, file }: { readonly vhost: string; readonly file: Blob }): JSX.Element {
   const path = vhost === '' ? 'api/definitions-compare' : apiPath('definitions-compare', vhost)
-  const { value, error } = usePreview<Comparisons>(path, file)
+  const { value, error } = usePreview<DefinitionComparison>(path, file)
   if (error !== undefined) return <Notice tone="bad" title={error.message} />
   if (value === undefined) return <Loading />
   return (

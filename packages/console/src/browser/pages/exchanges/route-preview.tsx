@@ -1,25 +1,13 @@
 /** Previews how a message would be routed, without publishing it. */
+
+import type { FollowedRoute } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { Name, ObjectLink, Tag, type Tone } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
 import { apiPath } from '../../state/api.ts'
+import type { Binding } from '../../state/api-types.ts'
 import { usePreview } from '../../state/preview.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
-
-interface Followed {
-  readonly steps: readonly {
-    readonly exchange: string
-    readonly matched: boolean
-    readonly why: string
-    readonly binding: {
-      readonly destination: string
-      readonly destination_type: string
-      readonly routing_key: string
-    } | null
-  }[]
-  readonly queues: readonly { readonly name: string; readonly outcome: string }[]
-  readonly cut: boolean
-}
 
 const OUTCOMES: Readonly<Record<string, readonly [text: string, tone: Tone]>> = {
   taken: ['accepts the message', 'good'],
@@ -41,10 +29,15 @@ interface PreviewProps {
 
 export function RoutePreview({ vhost, exchange, message }: PreviewProps): JSX.Element | null {
   // Errors are ignored here, because the form reports them on submit.
-  const followed = usePreview<Followed>(apiPath('exchanges', vhost, exchangePart(exchange), 'route'), message).value
+  const followed = usePreview<FollowedRoute>(
+    apiPath('exchanges', vhost, exchangePart(exchange), 'route'),
+    message,
+  ).value
   if (followed === undefined) return null
   const { queues, steps } = followed
-  const missed = steps.filter(({ matched }) => !matched)
+  const missed = steps
+    .filter(({ matched }) => !matched)
+    .map(({ binding, why }) => ({ binding: binding as Partial<Binding> | null, why }))
   return (
     <section class="preview" aria-label="Routing preview" aria-live="polite">
       {queues.length === 0 ? (

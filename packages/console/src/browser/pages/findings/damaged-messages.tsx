@@ -2,6 +2,7 @@
  * Lists a queue's messages that were damaged on disk. Render it only for a queue with a `damaged` finding, because the
  * request makes every node scan all of its queues.
  */
+import type { DamagedRow } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { confirmAction } from '../../parts/confirmation.tsx'
 import { Section } from '../../parts/facts.tsx'
@@ -12,19 +13,10 @@ import { apiPath, callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { counted, countText } from '../../text/amounts.ts'
 
-/** A run of consecutive damaged messages. */
-interface Damaged {
-  readonly index: number
-  readonly messages: number
-  readonly node: string
-  readonly file: string
-  readonly found: number
-}
-
 /** Keeps the table quick to render. */
 const SHOWN_MAX = 100
 
-const COLUMNS: readonly Column<Damaged>[] = [
+const COLUMNS: readonly Column<DamagedRow>[] = [
   { id: 'index', title: 'First index', isHead: true, isNumber: true, cell: ({ index }) => index },
   {
     id: 'messages',
@@ -46,7 +38,7 @@ export function DamagedMessages({
   readonly name: string
 }): JSX.Element | null {
   const path = apiPath('damaged-messages', vhost, name)
-  const damaged = useLive<readonly Damaged[]>(path).value ?? []
+  const damaged = useLive<readonly DamagedRow[]>(path).value ?? []
   if (damaged.length === 0) return null
   const count = counted(
     damaged.reduce((sum, { messages }) => sum + messages, 0),

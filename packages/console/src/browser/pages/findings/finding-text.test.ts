@@ -1,9 +1,15 @@
+import type { Finding } from '@warren/operations/types'
 import { expect, test } from 'vitest'
-import type { Finding } from '../../state/api-types.ts'
 import { findingText } from './finding-text.ts'
 
 const told = (code: string, facts: Finding['facts']) =>
-  findingText({ code, facts, severity: 'warning', since: null, object: { kind: 'queue', vhost: '/', name: 'q' } })
+  findingText({
+    code: code as Finding['code'],
+    facts,
+    severity: 'warning',
+    since: null,
+    object: { kind: 'queue', vhost: '/', name: 'q' },
+  })
 
 test('each finding says what is so with its numbers, and what would help', () => {
   expect(told('no_consumers', { messages_ready: 1, last_consumer: null }).title).toBe('no consumers, 1 message ready')

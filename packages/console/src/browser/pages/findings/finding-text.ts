@@ -1,5 +1,6 @@
 /** The title and advice for each finding code. */
-import type { Finding, Table } from '../../state/api-types.ts'
+import type { Finding } from '@warren/operations/types'
+import type { Table } from '../../state/api-types.ts'
 import { counted, countText, isKnown, rateText } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 

@@ -1,11 +1,11 @@
 /** Shows findings on the overview and on a queue's page. */
+import type { Finding } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
 import { apiPath } from '../../state/api.ts'
-import type { Finding } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
@@ -112,9 +112,7 @@ export function Attention(): JSX.Element | null {
 
 function Group({ findings }: { readonly findings: readonly Finding[] }): JSX.Element {
   const rest = findings.slice(SHOWN_MAX)
-  const all = findings.map((finding) => (
-    <FindingNotice key={`${finding.object.vhost} ${finding.object.name}`} finding={finding} />
-  ))
+  const all = findings.map((finding) => <FindingNotice key={JSON.stringify(finding.object)} finding={finding} />)
   return (
     <>
       {all.slice(0, SHOWN_MAX)}

@@ -1,5 +1,6 @@
 /** Plans a migration from RabbitMQ, or shows the progress of the current one. */
 
+import type { MigratedQueue, MigrationStatus } from '@warren/migration'
 import type { JSX } from 'preact'
 import { Count, PerSecond } from '../../parts/amount.tsx'
 import { Section, Stats } from '../../parts/facts.tsx'
@@ -12,31 +13,11 @@ import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
 import { LinkTabs } from './link-tabs.tsx'
-import { MigrationPlan } from './migration-plan.tsx'
+import { MigrationPlanner } from './migration-plan.tsx'
 import { MigrationSteps } from './migration-steps.tsx'
 
 /** Keeps the table quick to render. */
 const SHOWN_MAX = 200
-
-interface MigratedQueue {
-  readonly vhost: string
-  readonly name: string
-  readonly to: 'here' | 'there' | null
-  readonly messages_here: number
-  readonly messages_there: number
-  readonly consumers_here: number
-  readonly consumers_there: number
-  readonly published_there: number
-  readonly problem: string | null
-}
-
-interface Migration {
-  readonly from: string
-  readonly goal: 'here' | 'there'
-  readonly since: number
-  readonly queues: readonly MigratedQueue[]
-  readonly left: readonly string[]
-}
 
 type NumberField = 'messages_here' | 'messages_there' | 'consumers_here' | 'consumers_there'
 
@@ -74,7 +55,7 @@ const COLUMNS: readonly Column<MigratedQueue>[] = [
 ]
 
 export function MigrationPage(): JSX.Element {
-  const { value: migration, error } = useLive<Migration | null>('api/migration?if-any=true')
+  const { value: migration, error } = useLive<MigrationStatus | null>('api/migration?if-any=true')
   return (
     <>
       <LinkTabs />
@@ -82,12 +63,16 @@ export function MigrationPage(): JSX.Element {
         <h1>Migration</h1>
       </header>
       <LoadState value={migration} error={error} what="the migration" />
-      {migration === undefined ? null : migration === null ? <MigrationPlan /> : <Progress migration={migration} />}
+      {migration === undefined ? null : migration === null ? <MigrationPlanner /> : <Progress migration={migration} />}
     </>
   )
 }
 
-function Progress({ migration: { from, goal, since, queues, left } }: { readonly migration: Migration }): JSX.Element {
+function Progress({
+  migration: { from, goal, since, queues, left },
+}: {
+  readonly migration: MigrationStatus
+}): JSX.Element {
   const sum = (field: NumberField): string => countText(queues.reduce((total, queue) => total + queue[field], 0))
   // Queues with a problem come first, then those with the most messages on the source broker.
   const behind = goal === 'here' ? 'messages_there' : 'messages_here'

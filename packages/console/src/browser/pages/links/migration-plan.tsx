@@ -1,4 +1,5 @@
 /** Plans a migration and lists differences and blockers. A migration can only be started from a plan. */
+import type { MigrationPlan } from '@warren/migration'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { confirmAction } from '../../parts/confirmation.tsx'
@@ -11,42 +12,19 @@ import { Notice } from '../../parts/notice.tsx'
 import { callApi, reasonOf } from '../../state/api.ts'
 import { counted, countText } from '../../text/amounts.ts'
 
-interface PlannedKind {
-  readonly what: string
-  readonly count: number
-  readonly messages: number
-  readonly becomes: string
-}
-
-interface Difference {
-  readonly kind: string
-  readonly vhost: string
-  readonly name: string
-  readonly means: string
-}
-
-interface Plan {
-  readonly from: string
-  readonly version: string
-  readonly kinds: readonly PlannedKind[]
-  readonly differences: readonly Difference[]
-  readonly warnings: readonly Difference[]
-  readonly obstacles: readonly string[]
-}
-
 interface Addresses {
   readonly address: string
   readonly amqp?: string
   readonly exclude?: string
 }
 
-const KINDS: readonly Column<PlannedKind>[] = [
+const KINDS: readonly Column<MigrationPlan['kinds'][number]>[] = [
   { id: 'what', title: 'In RabbitMQ', isHead: true, cell: ({ what }) => <Name text={what} /> },
   { id: 'count', title: 'Count', isNumber: true, isMain: true, cell: ({ count }) => countText(count) },
   { id: 'messages', title: 'Messages', isNumber: true, cell: ({ messages }) => countText(messages) },
   { id: 'becomes', title: 'In Warren', isMain: true, cell: ({ becomes }) => <Name text={becomes} /> },
 ]
-const DIFFERENCES: readonly Column<Difference>[] = [
+const DIFFERENCES: readonly Column<MigrationPlan['differences' | 'warnings'][number]>[] = [
   {
     id: 'name',
     title: 'Object',
@@ -59,13 +37,15 @@ const DIFFERENCES: readonly Column<Difference>[] = [
 /** Keeps the table quick to render. */
 const SHOWN_MAX = 100
 
-export function MigrationPlan(): JSX.Element {
+export function MigrationPlanner(): JSX.Element {
   const [host, setHost] = useState('')
   const [user, setUser] = useState('')
   const [password, setPassword] = useState('')
   const [amqp, setAmqp] = useState('')
   const [exclude, setExclude] = useState('')
-  const [planned, setPlanned] = useState<{ readonly plan: Plan; readonly of: Addresses } | undefined>(undefined)
+  const [planned, setPlanned] = useState<{ readonly plan: MigrationPlan; readonly of: Addresses } | undefined>(
+    undefined,
+  )
   const [error, setError] = useState('')
   const [isBusy, setBusy] = useState(false)
   const look = async (event: SubmitEvent): Promise<void> => {
@@ -78,7 +58,7 @@ export function MigrationPlan(): JSX.Element {
       ...(exclude === '' ? {} : { exclude }),
     }
     try {
-      setPlanned({ of, plan: await callApi<Plan>('api/migration/plan', { method: 'POST', body: of }) })
+      setPlanned({ of, plan: await callApi<MigrationPlan>('api/migration/plan', { method: 'POST', body: of }) })
     } catch (failure) {
       setPlanned(undefined)
       setError(reasonOf(failure))
@@ -115,7 +95,7 @@ export function MigrationPlan(): JSX.Element {
   )
 }
 
-function Planned({ plan, of }: { readonly plan: Plan; readonly of: Addresses }): JSX.Element {
+function Planned({ plan, of }: { readonly plan: MigrationPlan; readonly of: Addresses }): JSX.Element {
   const { from, version, kinds, obstacles } = plan
   const differences = [...plan.warnings, ...plan.differences]
   const messages = kinds.reduce((sum, kind) => sum + kind.messages, 0)

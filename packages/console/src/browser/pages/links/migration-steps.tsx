@@ -1,4 +1,5 @@
 /** Actions on a running migration: verify, roll back and finish. */
+import type { MigrationProof } from '@warren/migration'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { confirmAction } from '../../parts/confirmation.tsx'
@@ -7,13 +8,6 @@ import { Notice } from '../../parts/notice.tsx'
 import { callApi, reasonOf } from '../../state/api.ts'
 import { counted, countText } from '../../text/amounts.ts'
 
-interface Proof {
-  readonly totals: Readonly<Record<'carried_here' | 'carried_there' | 'under_way' | 'twice' | 'missing', number>>
-  readonly not_moved: number
-  readonly missing: readonly string[]
-  readonly unknown: readonly string[]
-}
-
 interface StepsProps {
   readonly from: string
   readonly goal: 'here' | 'there'
@@ -21,11 +15,11 @@ interface StepsProps {
 }
 
 export function MigrationSteps({ from, goal, left }: StepsProps): JSX.Element {
-  const [proof, setProof] = useState<Proof | undefined>(undefined)
+  const [proof, setProof] = useState<MigrationProof | undefined>(undefined)
   const [state, setState] = useState('')
   const verify = (): void => {
     setState('Comparing both brokers. This can take half a minute …')
-    callApi<Proof>('api/migration/proof').then(
+    callApi<MigrationProof>('api/migration/proof').then(
       (found) => {
         setProof(found)
         setState('')
@@ -52,7 +46,11 @@ export function MigrationSteps({ from, goal, left }: StepsProps): JSX.Element {
   )
 }
 
-function ProofNotice({ proof: { totals, not_moved, missing, unknown } }: { readonly proof: Proof }): JSX.Element {
+function ProofNotice({
+  proof: { totals, not_moved, missing, unknown },
+}: {
+  readonly proof: MigrationProof
+}): JSX.Element {
   const problems = [...missing, ...unknown]
   const title =
     missing.length > 0

@@ -1,4 +1,5 @@
 /** Previews a policy's effect on each queue and exchange. */
+import type { PolicyEffects } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { Name } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
@@ -6,25 +7,6 @@ import { apiPath, callApi } from '../../state/api.ts'
 import { usePreview } from '../../state/preview.ts'
 import { counted } from '../../text/amounts.ts'
 import { exactText } from '../../text/exact-json.ts'
-
-interface Followed {
-  readonly policy: string | null
-  readonly definition: unknown
-}
-
-interface Effects {
-  readonly items: readonly {
-    readonly object: { readonly kind: string; readonly name: string }
-    readonly before: Followed
-    readonly after: Followed
-    readonly effects: readonly string[]
-    readonly losses?: readonly string[]
-  }[]
-  readonly total: number
-  /** The number of leading items that change. Older nodes omit it. */
-  readonly changed?: number
-  readonly rivals: readonly string[]
-}
 
 const SHOWN_MAX = 50
 
@@ -36,7 +18,7 @@ export function PolicyPreview({
   readonly vhost: string
   readonly policy: unknown
 }): JSX.Element | null {
-  const { value, error } = usePreview<Effects>(
+  const { value, error } = usePreview<PolicyEffects>(
     policy === undefined ? undefined : apiPath('policy-preview', vhost),
     policy,
   )
@@ -76,7 +58,7 @@ export function PolicyPreview({
 
 /** Asks again instead of using the displayed preview, which may be out of date or still loading. */
 export async function policyLosses(vhost: string, policy: { readonly definition: object }): Promise<readonly string[]> {
-  const { items, changed = 0 } = await callApi<Effects>(apiPath('policy-preview', vhost), {
+  const { items, changed = 0 } = await callApi<PolicyEffects>(apiPath('policy-preview', vhost), {
     method: 'POST',
     body: policy,
   })
@@ -89,6 +71,6 @@ export async function policyLosses(vhost: string, policy: { readonly definition:
   return [...lines, `${counted(changed - items.length, 'more object')} could not be checked and may lose messages`]
 }
 
-function rules({ policy, definition }: Followed): string {
+function rules({ policy, definition }: PolicyEffects['items'][number]['before']): string {
   return policy === null ? 'no policy' : `${policy} ${exactText(definition)}`
 }

@@ -1,8 +1,9 @@
+import type { PermissionAnswer } from '@warren/operations/types'
 import { expect, test } from 'vitest'
 import { answerText } from './permission-answer.ts'
 
 test('an answer names the line that decides', () => {
-  const text = (allowed: boolean, kind: string, pattern: string | null) =>
+  const text = (allowed: boolean, kind: PermissionAnswer['by']['kind'], pattern: string | null) =>
     answerText({ allowed, by: { kind, pattern } })
   expect(text(true, 'permission', '^orders')).toBe('Allowed: the pattern “^orders” matches.')
   expect(text(false, 'permission', '')).toBe('Denied: an empty pattern matches nothing.')

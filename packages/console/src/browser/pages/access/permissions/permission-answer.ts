@@ -1,11 +1,7 @@
 /** Explains the result of a permission check. */
+import type { PermissionAnswer } from '@warren/operations/types'
 
-export interface Answered {
-  readonly allowed: boolean
-  readonly by: { readonly kind: string; readonly pattern: string | null }
-}
-
-export function answerText({ allowed, by: { kind, pattern } }: Answered): string {
+export function answerText({ allowed, by: { kind, pattern } }: PermissionAnswer): string {
   const word = allowed ? 'Allowed' : 'Denied'
   const match = allowed ? 'matches' : 'does not match'
   switch (kind) {

@@ -1,11 +1,12 @@
 /** Tests whether a user has a permission, and shows the pattern that decides it. */
+import type { PermissionAnswer } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
 import { VhostField } from '../../../parts/form/vhost-choice.tsx'
 import { Notice } from '../../../parts/notice.tsx'
 import { usePreview } from '../../../state/preview.ts'
-import { type Answered, answerText } from './permission-answer.ts'
+import { answerText } from './permission-answer.ts'
 
 const ACTIONS = [
   ['write', 'Write'],
@@ -25,7 +26,7 @@ export function PermissionCheck({
   const [object, setObject] = useState('')
   const [key, setKey] = useState('')
   const body = { user, vhost, action, object, ...(key === '' ? {} : { routing_key: key }) }
-  const answer = usePreview<Answered>(object === '' ? undefined : 'api/permission-check', body).value
+  const answer = usePreview<PermissionAnswer>(object === '' ? undefined : 'api/permission-check', body).value
   return (
     <>
       <div class="search">

@@ -1,5 +1,6 @@
 /** Shows a job's progress and stops it. The job continues if the page is closed. */
 
+import type { JobFacts } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { ActionButton } from '../../../parts/action-button.tsx'
@@ -8,11 +9,17 @@ import { apiPath } from '../../../state/api.ts'
 import { refreshAll, useLive } from '../../../state/live.ts'
 import { hashOf } from '../../../text/address.ts'
 import { rateText } from '../../../text/amounts.ts'
-import { type Job, placeOf, progressText } from './move-text.ts'
+import { placeOf, progressText } from './move-text.ts'
 
 /** `first` is the job's initial state, shown until the first refresh. */
-export function JobProgress({ first, onEnded }: { readonly first: Job; readonly onEnded: () => void }): JSX.Element {
-  const job = useLive<Job>(apiPath('jobs', first.id)).value ?? first
+export function JobProgress({
+  first,
+  onEnded,
+}: {
+  readonly first: JobFacts
+  readonly onEnded: () => void
+}): JSX.Element {
+  const job = useLive<JobFacts>(apiPath('jobs', first.id)).value ?? first
   const isOver = job.state !== 'running'
   useEffect(() => {
     if (!isOver) return
@@ -42,6 +49,6 @@ export function JobProgress({ first, onEnded }: { readonly first: Job; readonly 
   )
 }
 
-export function StopButton({ job: { id, state } }: { readonly job: Job }): JSX.Element | null {
+export function StopButton({ job: { id, state } }: { readonly job: JobFacts }): JSX.Element | null {
   return state === 'running' ? <ActionButton label="Stop" method="DELETE" path={apiPath('jobs', id)} /> : null
 }

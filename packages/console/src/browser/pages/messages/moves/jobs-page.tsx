@@ -1,3 +1,4 @@
+import type { JobFacts } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import type { Column } from '../../../parts/list/column.ts'
 import { ListPage } from '../../../parts/list/list-page.tsx'
@@ -5,9 +6,9 @@ import { Name, ObjectLink, State } from '../../../parts/name.tsx'
 import { At } from '../../../parts/time.tsx'
 import { hashOf } from '../../../text/address.ts'
 import { StopButton } from './job-progress.tsx'
-import { type Job, placeOf, progressText } from './move-text.ts'
+import { placeOf, progressText } from './move-text.ts'
 
-const COLUMNS: readonly Column<Job>[] = [
+const COLUMNS: readonly Column<JobFacts>[] = [
   {
     id: 'queue',
     title: 'From',
@@ -52,7 +53,7 @@ const COLUMNS: readonly Column<Job>[] = [
 
 export function JobsPage(): JSX.Element {
   return (
-    <ListPage<Job>
+    <ListPage<JobFacts>
       noun="job"
       title="Jobs"
       path="api/jobs"

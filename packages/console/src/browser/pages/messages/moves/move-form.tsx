@@ -1,4 +1,5 @@
 /** The form that moves, deletes, restores or sends messages, with a preview of the result. */
+import type { JobFacts, MoveForecast } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { CheckField, ChoiceField, TextField } from '../../../parts/form/fields.tsx'
@@ -16,7 +17,7 @@ import { isSearch } from '../../../text/message-filter.ts'
 import { parseStorageQueue } from '../../../text/storage-queue-name.ts'
 import { JobProgress } from './job-progress.tsx'
 import { type MoveDraft, type MoveSource, moveOrder } from './move-order.ts'
-import { type Forecast, type Job, lossText, skippedWords } from './move-text.ts'
+import { lossText, skippedWords } from './move-text.ts'
 
 interface MoveProps extends MoveSource {
   readonly queue: Queue
@@ -53,10 +54,10 @@ export function MoveForm(props: MoveProps): JSX.Element {
     isCopy: false,
   })
   const set = (part: Partial<MoveDraft>): void => setDraft((last) => ({ ...last, ...part }))
-  const [job, setJob] = useState<Job | undefined>(undefined)
+  const [job, setJob] = useState<JobFacts | undefined>(undefined)
   const { parts, body, ctl, problem } = moveOrder(props, draft)
   const path = apiPath(...parts)
-  const forecast = usePreview<Forecast>(problem === undefined && job === undefined ? path : undefined, {
+  const forecast = usePreview<MoveForecast>(problem === undefined && job === undefined ? path : undefined, {
     ...body,
     dry_run: true,
   })
@@ -84,7 +85,7 @@ export function MoveForm(props: MoveProps): JSX.Element {
         request={{ method: 'POST', path, body }}
         problem={problem ?? counting}
         confirmation={() => (isLoss ? confirmation : undefined)}
-        onDone={(answer) => setJob(answer as Job)}
+        onDone={(answer) => setJob(answer as JobFacts)}
       >
         <p class="quiet">{LEADS[draft.isCopy ? 'copy' : purpose.kind]}</p>
         <ChoiceField
@@ -168,7 +169,7 @@ function TargetFields({ vhost, draft, set }: TargetProps): JSX.Element {
 
 type OutlookProps = {
   readonly vhost: string
-  readonly forecast: Forecast | undefined
+  readonly forecast: MoveForecast | undefined
   readonly problem: string | undefined
 }
 

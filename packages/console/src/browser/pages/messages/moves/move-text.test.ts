@@ -1,5 +1,6 @@
+import type { JobFacts } from '@warren/operations/types'
 import { expect, test } from 'vitest'
-import { type Job, placeOf, progressText, skippedWords } from './move-text.ts'
+import { placeOf, progressText, skippedWords } from './move-text.ts'
 
 test('what would stay is told with its reason', () => {
   const skipped = { no_origin: 2, gone: 0, unroutable: 1, refused: 0 }
@@ -10,8 +11,9 @@ test('what would stay is told with its reason', () => {
 })
 
 test('a job tells how far it is, and why it failed', () => {
-  const job: Job = {
+  const job: JobFacts = {
     id: '1@a',
+    kind: 'move',
     vhost: '/',
     queue: 'dead',
     to: { kind: 'origin' },

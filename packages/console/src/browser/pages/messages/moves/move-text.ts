@@ -1,33 +1,6 @@
 /** Describes move previews and job progress. */
+import type { JobFacts, MoveForecast } from '@warren/operations/types'
 import { counted, countText } from '../../../text/amounts.ts'
-
-export interface Forecast {
-  readonly targets: readonly { readonly queue: string; readonly messages: number }[]
-  /** Set when the messages are deleted instead of moved. */
-  readonly deleted?: number
-  readonly skipped: Readonly<Record<string, number>>
-  readonly scanned: number
-  readonly end: boolean
-}
-
-export interface Job {
-  readonly id: string
-  readonly vhost: string
-  readonly queue: string
-  readonly to: { readonly kind: 'queue' | 'exchange' | 'origin' | 'nowhere'; readonly name?: string }
-  readonly copy: boolean
-  readonly user: string | null
-  readonly state: 'running' | 'done' | 'stopped' | 'failed'
-  readonly reason: string | null
-  readonly done: number
-  readonly failed: number
-  readonly skipped: number
-  readonly skipped_reasons?: Readonly<Record<string, number>>
-  readonly total: number
-  readonly rate: number
-  readonly started: number
-  readonly ended: number | null
-}
 
 const SKIPPED: Readonly<Record<string, string>> = {
   no_origin: 'will be skipped: never dead-lettered',
@@ -38,18 +11,18 @@ const SKIPPED: Readonly<Record<string, string>> = {
 }
 
 /** Lists the messages that would be skipped, by reason. */
-export function skippedWords({ skipped }: Forecast): readonly string[] {
+export function skippedWords({ skipped }: MoveForecast): readonly string[] {
   return Object.entries(skipped)
     .filter(([, count]) => count > 0)
     .map(([code, count]) => `${counted(count, 'message')} ${SKIPPED[code] ?? code}`)
 }
 
 /** The count is a lower bound if the preview did not scan the whole queue. */
-export function lossText({ deleted = 0, end }: Forecast): string {
+export function lossText({ deleted = 0, end }: MoveForecast): string {
   return `${end ? '' : 'At least '}${counted(deleted, 'message')} will be lost`
 }
 
-export function placeOf({ to }: Pick<Job, 'to'>): string {
+export function placeOf({ to }: Pick<JobFacts, 'to'>): string {
   if (to.kind === 'nowhere') return 'deleted'
   return to.kind === 'origin' ? 'original queue' : `${to.kind} ${to.name === '' ? '(default)' : (to.name ?? '')}`
 }
@@ -65,7 +38,7 @@ const SKIP_REASONS: Readonly<Record<string, string>> = {
   not_found: 'not in the queue',
 }
 
-export function progressText(job: Job): string {
+export function progressText(job: JobFacts): string {
   const { done, failed, skipped, total, state, reason, skipped_reasons: reasons } = job
   const parts = [
     `${countText(done)} of ${countText(Math.max(total, done + failed + skipped))}`,

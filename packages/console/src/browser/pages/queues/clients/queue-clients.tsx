@@ -1,4 +1,5 @@
 /** A queue's consumers and publishers. */
+import type { Holder } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { Count, PerSecond } from '../../../parts/amount.tsx'
 import { Section } from '../../../parts/facts.tsx'
@@ -57,13 +58,6 @@ function useCounters({ vhost, name }: Queue): (consumer: Consumer) => Consumer |
   const found = useLive<readonly Consumer[]>(withQuery(apiPath('consumers', vhost), query)).value ?? []
   const byKey = new Map(found.map((consumer) => [consumerKey(consumer), consumer]))
   return (consumer) => byKey.get(consumerKey(consumer))
-}
-
-interface Holder {
-  readonly channel: string
-  readonly consumer_tag: string
-  readonly messages: number
-  readonly held_ms: number
 }
 
 type HeldBy = (consumer: Consumer) => Holder | undefined
