@@ -18,6 +18,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await form.getByRole('button', { name: 'Remove ha-sync-mode' }).click()
     await tour.addArgument('Max length')
     await form.getByLabel('Max length', { exact: true }).fill('1')
+    await form.getByText('1 object will change').waitFor()
     await page.evaluate(`document.querySelector('.panel').scrollTo(0, 0)`)
     expect(await page.evaluate(`document.querySelector('.panel').scrollHeight > innerHeight`)).toBe(true)
     const button = await form.getByRole('button', { name: 'Add policy' }).boundingBox()

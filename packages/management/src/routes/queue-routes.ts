@@ -7,6 +7,7 @@ import type { QueueName } from '@warren/kernel'
 import { declarer, domainErrorText, type QueueRecord, withDefaultType } from '@warren/model'
 import {
   type ActionInput,
+  findingsByQueue,
   gatherRows,
   isQueueDown,
   membersOf,
@@ -96,9 +97,10 @@ async function listQueues(call: Call): Promise<Answer> {
   const isPlain = query.get('disable_stats') === 'true'
   const hasTotals = query.get('enable_queue_totals') === 'true'
   const ownerOf = await ownerDetails(call, isPlain ? [] : records)
+  const findingsOf = await findingFields(call)
   const show = (view: QueueView): JsonObject => {
-    if (!isPlain) return { ...queueJson(view, growthOf), ...ownerOf(view) }
-    return hasTotals ? withTotals(view) : queueWithoutStatistics(view)
+    if (!isPlain) return { ...queueJson(view, growthOf), ...ownerOf(view), ...findingsOf(view) }
+    return { ...(hasTotals ? withTotals(view) : queueWithoutStatistics(view)), ...findingsOf(view) }
   }
   const contents = !isPlain && isWanted(query, CONTENTS_KEYS)
   const options = { statistics: !isPlain || hasTotals, contents }
@@ -138,6 +140,13 @@ async function ownerDetails(call: Call, records: readonly QueueRecord[]): Promis
     const details = owners.get(queueOwner(record, members))
     return details === undefined ? {} : { owner_pid_details: details }
   }
+}
+
+/** Only included if `columns` names it, because every node has to check all of its queues. */
+async function findingFields(call: Call): Promise<(view: QueueView) => JsonObject> {
+  if (call.query.get('columns')?.split(',').includes('findings') !== true) return () => ({})
+  const findingsOf = await findingsByQueue(call)
+  return ({ record }) => ({ findings: findingsOf(record).map(({ code, severity }) => ({ code, severity })) })
 }
 
 async function ordered(

@@ -1,8 +1,7 @@
 /** What is the matter: with one queue, or anywhere in the cluster. */
 
-import { deadLetterTargets } from '../queues/dead-letter-sources.ts'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { ok, type VhostName } from '@warren/kernel'
+import { grouped, ok, type VhostName } from '@warren/kernel'
 import { isBelowMinimum, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import { snapshotsOf } from '../cluster/cluster-nodes.ts'
@@ -10,6 +9,7 @@ import { alarmsOf } from '../cluster/health.ts'
 import { gatherRows } from '../lists/clients.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
 import type { QueueSight } from '../node/node-reports.ts'
+import { deadLetterTargets } from '../queues/dead-letter-sources.ts'
 import { holdersOf } from '../queues/holders.ts'
 import { isQueueDown, messagesIn } from '../queues/queue-view.ts'
 import { type ActionContext, defineAction, defineQueueAction, type Outcome } from '../registry/action.ts'
@@ -73,6 +73,21 @@ export async function clusterAttention(
   return worstFirst([...ofNodes, ...ofQueues.map((one) => withoutHiddenConsumer(one, seesUser))]).slice(0, FINDINGS_MAX)
 }
 
+/**
+ * Returns a lookup of a queue's errors and warnings, for lists. Replica findings are complete; each leader reports the
+ * others only for its `QUEUES_MAX` longest queues per code.
+ */
+export async function findingsByQueue(place: Place): Promise<(queue: QueueRecord) => readonly Finding[]> {
+  const members = membersOf(place)
+  const keyOf = ({ vhost, name }: { readonly vhost?: string; readonly name: string }) => JSON.stringify([vhost, name])
+  const { answers } = await runOnAllNodes(place, findingsOnNode, {})
+  const fromLeaders = grouped(
+    answers.flatMap(({ value }) => value),
+    ({ object }) => keyOf(object),
+  )
+  return (queue) => worstFirst([...replicaFindings(queue, members), ...(fromLeaders.get(keyOf(queue)) ?? [])])
+}
+
 export const diagnosis = defineQueueAction({
   name: 'diagnosis',
   summary: 'Explain why a queue is growing',
@@ -128,8 +143,8 @@ function seesUser({ user }: ActionContext, name: string): boolean {
 async function nodeFindings(app: AppControl): Promise<readonly Finding[]> {
   const found: { readonly finding: Finding; readonly messages: number }[] = []
   const isDeadLetterTarget = deadLetterTargets(app.metadata)
-let looked = 0
-for (const queue of app.ledQueues()) {
+  let looked = 0
+  for (const queue of app.ledQueues()) {
     looked += 1
     if (looked % QUEUES_AT_ONCE === 0) await nextTurn()
     const [finding] = flowFindings(queue, Date.now(), isDeadLetterTarget).filter(({ severity }) => severity !== 'info')

@@ -2,6 +2,8 @@
  * RabbitMQ-compatible API responses. Most fields are optional, because older nodes and unavailable queues omit them.
  */
 
+import type { Finding } from '@warren/operations/types'
+
 export interface Rate {
   /** Null if the rate is not known yet and the query has `unknown_rates=null`. */
   readonly rate?: number | null
@@ -50,6 +52,8 @@ export interface Queue {
   readonly consumers?: number
   readonly consumer_capacity?: number
   readonly consumer_details?: readonly Consumer[]
+  /** Only in lists, and only if `columns` names it. */
+  readonly findings?: readonly Pick<Finding, 'code' | 'severity'>[]
   readonly oldest_message_age_seconds?: number | null
   readonly message_stats?: Counted
 }

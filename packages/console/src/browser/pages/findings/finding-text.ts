@@ -128,6 +128,19 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
   }),
 }
 
+const LABELS = new Map<string, string>([
+  ['in_circles', 'redelivery loop'],
+  ['lacks_replicas', 'replica missing'],
+  ['too_slow', 'slow consumers'],
+  ['stuck', 'stuck consumers'],
+  ['dead_letters_blocked', 'dead-lettering blocked'],
+])
+
+/** A short label for the queue list. */
+export function findingLabel(code: string): string {
+  return LABELS.get(code) ?? code.replaceAll('_', ' ')
+}
+
 export function findingText({ code, facts }: Finding): FindingText {
   const text = Object.hasOwn(TEXTS, code) ? TEXTS[code] : undefined
   // A newer node may report a code that this version does not know.

@@ -1,4 +1,5 @@
 /** Shows findings on the overview and on a queue's page. */
+
 import type { Finding } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { vhostPath } from '../../parts/form/vhost-choice.tsx'
@@ -6,11 +7,14 @@ import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
 import { apiPath } from '../../state/api.ts'
+import type { Queue } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
+import { isMonitor } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
-import { counted } from '../../text/amounts.ts'
+import { counted, countText } from '../../text/amounts.ts'
 import { DamagedMessages } from './damaged-messages.tsx'
 import { findingText } from './finding-text.ts'
+import { type Incident, incidentsOf } from './incidents.ts'
 
 const TONES = { error: 'bad', warning: 'fair', info: 'good' } as const
 /** Further findings with the same code are collapsed. */
@@ -20,17 +24,13 @@ interface FindingProps {
   readonly finding: Finding
   /** Omits the object's name, on the object's own page. */
   readonly isOwn?: boolean
+  readonly consequences?: readonly Finding[]
 }
 
-export function FindingNotice({ finding, isOwn = false }: FindingProps): JSX.Element {
+function FindingNotice({ finding, isOwn = false, consequences = [] }: FindingProps): JSX.Element {
   const { severity, object, since } = finding
   const { title, advice } = findingText(finding)
-  const place =
-    object.kind === 'queue'
-      ? ['queues', object.vhost ?? '', object.name]
-      : object.kind === 'node'
-        ? ['nodes', object.name]
-        : ['cluster']
+  const place = pathOf(finding)
   return (
     <Notice
       tone={TONES[severity]}
@@ -40,7 +40,12 @@ export function FindingNotice({ finding, isOwn = false }: FindingProps): JSX.Ele
             capital(title)
           ) : (
             <>
-              <ObjectLink to={hashOf(place)} name={object.name} />: {title}
+              {object.kind === 'queue' || isMonitor.value ? (
+                <ObjectLink to={hashOf(place)} name={object.name} />
+              ) : (
+                <Name text={object.name} />
+              )}
+              : {title}
             </>
           )}
           {since === null ? null : (
@@ -55,6 +60,7 @@ export function FindingNotice({ finding, isOwn = false }: FindingProps): JSX.Ele
       {advice === '' ? undefined : (
         <>
           <Name text={advice} /> <Offer finding={finding} place={place} />
+          <Consequences findings={consequences} />
         </>
       )}
     </Notice>
@@ -85,6 +91,32 @@ function Offer({
   )
 }
 
+function Consequences({ findings }: { readonly findings: readonly Finding[] }): JSX.Element | null {
+  if (findings.length === 0) return null
+  const unavailable = findings.filter(({ code }) => code === 'not_served').length
+  const counts = [
+    ...(unavailable > 0 ? [`${counted(unavailable, 'queue')} unavailable`] : []),
+    ...(unavailable < findings.length ? [`${counted(findings.length - unavailable, 'queue')} missing a replica`] : []),
+  ]
+  return (
+    <details class="more">
+      <summary>{counts.join(', ')}</summary>
+      <ul>
+        {findings.map((finding) => (
+          <li key={JSON.stringify(finding.object)}>
+            <ObjectLink to={hashOf(pathOf(finding))} name={finding.object.name} />: {findingText(finding).title}
+          </li>
+        ))}
+      </ul>
+    </details>
+  )
+}
+
+function pathOf({ object }: Finding): readonly string[] {
+  if (object.kind === 'queue') return ['queues', object.vhost, object.name]
+  return object.kind === 'node' ? ['nodes', object.name] : ['cluster']
+}
+
 function capital(text: string): string {
   return `${text[0]?.toUpperCase() ?? ''}${text.slice(1)}`
 }
@@ -95,30 +127,28 @@ export function Attention(): JSX.Element | null {
   if (findings === undefined) return null
   if (findings.length === 0) return <Notice tone="good" title="No problems found." />
   // The frame already shows alarms on every page.
-  const groups = [
-    ...Map.groupBy(
-      findings.filter(({ code }) => code !== 'alarm'),
-      ({ code }) => code,
-    ).values(),
-  ]
+  const incidents = incidentsOf(findings.filter(({ code }) => code !== 'alarm'))
+  const groups = [...Map.groupBy(incidents, ({ cause }) => cause.code).values()]
   return (
     <section aria-label="Findings">
       {groups.map((group) => (
-        <Group key={group[0]?.code} findings={group} />
+        <Group key={group[0]?.cause.code} incidents={group} />
       ))}
     </section>
   )
 }
 
-function Group({ findings }: { readonly findings: readonly Finding[] }): JSX.Element {
-  const rest = findings.slice(SHOWN_MAX)
-  const all = findings.map((finding) => <FindingNotice key={JSON.stringify(finding.object)} finding={finding} />)
+function Group({ incidents }: { readonly incidents: readonly Incident[] }): JSX.Element {
+  const rest = incidents.slice(SHOWN_MAX)
+  const all = incidents.map(({ cause, consequences }) => (
+    <FindingNotice key={JSON.stringify(cause.object)} finding={cause} consequences={consequences} />
+  ))
   return (
     <>
       {all.slice(0, SHOWN_MAX)}
       {rest.length === 0 ? null : (
         <details class="more">
-          <summary>{counted(rest.length, 'more like this', 'more like this')}</summary>
+          <summary>{countText(rest.length)} more like this</summary>
           {all.slice(SHOWN_MAX)}
         </details>
       )}
@@ -127,15 +157,26 @@ function Group({ findings }: { readonly findings: readonly Finding[] }): JSX.Ele
 }
 
 /** A queue's findings. The first one is the main cause. */
-export function QueueDiagnosis({ vhost, name }: { readonly vhost: string; readonly name: string }): JSX.Element | null {
+export function QueueDiagnosis({ queue }: { readonly queue: Queue }): JSX.Element | null {
+  const { vhost, name } = queue
   const findings = useLive<readonly Finding[]>(apiPath('queues', vhost, name, 'diagnosis')).value
   if (findings === undefined) return null
   return (
     <section aria-label="Diagnosis">
       {findings.map((finding) => (
-        <FindingNotice key={finding.code} finding={finding} isOwn />
+        <FindingNotice key={finding.code} finding={withCounts(finding, queue)} isOwn />
       ))}
       {findings.some(({ code }) => code === 'damaged') ? <DamagedMessages vhost={vhost} name={name} /> : null}
     </section>
   )
+}
+
+/** The diagnosis is a separate request, so its message counts are replaced by the ones that the page shows below it. */
+function withCounts(finding: Finding, queue: Queue): Finding {
+  const counts = (['messages', 'messages_ready', 'messages_unacknowledged'] as const).flatMap((field) => {
+    const count = queue[field]
+    // In other findings, `messages` counts the damaged or blocked messages.
+    return count === undefined || (field === 'messages' && finding.code !== 'steady') ? [] : [[field, count] as const]
+  })
+  return { ...finding, facts: { ...finding.facts, ...Object.fromEntries(counts) } }
 }

@@ -1,11 +1,12 @@
 import { Sparkline } from '../../parts/chart/sparkline.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { countColumn, rateColumn, textColumn } from '../../parts/list/common-columns.tsx'
-import { InVhost, ObjectLink, State } from '../../parts/name.tsx'
+import { InVhost, ObjectLink, State, Tag } from '../../parts/name.tsx'
 import type { Queue } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, isKnown } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
+import { findingLabel } from '../findings/finding-text.ts'
 import { Features } from './queue-features.tsx'
 import { QueueRate, queueRate } from './queue-rate.tsx'
 import { Replicas } from './replicas.tsx'
@@ -57,17 +58,26 @@ export const QUEUE_COLUMNS: readonly Column<Queue>[] = [
   {
     id: 'state',
     title: 'State',
-    fields: ['state'],
+    fields: ['state', 'findings'],
     sort: 'state',
     isMain: true,
-    cell: ({ state }) => <State state={state} />,
+    cell: ({ state, findings = [] }) => (
+      <span class="tags">
+        <State state={state} />
+        {findings
+          .filter(({ code }) => code !== 'not_served')
+          .map(({ code, severity }) => (
+            <Tag key={code} text={findingLabel(code)} tone={severity === 'error' ? 'bad' : 'fair'} />
+          ))}
+      </span>
+    ),
     text: ({ state }) => state,
   },
   {
     id: 'node',
     title: 'Replicas',
     sort: 'node',
-    fields: ['node', 'slave_nodes', 'synchronised_slave_nodes', 'members', 'online'],
+    fields: ['node', 'slave_nodes', 'synchronised_slave_nodes', 'members', 'online', 'findings'],
     cell: (queue) => <Replicas queue={queue} />,
     text: ({ node }) => node,
   },

@@ -74,7 +74,7 @@ function Parts({ queue, permissions }: { readonly queue: Queue; readonly permiss
     <>
       {storage === undefined ? null : <StorageQueueNote vhost={vhost} storage={storage} />}
       <Tabs tabs={hasDropped ? [...TABS, { ...DROPPED, title: DROPPED.title + count }] : TABS} />
-      {tab === 'state' ? <QueueDiagnosis vhost={vhost} name={name} /> : null}
+      {tab === 'state' ? <QueueDiagnosis queue={queue} /> : null}
       {tab === 'state' ? <QueueState queue={queue} /> : null}
       {tab === 'messages' ? <MessagesTab queue={queue} /> : null}
       {tab === 'clients' ? <QueueClients queue={queue} /> : null}

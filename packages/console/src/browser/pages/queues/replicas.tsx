@@ -17,13 +17,17 @@ export function replicasOf(queue: Queue): ReplicaCount | undefined {
 
 export function Replicas({ queue }: { readonly queue: Queue }): JSX.Element {
   const count = replicasOf(queue)
+  // A mirror on a node that is down is not listed, so the counts alone would look healthy.
+  const isComplete =
+    count?.inSync === count?.all &&
+    queue.findings?.some(({ code }) => code === 'lacks_replicas' || code === 'not_served') !== true
   return (
     <span class="tags">
       {queue.node}
       {count === undefined ? null : (
         <Tag
           text={count.inSync === count.all ? `+${count.all}` : `+${count.inSync} of ${count.all}`}
-          tone={count.inSync === count.all ? 'good' : 'bad'}
+          tone={isComplete ? 'good' : 'bad'}
           title={`${count.inSync} of ${count.all} other replicas are in sync`}
         />
       )}

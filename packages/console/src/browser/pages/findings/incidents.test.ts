@@ -1,0 +1,38 @@
+import type { Finding } from '@warren/operations/types'
+import { expect, test } from 'vitest'
+import { incidentsOf } from './incidents.ts'
+
+const ofQueue = (name: string, code: Finding['code'], facts: Finding['facts']): Finding => ({
+  code,
+  severity: code === 'not_served' ? 'error' : 'warning',
+  object: { kind: 'queue', vhost: '/', name },
+  since: null,
+  facts,
+})
+const DOWN: Finding = {
+  code: 'node_down',
+  severity: 'warning',
+  object: { kind: 'node', name: 'b' },
+  since: 5,
+  facts: {},
+}
+const QUEUES = [
+  ofQueue('single', 'not_served', { missing: ['b'] }),
+  ofQueue('mirrored', 'lacks_replicas', { missing: ['b'] }),
+  ofQueue('syncing', 'lacks_replicas', { missing: [] }),
+  ofQueue('idle', 'no_consumers', {}),
+]
+const summary = (findings: readonly Finding[]) =>
+  incidentsOf(findings).map(({ cause, consequences }) =>
+    [cause.object.name, cause.severity, ...consequences.map(({ object }) => object.name)].join(' '),
+  )
+
+test('a node that is down is one incident that contains the queues it affects', () => {
+  expect(summary([...QUEUES, DOWN])).toEqual(['b error single mirrored', 'syncing warning', 'idle warning'])
+  expect(incidentsOf([...QUEUES, DOWN])[0]?.cause.since).toBe(5)
+  expect(summary([DOWN])).toEqual(['b warning'])
+})
+
+test('queues are grouped by node for a user who gets no node findings', () => {
+  expect(summary(QUEUES)).toEqual(summary([...QUEUES, DOWN]))
+})

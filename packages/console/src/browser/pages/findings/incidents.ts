@@ -1,0 +1,34 @@
+/** Groups findings by their cause, so that a node that is down appears once, with the affected queues inside. */
+import type { Finding } from '@warren/operations/types'
+
+export interface Incident {
+  readonly cause: Finding
+  readonly consequences: readonly Finding[]
+}
+
+/** Keeps the order of `findings`, with the nodes first. An incident is as severe as its worst consequence. */
+export function incidentsOf(findings: readonly Finding[]): readonly Incident[] {
+  const downs = new Map(findings.filter(({ code }) => code === 'node_down').map((one) => [one.object.name, one]))
+  const byNode = Map.groupBy(findings, (finding) => missingNodes(finding)[0])
+  const nodes = new Set([...downs.keys(), ...byNode.keys()].filter((name) => name !== undefined))
+  const outages = [...nodes].map((name): Incident => {
+    const consequences = byNode.get(name) ?? []
+    // Users without the monitoring tag get no node findings, but their queues' findings name the node.
+    const down = downs.get(name) ?? {
+      code: 'node_down',
+      severity: 'warning',
+      object: { kind: 'node', name },
+      since: null,
+      facts: {},
+    }
+    const hasError = consequences.some(({ severity }) => severity === 'error')
+    return { cause: hasError ? { ...down, severity: 'error' } : down, consequences }
+  })
+  const others = (byNode.get(undefined) ?? []).filter(({ code }) => code !== 'node_down')
+  return [...outages, ...others.map((cause) => ({ cause, consequences: [] }))]
+}
+
+/** The stopped nodes that explain a queue's finding, the leader of an unavailable queue first. */
+function missingNodes({ facts: { missing } }: Finding): readonly string[] {
+  return Array.isArray(missing) ? missing.map(String) : []
+}

@@ -1,0 +1,47 @@
+// Findings on the overview and in the queue list: dead-letter queues, muting, and a node that dies.
+import { chromiumPath } from '@warren/testkit/browser'
+import { describe, expect, test } from 'vitest'
+import { ConsoleTour } from './support/console-tour.ts'
+
+describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
+  const tour = new ConsoleTour(3)
+  const row = (name: string) =>
+    tour.page.getByRole('row').filter({ has: tour.page.getByRole('link', { name, exact: true }) })
+
+  test('a dead-letter queue is not a warning, but a work queue in a retry loop is', async () => {
+    const { page, console } = tour
+    const deadLetterTo = (key: string) => ({ 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': key })
+    await tour.declare('work', deadLetterTo('parked'))
+    await tour.declare('retry', deadLetterTo('work'))
+    await tour.declare('parked')
+    for (const queue of ['work', 'parked']) await tour.publish(queue, ['x'])
+    expect(await console.api('GET', 'attention')).toMatchObject([{ code: 'no_consumers', object: { name: 'work' } }])
+    await tour.open(['queues'])
+    await row('work').getByText('no consumers').waitFor()
+    expect(await row('parked').getByText('no consumers').count()).toBe(0)
+    await tour.open(['queues', '/', 'parked'])
+    await page.getByText('Dead-letter queue with 1 message').waitFor()
+  })
+
+  test('a node that dies is one incident, and the list marks the queues that lost a replica', async () => {
+    const { page, console } = tour
+    await console.api('DELETE', 'queues/%2F/work')
+    const lost = console.cluster.node(2)
+    await console.api('PUT', 'policies/%2F/mirrored', { pattern: '^mirrored', definition: { 'ha-mode': 'all' } })
+    for (const number of [1, 2, 3]) {
+      await console.api('PUT', `queues/%2F/single-${number}`, { durable: true, node: lost.name })
+      await tour.declare(`mirrored-${number}`)
+      await tour.declare(`quorum-${number}`, { 'x-queue-type': 'quorum' })
+    }
+    await lost.kill()
+    await tour.open([])
+    const findings = page.getByRole('region', { name: 'Findings' })
+    await findings.getByText('3 queues unavailable, 6 queues missing a replica').click()
+    await findings.getByRole('link', { name: 'quorum-3' }).waitFor()
+    expect(await findings.locator('.notice').count()).toBe(1)
+    await tour.inspect('overview with a node down')
+    await tour.open(['queues'])
+    for (const name of ['mirrored-1', 'quorum-1']) await row(name).getByText('replica missing').waitFor()
+    await tour.inspect('queues with a node down')
+  })
+})
