@@ -1,0 +1,227 @@
+/** Behaviour that every client protocol must show. A protocol runs it by passing a driver to `runScenarios`. */
+import { type PlainTable, plainToTable } from '@warren/codec'
+import type { Incarnation, NodeId, QueueName, VhostName } from '@warren/kernel'
+import { LIMITS_NAME, VHOST_LIMITS } from '@warren/model'
+import { expect, test } from 'vitest'
+import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
+import type { SessionError } from '../src/index.ts'
+
+export interface ScenarioLogin {
+  readonly user: string
+  readonly password: string
+  readonly vhost: string
+}
+
+/** The methods only send. Successful logins, declarations and subscriptions produce no event. */
+export interface ScenarioClient {
+  declare(queue: string): void
+  /** Persistent, mandatory and with a confirm. */
+  publish(queue: string, body: string): void
+  subscribe(queue: string, prefetch: number): void
+  ack(tag: number): void
+  disconnect(): void
+  /**
+   * The events since the last call: `confirmed N`, `rejected N`, `returned`, `delivered BODY`, `redelivered BODY`,
+   * `cancelled`, `blocked`, `unblocked`, `closed`, or the driver's form of an error.
+   */
+  events(): Promise<readonly unknown[]>
+}
+
+export interface ScenarioDriver {
+  connect(cluster: BrokerCluster, node: string, login: ScenarioLogin): Promise<ScenarioClient>
+  /** The event by which a client of this protocol sees the error. */
+  shown(error: SessionError): unknown
+}
+
+const vhost = '/' as VhostName
+const [a, b, c] = ['a' as NodeId, 'b' as NodeId, 'c' as NodeId]
+
+export function runScenarios(driver: ScenarioDriver): void {
+  for (const scenarios of [permissions, limits, alarms, confirms, consumers, failover]) scenarios(driver)
+}
+
+/** Three nodes with the queue `q`, led by `a` and mirrored on `b`. */
+async function start(driver: ScenarioDriver, declared: PlainTable = {}) {
+  const cluster = await BrokerCluster.open([a, b, c], { messageBytesMax: 100, consumerTimeoutMs: 60_000 })
+  const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+  const queue = { vhost, name: 'q' as QueueName, arguments: plainToTable(declared), leader: a, mirrors: [b] }
+  await cluster.commit({ kind: 'declareQueue', ...queue, ...flags })
+  const connect = (node: NodeId, user = 'guest', more: Partial<ScenarioLogin> = {}) =>
+    driver.connect(cluster, node, { user, password: user, vhost, ...more })
+  return { cluster, connect }
+}
+
+function permissions(driver: ScenarioDriver): void {
+  const { shown } = driver
+
+  test('a wrong password, an unknown vhost and a vhost without permissions are refused', async () => {
+    const { cluster, connect } = await start(driver)
+    await cluster.addUser('ann')
+    const reason = "PLAIN login refused: user 'ann' - invalid credentials"
+    expect(await (await connect(a, 'ann', { password: 'wrong' })).events()).toEqual([
+      shown({ kind: 'loginRefused', mechanism: 'PLAIN', reason, isSilent: false }),
+    ])
+    expect(await (await connect(a, 'ann', { vhost: 'v' })).events()).toEqual([
+      shown({ kind: 'noSuchVhost', vhost: 'v' }),
+    ])
+    expect(await (await connect(a, 'ann')).events()).toEqual([
+      shown({ kind: 'vhostAccessRefused', vhost, user: 'ann' }),
+    ])
+  })
+
+  test.each([
+    ['configure', 'queue', 'q', (client: ScenarioClient) => client.declare('q')],
+    ['write', 'exchange', 'amq.default', (client: ScenarioClient) => client.publish('q', 'm')],
+    ['read', 'queue', 'q', (client: ScenarioClient) => client.subscribe('q', 1)],
+  ] as const)('the %s permission is enforced', async (missing, entity, name, act) => {
+    const { cluster, connect } = await start(driver)
+    await cluster.addUser('ann', { configure: '.*', write: '.*', read: '.*', [missing]: '^$' })
+    const client = await connect(c, 'ann')
+    act(client)
+    expect(await client.events()).toEqual([shown({ kind: 'accessRefused', entity, name, vhost, user: 'ann' })])
+  })
+
+  test('a user and a queue from another node are found on a node that lags', async () => {
+    const { cluster, connect } = await start(driver)
+    cluster.node(c).metadata.isLagging = true
+    await cluster.addUser('ann', { configure: '.*', write: '.*', read: '.*' })
+    const late = await connect(c, 'ann')
+    ;(await connect(a)).declare('new')
+    await cluster.quiet()
+    late.publish('new', 'm')
+    expect(await late.events()).toEqual(['confirmed 1'])
+  })
+}
+
+function limits(driver: ScenarioDriver): void {
+  test("a vhost's connection limit holds across nodes, and a closed connection frees its slot", async () => {
+    const { cluster, connect } = await start(driver)
+    const value = JSON.stringify({ 'max-connections': 1 })
+    await cluster.commit({ kind: 'setParameter', component: VHOST_LIMITS, vhost, name: LIMITS_NAME, value })
+    const first = await connect(a)
+    const refusal = driver.shown({ kind: 'vhostConnectionLimit', vhost, user: 'guest', max: 1 })
+    expect(await (await connect(b)).events()).toEqual([refusal])
+    first.disconnect()
+    await cluster.quiet()
+    expect(await (await connect(b)).events()).toEqual([])
+  })
+
+  test('a message above the size limit is refused', async () => {
+    const client = await (await start(driver)).connect(a)
+    client.publish('q', 'x'.repeat(101))
+    expect(await client.events()).toEqual([driver.shown({ kind: 'messageTooLarge', bytes: 101, max: 100 })])
+  })
+
+  test('an operator sees the connection and can close it', async () => {
+    const { cluster, connect } = await start(driver)
+    const client = await connect(a)
+    const { broker } = cluster.node(a)
+    expect(broker.listConnections()).toMatchObject([{ user: 'guest', vhost, state: 'running', channels: 1 }])
+    expect(broker.closeConnections('maintenance')).toBe(1)
+    expect(await client.events()).toEqual(['closed'])
+  })
+}
+
+function alarms(driver: ScenarioDriver): void {
+  test('an alarm blocks publishers in order, and consumers continue', async () => {
+    const { cluster, connect } = await start(driver)
+    const [publisher, consumer] = [await connect(a), await connect(a)]
+    publisher.publish('q', 'before')
+    await publisher.events()
+    cluster.node(a).broker.setAlarm('memory', true)
+    publisher.publish('q', 'first')
+    publisher.publish('q', 'second')
+    consumer.subscribe('q', 0)
+    expect([await publisher.events(), await consumer.events()]).toEqual([['blocked'], ['delivered before']])
+    cluster.node(a).broker.setAlarm('memory', false)
+    expect(await publisher.events()).toEqual(['unblocked', 'confirmed 2', 'confirmed 3'])
+    expect(await consumer.events()).toEqual(['delivered first', 'delivered second'])
+  })
+}
+
+function confirms(driver: ScenarioDriver): void {
+  test('a publish is confirmed, returned or rejected', async () => {
+    const { connect } = await start(driver, { 'x-max-length': 1, 'x-overflow': 'reject-publish' })
+    const client = await connect(c)
+    const outcomes = []
+    for (const queue of ['q', 'nowhere', 'q']) {
+      client.publish(queue, 'm')
+      outcomes.push(await client.events())
+    }
+    expect(outcomes).toEqual([['confirmed 1'], ['returned', 'confirmed 2'], ['rejected 3']])
+  })
+
+  test('a publish is not confirmed while an in-sync mirror lacks it', async () => {
+    const { cluster, connect } = await start(driver)
+    const client = await connect(a)
+    cluster.network.break(a, b)
+    client.publish('q', 'm')
+    expect(await client.events()).toEqual([])
+    cluster.network.connect(a, b)
+    await cluster.pass(1_000)
+    expect(await client.events()).toEqual(['confirmed 1'])
+  })
+
+  test('a message is not confirmed as unroutable when the cluster cannot be asked', async () => {
+    const { cluster, connect } = await start(driver)
+    const client = await connect(a)
+    cluster.node(a).metadata.doubt = 'no majority'
+    client.publish('nowhere', 'm')
+    expect(await client.events()).toEqual(['returned', 'rejected 1'])
+  })
+}
+
+function consumers(driver: ScenarioDriver): void {
+  test('prefetch limits deliveries, and a disconnect requeues them', async () => {
+    const { connect } = await start(driver)
+    const [publisher, first, second] = [await connect(a), await connect(c), await connect(b)]
+    for (const body of ['1', '2']) publisher.publish('q', body)
+    first.subscribe('q', 1)
+    expect(await first.events()).toEqual(['delivered 1'])
+    first.ack(1)
+    expect(await first.events()).toEqual(['delivered 2'])
+    first.disconnect()
+    second.subscribe('q', 0)
+    expect(await second.events()).toEqual(['redelivered 2'])
+  })
+
+  test('a delivery timeout ends the channel and requeues the message', async () => {
+    const { cluster, connect } = await start(driver)
+    const slow = await connect(a)
+    ;(await connect(a)).publish('q', 'm')
+    slow.subscribe('q', 0)
+    await slow.events()
+    await cluster.pass(181_000)
+    expect(await slow.events()).toEqual([driver.shown({ kind: 'deliveryTimedOut', channel: 1, timeoutMs: 60_000 })])
+    const next = await connect(b)
+    next.subscribe('q', 0)
+    expect(await next.events()).toEqual(['redelivered m'])
+  })
+}
+
+function failover(driver: ScenarioDriver): void {
+  test('publishers and consumers continue at the new leader without losing a confirmed message', async () => {
+    const { cluster, connect } = await start(driver)
+    const [publisher, consumer] = [await connect(c), await connect(c)]
+    consumer.subscribe('q', 0)
+    publisher.publish('q', 'before')
+    expect([await publisher.events(), await consumer.events()]).toEqual([['confirmed 1'], ['delivered before']])
+    for (const node of [b, c]) cluster.network.break(a, node)
+    publisher.publish('q', 'during')
+    await cluster.commit({ kind: 'nodeDown', node: a, incarnation: 1 as Incarnation })
+    await cluster.pass(2_000)
+    expect(await publisher.events()).toEqual(['confirmed 2'])
+    expect(await consumer.events()).toEqual(['redelivered before', expect.stringMatching(/delivered during$/)])
+  })
+
+  test('a consumer is cancelled when its queue has no node left', async () => {
+    const { cluster, connect } = await start(driver)
+    ;(await connect(a)).declare('single')
+    const consumer = await connect(c)
+    consumer.subscribe('single', 0)
+    await cluster.quiet()
+    for (const node of [b, c]) cluster.network.break(a, node)
+    await cluster.commit({ kind: 'nodeDown', node: a, incarnation: 1 as Incarnation })
+    expect(await consumer.events()).toEqual(['cancelled'])
+  })
+}
