@@ -40,6 +40,7 @@ import { MembershipDoubt } from './membership/membership-doubt.ts'
 import type { DeclaredDown } from './membership/own-standing.ts'
 import { OwnStanding } from './membership/own-standing.ts'
 import { type StartRefusal, StartUp } from './membership/start-up.ts'
+import { IsolationDetector } from './partition/isolation-detector.ts'
 import { PartitionMonitor } from './partition/partition-monitor.ts'
 import type { PartitionEvent } from './partition/partition-news.ts'
 import { PartitionNews } from './partition/partition-news.ts'
@@ -64,6 +65,7 @@ export class MetadataService implements MetadataAccess {
   readonly #doubt: MembershipDoubt
   readonly #standing: OwnStanding
   readonly #partition: PartitionMonitor
+  readonly #isolation: IsolationDetector
   readonly #ticker: Ticker
   readonly #leaderListeners = new Set<(leader: NodeId | undefined) => void>()
   readonly #partitionNews: PartitionNews
@@ -110,6 +112,7 @@ export class MetadataService implements MetadataAccess {
     const { tickMs } = this.#settings
     this.#ticker = new Ticker({ clock, timers, tickMs, onTick: (nowMs, owed) => this.#tick(nowMs, owed) })
     this.#coordinator = new MembershipCoordinator(this.#host)
+    this.#isolation = new IsolationDetector(self.id, this.#watch.detector, this.#settings.heartbeatMs)
     this.#duties = new LeaderDuties(this.#host)
     this.#doubt = new MembershipDoubt(this.#host, () => this.#standing.declareDown('removed'))
     this.#partitionNews = new PartitionNews({
@@ -312,6 +315,11 @@ export class MetadataService implements MetadataAccess {
     return this.#watch.isReachable(node, as)
   }
 
+  /** This node has been cut off from the majority, which is about to declare it down. Called once for each cut. */
+  onIsolated(listener: () => void): Unsubscribe {
+    return this.#isolation.listen(listener)
+  }
+
   onReachable(listener: (node: NodeId, reachable: boolean) => void): Unsubscribe {
     return this.#watch.onReachable(listener)
   }
@@ -366,6 +374,7 @@ export class MetadataService implements MetadataAccess {
     this.#coordinator.tick(nowMs)
     this.#duties.tick()
     if (this.#state !== 'started') return
+    this.#isolation.tick(nowMs, this.#replica.node.configuration.voters as readonly NodeId[], this.isCurrent(nowMs))
     this.#partition.tick(nowMs, this.#standing.isAnnounced)
     if (this.#standing.isStarted) this.#doubt.tick(nowMs)
   }

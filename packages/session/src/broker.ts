@@ -331,6 +331,11 @@ export class Broker {
     return closed
   }
 
+  /** This node is about to be declared down, and then its clients' message groups are reassigned at once. */
+  abortGroupHolders(): void {
+    for (const channel of this.#channels()) channel.abortIfHoldingGroup()
+  }
+
   /** A resource alarm somewhere in the cluster: publishers are blocked until all are over. */
   setAlarm(kind: AlarmKind, isRaised: boolean): void {
     const { alarms, log } = this.#context

@@ -45,7 +45,15 @@ import {
 /** A channel as protocols see it, without the methods that the broker calls. */
 export type SessionChannel = Omit<
   OpenChannel,
-  'claim' | 'checkTimeout' | 'checkRevocation' | 'facts' | 'consumerFacts' | 'listHeld' | 'addTo' | 'countRoute'
+  | 'claim'
+  | 'checkTimeout'
+  | 'checkRevocation'
+  | 'abortIfHoldingGroup'
+  | 'facts'
+  | 'consumerFacts'
+  | 'listHeld'
+  | 'addTo'
+  | 'countRoute'
 >
 
 export class OpenChannel {
@@ -236,6 +244,17 @@ export class OpenChannel {
 
   checkRevocation(): void {
     this.#consumers.abortIfRevoked()
+  }
+
+  /** A queue that exists only on this node cannot give the group to another consumer. */
+  abortIfHoldingGroup(): void {
+    const { nodeId } = this.#scope.broker
+    const queue = this.#deliveries.findUnacked((_tag, { record }) =>
+      record.settings.groupKey !== undefined && (record.leader !== nodeId || record.mirrors.length > 0)
+        ? record
+        : undefined,
+    )
+    if (queue !== undefined) this.#abortWith({ kind: 'groupsReassigned', queue })
   }
 
   countRoute(): void {

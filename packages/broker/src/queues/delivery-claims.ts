@@ -8,7 +8,8 @@
  * C3 A node answers once it knows the leader's epoch, and from then on settles the claimed messages with that leader.
  *    The answer and those settlements share a lane, so the leader knows every claim before its settlement.
  * C4 The leader stops waiting for a node that is down, and for any node after `CLAIM_WAIT_MS`. A node that was not
- *    asked closes the channels that hold messages of a group before that (`abortIfUnclaimed` in session).
+ *    asked closes the channels that hold messages of a group before that (`abortIfUnclaimed` in session), and a node
+ *    that is cut off closes them before it is declared down (`Broker.abortGroupHolders`).
  * C5 A holder that subscribes again continues with its groups, or as the single active consumer, at once.
  *
  * Claims live in memory only. An older node answers with an error, which counts as no claims.

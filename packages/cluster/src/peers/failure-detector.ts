@@ -84,6 +84,10 @@ export class FailureDetector {
     return peer?.state === 'suspected' && peer.isGone && peer.incarnation >= as
   }
 
+  heardSince(node: NodeId, sinceMs: number): boolean {
+    return (this.#peers.get(node)?.heardAtMs ?? Number.NEGATIVE_INFINITY) >= sinceMs
+  }
+
   /** The newest incarnation heard; 0 when none was. */
   incarnation(node: NodeId): number {
     return this.#peers.get(node)?.incarnation ?? 0

@@ -21,20 +21,23 @@ const OPEN_AGAIN_MS = 1000
 
 export class PartitionHandler {
   readonly #options: PartitionHandlerOptions
-  readonly #unsubscribe: () => void
+  readonly #subscriptions: readonly (() => void)[]
   #retry: NodeJS.Timeout | undefined = undefined
   #isOver = false
 
   constructor(options: PartitionHandlerOptions) {
     this.#options = options
-    const { metadata } = options
-    this.#unsubscribe = metadata.onPartition((event) => this.#on(event))
+    const { metadata, broker } = options
+    this.#subscriptions = [
+      metadata.onPartition((event) => this.#on(event)),
+      metadata.onIsolated(() => broker.abortGroupHolders()),
+    ]
     if (metadata.status().isPaused) this.#pause() // The pause began before the listeners were opened.
   }
 
   stop(): void {
     this.#isOver = true
-    this.#unsubscribe()
+    for (const unsubscribe of this.#subscriptions) unsubscribe()
     clearTimeout(this.#retry)
   }
 

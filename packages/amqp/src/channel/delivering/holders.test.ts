@@ -3,7 +3,7 @@ import { type Method, type PlainTable, plainToTable } from '@warren/codec'
 import type { Incarnation, NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
-import { consumeOf, type TestClient } from '../../../test-support/test-client.ts'
+import { consumeOf, queueDeclare, type TestClient } from '../../../test-support/test-client.ts'
 
 const vhost = '/' as VhostName
 const [a, b, c] = ['a' as NodeId, 'b' as NodeId, 'c' as NodeId]
@@ -207,6 +207,29 @@ test('the channel of a holder that is cut off from the leader is closed before i
   expect([await received(holder), await received(other)]).toEqual(['channel.close', ''])
   await cluster.pass(5_000)
   expect(await received(other)).toBe('a1 a2')
+})
+
+test.each([a, c])('isolated node %s closes the channels that hold a group, and no others', async (node) => {
+  const { cluster, publish, consumer } = await open(GROUPS)
+  const holder = await consumer(node, 1)
+  await publish('a1', 'a2')
+  await holder.all()
+  const idle = await consumer(node, 1)
+  const others = await cluster.open(node)
+  await others.channel(1)
+  for (const [name, declared] of [
+    ['local', GROUPS],
+    ['plain', QUORUM],
+  ] as const) {
+    await others.call(1, queueDeclare(name, { durable: true, arguments: plainToTable(declared) }))
+    others.publish(1, name, 'm', { properties: { headers: plainToTable({ group: 'g' }) } })
+    await others.call(1, consumeOf(name, name))
+    expect(await received(others)).toBe('m')
+  }
+  await idle.call(1, { kind: 'basic.cancel', consumerTag: 't', noWait: false })
+  for (const peer of [a, b, c]) if (peer !== node) cluster.network.break(node, peer)
+  cluster.node(node).broker.abortGroupHolders()
+  expect([await received(holder), await received(idle), await received(others)]).toEqual(['channel.close', '', ''])
 })
 
 test('the group of a holder whose node is down is reassigned at once', async () => {

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest'
+import { TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
+
+/** `phaseMs` moves the fault relative to the heartbeats. */
+function start(phaseMs: number) {
+  const cluster = new TestCluster({ seed: phaseMs })
+  const nodes = cluster.running('a', 'b', 'c')
+  cluster.run(phaseMs)
+  const isolated: TestNode[] = []
+  for (const node of nodes) node.service.onIsolated(() => isolated.push(node))
+  const inRole = (isLeader: boolean) => nodes.find(({ service }) => service.isLeader === isLeader) as TestNode // Three voters have both.
+  return { cluster, nodes, isolated, inRole }
+}
+
+const PHASES_MS = [0, 70, 140, 210, 280, 350, 420, 490]
+
+test.each(PHASES_MS.flatMap((phaseMs) => [true, false].map((isLeader) => ({ phaseMs, isLeader }))))(
+  'a cut-off node notices it before it is declared down (leader: $isLeader, phase $phaseMs)',
+  ({ phaseMs, isLeader }) => {
+    const { cluster, nodes, isolated, inRole } = start(phaseMs)
+    const cutOff = inRole(isLeader)
+    cluster.network.isolate(cutOff.id)
+    const isDown = () => nodes.some(({ service }) => service.metadata.member(cutOff.id)?.running === false)
+    cluster.until(() => isolated.length > 0, 'the node is isolated')
+    cluster.run(100)
+    expect(isDown()).toBe(false)
+    cluster.until(isDown, 'the node is down')
+    cluster.run(5_000)
+    expect(isolated.map(({ name }) => name)).toEqual([cutOff.name])
+  },
+)
+
+test('a broken link between two nodes isolates neither', () => {
+  const { cluster, isolated, inRole } = start(0)
+  const [leader, follower] = [inRole(true), inRole(false)]
+  cluster.network.cut(leader.id, follower.id)
+  cluster.network.cut(follower.id, leader.id)
+  cluster.run(10_000)
+  expect(isolated).toHaveLength(0)
+})
