@@ -26,7 +26,7 @@ export interface ConsumerSink {
   cancelled(reason: CancelReason): void
 }
 
-export type CancelReason = 'queueDeleted' | 'ownerDown'
+export type CancelReason = 'queueDeleted' | 'leaderDown'
 
 export interface ConsumeOptions {
   readonly sink: ConsumerSink
@@ -114,7 +114,7 @@ export interface QueueStatistics {
 
 export type QueueError =
   /** The node that leads the queue cannot be reached, or went away before it answered. */
-  | { readonly kind: 'ownerDown' }
+  | { readonly kind: 'leaderDown' }
   | { readonly kind: 'notFound' }
   /** A consumer holds the queue exclusively, or wants to although there are others. */
   | { readonly kind: 'exclusiveUse' }
@@ -139,14 +139,14 @@ export interface DeleteOptions {
  * Rights, and exclusive ownership by a connection, are the channel's business.
  *
  * A handle may become outdated (`QueueDirectory.generation` grows): its leader's lane broke. Settle through the handle that
- * delivered, so that it is ignored then; take messages through a new one, for an outdated one answers `ownerDown`.
+ * delivered, so that it is ignored then; take messages through a new one, for an outdated one answers `leaderDown`.
  */
 export interface QueueOperations {
   /** The metadata as last applied here. */
   readonly record: QueueRecord
   /** `local`: this node leads the queue. `remote`: another node does. */
   readonly kind: 'local' | 'remote'
-  /** Whether the leader is known to be away: such a queue is not routed to, and every operation is answered `ownerDown`. */
+  /** Whether the leader is known to be away: such a queue is not routed to, and every operation is answered `leaderDown`. */
   readonly isDown: boolean
   /** A publish is taken in, or kept until it can be: of a mirrored queue also while its leader is replaced. */
   readonly takesPublishes: boolean

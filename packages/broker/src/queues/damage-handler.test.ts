@@ -119,7 +119,7 @@ test('a mirror that has the message leads from then on, and the queue loses noth
   for (const i of [0, 20]) damage(cluster, 'a', i)
   for (const i of [10]) damage(cluster, 'b', i)
   const queue = cluster.handle('a', uid)
-  expect(await cluster.texts(queue, 1)).toEqual(['error ownerDown'])
+  expect(await cluster.texts(queue, 1)).toEqual(['error leaderDown'])
   await pass(cluster, 5)
   expect(cluster.record('a', uid).leader).toBe('b')
   const seen = new Set<string>()

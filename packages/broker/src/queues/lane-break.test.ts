@@ -29,8 +29,8 @@ test('what was not settled when the lane broke is nacked, and requeued by the ow
   queue.purge(done)
   cluster.network.break(A, B)
   expect(tracker.state).toBe('n')
-  expect([got.text, purged.error, purged.count]).toEqual(['error ownerDown', 'ownerDown', 1])
-  expect(sink.cancellation).toBe('ownerDown')
+  expect([got.text, purged.error, purged.count]).toEqual(['error leaderDown', 'leaderDown', 1])
+  expect(sink.cancellation).toBe('leaderDown')
   await cluster.quiet()
   expect(await cluster.texts(owned, 2)).toEqual(['one*', 'two*'])
   expect(queue.isDown).toBe(true)
@@ -92,11 +92,11 @@ test('operations on a queue whose lane is down are refused, publishes fail', asy
   expect(tracker.state).toBe('n')
   expect(cluster.node('a').directory.dispatcher.refused).toBe(1)
   expect((await cluster.take(local)).text).toBe('') // It will come again.
-  expect((await cluster.take(queue)).text).toBe('error ownerDown')
-  expect(consume(queue, new TestSink()).refused).toEqual({ kind: 'ownerDown' })
+  expect((await cluster.take(queue)).text).toBe('error leaderDown')
+  expect(consume(queue, new TestSink()).refused).toEqual({ kind: 'leaderDown' })
   const [deleted, done] = answer<number>()
   queue.delete({ ifUnused: false, ifEmpty: false }, done)
-  expect(deleted.error).toBe('ownerDown')
+  expect(deleted.error).toBe('leaderDown')
 })
 
 test('a queue whose owner is down in the metadata is down although its lane is up', async () => {
@@ -109,8 +109,8 @@ test('a queue whose owner is down in the metadata is down although its lane is u
   const before = cluster.node('a').directory.generation
   cluster.shared.commit({ kind: 'nodeDown', node: B, incarnation: 1 as never })
   await cluster.quiet()
-  expect(sink.cancellation).toBe('ownerDown')
-  expect([queue.isDown, (await cluster.take(queue)).text]).toEqual([true, 'error ownerDown'])
+  expect(sink.cancellation).toBe('leaderDown')
+  expect([queue.isDown, (await cluster.take(queue)).text]).toEqual([true, 'error leaderDown'])
   expect(cluster.node('a').directory.generation).toBeGreaterThan(before)
   const tracker = new TestTracker()
   cluster.publish('a', [queue], 'three', { tracker })
@@ -130,7 +130,7 @@ test('consumers of an owner that has restarted are told, though nobody knew that
   cluster.shared.commit({ kind: 'nodeUp', node: B, incarnation: 2 as never, ...host })
   await cluster.quiet()
   expect(cluster.record('a', uid)).toMatchObject({ state: 'running', epoch: 2 })
-  expect(sink.cancellation).toBe('ownerDown')
+  expect(sink.cancellation).toBe('leaderDown')
 })
 
 test('a transient queue goes with its node, and its consumers are told', async () => {
@@ -143,7 +143,7 @@ test('a transient queue goes with its node, and its consumers are told', async (
   cluster.network.break(A, B)
   cluster.shared.commit({ kind: 'nodeDown', node: B, incarnation: 1 as never })
   await cluster.quiet()
-  expect(sink.cancellation).toBe('ownerDown')
+  expect(sink.cancellation).toBe('leaderDown')
   expect(cluster.node('a').metadata.metadata.queueByUid(uid)).toBeUndefined()
   expect(cluster.node('b').directory.localQueue(uid)).toBeUndefined()
 })
@@ -167,7 +167,7 @@ test('a break that only one end noticed ends the session at both', async () => {
     cluster.node('a').lanes.release(B)
     await cluster.quiet()
     expect(tracker.state).toBe('n')
-    expect(sink.cancellation).toBe('ownerDown')
+    expect(sink.cancellation).toBe('leaderDown')
     expect(cluster.node('a').directory.links.get(B).lane.isOpen).toBe(true)
     expect(cluster.node('b').directory.links.get(A).lane.isOpen).toBe(true)
     const got = get(cluster.handle('a', uid))
@@ -184,7 +184,7 @@ test('a node that leaves tells its peers, and one that comes back is met again',
   const before = cluster.node('b')
   before.directory.close()
   await cluster.quiet()
-  expect(sink.cancellation).toBe('ownerDown')
+  expect(sink.cancellation).toBe('leaderDown')
   expect(queue.isDown).toBe(true)
   await before.messageLog.close()
   await cluster.boot(B, before.disk)
@@ -310,7 +310,7 @@ test.each(Object.keys(BREAKS))(
       expect([handler?.consumerCount, cluster.node('a').directory.links.get(B).link.requestCount], where).toEqual([
         0, 0,
       ])
-      expect(told.filter((each) => each === 'ok' || each === 'ownerDown').length, where).toBeGreaterThanOrEqual(6)
+      expect(told.filter((each) => each === 'ok' || each === 'leaderDown').length, where).toBeGreaterThanOrEqual(6)
       // Whatever was confirmed has been seen or is still there.
       const left = new Set<string>(sink.seen.map((text) => text.replace('*', '')))
       const owned = cluster.handle('b', uid)

@@ -136,7 +136,7 @@ export class QueueRoles {
       this.#parts.local.release(local)
       if (!isRestored) handOn(local, record, resendBuffers, messageLog, publisher.time.wallMs)
       if (record.mirrors.includes(nodeId) || record.parted.includes(nodeId)) this.#demote(local, record)
-      else this.#closeLocal(local, 'ownerDown')
+      else this.#closeLocal(local, 'leaderDown')
     } else if (!isLedHere) {
       if (record.mirrors.includes(nodeId)) mirrors.replica(record.uid)?.follow(record)
       else mirrors.leave(record)
@@ -166,7 +166,7 @@ export class QueueRoles {
     this.#parts.links.queueClosed(local.uid)
   }
 
-  #closeLocal(local: LocalQueue, reason: 'queueDeleted' | 'ownerDown'): void {
+  #closeLocal(local: LocalQueue, reason: 'queueDeleted' | 'leaderDown'): void {
     this.#parts.local.close(local, reason)
     this.#parts.links.queueClosed(local.uid)
   }

@@ -86,7 +86,7 @@ export class RemoteQueue implements QueueOperations {
 
   consume(options: ConsumeOptions, done: (result: Result<ConsumerHandle, QueueError>) => void): void {
     this.#behindPublishes(() => {
-      if (this.isDown || this.isOutdated) done(fail({ kind: 'ownerDown' }))
+      if (this.isDown || this.isOutdated) done(fail({ kind: 'leaderDown' }))
       else this.link.consume(this.uid, options, done)
     })
   }
@@ -95,7 +95,7 @@ export class RemoteQueue implements QueueOperations {
     // The leader holds it until it is with the client, no_ack or not: see remote-consumer.ts.
     const taken = noAck ? (index: LogIndex) => this.settle(index, 'ack') : undefined
     this.#behindPublishes(() => {
-      if (this.isOutdated) done(fail({ kind: 'ownerDown' }))
+      if (this.isOutdated) done(fail({ kind: 'leaderDown' }))
       else this.#askNow(KIND_GET, new GetRequest(done, taken))
     })
   }
@@ -159,7 +159,7 @@ export class RemoteQueue implements QueueOperations {
   }
 
   #askNow(kind: number, request: PendingRequest, timeoutMs = REQUEST_TIMEOUT_MS, flags?: number): void {
-    if (this.isDown) request.failed({ kind: 'ownerDown' })
+    if (this.isDown) request.failed({ kind: 'leaderDown' })
     else this.link.ask(kind, this.uid, request, timeoutMs, flags)
   }
 }

@@ -467,7 +467,7 @@ test('of a single-active-consumer queue only one consumer is active, as its lead
     { consumer_tag: 'ct1', active: false, activity_status: 'waiting' },
     { consumer_tag: 'ct2', active: true, activity_status: 'up' },
   ])
-  node.running.queueError = { kind: 'ownerDown' }
+  node.running.queueError = { kind: 'leaderDown' }
   expect(await rows('list_consumers', { columns: ['active'] })).toEqual([{ active: true }, { active: true }])
 })
 

@@ -48,7 +48,7 @@ function queueRefusal(app: AppControl, { leader, name, vhost }: QueueRecord, err
       return refusal('rejected', 'Queue is in use')
     case 'notEmpty':
       return refusal('rejected', 'Queue is not empty')
-    case 'ownerDown': {
+    case 'leaderDown': {
       const home = app.metadata.member(leader)?.name ?? leader
       return unavailable(`home node '${home}' of queue '${name}' in vhost '${vhost}' is down or inaccessible`)
     }

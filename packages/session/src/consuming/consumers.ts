@@ -243,8 +243,8 @@ export class Consumers {
       consumer.sink.cancelled()
     }
     if (!isSubscribed()) return
-    if (reason === 'ownerDown') abortIfUnclaimed(broker, this.deliveries, consumer, this.#abort)
-    if (reason === 'ownerDown' && mayFollow(broker, consumer))
+    if (reason === 'leaderDown') abortIfUnclaimed(broker, this.deliveries, consumer, this.#abort)
+    if (reason === 'leaderDown' && mayFollow(broker, consumer))
       followQueue(broker, consumer, this.#subscription(consumer), { isSubscribed, giveUp })
     else giveUp()
   }

@@ -40,14 +40,14 @@ export function lookUpQueue(scope: ChannelScope, name: string): QueueHandle | un
     throw new Refusal({ kind: 'resourceLocked', queue: name, vhost: host.vhost })
   }
   const handle = broker.directory.get(record)
-  if (record.state === 'down' || handle.isDown) throw queueRefusal(scope, record, { kind: 'ownerDown' })
+  if (record.state === 'down' || handle.isDown) throw queueRefusal(scope, record, { kind: 'leaderDown' })
   return handle
 }
 
 export function queueRefusal(scope: ChannelScope, queue: QueueRecord, { kind }: QueueError): Refusal {
   const entity = { entity: 'queue', name: queue.name, vhost: queue.vhost } as const
   switch (kind) {
-    case 'ownerDown': {
+    case 'leaderDown': {
       const node = scope.broker.metadata.metadata.member(queue.leader)?.name ?? queue.leader
       return new Refusal({ kind: 'leaderDown', queue, node })
     }

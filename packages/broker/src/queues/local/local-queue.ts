@@ -62,7 +62,7 @@ import { type DeletionDependencies, obstacleTo, QueueDeletion } from './queue-de
 import { contentsOf, type QueueContents, statisticsOf } from './queue-statistics.ts'
 
 const NOT_FOUND: QueueError = { kind: 'notFound' }
-const LEADER_DOWN: QueueError = { kind: 'ownerDown' }
+const LEADER_DOWN: QueueError = { kind: 'leaderDown' }
 
 /** One object serves all queues of the node. */
 export interface LocalQueueDependencies
@@ -207,7 +207,7 @@ export class LocalQueue implements QueueOperations {
   demote(replica: Replica): void {
     replica.inherit(this.notes, this.lastIndex)
     this.forEachHeld(0, (index, position, meta) => replica.hold(index, position, meta))
-    this.close('ownerDown', true)
+    this.close('leaderDown', true)
   }
 
   /** Finds or adds a producer. The mirrors learn of a new one before its first message. */
@@ -342,7 +342,7 @@ export class LocalQueue implements QueueOperations {
   close(reason: CancelReason, isDemoted = false): void {
     if (this.isClosed) return
     if (reason === 'queueDeleted') this.deliverNow()
-    this.#closedWith = reason === 'ownerDown' ? LEADER_DOWN : NOT_FOUND
+    this.#closedWith = reason === 'leaderDown' ? LEADER_DOWN : NOT_FOUND
     const machine = this.machine
     this.#readyWhenClosed = machine.readyCount + machine.resting.size
     for (const consumer of machine.consumers()) {

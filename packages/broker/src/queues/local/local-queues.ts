@@ -165,7 +165,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   deleteRecord(record: QueueRecord, cause: DeletionCause, done: (result: Result<void, QueueError>) => void): void {
     // An auto-delete queue must survive when its consumers go because the node stops.
     if (this.#isStopped) {
-      done(fail({ kind: 'ownerDown' }))
+      done(fail({ kind: 'leaderDown' }))
       return
     }
     const { vhost, name, uid } = record

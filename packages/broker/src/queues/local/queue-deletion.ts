@@ -140,7 +140,7 @@ export function deletionResult(outcome: ProposeOutcome, isGone: boolean): Result
   if (error.kind === 'notFound' || error.kind === 'noSuchVhost') return fail({ kind: 'notFound' })
   // The proposal was applied before, and its answer was lost: gone is gone.
   if (error.kind === 'outcomeUnknown' && isGone) return ok(undefined)
-  return fail(error.kind === 'unavailable' ? error : { kind: 'ownerDown' }) // Else it leads elsewhere by now, or is about to.
+  return fail(error.kind === 'unavailable' ? error : { kind: 'leaderDown' }) // Else it leads elsewhere by now, or is about to.
 }
 
 /** What has to hold still when the deletion takes effect: for what this leader has seen of the queue speaks for its own epoch only. */

@@ -95,7 +95,7 @@ export function writeRecord(kind: number, body: ByteWriter, writer: BatchWriter)
 export function writeCancelled(writer: BatchWriter, consumerId: number, reason: CancelReason): void {
   writer.begin(KIND_CANCELLED, 5)
   writeU32(writer.buffer, writer.offset, consumerId)
-  writer.buffer[writer.offset + 4] = reason === 'ownerDown' ? 1 : 0
+  writer.buffer[writer.offset + 4] = reason === 'leaderDown' ? 1 : 0
   writer.end()
 }
 

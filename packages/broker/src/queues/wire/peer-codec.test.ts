@@ -72,7 +72,7 @@ test('statistics read as they were written', () => {
 })
 
 test.each<QueueError>([
-  { kind: 'ownerDown' },
+  { kind: 'leaderDown' },
   { kind: 'notFound' },
   { kind: 'exclusiveUse' },
   { kind: 'inUse' },

@@ -110,7 +110,7 @@ export function readStatus(reader: ByteReader): QueueError | undefined {
     case STATUS_OK:
       return undefined
     case 1:
-      return { kind: 'ownerDown' }
+      return { kind: 'leaderDown' }
     case 2:
       return { kind: 'notFound' }
     case 3:
@@ -128,7 +128,7 @@ export function readStatus(reader: ByteReader): QueueError | undefined {
 
 function errorCode(error: QueueError): number {
   switch (error.kind) {
-    case 'ownerDown':
+    case 'leaderDown':
       return 1
     case 'notFound':
       return 2

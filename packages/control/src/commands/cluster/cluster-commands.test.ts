@@ -123,7 +123,7 @@ test.each<[QueueError, string, string]>([
   [{ kind: 'exclusiveUse' }, 'Queue is in use', 'Queue is in use'],
   [{ kind: 'notEmpty' }, 'Queue is not empty', 'Queue is not empty'],
   [
-    { kind: 'ownerDown' },
+    { kind: 'leaderDown' },
     "home node 'rabbit@a' of queue 'q1' in vhost '/' is down or inaccessible",
     "home node 'rabbit@a' of queue 'q1' in vhost '/' is down or inaccessible",
   ],

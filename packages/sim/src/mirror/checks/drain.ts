@@ -138,7 +138,7 @@ export class Drain {
       local.get(true, (result) => {
         if (!result.ok) {
           // The queue has been unused for long enough to expire. The next round sees whether it did.
-          const isMoving = this.#options.isRotting && result.error.kind === 'ownerDown'
+          const isMoving = this.#options.isRotting && result.error.kind === 'leaderDown'
           if (result.error.kind !== 'unavailable' && !isMoving) world.fail(`queue ${queue.name}: ${result.error.kind}`)
           return
         }

@@ -176,7 +176,7 @@ test('a session that ends while a basic.get waits leaves the message in its queu
   cluster.network.break(a, b)
   disk.proceed()
   await cluster.quiet()
-  expect(got.text).toBe('error ownerDown')
+  expect(got.text).toBe('error leaderDown')
   expect(directory.localQueue(uid)?.numbers()).toMatchObject({ messagesReady: 1, messagesUnacknowledged: 0 })
   expect(await cluster.texts(cluster.handle(a, uid), 2)).toEqual(['m0', ''])
 })

@@ -8,7 +8,7 @@
  * I1 A publish that wants an answer is settled exactly once: by the peer, or as failed when the session ends. Failed
  *    means unknown: the leader may have it. The client publishes it again, or not; we never do
  *    (to mirrored queues: ../resend/publish-stream.ts).
- * I2 Every request is answered exactly once: by the peer, by its deadline, or with `ownerDown` when the session ends.
+ * I2 Every request is answered exactly once: by the peer, by its deadline, or with `leaderDown` when the session ends.
  * I3 A message that the peer counts as held by us is either with a client, in a consumer's stash, or sent back
  *    ('return'). When a session ends the peer requeues all we held, so none of our settlements may reach its next
  *    session: handles remember the session they were made in, and buffered settlements are dropped.
@@ -67,7 +67,7 @@ import { RemotePublishes } from './remote-publishes.ts'
 
 /** A publish beyond this fails: its publisher reads on although the gate is shut, or there are very many of them. */
 const WAITING_BYTES_MAX = 134_217_728
-const LEADER_DOWN: QueueError = { kind: 'ownerDown' }
+const LEADER_DOWN: QueueError = { kind: 'leaderDown' }
 
 interface PeerClientOptions {
   readonly lane: PeerLane
@@ -180,7 +180,7 @@ export class PeerClient implements ConsumerPeer {
     for (const consumer of [...this.#consumers.values()]) {
       if (consumer.settles.uid !== uid) continue
       if (this.#lane.isOpen) this.#sendCancel(consumer, () => {})
-      consumer.ended('ownerDown')
+      consumer.ended('leaderDown')
     }
   }
 
@@ -292,7 +292,7 @@ export class PeerClient implements ConsumerPeer {
         return true
       case KIND_CANCELLED: {
         const id = readU32(buffer, start)
-        this.#consumers.get(id)?.ended(buffer[start + 4] === 1 ? 'ownerDown' : 'queueDeleted')
+        this.#consumers.get(id)?.ended(buffer[start + 4] === 1 ? 'leaderDown' : 'queueDeleted')
         this.#consumers.delete(id)
         return true
       }
@@ -326,7 +326,7 @@ export class PeerClient implements ConsumerPeer {
     onChange()
     this.#publishes.failAll()
     this.#requests.failAll(LEADER_DOWN)
-    for (const consumer of consumers) consumer.ended('ownerDown')
+    for (const consumer of consumers) consumer.ended('leaderDown')
     this.gate.open()
   }
 

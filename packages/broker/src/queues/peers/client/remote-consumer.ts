@@ -208,7 +208,7 @@ export class RemoteConsumer implements ConsumerHandle {
     this.leave()
     if (this.#isLeaving) return
     if (this.#done === undefined) this.#sink.cancelled(reason)
-    else this.answered(fail({ kind: reason === 'ownerDown' ? 'ownerDown' : 'notFound' }))
+    else this.answered(fail({ kind: reason === 'leaderDown' ? 'leaderDown' : 'notFound' }))
   }
 
   /** More of the replica is in memory. */

@@ -257,7 +257,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     const queue = this.#served.localQueue(uid)
     if (queue === undefined) {
       if (this.#served.isYetToCome(uid)) return false
-      const error: QueueError = { kind: this.#served.isKnown(uid) ? 'ownerDown' : 'notFound' }
+      const error: QueueError = { kind: this.#served.isKnown(uid) ? 'leaderDown' : 'notFound' }
       if (kind === KIND_GET) this.#answers.got(id, uid, error, undefined)
       else this.#answers.status(id, error)
       return true
