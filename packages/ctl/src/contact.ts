@@ -1,16 +1,15 @@
 /** Whom to ask, and as whom. */
+
 import { fail, ok, type Result } from '@warren/kernel'
 import type { ControlFailure, ExecuteOptions, NodeLocation } from '@warren/rpc/client'
 import { findCookie } from './invocation/cookie.ts'
 import { findTls } from './invocation/tls.ts'
 import type { CtlRun } from './run/ctl-run.ts'
 import type { Invocation } from './spec/command-spec.ts'
+import { EXIT_BAD_DATA, EXIT_CONFIG } from './spec/exit-code.ts'
 
 export type Contact = Omit<ExecuteOptions, 'request' | 'timeoutMs' | 'onRow'>
 type CommandFailure = Extract<ControlFailure, { kind: 'commandFailed' }>
-
-const EXIT_BAD_DATA = 65
-const EXIT_CONFIG = 78
 
 export async function findContact(invocation: Invocation, run: CtlRun): Promise<Result<Contact, CommandFailure>> {
   const location = await run.findNode(invocation.target)

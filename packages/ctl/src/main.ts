@@ -1,11 +1,11 @@
 /** `ctl`: the process around `runCtl`. */
+
 import { passwordInput } from './invocation/password.ts'
 import { programOf } from './invocation/program.ts'
 import { thisMachine } from './machine.ts'
 import { escapeTerminalControls } from './output/terminal-safe.ts'
 import { runCtl } from './run-ctl.ts'
-
-const EXIT_SOFTWARE = 70
+import { EXIT_SOFTWARE } from './spec/exit-code.ts'
 
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE') process.exit(0) // `ctl list_queues | head`: whoever reads has enough.

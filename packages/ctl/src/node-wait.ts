@@ -1,8 +1,10 @@
 /** `wait`: until the application of a node runs whose process is given by its id, or by a file that has it. */
+
 import { fail, ok, type Result } from '@warren/kernel'
 import type { ControlFailure, Json } from '@warren/rpc/client'
 import { type ProcessWatch, processIdIn } from './invocation/process-end.ts'
 import type { Invocation } from './spec/command-spec.ts'
+import { EXIT_CONFIG, EXIT_TIMEOUT, EXIT_UNAVAILABLE } from './spec/exit-code.ts'
 
 export interface NodeWait {
   readonly processes: ProcessWatch
@@ -14,9 +16,6 @@ export interface NodeWait {
 /** For the file to appear, and for the process to answer; RabbitMQ's. The start itself takes as long as it takes. */
 const PATIENCE_SECONDS = 10
 const STEP_MS = 100
-const EXIT_UNAVAILABLE = 69
-const EXIT_TIMEOUT = 75
-const EXIT_CONFIG = 78
 
 export async function waitForNode(
   invocation: Invocation,

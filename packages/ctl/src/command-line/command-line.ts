@@ -1,4 +1,5 @@
 /** The command line to an Invocation, with commander; what is wrong with it in RabbitMQ's words. */
+
 import { fail, ok, type Result, withoutPort } from '@warren/kernel'
 import { Argument, Command, CommanderError, InvalidArgumentError, Option } from 'commander'
 import { commandsOf, findCommand } from '../commands/command-table.ts'
@@ -6,6 +7,7 @@ import { completeNodeName } from '../invocation/node-name.ts'
 import type { Program } from '../invocation/program.ts'
 import { FORMATTERS, type Formatter } from '../output/list-writer.ts'
 import type { CommandSpec, Invocation } from '../spec/command-spec.ts'
+import { EXIT_BAD_DATA, EXIT_USAGE } from '../spec/exit-code.ts'
 import { SHELL_SCRIPTS } from './shell-scripts.ts'
 
 /** What commands without a node need no more than. */
@@ -37,8 +39,6 @@ export interface Dependencies {
   readonly program?: Program
 }
 
-const EXIT_USAGE = 64
-const EXIT_BAD_DATA = 65
 const DEFAULT_VHOST = '/'
 /** Where the node's name is taken from when `-n` is not given. */
 const NODE_VARIABLES = ['WARREN_NAME', 'RABBITMQ_NODENAME']

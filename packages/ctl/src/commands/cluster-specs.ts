@@ -1,39 +1,31 @@
 /** Commands that change who belongs to a cluster, beside join_cluster and reset. */
+
 import { withoutPort } from '@warren/kernel'
 import { factText, isFacts } from '../output/facts.ts'
-import {
-  type ArgumentRefusal,
-  type CommandSpec,
-  type Invocation,
-  type OptionSpec,
-  quoted,
-} from '../spec/command-spec.ts'
+import { type CommandDeclaration, type OptionSpec, quoted } from '../spec/command-spec.ts'
+import { EXIT_BAD_DATA, EXIT_USAGE } from '../spec/exit-code.ts'
+import { positiveInteger } from '../spec/spec-parts.ts'
 
 const AWAIT_NODES_SECONDS = 300
-const EXIT_BAD_DATA = 65
-const EXIT_USAGE = 64
 
 const DATA_DIRECTORY: OptionSpec = {
   flags: '--data-dir <directory>',
   text: 'data directory of a stopped node (default: WARREN_DATA_DIR, then .warren/<node> in the working directory)',
 }
 
-export const CLUSTER_SPECS: readonly CommandSpec[] = [
+export const CLUSTER_SPECS: readonly CommandDeclaration[] = [
   {
     name: 'await_online_nodes',
     section: 'Cluster',
     summary: 'Waits for <count> nodes to join the cluster',
     usage: '<count> [--timeout <timeout>]',
     arguments: [{ name: 'count', text: 'how many nodes must be up for this command to exit. 1 returns at once' }],
-    options: [],
-    needs: 'app',
     timeoutSeconds: AWAIT_NODES_SECONDS,
     keepsOwnTimeout: true,
     banner: ({ node, arguments: [count], timeoutSeconds = AWAIT_NODES_SECONDS }) => [
       `Will wait for at least ${count} nodes to join the cluster of ${node}. Timeout: ${timeoutSeconds} seconds.`,
     ],
     check: positiveInteger,
-    result: { kind: 'done' },
   },
   {
     name: 'change_cluster_node_type',
@@ -42,8 +34,6 @@ export const CLUSTER_SPECS: readonly CommandSpec[] = [
     summary: 'Changes the type of the cluster node. The node leaves, is reset and joins again',
     usage: '<disc | ram>',
     arguments: [{ name: 'disc | ram', text: 'disc (or disk): metadata on disk; ram: in memory only' }],
-    options: [],
-    needs: 'app',
     banner: ({ node, arguments: [type] }) => [`Turning ${node} into a ${type} node`],
     check: ({ arguments: [type = ''] }) =>
       ['disc', 'disk', 'ram'].includes(type)
@@ -59,12 +49,7 @@ export const CLUSTER_SPECS: readonly CommandSpec[] = [
     name: 'force_reset',
     section: 'Nodes',
     summary: 'Resets a node without notifying its cluster; the other nodes list it until forget_cluster_node is run',
-    usage: '',
-    arguments: [],
-    options: [],
-    needs: 'app',
     banner: ({ node }) => [`Forcefully resetting node ${node} ...`],
-    result: { kind: 'done' },
   },
   {
     name: 'forget_cluster_node',
@@ -79,21 +64,17 @@ export const CLUSTER_SPECS: readonly CommandSpec[] = [
       },
       DATA_DIRECTORY,
     ],
-    needs: 'app',
     banner: ({ arguments: [member = ''] }) => [`Removing node ${withoutPort(member)} from the cluster`],
     whileDown: ({ options }) => options['offline'] === true,
-    result: { kind: 'done' },
   },
   {
     name: 'force_boot',
     section: 'Cluster',
     summary: 'Makes a stopped or waiting node start without the other cluster members',
     usage: '[--data-dir <directory>]',
-    arguments: [],
     options: [DATA_DIRECTORY],
     needs: 'node',
     whileDown: () => true,
-    result: { kind: 'done' },
   },
   {
     name: 'rename_cluster_node',
@@ -102,12 +83,10 @@ export const CLUSTER_SPECS: readonly CommandSpec[] = [
     usage: '[--data-dir <directory>] <oldnode1> <newnode1> [oldnode2] [newnode2] ...',
     arguments: [{ name: 'nodes', text: 'Pairs of old and new node names', isVariadic: true }],
     options: [DATA_DIRECTORY],
-    needs: 'app',
     banner: ({ arguments: names }) => renameBanner(names),
     check: ({ arguments: names }) =>
       names.length < 2 ? { exitCode: EXIT_USAGE, text: 'not enough arguments.' } : undefined,
     whileDown: () => true,
-    result: { kind: 'done' },
   },
   {
     name: 'enable_feature_flag',
@@ -118,8 +97,6 @@ export const CLUSTER_SPECS: readonly CommandSpec[] = [
     arguments: [
       { name: 'feature_flag', text: 'name of the feature flag to enable, or "all" to enable all supported flags' },
     ],
-    options: [],
-    needs: 'app',
     banner: ({ arguments: [name = ''] }) => [
       name === 'all' ? 'Enabling all feature flags ...' : `Enabling feature flag ${quoted(name)} ...`,
     ],
@@ -127,7 +104,6 @@ export const CLUSTER_SPECS: readonly CommandSpec[] = [
       name === ''
         ? { exitCode: EXIT_BAD_DATA, text: 'Bad argument: feature_flag cannot be an empty string.' }
         : undefined,
-    result: { kind: 'done' },
   },
   {
     name: 'update_cluster_nodes',
@@ -141,10 +117,7 @@ export const CLUSTER_SPECS: readonly CommandSpec[] = [
         isNode: true,
       },
     ],
-    options: [],
-    needs: 'app',
     banner: ({ node, arguments: [seed = ''] }) => [`Will seed ${node} from ${withoutPort(seed)} on next start`],
-    result: { kind: 'done' },
   },
 ]
 
@@ -152,10 +125,4 @@ function renameBanner(names: readonly string[]): readonly string[] {
   const pairs: string[] = []
   for (let at = 0; at < names.length; at += 2) pairs.push(`${names[at]} -> ${names[at + 1]} \n`)
   return ['Renaming cluster nodes: ', ` ${pairs.join('')}`]
-}
-
-export function positiveInteger({ arguments: [text = ''] }: Invocation): ArgumentRefusal | undefined {
-  return /^\d{1,9}$/.test(text) && Number(text) > 0
-    ? undefined
-    : { exitCode: EXIT_BAD_DATA, text: 'Bad argument: Argument must be a positive integer' }
 }

@@ -1,7 +1,7 @@
 /** Every command of `ctl`. */
 
 import type { Program } from '../invocation/program.ts'
-import type { CommandSpec } from '../spec/command-spec.ts'
+import { type CommandDeclaration, type CommandSpec, specsByName } from '../spec/command-spec.ts'
 import { CLUSTER_SPECS } from './cluster-specs.ts'
 import { DEFINITION_SPECS } from './definitions/definition-specs.ts'
 import { PARAMETER_SPECS } from './definitions/parameter-specs.ts'
@@ -28,82 +28,70 @@ import { PROCESS_SPECS } from './runtime/process-specs.ts'
 import { SETTING_SPECS } from './runtime/setting-specs.ts'
 import { PERMISSION_SPECS, USER_SPECS, VHOST_SPECS } from './user-specs.ts'
 
-const HELP: CommandSpec = {
+const HELP: CommandDeclaration = {
   name: 'help',
   section: 'Help',
   summary: 'Displays usage information for a command',
   usage: '[<command>]',
   arguments: [{ name: 'command', text: 'Name of a command', isOptional: true }],
-  options: [],
   needs: 'nothing',
-  result: { kind: 'done' },
 }
 
-const AUTOCOMPLETE: CommandSpec = {
+const AUTOCOMPLETE: CommandDeclaration = {
   name: 'autocomplete',
   section: 'Help',
   summary: 'Prints a shell completion script: source <(ctl autocomplete bash)',
   usage: 'bash | zsh | <prefix>',
   arguments: [{ name: 'shell', text: 'bash or zsh, or a command prefix to complete' }],
-  options: [],
   needs: 'nothing',
-  result: { kind: 'done' },
 }
 
-const VERSION: CommandSpec = {
+const VERSION: CommandDeclaration = {
   name: 'version',
   section: 'Help',
   summary: 'Displays the version of ctl',
-  usage: '',
-  arguments: [],
-  options: [],
   needs: 'nothing',
-  result: { kind: 'done' },
 }
 
-export const COMMANDS: ReadonlyMap<string, CommandSpec> = new Map(
-  [
-    HELP,
-    VERSION,
-    AUTOCOMPLETE,
-    ...NODE_SPECS,
-    ...SETTING_SPECS,
-    ...LOG_SPECS,
-    ...MACHINE_SPECS,
-    ...PROCESS_SPECS,
-    ...CLUSTER_SPECS,
-    ...HEALTH_SPECS,
-    ...USER_SPECS,
-    ...PERMISSION_SPECS,
-    ...VHOST_SPECS,
-    ...LIST_SPECS,
-    ...POLICY_SPECS,
-    ...DEFINITION_SPECS,
-    ...PARAMETER_SPECS,
-    ...QUEUE_SPECS,
-    ...CHANGE_SPECS,
-    ...QUORUM_SPECS,
-    ...MESSAGE_SPECS,
-    ...MOVE_SPECS,
-    ...SHOVEL_SPECS,
-    ...FEDERATION_SPECS,
-    MIGRATE_SPEC,
-    ...CLUSTER_INSIGHT_SPECS,
-    ...FINDING_SPECS,
-    ...PREVIEW_SPECS,
-    ...CONNECTION_SPECS,
-    ...MAINTENANCE_SPECS,
-  ].map((spec) => [spec.name, spec]),
-)
+export const COMMANDS: ReadonlyMap<string, CommandSpec> = specsByName([
+  HELP,
+  VERSION,
+  AUTOCOMPLETE,
+  ...NODE_SPECS,
+  ...SETTING_SPECS,
+  ...LOG_SPECS,
+  ...MACHINE_SPECS,
+  ...PROCESS_SPECS,
+  ...CLUSTER_SPECS,
+  ...HEALTH_SPECS,
+  ...USER_SPECS,
+  ...PERMISSION_SPECS,
+  ...VHOST_SPECS,
+  ...LIST_SPECS,
+  ...POLICY_SPECS,
+  ...DEFINITION_SPECS,
+  ...PARAMETER_SPECS,
+  ...QUEUE_SPECS,
+  ...CHANGE_SPECS,
+  ...QUORUM_SPECS,
+  ...MESSAGE_SPECS,
+  ...MOVE_SPECS,
+  ...SHOVEL_SPECS,
+  ...FEDERATION_SPECS,
+  MIGRATE_SPEC,
+  ...CLUSTER_INSIGHT_SPECS,
+  ...FINDING_SPECS,
+  ...PREVIEW_SPECS,
+  ...CONNECTION_SPECS,
+  ...MAINTENANCE_SPECS,
+])
 
 /** What `program` can be told: the plugins have names that would mean anything elsewhere. */
 export function commandsOf(program: Program): ReadonlyMap<string, CommandSpec> {
   return program === 'rabbitmq-plugins' ? PLUGIN_COMMANDS : COMMANDS
 }
 
-const PLUGIN_COMMANDS: ReadonlyMap<string, CommandSpec> = new Map(
-  [HELP, VERSION, ...PLUGIN_SPECS].map((spec) => [spec.name, spec]),
-)
+const PLUGIN_COMMANDS: ReadonlyMap<string, CommandSpec> = specsByName([HELP, VERSION, ...PLUGIN_SPECS])
 
 const BY_ALIAS: ReadonlyMap<string, CommandSpec> = new Map(
   [...COMMANDS.values()].flatMap((spec) => (spec.aliases ?? []).map((alias) => [alias, spec] as const)),

@@ -1,14 +1,14 @@
 /** Health checks, as of rabbitmq-diagnostics, and the report for support. */
+
 import { listenerText } from '../output/cluster-status-text.ts'
 import { type Facts, factList, factText, isFacts } from '../output/facts.ts'
-import type { CommandSpec, Invocation } from '../spec/command-spec.ts'
-import { positiveInteger } from './cluster-specs.ts'
-import { list } from './list-specs.ts'
+import type { CommandDeclaration, CommandSpec, Invocation } from '../spec/command-spec.ts'
+import { list, positiveInteger } from '../spec/spec-parts.ts'
 
 const CHECK_TIMEOUT_SECONDS = 60
 const HEALTH_CHECK_TIMEOUT_SECONDS = 70
 
-export const HEALTH_SPECS: readonly CommandSpec[] = [
+export const HEALTH_SPECS: readonly CommandDeclaration[] = [
   facts({
     name: 'alarms',
     summary: 'Lists resource alarms (local or cluster-wide) in effect on the target node',
@@ -97,12 +97,7 @@ export const HEALTH_SPECS: readonly CommandSpec[] = [
     name: 'reconcile_vhosts',
     section: 'Virtual hosts',
     summary: 'Has no effect: every virtual host runs on every running node',
-    usage: '',
-    arguments: [],
-    options: [],
-    needs: 'app',
     banner: () => ['Will try to initiate virtual host reconciliation on all reachable cluster nodes...'],
-    result: { kind: 'done' },
   },
   facts({
     name: 'erlang_cookie_hash',
@@ -138,9 +133,6 @@ export const HEALTH_SPECS: readonly CommandSpec[] = [
     section: 'Monitoring, observability and health checks',
     summary: 'DEPRECATED. Use the check_* commands instead',
     usage: '[--timeout <timeout>]',
-    arguments: [],
-    options: [],
-    needs: 'app',
     timeoutSeconds: HEALTH_CHECK_TIMEOUT_SECONDS,
     banner: ({ node, timeoutSeconds = HEALTH_CHECK_TIMEOUT_SECONDS }) => [
       'This command is DEPRECATED and will be removed in a future version.',
@@ -155,12 +147,7 @@ export const HEALTH_SPECS: readonly CommandSpec[] = [
     name: 'report',
     section: 'Monitoring, observability and health checks',
     summary: 'Displays status, cluster_status, environment and all lists, for a support request',
-    usage: '',
-    arguments: [],
-    options: [],
-    needs: 'app',
     banner: ({ node }) => [`Reporting server status of node ${node} ...`],
-    result: { kind: 'done' },
   },
 ]
 
@@ -173,14 +160,13 @@ interface HealthFacts {
   readonly check?: NonNullable<CommandSpec['check']>
 }
 
-function spec({ name, summary, banner, needs, argument, check: refuses }: HealthFacts): Omit<CommandSpec, 'result'> {
+function spec({ name, summary, banner, needs, argument, check: refuses }: HealthFacts): CommandDeclaration {
   return {
     name,
     section: 'Monitoring, observability and health checks',
     summary,
     usage: `${argument === undefined ? '' : `<${argument.name}> `}[--timeout <timeout>]`,
     arguments: argument === undefined ? [] : [argument],
-    options: [],
     needs: needs ?? 'app',
     timeoutSeconds: CHECK_TIMEOUT_SECONDS,
     banner: (invocation) => [banner(invocation)],
@@ -190,12 +176,12 @@ function spec({ name, summary, banner, needs, argument, check: refuses }: Health
 }
 
 /** Says that all is well, or fails. */
-function check(given: HealthFacts): CommandSpec {
+function check(given: HealthFacts): CommandDeclaration {
   return { ...spec(given), result: { kind: 'done', text: (value) => (isFacts(value) ? message(value) : '') } }
 }
 
 /** Tells something; by default the message. */
-function facts(given: HealthFacts & { readonly text?: (value: Facts) => string }): CommandSpec {
+function facts(given: HealthFacts & { readonly text?: (value: Facts) => string }): CommandDeclaration {
   const { text = message } = given
   return { ...spec(given), result: { kind: 'facts', text: (value) => (isFacts(value) ? `${text(value)}\n` : '') } }
 }

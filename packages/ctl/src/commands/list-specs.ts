@@ -1,8 +1,8 @@
 /** The list_* commands, with RabbitMQ's columns. */
-import type { CellKind } from '../output/cell.ts'
-import type { ArgumentSpec, CommandSpec, Invocation, OptionSpec, Section } from '../spec/command-spec.ts'
 
-const LIST_TIMEOUT_SECONDS = 60
+import type { CommandDeclaration, OptionSpec } from '../spec/command-spec.ts'
+import { LIST_TIMEOUT_SECONDS, list } from '../spec/spec-parts.ts'
+
 const LOCAL: OptionSpec = { flags: '--local', text: 'lists only objects on the target node' }
 const HEADERS = '[--no-table-headers]'
 const TIMEOUT = '[--timeout <timeout>]'
@@ -16,22 +16,7 @@ const CHANNEL_COLUMNS =
 const CONSUMER_PRESET = 'queue_name channel_pid consumer_tag ack_required prefetch_count active arguments'
 const BINDING_COLUMNS = 'source_name source_kind destination_name destination_kind routing_key arguments'
 
-interface ListFacts {
-  readonly name: string
-  readonly section: Section
-  readonly summary: string
-  readonly usage: string
-  readonly banner: (invocation: Invocation) => readonly string[]
-  readonly preset: string
-  /** All that can be chosen; absent when the list takes no columns. */
-  readonly columns?: string
-  readonly kinds?: Readonly<Record<string, CellKind>>
-  readonly arguments?: readonly ArgumentSpec[]
-  readonly options?: readonly OptionSpec[]
-  readonly isHeaderless?: true
-}
-
-export const LIST_SPECS: readonly CommandSpec[] = [
+export const LIST_SPECS: readonly CommandDeclaration[] = [
   list({
     name: 'list_queues',
     section: 'Monitoring, observability and health checks',
@@ -228,33 +213,3 @@ export const LIST_SPECS: readonly CommandSpec[] = [
     kinds: { state: 'atom', stability: 'atom', provided_by: 'atom' },
   }),
 ]
-
-/** A command whose result is a list; columns are parted by spaces. */
-export function list(facts: ListFacts): CommandSpec {
-  const { name, section, summary, usage, banner, kinds, options = [] } = facts
-  const columns = facts.columns?.split(' ')
-  const columnArgument: ArgumentSpec | undefined = columns && {
-    name: 'column',
-    text: `must be one of ${[...columns].sort().join(', ')}`,
-    isOptional: true,
-    isVariadic: true,
-  }
-  return {
-    name,
-    section,
-    summary,
-    usage,
-    arguments: [...(facts.arguments ?? []), ...(columnArgument === undefined ? [] : [columnArgument])],
-    options,
-    needs: 'app',
-    timeoutSeconds: LIST_TIMEOUT_SECONDS,
-    banner,
-    result: {
-      kind: 'list',
-      preset: facts.preset.split(' '),
-      ...(columns === undefined ? {} : { columns }),
-      ...(kinds === undefined ? {} : { kinds }),
-      ...(facts.isHeaderless === true ? { isHeaderless: true } : {}),
-    },
-  }
-}

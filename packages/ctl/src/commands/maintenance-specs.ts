@@ -1,38 +1,32 @@
 /** Before and after a node is stopped for a while: what rabbitmq-upgrade and rabbitmq-queues do in RabbitMQ. */
 import { factText, isFacts } from '../output/facts.ts'
-import type { CommandSpec } from '../spec/command-spec.ts'
+import type { CommandDeclaration, CommandSpec } from '../spec/command-spec.ts'
 
 const AWAIT_SECONDS = 120
 const CHECK_TIMEOUT_SECONDS = 60
-const PLAIN = { section: 'Maintenance', arguments: [], options: [], needs: 'app' } as const
 
-export const MAINTENANCE_SPECS: readonly CommandSpec[] = [
+export const MAINTENANCE_SPECS: readonly CommandDeclaration[] = [
   {
-    ...PLAIN,
     name: 'drain',
+    section: 'Maintenance',
     summary:
       'Puts the node in maintenance mode: closes client connections and moves queue leaders to synchronised replicas',
-    usage: '',
     banner: ({ node }) => [
       `Will put node ${node} into maintenance mode. The node will no longer serve any client traffic!`,
     ],
-    result: { kind: 'done' },
   },
   {
-    ...PLAIN,
     name: 'revive',
+    section: 'Maintenance',
     summary: 'Puts the node out of maintenance and into regular operating mode',
-    usage: '',
     banner: ({ node }) => [
       `Will put node ${node} back into regular operating mode. The node will again serve client traffic and host primary queue replicas.`,
     ],
-    result: { kind: 'done' },
   },
   {
-    ...PLAIN,
     name: 'post_upgrade',
+    section: 'Maintenance',
     summary: 'Runs post-upgrade tasks: spreads the leaders of replicated queues evenly over the nodes',
-    usage: '',
     banner: () => ['Executing post upgrade tasks...'],
     result: { kind: 'done', text: () => 'Rebalancing queue masters...\n' }, // As RabbitMQ says it.
   },
@@ -61,23 +55,22 @@ export const MAINTENANCE_SPECS: readonly CommandSpec[] = [
 
 type Words = Pick<CommandSpec, 'name' | 'summary'>
 
-function waiting({ name, summary, awaited }: Words & { readonly awaited: string }): CommandSpec {
+function waiting({ name, summary, awaited }: Words & { readonly awaited: string }): CommandDeclaration {
   return {
-    ...PLAIN,
     name,
+    section: 'Maintenance',
     summary,
     usage: '[--timeout <timeout>]',
     timeoutSeconds: AWAIT_SECONDS,
     keepsOwnTimeout: true,
     banner: ({ timeoutSeconds = AWAIT_SECONDS }) => [`Will wait for ${awaited} for ${timeoutSeconds} seconds...`],
-    result: { kind: 'done' },
   }
 }
 
-function check({ name, summary, risk }: Words & { readonly risk: string }): CommandSpec {
+function check({ name, summary, risk }: Words & { readonly risk: string }): CommandDeclaration {
   return {
-    ...PLAIN,
     name,
+    section: 'Maintenance',
     summary,
     usage: '[--timeout <timeout>]',
     timeoutSeconds: CHECK_TIMEOUT_SECONDS,

@@ -1,20 +1,20 @@
 /** Commands on nodes and on the cluster. */
+
 import { withoutPort } from '@warren/kernel'
 import { clusterStatusTerm, clusterStatusText } from '../output/cluster-status-text.ts'
 import { showTerm } from '../output/erlang-term.ts'
 import { factText, isFacts } from '../output/facts.ts'
 import { factsTerm } from '../output/facts-term.ts'
 import { statusText, UNITS, type Unit } from '../output/status-text.ts'
-import type { ArgumentRefusal, CommandSpec, Invocation } from '../spec/command-spec.ts'
+import type { ArgumentRefusal, CommandDeclaration, Invocation } from '../spec/command-spec.ts'
+import { EXIT_BAD_DATA, EXIT_USAGE } from '../spec/exit-code.ts'
 
 const STATUS_TIMEOUT_SECONDS = 60
 const SHUTDOWN_TIMEOUT_SECONDS = 120
-const EXIT_USAGE = 64
-const EXIT_BAD_DATA = 65
 const UNIT_NAMES = Object.keys(UNITS)
 const NO_ARGUMENTS = { arguments: [], options: [] } as const
 
-export const NODE_SPECS: readonly CommandSpec[] = [
+export const NODE_SPECS: readonly CommandDeclaration[] = [
   {
     ...NO_ARGUMENTS,
     name: 'await_startup',
@@ -24,24 +24,19 @@ export const NODE_SPECS: readonly CommandSpec[] = [
     needs: 'node',
     timeoutSeconds: 300,
     keepsOwnTimeout: true,
-    result: { kind: 'done' },
   },
   {
     ...NO_ARGUMENTS,
     name: 'reset',
     section: 'Nodes',
     summary: 'Instructs a node to leave the cluster and return to its virgin state',
-    usage: '',
-    needs: 'app',
     banner: ({ node }) => [`Resetting node ${node} ...`],
-    result: { kind: 'done' },
   },
   {
     name: 'shutdown',
     section: 'Nodes',
     summary: 'Stops a node and waits for its process to exit. Does not require a PID file',
     usage: '[--wait|--no-wait] [--timeout <timeout>]',
-    arguments: [],
     options: [
       { flags: '--no-wait', text: 'does not wait for the process to exit; required for remote nodes' },
       { flags: '--wait', text: 'waits for the process to exit (default)' },
@@ -60,10 +55,8 @@ export const NODE_SPECS: readonly CommandSpec[] = [
     name: 'start_app',
     section: 'Nodes',
     summary: 'Starts the application (broker, listeners, metadata replica) in a running node process',
-    usage: '',
     needs: 'node',
     banner: ({ node }) => [`Starting node ${node} ...`],
-    result: { kind: 'done' },
   },
   {
     name: 'stop',
@@ -92,10 +85,8 @@ export const NODE_SPECS: readonly CommandSpec[] = [
     name: 'stop_app',
     section: 'Nodes',
     summary: 'Stops the application, leaving the process running',
-    usage: '',
     needs: 'node',
     banner: ({ node }) => [`Stopping rabbit application on node ${node} ...`],
-    result: { kind: 'done' },
   },
   {
     name: 'wait',
@@ -112,7 +103,6 @@ export const NODE_SPECS: readonly CommandSpec[] = [
       const text = pid === undefined ? '"No pid or pidfile specified"' : '"Cannot specify both pid and pidfile"'
       return { exitCode: EXIT_USAGE, text }
     },
-    result: { kind: 'done' },
   },
   {
     ...NO_ARGUMENTS,
@@ -120,7 +110,6 @@ export const NODE_SPECS: readonly CommandSpec[] = [
     section: 'Cluster',
     summary: 'Displays all the nodes in the cluster grouped by node type, together with the currently running nodes',
     usage: '[--timeout <timeout>]',
-    needs: 'app',
     timeoutSeconds: STATUS_TIMEOUT_SECONDS,
     banner: ({ node }) => [`Cluster status of node ${node} ...`],
     result: {
@@ -145,7 +134,6 @@ export const NODE_SPECS: readonly CommandSpec[] = [
       { flags: '--disc', text: 'the node keeps the metadata on disk; the default' },
       { flags: '--ram', text: 'the node keeps the metadata in memory only' },
     ],
-    needs: 'app',
     banner: ({ node, arguments: [member = ''] }) => [`Clustering node ${node} with ${withoutPort(member)}`],
     check: ({ options }) =>
       options['disc'] === true && options['ram'] === true
@@ -175,9 +163,7 @@ export const NODE_SPECS: readonly CommandSpec[] = [
     section: 'Monitoring, observability and health checks',
     summary: 'Displays status of a node',
     usage: '[--unit <unit>] [--timeout <timeout>]',
-    arguments: [],
     options: [{ flags: '--unit <unit>', text: `unit of memory and disk sizes: ${UNIT_NAMES.join(', ')}` }],
-    needs: 'app',
     timeoutSeconds: STATUS_TIMEOUT_SECONDS,
     banner: ({ node }) => [`Status of node ${node} ...`],
     check: ({ options: { unit = 'gb' } }) =>
@@ -200,7 +186,6 @@ export const NODE_SPECS: readonly CommandSpec[] = [
     name: 'environment',
     section: 'Configuration and Environment',
     summary: 'Displays the effective configuration of the node',
-    usage: '',
     needs: 'node',
     banner: ({ node }) => [`Application environment of node ${node} ...`],
     result: { kind: 'facts', text: (value) => `${showTerm(factsTerm(value))}\n` },
@@ -211,20 +196,14 @@ export const NODE_SPECS: readonly CommandSpec[] = [
     summary: 'Sets the cluster name',
     usage: '<name>',
     arguments: [{ name: 'name', text: 'New name of the cluster' }],
-    options: [],
-    needs: 'app',
     banner: ({ arguments: [name] }) => [`Setting cluster name to ${name} ...`],
-    result: { kind: 'done' },
   },
   {
     ...NO_ARGUMENTS,
     name: 'rotate_cookie',
     section: 'Configuration and Environment',
     summary: 'Replaces the Erlang cookie on all cluster nodes without a restart',
-    usage: '',
-    needs: 'app',
     banner: ({ node }) => [`Rotating the Erlang cookie of node ${node} and its cluster ...`],
-    result: { kind: 'done' },
   },
 ]
 

@@ -1,9 +1,9 @@
 /** Policies, and those of the operator. */
-import { type CommandSpec, quoted } from '../spec/command-spec.ts'
+import { type CommandDeclaration, type CommandSpec, quoted } from '../spec/command-spec.ts'
 
 const NAME = { name: 'name', text: 'policy name (identifier)' } as const
 
-export const POLICY_SPECS: readonly CommandSpec[] = [
+export const POLICY_SPECS: readonly CommandDeclaration[] = [
   setting({
     name: 'set_policy',
     summary: 'Sets or updates a policy',
@@ -32,7 +32,7 @@ function setting({
   summary,
   setBanner,
   definition: text,
-}: Words & { readonly setBanner: string; readonly definition: string }): CommandSpec {
+}: Words & { readonly setBanner: string; readonly definition: string }): CommandDeclaration {
   return {
     name: command,
     section: 'Policies',
@@ -57,27 +57,26 @@ function setting({
         text: 'queues, classic_queues, quorum_queues, exchanges or all (default: all)',
       },
     ],
-    needs: 'app',
     banner: ({ vhost, arguments: [name = '', pattern = '', definition = ''], options }) => {
       const priority = quoted(String(options['priority'] ?? 0))
       return [
         `${setBanner} ${quoted(name)} for pattern ${quoted(pattern)} to ${quoted(definition)} with priority ${priority} for vhost ${quoted(vhost)} ...`,
       ]
     },
-    result: { kind: 'done' },
   }
 }
 
-function clearing({ name: command, summary, clearBanner }: Words & { readonly clearBanner: string }): CommandSpec {
+function clearing({
+  name: command,
+  summary,
+  clearBanner,
+}: Words & { readonly clearBanner: string }): CommandDeclaration {
   return {
     name: command,
     section: 'Policies',
     summary,
     usage: '[--vhost <vhost>] <name>',
     arguments: [NAME],
-    options: [],
-    needs: 'app',
     banner: ({ vhost, arguments: [name = ''] }) => [`${clearBanner} ${quoted(name)} on vhost ${quoted(vhost)} ...`],
-    result: { kind: 'done' },
   }
 }

@@ -1,9 +1,10 @@
 /** Commands on single queues and on clients' connections. */
+
 import type { Json } from '@warren/rpc/client'
 import { factNumber, isFacts } from '../output/facts.ts'
 import { listWriter } from '../output/list-writer.ts'
-import type { CommandSpec } from '../spec/command-spec.ts'
-import { named } from './user-specs.ts'
+import type { CommandDeclaration } from '../spec/command-spec.ts'
+import { named } from '../spec/spec-parts.ts'
 
 const REASON = { name: 'explanation', text: 'Reason that is sent to the client' } as const
 
@@ -15,7 +16,7 @@ const LEADER_COLUMNS = {
 } as const
 const REBALANCED: readonly string[] = ['all', 'classic', 'quorum']
 
-export const QUEUE_SPECS: readonly CommandSpec[] = [
+export const QUEUE_SPECS: readonly CommandDeclaration[] = [
   {
     name: 'delete_queue',
     section: 'Queues',
@@ -26,7 +27,6 @@ export const QUEUE_SPECS: readonly CommandSpec[] = [
       { flags: '-e, --if-empty', text: 'only when it has no messages ready for delivery' },
       { flags: '-u, --if-unused', text: 'only when it has no consumers' },
     ],
-    needs: 'app',
     banner: ({ vhost, arguments: [queue], options }) => {
       const conditions = [
         ...(options['if-empty'] === true ? ['if queue is empty'] : []),
@@ -48,11 +48,8 @@ export const QUEUE_SPECS: readonly CommandSpec[] = [
     summary: 'Purges a queue (removes all messages in it)',
     usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
-    options: [],
-    needs: 'app',
     banner: ({ vhost, arguments: [queue] }) => [`Purging queue '${queue}' in vhost '${vhost}' ...`],
     check: named('queue name'),
-    result: { kind: 'done' },
   },
   {
     name: 'sync_queue',
@@ -60,11 +57,8 @@ export const QUEUE_SPECS: readonly CommandSpec[] = [
     summary: 'Synchronises the mirrors of a queue and waits until they are in sync; the queue stays available',
     usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
-    options: [],
-    needs: 'app',
     banner: ({ vhost, arguments: [queue] }) => [`Synchronising queue '${queue}' in vhost '${vhost}' ...`],
     check: named('queue name'),
-    result: { kind: 'done' },
   },
   {
     name: 'cancel_sync_queue',
@@ -72,8 +66,6 @@ export const QUEUE_SPECS: readonly CommandSpec[] = [
     summary: 'Cancels a mirror synchronisation that sync_queue or a policy started',
     usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
-    options: [],
-    needs: 'app',
     banner: ({ vhost, arguments: [queue] }) => [`Stopping synchronising queue '${queue}' in vhost '${vhost}' ...`],
     check: named('queue name'),
     result: { kind: 'done', text: (value) => (typeof value === 'string' ? value : '') },
@@ -87,13 +79,10 @@ export const QUEUE_SPECS: readonly CommandSpec[] = [
       { name: 'queue', text: 'Name of the queue' },
       { name: 'node', text: 'Name of the new leader node' },
     ],
-    options: [],
-    needs: 'app',
     banner: ({ vhost, arguments: [queue, node] }) => [
       `Transferring leadership of queue '${queue}' in vhost '${vhost}' to node ${node} ...`,
     ],
     check: named('queue name'),
-    result: { kind: 'done' },
   },
   {
     name: 'rebalance',
@@ -105,7 +94,6 @@ export const QUEUE_SPECS: readonly CommandSpec[] = [
       { flags: '--queue-pattern <pattern>', text: 'regular expression to match queue names' },
       { flags: '--vhost-pattern <pattern>', text: 'regular expression to match virtual host names' },
     ],
-    needs: 'app',
     banner: ({ arguments: [type = ''] }) =>
       REBALANCED.includes(type) ? [`Re-balancing leaders of ${type} queues...`] : [],
     result: { kind: 'done', text: leadersTable, json: leadersJson },
@@ -135,7 +123,7 @@ function leaderRows(value: Json | undefined): readonly (readonly [string, Json])
   return nodes.map((node) => Object.entries(LEADER_COLUMNS).map(([key, column]) => [column, node[key] ?? 0] as const))
 }
 
-export const CONNECTION_SPECS: readonly CommandSpec[] = [
+export const CONNECTION_SPECS: readonly CommandDeclaration[] = [
   {
     name: 'close_all_connections',
     section: 'Operations',
@@ -151,7 +139,6 @@ export const CONNECTION_SPECS: readonly CommandSpec[] = [
         isNumber: true,
       },
     ],
-    needs: 'app',
     banner: ({ node, vhost, arguments: [reason], options }) => [
       options['global'] === true
         ? `Closing all connections to node ${node} (across all vhosts), reason: ${reason}...`
@@ -168,10 +155,7 @@ export const CONNECTION_SPECS: readonly CommandSpec[] = [
     summary: 'Instructs the broker to close all connections of the specified user',
     usage: '<username> <explanation>',
     arguments: [{ name: 'username', text: 'user whose connections are closed on all nodes' }, REASON],
-    options: [],
-    needs: 'app',
     banner: ({ arguments: [user, reason] }) => [`Closing connections of user ${user}, reason: ${reason}...`],
-    result: { kind: 'done' },
   },
   {
     name: 'close_connection',
@@ -180,9 +164,6 @@ export const CONNECTION_SPECS: readonly CommandSpec[] = [
       'Instructs the broker to close the connection associated with a process id, as list_connections pid shows it',
     usage: '<connection pid> <explanation>',
     arguments: [{ name: 'connection pid', text: 'Connection id, as list_connections pid shows it' }, REASON],
-    options: [],
-    needs: 'app',
     banner: ({ arguments: [pid, reason] }) => [`Closing connection ${pid}, reason: ${reason}...`],
-    result: { kind: 'done' },
   },
 ]

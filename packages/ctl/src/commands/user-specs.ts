@@ -1,6 +1,15 @@
 /** Commands on users, permissions and virtual hosts. */
+
 import { factText, isFacts } from '../output/facts.ts'
-import { type ArgumentSpec, type CommandSpec, type Invocation, type OptionSpec, quoted } from '../spec/command-spec.ts'
+import {
+  type ArgumentSpec,
+  type CommandDeclaration,
+  type Invocation,
+  type OptionSpec,
+  quoted,
+} from '../spec/command-spec.ts'
+import { EXIT_BAD_DATA, EXIT_SOFTWARE, EXIT_USAGE } from '../spec/exit-code.ts'
+import { named } from '../spec/spec-parts.ts'
 
 const USER: ArgumentSpec = { name: 'username', text: 'Name of the user' }
 const PASSWORD: ArgumentSpec = {
@@ -9,13 +18,10 @@ const PASSWORD: ArgumentSpec = {
   isOptional: true,
 }
 const VHOST: ArgumentSpec = { name: 'vhost', text: 'Name of the virtual host' }
-const EXIT_USAGE = 64
-const EXIT_BAD_DATA = 65
-const EXIT_SOFTWARE = 70
 const ADDED =
   "Done. Don't forget to grant the user permissions to some virtual hosts! See 'rabbitmqctl help set_permissions' to learn more."
 
-export const USER_SPECS: readonly CommandSpec[] = [
+export const USER_SPECS: readonly CommandDeclaration[] = [
   {
     name: 'add_user',
     section: 'Users',
@@ -23,8 +29,6 @@ export const USER_SPECS: readonly CommandSpec[] = [
       'Creates a new user in the internal database. This user will have no permissions for any virtual hosts by default.',
     usage: '<username> <password>',
     arguments: [USER, PASSWORD],
-    options: [],
-    needs: 'app',
     banner: (invocation) => [`Adding user ${first(invocation)} ...`],
     check: named('user'),
     asksPassword: { missingExitCode: EXIT_BAD_DATA },
@@ -37,8 +41,6 @@ export const USER_SPECS: readonly CommandSpec[] = [
     summary: 'Attempts to authenticate a user. Exits with a non-zero code if authentication fails.',
     usage: '<username> <password>',
     arguments: [USER, PASSWORD],
-    options: [],
-    needs: 'app',
     banner: (invocation) => [`Authenticating user ${first(invocation)} ...`],
     asksPassword: { missingExitCode: EXIT_SOFTWARE },
     result: { kind: 'done', text: () => 'Success' },
@@ -49,12 +51,9 @@ export const USER_SPECS: readonly CommandSpec[] = [
     summary: 'Changes the user password',
     usage: '<username> <password>',
     arguments: [USER, PASSWORD],
-    options: [],
-    needs: 'app',
     banner: (invocation) => [`Changing password for user ${first(invocation)} ...`],
     check: named('user'),
     asksPassword: { missingExitCode: EXIT_SOFTWARE },
-    result: { kind: 'done' },
     hasJsonErrors: true,
   },
   {
@@ -63,7 +62,6 @@ export const USER_SPECS: readonly CommandSpec[] = [
     summary: 'Hashes a password for use in a definitions file',
     usage: '<cleartext_password>',
     arguments: [{ name: 'cleartext_password', text: 'the password' }],
-    options: [],
     needs: 'node',
     banner: () => ['Will hash password ...'],
     result: { kind: 'facts', text: (value) => (isFacts(value) ? `${factText(value, 'value')}\n` : '') },
@@ -74,11 +72,8 @@ export const USER_SPECS: readonly CommandSpec[] = [
     summary: 'Clears (resets) password and disables password login for a user',
     usage: '<username>',
     arguments: [USER],
-    options: [],
-    needs: 'app',
     banner: (invocation) => [`Clearing password for user ${first(invocation)} ...`],
     check: named('user'),
-    result: { kind: 'done' },
   },
   {
     name: 'delete_user',
@@ -86,11 +81,8 @@ export const USER_SPECS: readonly CommandSpec[] = [
     summary: 'Removes a user from the internal database',
     usage: '<username>',
     arguments: [USER],
-    options: [],
-    needs: 'app',
     banner: (invocation) => [`Deleting user ${first(invocation)} ...`],
     check: named('user'),
-    result: { kind: 'done' },
     hasJsonErrors: true,
   },
   {
@@ -107,30 +99,24 @@ export const USER_SPECS: readonly CommandSpec[] = [
         isVariadic: true,
       },
     ],
-    options: [],
-    needs: 'app',
     banner: (invocation) => [
       `Setting tags for user ${first(invocation)} to [${invocation.arguments.slice(1).join(', ')}] ...`,
     ],
     check: named('user'),
-    result: { kind: 'done' },
     hasJsonErrors: true,
   },
 ]
 
-export const PERMISSION_SPECS: readonly CommandSpec[] = [
+export const PERMISSION_SPECS: readonly CommandDeclaration[] = [
   {
     name: 'clear_permissions',
     section: 'Access Control',
     summary: 'Revokes user permissions for a vhost',
     usage: '[--vhost <vhost>] <username>',
     arguments: [USER],
-    options: [],
-    needs: 'app',
     banner: (invocation) => [
       `Clearing permissions for user ${first(invocation)} in vhost ${quoted(invocation.vhost)} ...`,
     ],
-    result: { kind: 'done' },
   },
   {
     name: 'clear_topic_permissions',
@@ -138,8 +124,6 @@ export const PERMISSION_SPECS: readonly CommandSpec[] = [
     summary: 'Clears user topic permissions for a vhost or exchange',
     usage: '[--vhost <vhost>] <username> [<exchange>]',
     arguments: [USER, { name: 'exchange', text: 'Clears only the permissions for this exchange', isOptional: true }],
-    options: [],
-    needs: 'app',
     banner: (invocation) => {
       const exchange = invocation.arguments[1]
       const where = exchange === undefined ? '' : ` on ${quoted(exchange)}`
@@ -147,7 +131,6 @@ export const PERMISSION_SPECS: readonly CommandSpec[] = [
         `Clearing topic permissions${where} for user ${first(invocation)} in vhost ${quoted(invocation.vhost)} ...`,
       ]
     },
-    result: { kind: 'done' },
   },
   {
     name: 'set_topic_permissions',
@@ -160,12 +143,9 @@ export const PERMISSION_SPECS: readonly CommandSpec[] = [
       { name: 'write', text: 'Write permission pattern' },
       { name: 'read', text: 'Read permission pattern' },
     ],
-    options: [],
-    needs: 'app',
     banner: (invocation) => [
       `Setting topic permissions on ${quoted(invocation.arguments[1] ?? '')} for user ${first(invocation)} in vhost ${quoted(invocation.vhost)} ...`,
     ],
-    result: { kind: 'done' },
   },
   {
     name: 'set_permissions_globally',
@@ -178,10 +158,7 @@ export const PERMISSION_SPECS: readonly CommandSpec[] = [
       { name: 'write', text: 'Write permission pattern' },
       { name: 'read', text: 'Read permission pattern' },
     ],
-    options: [],
-    needs: 'app',
     banner: (invocation) => [`Setting permissions for user ${first(invocation)} in all virtual hosts ...`],
-    result: { kind: 'done' },
   },
   {
     name: 'set_permissions',
@@ -194,12 +171,9 @@ export const PERMISSION_SPECS: readonly CommandSpec[] = [
       { name: 'write', text: 'Write permission pattern' },
       { name: 'read', text: 'Read permission pattern' },
     ],
-    options: [],
-    needs: 'app',
     banner: (invocation) => [
       `Setting permissions for user ${first(invocation)} in vhost ${quoted(invocation.vhost)} ...`,
     ],
-    result: { kind: 'done' },
   },
 ]
 
@@ -209,7 +183,7 @@ const VHOST_METADATA: readonly OptionSpec[] = [
   { flags: '--tags <tags>', text: 'comma-separated list of tags' },
 ]
 
-export const VHOST_SPECS: readonly CommandSpec[] = [
+export const VHOST_SPECS: readonly CommandDeclaration[] = [
   {
     name: 'add_vhost',
     section: 'Virtual hosts',
@@ -218,10 +192,8 @@ export const VHOST_SPECS: readonly CommandSpec[] = [
       '<vhost> [--description <description>] [--tags "<tag1>,<tag2>,<...>"] [--default-queue-type <classic|quorum>]',
     arguments: [VHOST],
     options: VHOST_METADATA,
-    needs: 'app',
     banner: (invocation) => [`Adding vhost ${first(invocation)} ...`],
     check: named('vhost'),
-    result: { kind: 'done' },
   },
   {
     name: 'update_vhost_metadata',
@@ -234,13 +206,11 @@ export const VHOST_SPECS: readonly CommandSpec[] = [
       ...VHOST_METADATA,
       { flags: '--protected-from-deletion [true|false]', text: 'whether deleting the virtual host is refused' },
     ],
-    needs: 'app',
     banner: (invocation) => [`Updating metadata of vhost ${first(invocation)} ...`],
     check: (invocation, hostName) =>
       Object.keys(invocation.options).length === 0
         ? { exitCode: EXIT_USAGE, text: 'not enough arguments.' }
         : named('vhost')(invocation, hostName),
-    result: { kind: 'done' },
   },
   {
     name: 'set_vhost_tags',
@@ -256,12 +226,9 @@ export const VHOST_SPECS: readonly CommandSpec[] = [
         isVariadic: true,
       },
     ],
-    options: [],
-    needs: 'app',
     banner: (invocation) => [
       `Setting tags for virtual host ${first(invocation)} to [${invocation.arguments.slice(1).join(', ')}] ...`,
     ],
-    result: { kind: 'done' },
   },
   {
     name: 'enable_vhost_deletion_protection',
@@ -269,10 +236,7 @@ export const VHOST_SPECS: readonly CommandSpec[] = [
     summary: 'Protects a virtual host from deletion',
     usage: '<vhost>',
     arguments: [VHOST],
-    options: [],
-    needs: 'app',
     banner: (invocation) => [`Protecting virtual host ${first(invocation)} from removal by updating its metadata...`],
-    result: { kind: 'done' },
   },
   {
     name: 'disable_vhost_deletion_protection',
@@ -280,21 +244,15 @@ export const VHOST_SPECS: readonly CommandSpec[] = [
     summary: 'Removes the deletion protection of a virtual host',
     usage: '<vhost>',
     arguments: [VHOST],
-    options: [],
-    needs: 'app',
     banner: (invocation) => [
       `Removing deletion protection from virtual host ${first(invocation)} by updating its metadata...`,
     ],
-    result: { kind: 'done' },
   },
   {
     name: 'restart_vhost',
     section: 'Virtual hosts',
     summary: 'Has no effect: in Warren a virtual host cannot stop separately from its node',
     usage: '[--vhost <vhost>]',
-    arguments: [],
-    options: [],
-    needs: 'app',
     banner: ({ vhost, node }) => [`Trying to restart vhost '${vhost}' on node '${node}' ...`],
     result: {
       kind: 'done',
@@ -314,21 +272,13 @@ export const VHOST_SPECS: readonly CommandSpec[] = [
     summary: 'Deletes a virtual host and everything in it',
     usage: '<vhost>',
     arguments: [VHOST],
-    options: [],
-    needs: 'app',
     banner: (invocation) => [`Deleting vhost ${first(invocation)} ...`],
-    result: { kind: 'done' },
   },
 ]
 
 /** The first argument as the banners show it: in quotes, nothing escaped. */
 function first(invocation: Invocation): string {
   return quoted(invocation.arguments[0] ?? '')
-}
-
-export function named(role: string): NonNullable<CommandSpec['check']> {
-  return ({ arguments: [name] }) =>
-    name === '' ? { exitCode: EXIT_BAD_DATA, text: `Bad argument: ${role} cannot be an empty string` } : undefined
 }
 
 interface TracingWords {
@@ -338,15 +288,12 @@ interface TracingWords {
   readonly done: string
 }
 
-function tracing({ name, summary, verb, done }: TracingWords): CommandSpec {
+function tracing({ name, summary, verb, done }: TracingWords): CommandDeclaration {
   return {
     name,
     section: 'Virtual hosts',
     summary,
     usage: '[--vhost <vhost>]',
-    arguments: [],
-    options: [],
-    needs: 'app',
     banner: ({ vhost }) => [`${verb} tracing for vhost ${quoted(vhost)} ...`],
     result: { kind: 'done', text: (_value, { invocation: { vhost } }) => `Trace ${done} for vhost ${vhost}` },
   }

@@ -1,5 +1,11 @@
 /** Names, arguments, payloads and log lines come from clients. Their control characters must never reach a terminal. */
-import type { Output } from '../run/result-writer.ts'
+import type { TextStyle } from './heading.ts'
+
+export interface Output {
+  write(text: string): void
+  writeError(text: string): void
+  readonly style: TextStyle
+}
 
 /** C0 and C1 control characters and DEL, except tab and line feed, which lay out ctl's own output. */
 const CONTROL = /[^\P{Cc}\t\n]/gu

@@ -4,8 +4,9 @@ import { BUILT_IN_PLUGINS, type BuiltInPlugin, EVENT_EXCHANGE_PLUGIN } from '@wa
 import type { Result } from '@warren/kernel'
 import type { ControlFailure, Json } from '@warren/rpc/client'
 import { factList, factText, isFacts } from '../output/facts.ts'
-import type { Output } from '../run/result-writer.ts'
+import type { Output } from '../output/terminal-safe.ts'
 import type { Invocation } from '../spec/command-spec.ts'
+import { EXIT_SOFTWARE, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
 import { findPluginsFile, readPluginsFile, setInPluginsFile } from './plugins-file.ts'
 
 export interface PluginRun {
@@ -30,8 +31,6 @@ interface Installed {
 }
 
 const ALL_PLUGINS = [...BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN].sort((a, b) => (a.name < b.name ? -1 : 1))
-const EXIT_UNAVAILABLE = 69
-const EXIT_SOFTWARE = 70
 
 /** Undefined: the node has to answer, and does not; the failure is the caller's to show. */
 export async function runPlugins(

@@ -2,11 +2,13 @@
  * export_definitions and import_definitions: the file is on this machine, wherever the node is. A file that fits into one
  * request is sent whole, so that the node checks all of it first. A larger one is sent in parts, in the order of import.
  */
+
 import { dirname } from 'node:path'
 import { decodeText, fail, ok, parseJson, type Result, stringifyJson } from '@warren/kernel'
 import type { ControlFailure, Json } from '@warren/rpc/client'
 import { isFacts } from '../output/facts.ts'
 import type { Invocation } from '../spec/command-spec.ts'
+import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
 import type { CtlRun } from './ctl-run.ts'
 import { withMigrationPassword } from './migrate-password.ts'
 
@@ -28,10 +30,8 @@ type Execute = CtlRun['executeControl']
 const ITEMS_AT_ONCE = 1_000
 /** Half of the limit on a control request. */
 const REQUEST_BYTES_MAX = 8 * 1024 ** 2
-const EXIT_BAD_DATA = 65
 const TOO_LARGE = 'Error:\nthe file is too large to be compared; import_definitions takes it in parts'
 const HOW = '; the address of a RabbitMQ is http://USER:PASSWORD@HOST:15672'
-const EXIT_UNAVAILABLE = 69
 
 /** How the command is carried out: as given, for all others. */
 export function withDefinitions({ spec, arguments: given }: Invocation, run: CtlRun): Execute {

@@ -1,21 +1,16 @@
 /** Shows the result of one command as it comes in: banner, rows, value. */
+
 import type { Json } from '@warren/rpc/client'
 import { showTerm } from '../output/erlang-term.ts'
 import { isFacts } from '../output/facts.ts'
 import { factsTerm } from '../output/facts-term.ts'
 import { writeFlat } from '../output/flat-facts.ts'
-import type { TextStyle } from '../output/heading.ts'
 import { type Formatter, type ListWriter, listWriter } from '../output/list-writer.ts'
+import type { Output } from '../output/terminal-safe.ts'
 import type { Invocation, Result } from '../spec/command-spec.ts'
 
 /** Read by programs: no banner. */
 const WITHOUT_BANNER: ReadonlySet<Formatter> = new Set(['json', 'json_stream', 'csv'])
-
-export interface Output {
-  write(text: string): void
-  writeError(text: string): void
-  readonly style: TextStyle
-}
 
 export class ResultWriter {
   readonly #invocation: Invocation

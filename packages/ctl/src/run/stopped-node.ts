@@ -2,12 +2,14 @@
  * Commands on a node whose process is down: force_boot, rename_cluster_node and forget_cluster_node --offline leave word in its data
  * directory, which its next start carries out. The preconditions are RabbitMQ's, as far as a directory can tell.
  */
+
 import { resolve } from 'node:path'
 import { parseNodeName, type Result, withoutPort } from '@warren/kernel'
 import type { BootIntent, StoppedNode, StoppedNodeError } from '@warren/node-files'
 import { usageTail } from '../command-line/help-text.ts'
+import type { Output } from '../output/terminal-safe.ts'
 import type { Invocation } from '../spec/command-spec.ts'
-import type { Output } from './result-writer.ts'
+import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
 
 /** rpc's client. */
 export interface StoppedNodes {
@@ -32,8 +34,6 @@ interface Refusal {
   readonly text: string
 }
 
-const EXIT_BAD_DATA = 65
-const EXIT_UNAVAILABLE = 69
 const NO_METADATA =
   'this node has no cluster metadata to start from; run force_boot on a disc node that has run in the cluster'
 

@@ -1,9 +1,11 @@
 /** How a command looks on the command line: what it takes, what it says, how its result is shown. */
+
 import type { Json } from '@warren/rpc/client'
 import type { TlsOptions } from '../invocation/tls.ts'
 import type { CellKind } from '../output/cell.ts'
 import type { TextStyle } from '../output/heading.ts'
 import type { Formatter } from '../output/list-writer.ts'
+import { EXIT_BAD_DATA } from './exit-code.ts'
 
 export const SECTIONS = [
   'Help',
@@ -108,6 +110,15 @@ export interface CommandSpec {
   readonly exitCodeOf?: (value: Json | undefined, invocation: Invocation) => number
 }
 
+const DEFAULTS = { usage: '', arguments: [], options: [], needs: 'app', result: { kind: 'done' } } as const
+
+/** By default a command takes no arguments or options, needs the running application and prints no result. */
+export type CommandDeclaration = Omit<CommandSpec, keyof typeof DEFAULTS> & Partial<CommandSpec>
+
+export function specsByName(declarations: readonly CommandDeclaration[]): ReadonlyMap<string, CommandSpec> {
+  return new Map(declarations.map((declaration) => [declaration.name, { ...DEFAULTS, ...declaration }]))
+}
+
 export interface ArgumentRefusal {
   readonly exitCode: number
   readonly text: string
@@ -139,8 +150,6 @@ export interface Invocation {
   /** The command's own options by long name. */
   readonly options: Readonly<Record<string, string | number | boolean>>
 }
-
-const EXIT_BAD_DATA = 65
 
 export function badArgument(text: string): ArgumentRefusal {
   return { exitCode: EXIT_BAD_DATA, text: `Bad argument: ${text}` }

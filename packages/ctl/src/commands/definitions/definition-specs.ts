@@ -1,10 +1,10 @@
 /** Definitions as a file. */
-import { badArgument, type CommandSpec, type Invocation } from '../../spec/command-spec.ts'
+import { badArgument, type CommandDeclaration, type CommandSpec, type Invocation } from '../../spec/command-spec.ts'
 
 /** RabbitMQ also knows Erlang's terms. */
 const FORMAT = { flags: '--format <json>', text: 'only json is supported' } as const
 
-export const DEFINITION_SPECS: readonly CommandSpec[] = [
+export const DEFINITION_SPECS: readonly CommandDeclaration[] = [
   {
     name: 'export_definitions',
     section: 'Configuration and Environment',
@@ -12,11 +12,9 @@ export const DEFINITION_SPECS: readonly CommandSpec[] = [
     usage: '<file_path | "-"> [--format <json>]',
     arguments: [{ name: 'file_path', text: 'file to write; - is standard output' }],
     options: [FORMAT],
-    needs: 'app',
     check: onlyJson,
     banner: ({ arguments: [file = ''] }) =>
       file === '-' ? [] : [`Exporting definitions in JSON to a file at "${file}" ...`],
-    result: { kind: 'done' },
   },
   {
     name: 'import_definitions',
@@ -28,7 +26,6 @@ export const DEFINITION_SPECS: readonly CommandSpec[] = [
       FORMAT,
       { flags: '--skip-if-unchanged', text: 'accepted for compatibility: an unchanged object is never written' },
     ],
-    needs: 'app',
     check: onlyJson,
     banner: ({ arguments: [file = ''] }) => [
       file === '-'

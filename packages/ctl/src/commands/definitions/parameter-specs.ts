@@ -1,67 +1,57 @@
 /** Runtime parameters and limits. */
 import type { Json } from '@warren/rpc/client'
 import { factList, isFacts } from '../../output/facts.ts'
-import { type CommandSpec, quoted } from '../../spec/command-spec.ts'
+import { type CommandDeclaration, quoted } from '../../spec/command-spec.ts'
 
 const NAME = { name: 'name', text: 'parameter name (identifier)' } as const
 const VALUE = { name: 'value', text: 'a JSON document' } as const
 const COMPONENT = { name: 'component', text: 'component name, such as shovel or federation-upstream' } as const
 const USER = { name: 'username', text: 'name of the user' } as const
 const GLOBAL = { flags: '--global', text: 'lists all configured limits' } as const
-const PLAIN = { needs: 'app', result: { kind: 'done' } } as const
 
-const PARAMETERS: readonly CommandSpec[] = [
+const PARAMETERS: readonly CommandDeclaration[] = [
   {
-    ...PLAIN,
     name: 'set_parameter',
     section: 'Configuration and Environment',
     summary: 'Sets a runtime parameter, such as a shovel or a federation upstream',
     usage: '[--vhost <vhost>] <component> <name> <value>',
     arguments: [COMPONENT, NAME, VALUE],
-    options: [],
     banner: ({ vhost, arguments: [component = '', name = '', value = ''] }) => [
       `Setting runtime parameter ${quoted(name)} for component ${quoted(component)} to ${quoted(value)} in vhost ${quoted(vhost)} ...`,
     ],
   },
   {
-    ...PLAIN,
     name: 'clear_parameter',
     section: 'Configuration and Environment',
     summary: 'Clears a runtime parameter',
     usage: '[--vhost <vhost>] <component> <name>',
     arguments: [COMPONENT, NAME],
-    options: [],
     banner: ({ vhost, arguments: [component = '', name = ''] }) => [
       `Clearing runtime parameter ${quoted(name)} for component ${quoted(component)} on vhost ${quoted(vhost)} ...`,
     ],
   },
   {
-    ...PLAIN,
     name: 'set_global_parameter',
     section: 'Configuration and Environment',
     summary: 'Sets a global runtime parameter',
     usage: '<name> <value>',
     arguments: [NAME, VALUE],
-    options: [],
     banner: ({ arguments: [name = '', value = ''] }) => [
       `Setting global runtime parameter ${quoted(name)} to ${quoted(value)} ...`,
     ],
   },
   {
-    ...PLAIN,
     name: 'clear_global_parameter',
     section: 'Configuration and Environment',
     summary: 'Clears a global runtime parameter',
     usage: '<name>',
     arguments: [NAME],
-    options: [],
     banner: ({ arguments: [name = ''] }) => [`Clearing global runtime parameter ${quoted(name)} ...`],
   },
 ]
 
-const VHOST_LIMITS: readonly CommandSpec[] = [
+const VHOST_LIMITS: readonly CommandDeclaration[] = [
   {
-    ...PLAIN,
     name: 'set_vhost_limits',
     section: 'Virtual hosts',
     summary: 'Sets virtual host limits',
@@ -69,19 +59,15 @@ const VHOST_LIMITS: readonly CommandSpec[] = [
     arguments: [
       { name: 'definition', text: 'a JSON document with max-connections, max-queues; a negative value means no limit' },
     ],
-    options: [],
     banner: ({ vhost, arguments: [definition = ''] }) => [
       `Setting vhost limits to ${quoted(definition)} for vhost ${quoted(vhost)} ...`,
     ],
   },
   {
-    ...PLAIN,
     name: 'clear_vhost_limits',
     section: 'Virtual hosts',
     summary: 'Clears virtual host limits',
     usage: '[--vhost <vhost>]',
-    arguments: [],
-    options: [],
     banner: ({ vhost }) => [`Clearing vhost ${quoted(vhost)} limits ...`],
   },
   {
@@ -89,9 +75,7 @@ const VHOST_LIMITS: readonly CommandSpec[] = [
     section: 'Virtual hosts',
     summary: 'Displays configured virtual host limits',
     usage: '[--vhost <vhost>] [--global]',
-    arguments: [],
     options: [GLOBAL],
-    needs: 'app',
     banner: ({ vhost, options }) => [
       options['global'] === true
         ? 'Listing limits for all vhosts ...'
@@ -101,9 +85,8 @@ const VHOST_LIMITS: readonly CommandSpec[] = [
   },
 ]
 
-const USER_LIMITS: readonly CommandSpec[] = [
+const USER_LIMITS: readonly CommandDeclaration[] = [
   {
-    ...PLAIN,
     name: 'set_user_limits',
     section: 'Users',
     summary: 'Sets user limits',
@@ -115,19 +98,16 @@ const USER_LIMITS: readonly CommandSpec[] = [
         text: 'a JSON document with max-connections, max-channels; a negative value means no limit',
       },
     ],
-    options: [],
     banner: ({ arguments: [user = '', definition = ''] }) => [
       `Setting user limits to ${quoted(definition)} for user ${quoted(user)} ...`,
     ],
   },
   {
-    ...PLAIN,
     name: 'clear_user_limits',
     section: 'Users',
     summary: 'Clears user connection and channel limits',
     usage: '<username> <limit_type> | all',
     arguments: [USER, { name: 'limit_type', text: 'max-connections, max-channels or all' }],
-    options: [],
     banner: ({ arguments: [user = '', type = ''] }) => [
       type === 'all'
         ? `Clearing all limits for user ${quoted(user)} ...`
@@ -139,9 +119,7 @@ const USER_LIMITS: readonly CommandSpec[] = [
     section: 'Users',
     summary: 'Displays configured user limits',
     usage: '[--user <username>] [--global]',
-    arguments: [],
     options: [{ flags: '--user <username>', text: 'lists the limits of this user' }, GLOBAL],
-    needs: 'app',
     banner: ({ options: { user } }) => [
       user === undefined ? 'Listing limits for all users ...' : `Listing limits for user ${quoted(String(user))} ...`,
     ],
@@ -149,7 +127,7 @@ const USER_LIMITS: readonly CommandSpec[] = [
   },
 ]
 
-export const PARAMETER_SPECS: readonly CommandSpec[] = [...PARAMETERS, ...VHOST_LIMITS, ...USER_LIMITS]
+export const PARAMETER_SPECS: readonly CommandDeclaration[] = [...PARAMETERS, ...VHOST_LIMITS, ...USER_LIMITS]
 
 /** JSON of one, or a table with a row for each. */
 function limitsText(value: Json, owner: 'vhost' | 'user'): string {

@@ -1,17 +1,14 @@
 /** The cluster as its nodes see it, and the way of a message before it is sent. Not of RabbitMQ's command line. */
+
 import type { Json } from '@warren/rpc/client'
 import { isFacts } from '../../output/facts.ts'
-import type { CommandSpec } from '../../spec/command-spec.ts'
+import type { CommandDeclaration } from '../../spec/command-spec.ts'
 
-export const CLUSTER_INSIGHT_SPECS: readonly CommandSpec[] = [
+export const CLUSTER_INSIGHT_SPECS: readonly CommandDeclaration[] = [
   {
     name: 'cluster',
     section: 'Cluster',
     summary: 'Shows the cluster members, their connectivity, and whether each can be stopped safely',
-    usage: '',
-    arguments: [],
-    options: [],
-    needs: 'app',
     banner: ({ node }) => [`Cluster of node ${node} ...`],
     result: { kind: 'facts', text: clusterText },
   },
@@ -32,7 +29,6 @@ export const CLUSTER_INSIGHT_SPECS: readonly CommandSpec[] = [
         isNumber: true,
       },
     ],
-    needs: 'app',
     banner: ({ vhost, arguments: [exchange, key] }) => [
       `Tracing routing key '${key}' from exchange '${exchange}' in vhost '${vhost}' ...`,
     ],

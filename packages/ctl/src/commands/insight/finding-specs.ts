@@ -1,11 +1,10 @@
 /** Commands that report problems. RabbitMQ has no equivalent commands. */
-import type { CommandSpec } from '../../spec/command-spec.ts'
-import { list } from '../list-specs.ts'
-import { named } from '../user-specs.ts'
+import type { CommandDeclaration } from '../../spec/command-spec.ts'
+import { list, named } from '../../spec/spec-parts.ts'
 
 const SECTION = 'Monitoring, observability and health checks'
 
-export const FINDING_SPECS: readonly CommandSpec[] = [
+export const FINDING_SPECS: readonly CommandDeclaration[] = [
   {
     ...list({
       name: 'list_findings',

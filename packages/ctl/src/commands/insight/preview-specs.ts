@@ -1,8 +1,7 @@
 /** What a change would do, before anybody makes it; and objects by their names. Not of RabbitMQ's command line. */
-import type { CommandSpec, OptionSpec } from '../../spec/command-spec.ts'
-import { list } from '../list-specs.ts'
-import { indented } from '../messages/message-specs.ts'
-import { named } from '../user-specs.ts'
+
+import type { CommandDeclaration, OptionSpec } from '../../spec/command-spec.ts'
+import { indented, list, named } from '../../spec/spec-parts.ts'
 
 const PATTERN = { name: 'pattern', text: 'regular expression for names' } as const
 const POLICY_OPTIONS: readonly OptionSpec[] = [
@@ -11,7 +10,7 @@ const POLICY_OPTIONS: readonly OptionSpec[] = [
   { flags: '--operator', text: 'previews an operator policy' },
 ]
 
-export const PREVIEW_SPECS: readonly CommandSpec[] = [
+export const PREVIEW_SPECS: readonly CommandDeclaration[] = [
   list({
     name: 'policy_preview',
     section: 'Policies',
@@ -38,7 +37,6 @@ export const PREVIEW_SPECS: readonly CommandSpec[] = [
       { name: 'object', text: 'a queue or an exchange' },
     ],
     options: [{ flags: '--routing-key <key>', text: 'routing key, for topic permissions' }],
-    needs: 'app',
     banner: ({ vhost, arguments: [user, action, object] }) => [
       `Checking whether user "${user}" may ${action} "${object}" in vhost "${vhost}" ...`,
     ],

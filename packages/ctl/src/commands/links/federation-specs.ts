@@ -1,8 +1,8 @@
 /** Federation, as RabbitMQ's plugin has it on its command line. */
-import type { CommandSpec } from '../../spec/command-spec.ts'
-import { list } from '../list-specs.ts'
+import type { CommandDeclaration } from '../../spec/command-spec.ts'
+import { list } from '../../spec/spec-parts.ts'
 
-export const FEDERATION_SPECS: readonly CommandSpec[] = [
+export const FEDERATION_SPECS: readonly CommandDeclaration[] = [
   list({
     name: 'federation_status',
     section: 'Monitoring, observability and health checks',
@@ -23,9 +23,6 @@ export const FEDERATION_SPECS: readonly CommandSpec[] = [
     summary: 'Restarts a federation link',
     usage: '<id>',
     arguments: [{ name: 'id', text: 'Link id, as federation_status shows it' }],
-    options: [],
-    needs: 'app',
     banner: ({ node, arguments: [id] }) => [`Restarting federation link ${id} on node ${node}`],
-    result: { kind: 'done' },
   },
 ]

@@ -1,5 +1,5 @@
 /** `ctl migrate`, which RabbitMQ's command line does not have. */
-import type { CommandSpec } from '../../spec/command-spec.ts'
+import type { CommandDeclaration } from '../../spec/command-spec.ts'
 import { migrationExitCode, migrationText } from './migration-text.ts'
 
 const BANNERS: ReadonlyMap<string, string> = new Map([
@@ -11,7 +11,7 @@ const BANNERS: ReadonlyMap<string, string> = new Map([
   ['finish', 'Finishing the migration ...'],
 ])
 
-export const MIGRATE_SPEC: CommandSpec = {
+export const MIGRATE_SPEC: CommandDeclaration = {
   name: 'migrate',
   section: 'Operations',
   summary: 'Migrates definitions and messages from a running RabbitMQ, or back to it',
@@ -37,7 +37,6 @@ export const MIGRATE_SPEC: CommandSpec = {
     { flags: '--dry-run', text: 'with back: shows the plan and changes nothing' },
     { flags: '--force', text: 'with finish: finishes although messages or clients remain' },
   ],
-  needs: 'app',
   banner: ({ arguments: [step = ''], options }) => {
     const banner = BANNERS.get(options['dry-run'] === true ? 'plan' : step)
     return banner === undefined ? [] : [banner]

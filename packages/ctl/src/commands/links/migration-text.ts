@@ -1,10 +1,9 @@
 /** The text output of `ctl migrate`. */
+
 import type { Json } from '@warren/rpc/client'
 import { type Facts, factList, factNumber, factsBelow, isFacts } from '../../output/facts.ts'
 import { type ListShape, listWriter } from '../../output/list-writer.ts'
-
-const EXIT_BAD_DATA = 65
-const EXIT_UNAVAILABLE = 69
+import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../../spec/exit-code.ts'
 
 /** 65 when messages are missing; 69 when the plan has obstacles or a count is unavailable. */
 export function migrationExitCode(value: Json | undefined): number {

@@ -1,15 +1,14 @@
 /** Shovels, as RabbitMQ's plugin has them on its command line. */
-import type { CommandSpec } from '../../spec/command-spec.ts'
-import { list } from '../list-specs.ts'
+import type { CommandDeclaration } from '../../spec/command-spec.ts'
+import { list } from '../../spec/spec-parts.ts'
 
 const NAME = [{ name: 'name', text: 'Name of the shovel' }] as const
 
-export const SHOVEL_SPECS: readonly CommandSpec[] = [
+export const SHOVEL_SPECS: readonly CommandDeclaration[] = [
   list({
     name: 'shovel_status',
     section: 'Monitoring, observability and health checks',
     summary: 'Displays the shovels of all nodes, with the termination reason of those that are not running',
-    usage: '',
     banner: ({ node }) => [`Shovel status on node ${node}`],
     preset:
       'name vhost type state source source_protocol source_queue source_exchange source_exchange_key destination destination_protocol destination_queue destination_exchange destination_exchange_key termination_reason last_changed node',
@@ -20,12 +19,9 @@ export const SHOVEL_SPECS: readonly CommandSpec[] = [
     summary: 'Restarts a shovel',
     usage: '[--vhost <vhost>] <name>',
     arguments: NAME,
-    options: [],
-    needs: 'app',
     banner: ({ vhost, node, arguments: [name] }) => [
       `Restarting dynamic Shovel ${name} in virtual host ${vhost} on node ${node}`,
     ],
-    result: { kind: 'done' },
   },
   {
     name: 'delete_shovel',
@@ -33,9 +29,6 @@ export const SHOVEL_SPECS: readonly CommandSpec[] = [
     summary: 'Deletes a shovel',
     usage: '[--vhost <vhost>] <name>',
     arguments: NAME,
-    options: [],
-    needs: 'app',
     banner: ({ vhost, arguments: [name] }) => [`Deleting shovel ${name} in vhost ${vhost}`],
-    result: { kind: 'done' },
   },
 ]

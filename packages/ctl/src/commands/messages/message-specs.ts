@@ -1,8 +1,7 @@
 /** Commands that show messages without consuming them. RabbitMQ has no equivalent commands. */
-import type { Json } from '@warren/rpc/client'
-import type { CommandSpec, OptionSpec } from '../../spec/command-spec.ts'
-import { list } from '../list-specs.ts'
-import { named } from '../user-specs.ts'
+
+import type { CommandDeclaration, OptionSpec } from '../../spec/command-spec.ts'
+import { indented, list, named } from '../../spec/spec-parts.ts'
 
 const QUEUE = { name: 'queue', text: 'Name of the queue' } as const
 const PAYLOAD_OPTIONS = [
@@ -26,7 +25,7 @@ const LIST_USAGE =
 const COLUMNS =
   'index state arrived redelivered delivery_count expires due held_by exchange routing_key properties payload_bytes payload payload_encoding'
 
-export const MESSAGE_SPECS: readonly CommandSpec[] = [
+export const MESSAGE_SPECS: readonly CommandDeclaration[] = [
   {
     ...list({
       name: 'list_messages',
@@ -65,7 +64,6 @@ export const MESSAGE_SPECS: readonly CommandSpec[] = [
     usage: '[--vhost <vhost>] <queue> <index>',
     arguments: [QUEUE, { name: 'index', text: 'Message index, as list_messages shows it' }],
     options: PAYLOAD_OPTIONS,
-    needs: 'app',
     banner: ({ vhost, arguments: [queue, index] }) => [
       `Showing message ${index} of queue '${queue}' in vhost '${vhost}' ...`,
     ],
@@ -76,7 +74,6 @@ export const MESSAGE_SPECS: readonly CommandSpec[] = [
     name: 'list_damaged_messages',
     section: 'Queues',
     summary: 'Lists messages that are unreadable on disk and have no intact replica',
-    usage: '',
     banner: () => ['Listing damaged messages ...'],
     preset: 'vhost queue index messages node file offset found',
   }),
@@ -86,8 +83,6 @@ export const MESSAGE_SPECS: readonly CommandSpec[] = [
     summary: 'Discards the damaged messages of a queue',
     usage: '[--vhost <vhost>] <queue>',
     arguments: [QUEUE],
-    options: [],
-    needs: 'app',
     banner: ({ vhost, arguments: [queue] }) => [
       `Forgetting damaged messages of queue '${queue}' in vhost '${vhost}' ...`,
     ],
@@ -95,7 +90,3 @@ export const MESSAGE_SPECS: readonly CommandSpec[] = [
     result: { kind: 'done', text: (count) => `Cleared the records of ${count} damaged messages` },
   },
 ]
-
-export function indented(value: Json): string {
-  return `${JSON.stringify(value, undefined, 2)}\n`
-}

@@ -1,10 +1,10 @@
 /** Commands that move or delete messages in a background job. RabbitMQ has no equivalent commands. */
+
 import { isFacts } from '../../output/facts.ts'
-import type { CommandSpec, Invocation, OptionSpec } from '../../spec/command-spec.ts'
+import type { CommandDeclaration, CommandSpec, Invocation, OptionSpec } from '../../spec/command-spec.ts'
 import { EXIT_UNAVAILABLE } from '../../spec/exit-code.ts'
-import { list } from '../list-specs.ts'
-import { named } from '../user-specs.ts'
-import { FILTER_OPTIONS, indented } from './message-specs.ts'
+import { indented, list, named } from '../../spec/spec-parts.ts'
+import { FILTER_OPTIONS } from './message-specs.ts'
 
 const JOB_OPTIONS: readonly OptionSpec[] = [
   { flags: '--all', text: 'all messages' },
@@ -23,7 +23,6 @@ const WAIT_SECONDS = 7 * 24 * 3600
 
 const JOB = {
   section: 'Queues',
-  needs: 'app',
   timeoutSeconds: WAIT_SECONDS,
   check: named('queue name'),
   result: { kind: 'facts', text: indented },
@@ -48,7 +47,7 @@ function strictName({ spec, options }: Invocation): string {
   return isMisread ? `${spec.name}_strict` : spec.name
 }
 
-export const MOVE_SPECS: readonly CommandSpec[] = [
+export const MOVE_SPECS: readonly CommandDeclaration[] = [
   {
     ...JOB,
     name: 'move_messages',
@@ -116,8 +115,6 @@ export const MOVE_SPECS: readonly CommandSpec[] = [
     summary: 'Ends the retry delay of all delayed messages in a queue (delayed-retry)',
     usage: '[--vhost <vhost>] <queue>',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
-    options: [],
-    needs: 'app',
     banner: ({ vhost, arguments: [queue] }) => [`Ending retry delays in queue '${queue}' in vhost '${vhost}' ...`],
     check: named('queue name'),
     result: { kind: 'done', text: (count) => `${count} messages are ready` },
@@ -137,9 +134,6 @@ export const MOVE_SPECS: readonly CommandSpec[] = [
     summary: 'Stops a job; messages in flight still reach their destination',
     usage: '<id>',
     arguments: [{ name: 'id', text: 'Job id, as list_jobs shows it' }],
-    options: [],
-    needs: 'app',
     banner: ({ arguments: [id] }) => [`Stopping job ${id} ...`],
-    result: { kind: 'done' },
   },
 ]

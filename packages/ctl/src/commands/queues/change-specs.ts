@@ -1,8 +1,9 @@
 /** Commands that change a queue while it is in use. RabbitMQ has no equivalent commands. */
-import type { CommandSpec } from '../../spec/command-spec.ts'
-import { named } from '../user-specs.ts'
 
-export const CHANGE_SPECS: readonly CommandSpec[] = [
+import type { CommandDeclaration } from '../../spec/command-spec.ts'
+import { named } from '../../spec/spec-parts.ts'
+
+export const CHANGE_SPECS: readonly CommandDeclaration[] = [
   {
     name: 'change_queue',
     section: 'Queues',
@@ -19,7 +20,6 @@ export const CHANGE_SPECS: readonly CommandSpec[] = [
       { flags: '--forget', text: 'stops accepting the former names and arguments of the queue' },
       { flags: '--dry-run', text: 'validates the change and shows its result and effects without applying it' },
     ],
-    needs: 'app',
     requestName: ({ options }) => (options['dry-run'] === true ? 'check_queue_change' : 'change_queue'),
     banner: ({ vhost, arguments: [queue], options }) => [
       `${options['dry-run'] === true ? 'Previewing the change of' : 'Changing'} queue '${queue}' in vhost '${vhost}' ...`,
@@ -38,10 +38,8 @@ export const CHANGE_SPECS: readonly CommandSpec[] = [
     usage: '[--vhost <vhost>] <queue> --by <key>',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
     options: [{ flags: '--by <key>', text: 'group key: header:<name> or routing-key' }],
-    needs: 'app',
     banner: ({ vhost, arguments: [queue] }) => [`Spreading queue '${queue}' in vhost '${vhost}' ...`],
     check: named('queue name'),
-    result: { kind: 'done' },
   },
   {
     name: 'unspread_queue',
@@ -51,10 +49,7 @@ export const CHANGE_SPECS: readonly CommandSpec[] = [
     summary: 'Undoes spread_queue: the queue delivers its messages as it did before',
     usage: '[--vhost <vhost>] <queue>',
     arguments: [{ name: 'queue', text: 'Name of the queue' }],
-    options: [],
-    needs: 'app',
     banner: ({ vhost, arguments: [queue] }) => [`Undoing the spread of queue '${queue}' in vhost '${vhost}' ...`],
     check: named('queue name'),
-    result: { kind: 'done' },
   },
 ]

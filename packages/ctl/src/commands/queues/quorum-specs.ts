@@ -1,20 +1,20 @@
 /** Replicas of quorum queues: what rabbitmq-queues does in RabbitMQ. */
+
 import type { Json } from '@warren/rpc/client'
 import { type Facts, isFacts } from '../../output/facts.ts'
 import { listWriter } from '../../output/list-writer.ts'
-import type { CommandSpec } from '../../spec/command-spec.ts'
-import { named } from '../user-specs.ts'
+import type { CommandDeclaration } from '../../spec/command-spec.ts'
+import { EXIT_USAGE } from '../../spec/exit-code.ts'
+import { named } from '../../spec/spec-parts.ts'
 
 const QUEUE = { name: 'queue', text: 'quorum queue name' } as const
 const NODE = { name: 'node', text: 'node of the replica', isNode: true } as const
 const ERRORS_ONLY = { flags: '--errors-only', text: 'only list queues which reported an error' } as const
-const EXIT_USAGE = 64
-const PLAIN = { section: 'Queues', options: [], needs: 'app' } as const
 
-export const QUORUM_SPECS: readonly CommandSpec[] = [
+export const QUORUM_SPECS: readonly CommandDeclaration[] = [
   {
-    ...PLAIN,
     name: 'quorum_status',
+    section: 'Queues',
     summary: 'Displays quorum status of a quorum queue',
     usage: '[--vhost <vhost>] <queue>',
     arguments: [QUEUE],
@@ -23,8 +23,8 @@ export const QUORUM_SPECS: readonly CommandSpec[] = [
     result: { kind: 'facts', text: statusTable },
   },
   {
-    ...PLAIN,
     name: 'peek',
+    section: 'Queues',
     summary:
       'Shows a message of a quorum queue without consuming it. See also list_messages, which works for any queue',
     usage: '[--vhost <vhost>] <queue> <position> [--timeout <timeout>]',
@@ -39,37 +39,34 @@ export const QUORUM_SPECS: readonly CommandSpec[] = [
     result: { kind: 'facts', text: messageTable },
   },
   {
-    ...PLAIN,
     name: 'reclaim_quorum_memory',
+    section: 'Queues',
     summary: 'Has no effect: Warren frees the memory of consumed messages automatically',
     usage: '[--vhost <vhost>] <queue>',
     arguments: [QUEUE],
     banner: ({ arguments: [queue] }) => [`Will flush Raft WAL of quorum queue ${queue} ...`],
-    result: { kind: 'done' },
   },
   {
-    ...PLAIN,
     name: 'add_member',
+    section: 'Queues',
     summary: 'Adds a quorum queue member (replica) on the given node',
     usage: '[--vhost <vhost>] <queue> <node> [--timeout <timeout>]',
     arguments: [QUEUE, NODE],
     banner: ({ arguments: [queue, node] }) => [`Adding a replica for queue ${queue} on node ${node}...`],
     check: named('queue name'),
-    result: { kind: 'done' },
   },
   {
-    ...PLAIN,
     name: 'delete_member',
+    section: 'Queues',
     summary: 'Removes a quorum queue member (replica) on the given node',
     usage: '[--vhost <vhost>] <queue> <node>',
     arguments: [QUEUE, NODE],
     banner: ({ arguments: [queue, node] }) => [`Removing a replica of queue ${queue} on node ${node}...`],
     check: named('queue name'),
-    result: { kind: 'done' },
   },
   {
-    ...PLAIN,
     name: 'grow',
+    section: 'Queues',
     summary: 'Grows quorum queue clusters by adding a member (replica) on the specified node for all matching queues',
     usage: '<node> <all | even> [--vhost-pattern <pattern>] [--queue-pattern <pattern>]',
     arguments: [
@@ -89,8 +86,8 @@ export const QUORUM_SPECS: readonly CommandSpec[] = [
     result: { kind: 'facts', text: changeLines },
   },
   {
-    ...PLAIN,
     name: 'shrink',
+    section: 'Queues',
     summary: 'Shrinks quorum queue clusters by removing any members (replicas) on the given node',
     usage: '<node> [--errors-only]',
     arguments: [NODE],

@@ -1,13 +1,12 @@
 /** The log of a node, from afar. */
+
 import { factList, isFacts } from '../../output/facts.ts'
-import type { CommandSpec } from '../../spec/command-spec.ts'
+import type { CommandDeclaration } from '../../spec/command-spec.ts'
 
 const DIAGNOSTICS = 'Monitoring, observability and health checks'
-const PLAIN = { arguments: [], options: [], needs: 'app', result: { kind: 'done' } } as const
 
-export const LOG_SPECS: readonly CommandSpec[] = [
+export const LOG_SPECS: readonly CommandDeclaration[] = [
   {
-    ...PLAIN,
     name: 'log_location',
     section: DIAGNOSTICS,
     summary: 'Shows the log location of the node',
@@ -18,7 +17,6 @@ export const LOG_SPECS: readonly CommandSpec[] = [
     result: { kind: 'facts', text: lines },
   },
   {
-    ...PLAIN,
     name: 'log_tail',
     section: DIAGNOSTICS,
     summary: 'Prints the last lines of the log of the node',
@@ -29,7 +27,6 @@ export const LOG_SPECS: readonly CommandSpec[] = [
     result: { kind: 'facts', text: lines },
   },
   {
-    ...PLAIN,
     name: 'log_tail_stream',
     section: DIAGNOSTICS,
     summary: 'Streams the log of the node',

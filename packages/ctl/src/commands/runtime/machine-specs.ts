@@ -1,6 +1,6 @@
 /** What a node sees of its machine, and who has logged in there. */
 import { type Facts, factList, factText, isFacts } from '../../output/facts.ts'
-import { badArgument, type CommandSpec, type Invocation } from '../../spec/command-spec.ts'
+import { badArgument, type CommandDeclaration, type Invocation } from '../../spec/command-spec.ts'
 import { lines } from './log-specs.ts'
 
 interface Words {
@@ -9,21 +9,18 @@ interface Words {
   readonly banner: (invocation: Invocation) => string
 }
 
-function machine({ name, summary, banner }: Words): CommandSpec {
+function machine({ name, summary, banner }: Words): CommandDeclaration {
   return {
     name,
     section: 'Monitoring, observability and health checks',
     summary,
-    usage: '',
-    arguments: [],
-    options: [],
     needs: 'node',
     banner: (invocation) => [banner(invocation)],
     result: { kind: 'facts', text: lines },
   }
 }
 
-export const MACHINE_SPECS: readonly CommandSpec[] = [
+export const MACHINE_SPECS: readonly CommandDeclaration[] = [
   machine({
     name: 'os_env',
     summary: 'Lists the environment variables that configure the node, without secrets',

@@ -1,7 +1,7 @@
 /** The commands of rabbitmq-plugins. What Warren has of RabbitMQ's plugins is built in, so they tell and change nothing. */
-import { type ArgumentRefusal, badArgument, type CommandSpec, type Invocation } from '../../spec/command-spec.ts'
 
-const EXIT_USAGE = 64
+import { type ArgumentRefusal, badArgument, type CommandDeclaration, type Invocation } from '../../spec/command-spec.ts'
+import { EXIT_USAGE } from '../../spec/exit-code.ts'
 
 const PLUGINS = {
   name: 'plugin',
@@ -22,7 +22,7 @@ const PLAIN = {
   isPlugin: true,
 } as const
 
-export const PLUGIN_SPECS: readonly CommandSpec[] = [
+export const PLUGIN_SPECS: readonly CommandDeclaration[] = [
   {
     ...PLAIN,
     name: 'list',

@@ -1,26 +1,23 @@
 /** What a node tells of its process. */
+
 import { type Facts, factList, factNumber, factsBelow, factText, isFacts } from '../../output/facts.ts'
 import { showAmount, showFloat, UNITS, type Unit } from '../../output/status-text.ts'
-import type { ArgumentRefusal, CommandSpec } from '../../spec/command-spec.ts'
+import type { ArgumentRefusal, CommandDeclaration } from '../../spec/command-spec.ts'
+import { EXIT_USAGE } from '../../spec/exit-code.ts'
 
-const EXIT_USAGE = 64
 const DIAGNOSTICS = 'Monitoring, observability and health checks'
 const CERTIFICATE_UNITS = ['days', 'weeks', 'months', 'years']
-const PLAIN = { arguments: [], options: [], needs: 'app', result: { kind: 'done' } } as const
 
-export const PROCESS_SPECS: readonly CommandSpec[] = [
+export const PROCESS_SPECS: readonly CommandDeclaration[] = [
   {
-    ...PLAIN,
     name: 'server_version',
     section: DIAGNOSTICS,
     summary: 'Displays the RabbitMQ version that the node reports to clients',
-    usage: '',
     needs: 'node',
     banner: ({ node }) => [`Asking node ${node} for its RabbitMQ version...`],
     result: { kind: 'facts', text: (value) => (isFacts(value) ? `${factText(value, 'value')}\n` : '') },
   },
   {
-    ...PLAIN,
     name: 'memory_breakdown',
     section: DIAGNOSTICS,
     summary: 'Displays the memory usage of the node by category',
@@ -35,16 +32,13 @@ export const PROCESS_SPECS: readonly CommandSpec[] = [
     },
   },
   {
-    ...PLAIN,
     name: 'certificates',
     section: DIAGNOSTICS,
     summary: 'Displays the certificates of the listeners of the node',
-    usage: '',
     banner: ({ node }) => [`Certificates of node ${node} ...`],
     result: { kind: 'facts', text: certificatesText },
   },
   {
-    ...PLAIN,
     name: 'check_certificate_expiration',
     section: DIAGNOSTICS,
     summary: 'Exits with a non-zero code if a certificate of the listeners of the node expires soon',

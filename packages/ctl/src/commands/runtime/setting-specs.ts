@@ -1,15 +1,13 @@
 /** Settings of a running node: memory, disk, log, listeners. */
+
 import { factText, isFacts } from '../../output/facts.ts'
-import { type ArgumentRefusal, badArgument, type CommandSpec, type Invocation } from '../../spec/command-spec.ts'
+import { type ArgumentRefusal, badArgument, type CommandDeclaration, type Invocation } from '../../spec/command-spec.ts'
+import { EXIT_BAD_DATA, EXIT_USAGE } from '../../spec/exit-code.ts'
 
-const EXIT_USAGE = 64
-const EXIT_BAD_DATA = 65
 const SETTINGS = 'Configuration and Environment'
-const PLAIN = { arguments: [], options: [], needs: 'app', result: { kind: 'done' } } as const
 
-export const SETTING_SPECS: readonly CommandSpec[] = [
+export const SETTING_SPECS: readonly CommandDeclaration[] = [
   {
-    ...PLAIN,
     name: 'set_vm_memory_high_watermark',
     section: SETTINGS,
     summary: 'Sets the memory high watermark, above which publishers are blocked, until the node restarts',
@@ -24,7 +22,6 @@ export const SETTING_SPECS: readonly CommandSpec[] = [
     check: isMemoryAmount,
   },
   {
-    ...PLAIN,
     name: 'set_disk_free_limit',
     section: SETTINGS,
     summary: 'Sets the free disk space below which publishers are blocked, until the node restarts',
@@ -43,7 +40,6 @@ export const SETTING_SPECS: readonly CommandSpec[] = [
     check: isDiskAmount,
   },
   {
-    ...PLAIN,
     name: 'set_log_level',
     section: SETTINGS,
     summary: 'Sets the log level until the node restarts',
@@ -52,7 +48,6 @@ export const SETTING_SPECS: readonly CommandSpec[] = [
     banner: ({ arguments: [level] }) => [`Setting log level to "${level}" ...`],
   },
   {
-    ...PLAIN,
     name: 'eval',
     section: 'Operations',
     summary: 'Evaluates the Erlang expressions that common probes and scripts use; arbitrary Erlang is not supported',
@@ -68,15 +63,12 @@ export const SETTING_SPECS: readonly CommandSpec[] = [
     result: { kind: 'facts', text: (value) => (isFacts(value) ? `${factText(value, 'term')}\n` : '') },
   },
   {
-    ...PLAIN,
     name: 'force_gc',
     section: 'Operations',
     summary: 'Runs a full garbage collection, which pauses the node for a few hundred milliseconds',
-    usage: '',
     banner: ({ node }) => [`Will ask all processes on node ${node} to schedule a full sweep GC`],
   },
   {
-    ...PLAIN,
     name: 'hipe_compile',
     section: 'Operations',
     summary: 'DEPRECATED. Has no effect',
@@ -86,28 +78,22 @@ export const SETTING_SPECS: readonly CommandSpec[] = [
     banner: () => ['This command is a no-op. HiPE is no longer supported by modern Erlang versions'],
   },
   {
-    ...PLAIN,
     name: 'rotate_logs',
     section: 'Nodes',
     summary: 'DEPRECATED. Always fails: the node logs to standard output, so the log collector rotates the log',
-    usage: '',
   },
   {
-    ...PLAIN,
     name: 'suspend_listeners',
     section: 'Operations',
     summary: 'Stops accepting client connections; existing connections stay open',
-    usage: '',
     banner: ({ node }) => [
       `Will suspend client connection listeners on node ${node}. The node will no longer accept client connections!`,
     ],
   },
   {
-    ...PLAIN,
     name: 'resume_listeners',
     section: 'Operations',
     summary: 'Resumes accepting client connections',
-    usage: '',
     banner: ({ node }) => [
       `Will resume client connection listeners on node ${node}. The node will now accept client connections`,
     ],
