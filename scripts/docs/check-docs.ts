@@ -20,7 +20,7 @@ import {
 } from './product-words.ts'
 
 const MANUAL = /^(?:README\.md|packages\/docs\/.*\.md)$/
-const LANGUAGES = new Set(['erlang', 'sh', 'console', 'ini', 'js', ''])
+const LANGUAGES = new Set(['erlang', 'sh', 'console', 'ini', 'js', 'ts', ''])
 const CODE = /`([^`]+)`/g
 /** Names from other software that look like names of the product. */
 const OTHERS =
