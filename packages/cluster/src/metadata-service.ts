@@ -19,17 +19,20 @@
  */
 import { fail, type Lineage, type NodeId, type Result } from '@warren/kernel'
 import { type Command, drawLineage, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
-import { type ClusterHost, clusterStatus, makeClusterHost } from './cluster-host.ts'
 import { type LoneStart, MetadataReplica } from './consensus/metadata-replica.ts'
 import { whyNotForced } from './consensus/recovered-node.ts'
+import { type ClusterHost, makeClusterHost } from './host/cluster-host.ts'
 import type { Alarm, OwnVitals, Peer, PeerVitals } from './interfaces/control.ts'
-import type { BarrierDone, ProposeDone, RequestDone, RequestHandler } from './interfaces/metadata-access.ts'
 import {
+  type BarrierDone,
   type ClusterSettings,
   type ClusterStatus,
   DEFAULT_CLUSTER_SETTINGS,
   type EventsListener,
   type MetadataAccess,
+  type ProposeDone,
+  type RequestDone,
+  type RequestHandler,
 } from './interfaces/metadata-access.ts'
 import { subscribe, type Unsubscribe } from './interfaces/subscription.ts'
 import { stopGracefully } from './membership/graceful-stop.ts'
@@ -37,13 +40,11 @@ import { LeaderDuties } from './membership/leader-duties.ts'
 import { type ForgetError, forgetMember } from './membership/membership-client.ts'
 import { MembershipCoordinator } from './membership/membership-coordinator.ts'
 import { MembershipDoubt } from './membership/membership-doubt.ts'
-import type { DeclaredDown } from './membership/own-standing.ts'
-import { OwnStanding } from './membership/own-standing.ts'
+import { type DeclaredDown, OwnStanding } from './membership/own-standing.ts'
 import { type StartRefusal, StartUp } from './membership/start-up.ts'
 import { IsolationDetector } from './partition/isolation-detector.ts'
 import { PartitionMonitor } from './partition/partition-monitor.ts'
-import type { PartitionEvent } from './partition/partition-news.ts'
-import { PartitionNews } from './partition/partition-news.ts'
+import { type PartitionEvent, PartitionNews } from './partition/partition-news.ts'
 import { fullDisk } from './peers/full-disk.ts'
 import { PeerWatch } from './peers/peer-watch.ts'
 import type { MetadataServiceOptions } from './service-options.ts'
@@ -94,7 +95,7 @@ export class MetadataService implements MetadataAccess {
     })
     this.#replica = this.#createReplica()
     this.#host = makeClusterHost({
-      options,
+      ...options,
       log,
       replica: this.#replica,
       watch: this.#watch,
@@ -330,8 +331,28 @@ export class MetadataService implements MetadataAccess {
   }
 
   status(): ClusterStatus {
-    const { self } = this.#options
-    return clusterStatus({ self: self.id, replica: this.#replica, partition: this.#partition, watch: this.#watch })
+    const [replica, partition] = [this.#replica, this.#partition]
+    const { node, metadata, appliedIndex } = replica
+    const members = Array.from(metadata.members(), (record) => ({ record, reachable: this.reachable(record.id) }))
+    return {
+      self: this.#options.self.id,
+      leader: node.leader as NodeId | undefined,
+      raftRole: node.role,
+      term: node.term,
+      commitIndex: node.commitIndex,
+      appliedIndex,
+      lastIndex: node.lastIndex,
+      snapshotIndex: node.firstIndex - 1,
+      commitLatencyMs: replica.commitLatencyMs,
+      voters: node.configuration.voters as readonly NodeId[],
+      clusterName: metadata.clusterName,
+      lineage: replica.appliedLineage,
+      isPaused: partition.isPaused,
+      servesAlone: partition.servesAlone,
+      partitioned: partition.others().map(({ id }) => id),
+      wayOut: partition.wayOut,
+      members,
+    }
   }
 
   #membersChanged(): void {

@@ -3,25 +3,9 @@
  * rest would be no majority, and have ourselves declared down. Each step has a deadline; a step that fails costs the
  * others a failure detection, nothing else.
  */
-import type { Clock, Log, NodeId, Timers } from '@warren/kernel'
-import type { Command, Metadata } from '@warren/model'
-import type { RaftNode } from '@warren/raft'
-import type { LocalMember, ProposeDone } from '../interfaces/metadata-access.ts'
-import type { PeerRequests } from '../peers/peer-requests.ts'
+import type { NodeId } from '@warren/kernel'
+import type { ClusterHost } from '../host/cluster-host.ts'
 import { encodeJson, STOPPING, type StoppingQuestion } from '../protocol/membership-messages.ts'
-
-export interface GracefulStopHost {
-  readonly self: LocalMember
-  readonly node: RaftNode
-  readonly metadata: Metadata
-  readonly requests: PeerRequests
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly log: Log
-  propose(command: Command, done: ProposeDone): void
-  wake(): void
-  runs(node: NodeId): boolean
-}
 
 const STEP_TIMEOUT_MS = 3000
 const POLL_MS = 20
@@ -31,7 +15,7 @@ const POLL_MS = 20
  */
 const TOLD_MS = 300
 
-export function stopGracefully(host: GracefulStopHost, done: () => void): void {
+export function stopGracefully(host: ClusterHost, done: () => void): void {
   const { node, self } = host
   const heir = mostAdvancedVoter(host)
   const isAlone = ![...host.metadata.members()].some(({ id, running }) => id !== self.id && running && host.runs(id))
@@ -53,7 +37,7 @@ export function stopGracefully(host: GracefulStopHost, done: () => void): void {
   )
 }
 
-function leave(host: GracefulStopHost, done: () => void): void {
+function leave(host: ClusterHost, done: () => void): void {
   const { node, self, requests } = host
   const declareDown = () => {
     const declared = () => (node.role === 'leader' ? host.timers.after(TOLD_MS, done) : done())
@@ -71,7 +55,7 @@ function leave(host: GracefulStopHost, done: () => void): void {
 }
 
 /** The running voter that lags least. */
-function mostAdvancedVoter(host: GracefulStopHost): NodeId | undefined {
+function mostAdvancedVoter(host: ClusterHost): NodeId | undefined {
   let heir: NodeId | undefined
   let match = -1
   for (const voter of host.node.configuration.voters) {
@@ -83,7 +67,7 @@ function mostAdvancedVoter(host: GracefulStopHost): NodeId | undefined {
   return heir
 }
 
-function waitUntil(host: GracefulStopHost, condition: () => boolean, then: () => void): void {
+function waitUntil(host: ClusterHost, condition: () => boolean, then: () => void): void {
   const deadlineMs = host.clock.nowMs() + STEP_TIMEOUT_MS
   const poll = () => {
     if (condition() || host.clock.nowMs() >= deadlineMs) return then()
@@ -92,7 +76,7 @@ function waitUntil(host: GracefulStopHost, condition: () => boolean, then: () =>
   poll()
 }
 
-function withDeadline(host: GracefulStopHost, done: () => void, start: (finished: () => void) => void): void {
+function withDeadline(host: ClusterHost, done: () => void, start: (finished: () => void) => void): void {
   let isOver = false
   const finish = () => {
     if (isOver) return

@@ -3,34 +3,10 @@
  * newer incarnation of it was heard, and that a disc node which has caught up becomes a voter. One decision in the log
  * instead of one opinion per node.
  */
-import type { Clock, Log, NodeId } from '@warren/kernel'
-import type { Command, MemberRecord, Metadata } from '@warren/model'
-import type { ConfigurationChange, RaftNode } from '@warren/raft'
-import type { ProposeDone } from '../interfaces/metadata-access.ts'
-import type { FailureDetector } from '../peers/failure-detector.ts'
+import type { NodeId } from '@warren/kernel'
+import type { MemberRecord } from '@warren/model'
+import type { ClusterHost } from '../host/cluster-host.ts'
 import { voterToRestore } from './membership-rules.ts'
-
-export interface LeaderDutiesHost {
-  readonly self: { readonly id: NodeId }
-  readonly node: RaftNode
-  readonly metadata: Metadata
-  readonly detector: FailureDetector
-  /** Heard, and of our history. */
-  hears(node: NodeId): boolean
-  /** Heard, and of another history. */
-  hearsElsewhere(node: NodeId): boolean
-  readonly clock: Clock
-  readonly log: Log
-  propose(command: Command, done: ProposeDone): void
-  changeVoters(change: ConfigurationChange): boolean
-  /** It may serve clients yet on what it had applied, however silent it is. */
-  isLeased(node: NodeId): boolean
-  /** Whom a member that is heard says that it hears. */
-  heardBy(node: NodeId): readonly NodeId[]
-  wake(): void
-  /** It has asked to be let go, as this incarnation. */
-  isStopping(node: NodeId, incarnation: number): boolean
-}
 
 /** After a plain cut those on this side notice the silence one after another: a claim to hear the silent one must outlast that. */
 const CLAIM_MS = 500
@@ -42,7 +18,7 @@ const SETTLE_MS = 10_000
 const SETTLE_COUNT = 1000
 
 export class LeaderDuties {
-  readonly #host: LeaderDutiesHost
+  readonly #host: ClusterHost
   /** Members with a nodeDown under way. */
   readonly #proposed = new Set<NodeId>()
   /** Members that are silent here, by when another was first seen to hear them. */
@@ -51,7 +27,7 @@ export class LeaderDuties {
   #settledAtMs = 0
   #isSettling = false
 
-  constructor(host: LeaderDutiesHost) {
+  constructor(host: ClusterHost) {
     this.#host = host
   }
 

@@ -2,12 +2,11 @@
  * Answers who may join, leave and stop. The leader decides and commits, one configuration change at a time; any other
  * member passes the question on to it. Changes that Raft refuses for the moment are tried again each tick.
  */
-import { type Clock, type Lineage, type Log, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
-import { type Command, type Metadata, missingFeatureFlags } from '@warren/model'
-import type { ConfigurationChange, RaftNode } from '@warren/raft'
+import { type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
+import { type Command, missingFeatureFlags } from '@warren/model'
+import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
-import type { ProposeDone, Unavailable } from '../interfaces/metadata-access.ts'
-import type { PeerRequests } from '../peers/peer-requests.ts'
+import type { RequestDone } from '../interfaces/metadata-access.ts'
 import {
   decodeJoinQuestion,
   decodeLeaveQuestion,
@@ -16,36 +15,18 @@ import {
   encodeJson,
   JOIN,
   type JoinAnswer,
+  type JoinQuestion,
   LEAVE,
   type LeaveAnswer,
+  type LeaveQuestion,
   MEMBERSHIP,
   type MembershipAnswer,
   STOPPING,
   type StoppingAnswer,
+  type StoppingQuestion,
 } from '../protocol/membership-messages.ts'
-import { decodeRejoinQuestion, REJOIN, type RejoinAnswer } from '../protocol/partition-messages.ts'
+import { decodeRejoinQuestion, REJOIN, type RejoinAnswer, type RejoinQuestion } from '../protocol/partition-messages.ts'
 import { canGoOnWithout, checkJoin, checkLeave, demotionsBeforeStop } from './membership-rules.ts'
-
-export interface MembershipHost {
-  readonly self: { readonly id: NodeId; readonly name: NodeName }
-  readonly node: RaftNode
-  readonly metadata: Metadata
-  readonly lineage: Lineage
-  readonly requests: PeerRequests
-  readonly clock: Clock
-  readonly log: Log
-  barrier(done: (error?: Unavailable) => void): void
-  /** Appends the change with its command; false when Raft does not take it now. `done` after it was applied here. */
-  proposeConfiguration(change: ConfigurationChange, command: Command, done: ProposeDone): boolean
-  /** Appends a change that goes with no command. */
-  changeVoters(change: ConfigurationChange): boolean
-  /** Running, as far as this node can tell. */
-  runs(node: NodeId): boolean
-  /** This history is about to be given up: nobody may be taken into it. */
-  isYielding(): boolean
-  /** Members are heard that follow another history. Whom this one does not know may belong to that one. */
-  isParted(): boolean
-}
 
 type Answer = (response: Result<Uint8Array, string>) => void
 /** One try: 'again' keeps it for the next tick. */
@@ -58,27 +39,18 @@ const GIVEN_UP_TEXT = 'this side of a partition is about to join the other'
 const PARTED_TEXT = 'two sides of a partition have yet to decide who belongs to the cluster'
 
 export class MembershipCoordinator {
-  readonly #host: MembershipHost
+  readonly #host: ClusterHost
   #jobs: Job[] = []
   /** Members that asked to be let go, as which incarnation. */
   readonly #leavers = new Map<NodeId, number>()
 
-  constructor(host: MembershipHost) {
+  constructor(host: ClusterHost) {
     this.#host = host
-    const { requests } = host
-    requests.handle(JOIN, (_from, payload, answer) =>
-      this.#atLeader(JOIN, payload, answer, (p) => this.#join(p, answer)),
-    )
-    requests.handle(LEAVE, (_from, payload, answer) =>
-      this.#atLeader(LEAVE, payload, answer, (p) => this.#leave(p, answer)),
-    )
-    requests.handle(STOPPING, (_from, payload, answer) =>
-      this.#atLeader(STOPPING, payload, answer, (p) => this.#stopping(p, answer)),
-    )
-    requests.handle(REJOIN, (_from, payload, answer) =>
-      this.#atLeader(REJOIN, payload, answer, (p) => this.#rejoin(p, answer)),
-    )
-    requests.handle(MEMBERSHIP, (_from, payload, answer) => this.#membership(payload, answer))
+    this.#handleAtLeader(JOIN, decodeJoinQuestion, (question, answer) => this.#join(question, answer))
+    this.#handleAtLeader(LEAVE, decodeLeaveQuestion, (question, answer) => this.#leave(question, answer))
+    this.#handleAtLeader(STOPPING, decodeStoppingQuestion, (question, answer) => this.#stopping(question, answer))
+    this.#handleAtLeader(REJOIN, decodeRejoinQuestion, (question, answer) => this.#rejoin(question, answer))
+    host.requests.handle(MEMBERSHIP, (_from, payload, answer) => this.#membership(payload, answer))
   }
 
   isStopping(node: NodeId, incarnation: number): boolean {
@@ -95,35 +67,32 @@ export class MembershipCoordinator {
     }
   }
 
-  #atLeader(name: string, payload: Uint8Array, answer: Answer, decide: (payload: Uint8Array) => void): void {
+  /** Registers a request that the leader decides and every other member forwards. */
+  #handleAtLeader<Question>(
+    name: string,
+    decode: (payload: Uint8Array) => Result<Question, string>,
+    decide: (question: Question, answer: Answer) => void,
+  ): void {
     const { node, requests, self } = this.#host
-    const leader = node.leader as NodeId | undefined
-    if (leader === self.id) {
-      decide(payload)
-      return
-    }
-    if (leader === undefined) {
-      unavailable(answer, 'the cluster has no leader at the moment')
-      return
-    }
-    const relay = (response: Result<Uint8Array, { readonly text: string }>) => {
-      if (response.ok) answer(response)
-      else unavailable(answer, response.error.text)
-    }
-    requests.request(leader, name, payload, relay, FORWARD_TIMEOUT_MS)
+    requests.handle(name, (_from, payload, answer) => {
+      const leader = node.leader as NodeId | undefined
+      if (leader === undefined) return unavailable(answer, 'the cluster has no leader at the moment')
+      if (leader === self.id) {
+        const question = decode(payload)
+        return question.ok ? decide(question.value, answer) : answer(question)
+      }
+      const relay: RequestDone = (response) =>
+        response.ok ? answer(response) : unavailable(answer, response.error.text)
+      return requests.request(leader, name, payload, relay, FORWARD_TIMEOUT_MS)
+    })
   }
 
-  #join(payload: Uint8Array, answer: Answer): void {
-    const question = decodeJoinQuestion(payload)
-    if (!question.ok) {
-      answer(question)
-      return
-    }
-    const { id, name, role, host, clusterPort, featureFlags = [], joined } = question.value
+  #join(question: JoinQuestion, answer: Answer): void {
+    const { id, name, role, host, clusterPort, featureFlags = [], joined } = question
     this.#enqueue(answer, () => {
       const { self, metadata } = this.#host
       if (this.#host.isYielding()) return unavailable(answer, GIVEN_UP_TEXT)
-      const refusal = checkJoin(metadata.members(), question.value, self.name)
+      const refusal = checkJoin(metadata.members(), question, self.name)
       if (refusal === 'member') return this.#reply<JoinAnswer>(answer, { kind: 'alreadyMember', ...this.#whereTo() })
       if (refusal !== undefined) return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal })
       if (joined !== undefined && metadata.includes(joined)) {
@@ -147,13 +116,7 @@ export class MembershipCoordinator {
     })
   }
 
-  #leave(payload: Uint8Array, answer: Answer): void {
-    const question = decodeLeaveQuestion(payload)
-    if (!question.ok) {
-      answer(question)
-      return
-    }
-    const { id, isForget } = question.value
+  #leave({ id, isForget }: LeaveQuestion, answer: Answer): void {
     this.#enqueue(answer, () => {
       const { node, metadata, log } = this.#host
       const refusal = checkLeave(metadata.members(), id, isForget)
@@ -182,18 +145,12 @@ export class MembershipCoordinator {
   }
 
   /** The leaver waits for the answer before it stops, so that it still counts in the commits that let it go. */
-  #stopping(payload: Uint8Array, answer: Answer): void {
-    const question = decodeStoppingQuestion(payload)
-    if (!question.ok) {
-      answer(question)
-      return
-    }
-    const { id: leaver, incarnation } = question.value
+  #stopping({ id: leaver, incarnation }: StoppingQuestion, answer: Answer): void {
     this.#leavers.set(leaver, incarnation)
     this.#enqueue(answer, () => {
       const { node, runs } = this.#host
       if (node.commitIndex < node.configurationIndex) return 'again'
-      const [next] = demotionsBeforeStop(node.configuration, leaver, (id) => runs.call(this.#host, id))
+      const [next] = demotionsBeforeStop(node.configuration, leaver, runs)
       if (next === undefined) return this.#reply<StoppingAnswer>(answer, { kind: 'done' })
       if (this.#host.changeVoters({ kind: 'demoteVoter', peer: next })) {
         this.#host.log.info('voter demoted for a planned stop', { voter: next, stopping: leaver })
@@ -203,13 +160,7 @@ export class MembershipCoordinator {
   }
 
   /** A member of another history comes back. What it promised to this one goes with its log, so it may not count as a voter. */
-  #rejoin(payload: Uint8Array, answer: Answer): void {
-    const question = decodeRejoinQuestion(payload)
-    if (!question.ok) {
-      answer(question)
-      return
-    }
-    const { id } = question.value
+  #rejoin({ id }: RejoinQuestion, answer: Answer): void {
     this.#enqueue(answer, () => {
       const { node, metadata, log } = this.#host
       if (this.#host.isYielding()) return unavailable(answer, GIVEN_UP_TEXT)
@@ -248,11 +199,12 @@ export class MembershipCoordinator {
   }
 
   #members(): readonly Peer[] {
-    const members: Peer[] = []
-    for (const { id, name, host, clusterPort } of this.#host.metadata.members()) {
-      members.push({ id, name, host, clusterPort })
-    }
-    return members
+    return Array.from(this.#host.metadata.members(), ({ id, name, host, clusterPort }) => ({
+      id,
+      name,
+      host,
+      clusterPort,
+    }))
   }
 
   #enqueue(answer: Answer, attempt: () => 'again' | 'done'): void {

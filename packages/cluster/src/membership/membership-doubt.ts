@@ -3,29 +3,22 @@
  * that says so. So once it has lost the leader it asks the members that it knows, until one of them says that it still is
  * one, or that it is not.
  */
-import type { NodeId } from '@warren/kernel'
-import type { ControlLanes, Peer } from '../interfaces/control.ts'
-import { decodeMembershipAnswer, encodeJson, MEMBERSHIP } from '../protocol/membership-messages.ts'
 
-export interface MembershipDoubtHost {
-  readonly self: { readonly id: NodeId }
-  readonly lanes: Pick<ControlLanes, 'ask'>
-  peers(): readonly Peer[]
-  /** A leader is known, and heard. */
-  hasLeader(): boolean
-}
+import type { ClusterHost } from '../host/cluster-host.ts'
+import type { Peer } from '../interfaces/control.ts'
+import { decodeMembershipAnswer, encodeJson, MEMBERSHIP } from '../protocol/membership-messages.ts'
 
 const ASK_AGAIN_MS = 2000
 const ASK_TIMEOUT_MS = 5000
 
 export class MembershipDoubt {
-  readonly #host: MembershipDoubtHost
+  readonly #host: ClusterHost
   readonly #onStranger: () => void
   /** Kept when a leader is heard again: a learner goes on believing in one that sends it nothing any more. */
   #isInDoubt = false
   #askAtMs = 0
 
-  constructor(host: MembershipDoubtHost, onStranger: () => void) {
+  constructor(host: ClusterHost, onStranger: () => void) {
     this.#host = host
     this.#onStranger = onStranger
   }

@@ -2,9 +2,9 @@
  * From started to usable: the local replica holds all that was committed when the start began, and the cluster still
  * knows this node. A node that was forgotten while it was away never gets there: the others say so when asked.
  */
-import { fail, type NodeId, type NodeName, ok, type Result, type Timer, type Timers } from '@warren/kernel'
-import type { Answer, ControlLanes, Peer } from '../interfaces/control.ts'
-import type { Unavailable } from '../interfaces/metadata-access.ts'
+import { fail, type NodeId, type NodeName, ok, type Result, type Timer } from '@warren/kernel'
+import type { ClusterHost } from '../host/cluster-host.ts'
+import type { Answer, Peer } from '../interfaces/control.ts'
 import { decodeMembershipAnswer, encodeJson, MEMBERSHIP } from '../protocol/membership-messages.ts'
 import type { Superseded } from '../protocol/partition-messages.ts'
 
@@ -17,23 +17,13 @@ export type StartRefusal =
   /** The cluster went on without this node, in another history: forget the Raft state, start as a member of that one. */
   | ({ readonly kind: 'superseded' } & Superseded)
 
-export interface StartUpHost {
-  readonly self: { readonly id: NodeId }
-  readonly lanes: Pick<ControlLanes, 'ask'>
-  readonly timers: Timers
-  peers(): readonly Peer[]
-  learned(members: readonly Peer[]): void
-  barrier(done: (error?: Unavailable) => void): void
-  isMember(): boolean
-}
-
 /** So that these streams are not opened in the same turn as those to be kept: the first ones cost milliseconds each. */
 const ASK_MS = 10
 const ASK_AGAIN_MS = 2000
 const ASK_TIMEOUT_MS = 5000
 
 export class StartUp {
-  readonly #host: StartUpHost
+  readonly #host: ClusterHost
   readonly #done: (started: Result<undefined, StartRefusal>) => void
   readonly #deadline: Timer
   #askAgain: Timer | undefined = undefined
@@ -44,7 +34,7 @@ export class StartUp {
   #isCaughtUp = false
   #isOver = false
 
-  constructor(host: StartUpHost, timeoutMs: number, done: (started: Result<undefined, StartRefusal>) => void) {
+  constructor(host: ClusterHost, timeoutMs: number, done: (started: Result<undefined, StartRefusal>) => void) {
     this.#host = host
     this.#done = done
     this.#deadline = host.timers.after(timeoutMs, () => {
@@ -80,7 +70,7 @@ export class StartUp {
   #ask(): void {
     const { self, lanes, timers, peers } = this.#host
     const payload = encodeJson({ id: self.id })
-    for (const peer of peers.call(this.#host)) {
+    for (const peer of peers()) {
       lanes.ask(peer, { name: MEMBERSHIP, payload, timeoutMs: ASK_TIMEOUT_MS }, (response) => {
         if (this.#isOver) return
         if (response.ok) this.#heard(peer, response.value) // Else not there (yet); the barrier tells when enough of them are.

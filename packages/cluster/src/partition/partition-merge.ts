@@ -7,6 +7,7 @@
  */
 import type { Lineage, NodeId } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
+import type { ClusterHost } from '../host/cluster-host.ts'
 import type { ControlResponse, Peer } from '../interfaces/control.ts'
 import {
   decodeJoinAnswer,
@@ -30,7 +31,6 @@ import {
   YIELD,
   type YieldQuestion,
 } from '../protocol/partition-messages.ts'
-import type { PartitionHost } from './partition-host.ts'
 
 export interface PartitionMergeEvents {
   /** The cluster goes on in another history: stop, forget the Raft state, start as a member of that one. Called once. */
@@ -52,7 +52,7 @@ const ASK_TIMEOUT_MS = 3000
 const REJOIN_TIMEOUT_MS = 9000
 
 export class PartitionMerge {
-  readonly #host: PartitionHost
+  readonly #host: ClusterHost
   readonly #events: PartitionMergeEvents
   #roundAtMs = Number.NEGATIVE_INFINITY
   #minoritySinceMs: number | undefined = undefined
@@ -63,7 +63,7 @@ export class PartitionMerge {
   #isAsking = false
   #isOver = false
 
-  constructor(host: PartitionHost, events: PartitionMergeEvents) {
+  constructor(host: ClusterHost, events: PartitionMergeEvents) {
     this.#host = host
     this.#events = events
     host.requests.handle(SIDE, (_from, _payload, answer) => this.#tellSide(answer))
@@ -78,7 +78,7 @@ export class PartitionMerge {
   /** A side's leader speaks for it: who has just joined knows little of it. */
   #tellSide(answer: (response: ControlResponse) => void): void {
     const { node, requests, hasLeader } = this.#host
-    if (node.role === 'leader' || !hasLeader.call(this.#host)) {
+    if (node.role === 'leader' || !hasLeader()) {
       answer({ ok: true, value: encodeJson(this.#ownSide()) })
       return
     }
@@ -151,9 +151,9 @@ export class PartitionMerge {
     if (other === undefined || nowMs - this.#passedOverSinceMs < PASSED_OVER_MS) return
     this.#passedOverSinceMs = undefined
     const question: MembershipQuestion = { id: host.self.id }
-    host.requests.request(other.id, MEMBERSHIP, encodeJson(question), (response) => {
-      const answer = response.ok ? decodeMembershipAnswer(response.value) : undefined
-      if (answer?.ok !== true || answer.value.kind !== 'stranger' || this.#isOver || this.#yield !== undefined) return
+    const query = { name: MEMBERSHIP, payload: encodeJson(question), decode: decodeMembershipAnswer }
+    host.query(other.id, query, (answer) => {
+      if (answer?.kind !== 'stranger' || this.#isOver || this.#yield !== undefined) return
       if (host.vitals(other.id)?.lineage === host.lineage) return // Joined us meanwhile.
       this.#isStranger(other.id)
     })
@@ -165,18 +165,11 @@ export class PartitionMerge {
     if (other === undefined) return
     const { lineage } = host
     this.#isAsking = true
-    host.requests.request(
-      other.id,
-      SIDE,
-      new Uint8Array(0),
-      (response) => {
-        this.#isAsking = false
-        const theirs = response.ok ? decodeSideAnswer(response.value) : undefined
-        if (theirs?.ok !== true || this.#isOver || host.lineage !== lineage || host.node.role !== 'leader') return
-        this.#decide(theirs.value, other.id)
-      },
-      ASK_TIMEOUT_MS,
-    )
+    host.query(other.id, { name: SIDE, decode: decodeSideAnswer, timeoutMs: ASK_TIMEOUT_MS }, (theirs) => {
+      this.#isAsking = false
+      if (theirs === undefined || this.#isOver || host.lineage !== lineage || host.node.role !== 'leader') return
+      this.#decide(theirs, other.id)
+    })
   }
 
   #decide(theirs: SideAnswer, asked: NodeId): void {
@@ -219,22 +212,21 @@ export class PartitionMerge {
     if (other === undefined) return
     const question: RejoinQuestion = { id: host.self.id }
     this.#isAsking = true
-    host.requests.request(
-      other.id,
-      REJOIN,
-      encodeJson(question),
-      (response) => {
-        this.#isAsking = false
-        const answer = response.ok ? decodeRejoinAnswer(response.value) : undefined
-        if (answer?.ok !== true || this.#isOver || answer.value.kind === 'unavailable') return
-        if (answer.value.kind === 'come' && answer.value.lineage === host.lineage) return
-        // Somebody who has nothing to do with this cluster (any more) would say so too.
-        if (answer.value.kind === 'stranger' && this.#yield === undefined && !isMember(host, other.id)) return
-        if (answer.value.kind === 'stranger') this.#isStranger(other.id)
-        else this.#follow(answer.value)
-      },
-      REJOIN_TIMEOUT_MS,
-    )
+    const query = {
+      name: REJOIN,
+      payload: encodeJson(question),
+      decode: decodeRejoinAnswer,
+      timeoutMs: REJOIN_TIMEOUT_MS,
+    }
+    host.query(other.id, query, (answer) => {
+      this.#isAsking = false
+      if (answer === undefined || this.#isOver || answer.kind === 'unavailable') return
+      if (answer.kind === 'come' && answer.lineage === host.lineage) return
+      // Somebody who has nothing to do with this cluster (any more) would say so too.
+      if (answer.kind === 'stranger' && this.#yield === undefined && !isMember(host, other.id)) return
+      if (answer.kind === 'stranger') this.#isStranger(other.id)
+      else this.#follow(answer)
+    })
   }
 
   #follow({ lineage, members }: Superseded): void {
@@ -258,24 +250,18 @@ export class PartitionMerge {
     const where = { host: address, clusterPort, featureFlags, joined }
     const question: JoinQuestion = { id, formerId: id, name, role, ...where }
     this.#isAsking = true
-    host.requests.request(
-      asked,
-      JOIN,
-      encodeJson(question),
-      (response) => {
-        this.#isAsking = false
-        const answer = response.ok ? decodeJoinAnswer(response.value) : undefined
-        if (answer?.ok !== true || this.#isOver || answer.value.kind === 'unavailable') return
-        if (answer.value.kind !== 'refused') {
-          this.#follow(answer.value)
-          return
-        }
-        this.#isOver = true
-        host.log.warn('the other side of a partition does not take this node in', { ...answer.value.refusal })
-        this.#events.expelled()
-      },
-      REJOIN_TIMEOUT_MS,
-    )
+    const query = { name: JOIN, payload: encodeJson(question), decode: decodeJoinAnswer, timeoutMs: REJOIN_TIMEOUT_MS }
+    host.query(asked, query, (answer) => {
+      this.#isAsking = false
+      if (answer === undefined || this.#isOver || answer.kind === 'unavailable') return
+      if (answer.kind !== 'refused') {
+        this.#follow(answer)
+        return
+      }
+      this.#isOver = true
+      host.log.warn('the other side of a partition does not take this node in', { ...answer.refusal })
+      this.#events.expelled()
+    })
   }
 
   /** As far as this node knows: asked of the leader, or of a member, which then speaks for it. */
@@ -297,27 +283,27 @@ export class PartitionMerge {
 }
 
 /** An election is all that its own history needs. */
-function hearsMajority(host: PartitionHost): boolean {
+function hearsMajority(host: ClusterHost): boolean {
   const { voters } = host.node.configuration
   const heard = voters.filter((id) => id === host.self.id || host.hears(id as NodeId))
   return heard.length * 2 > voters.length
 }
 
 /** It runs in a history with more behind it than ours. */
-function isAhead(host: PartitionHost, id: NodeId): boolean {
+function isAhead(host: ClusterHost, id: NodeId): boolean {
   const vitals = host.vitals(id)
   return vitals?.isRunning === true && vitals.generation > host.ownVitals().generation
 }
 
 /** Members or not. */
-function heardElsewhere(host: PartitionHost): readonly Peer[] {
+function heardElsewhere(host: ClusterHost): readonly Peer[] {
   return host.peers().filter(({ id }) => {
     const vitals = host.vitals(id)
     return vitals !== undefined && vitals.lineage !== host.lineage
   })
 }
 
-function isMember(host: PartitionHost, id: NodeId): boolean {
+function isMember(host: ClusterHost, id: NodeId): boolean {
   // A node that boots with a blank log knows no members yet; whom it was told to dial is one.
   return host.metadata.member(host.self.id) === undefined || host.metadata.member(id) !== undefined
 }

@@ -4,9 +4,9 @@
  */
 import type { NodeId, NodeName } from '@warren/kernel'
 import { drawLineage, FORCED_LINEAGE_FLAG, type HeardNode } from '@warren/model'
+import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import type { PartitionHandling } from './partition-handling.ts'
-import type { PartitionHost } from './partition-host.ts'
 import { PartitionMerge, type PartitionMergeEvents } from './partition-merge.ts'
 import { PartitionPolicy, type PartitionView } from './partition-policy.ts'
 import { QuorumLossAdvice } from './quorum-loss-advice.ts'
@@ -25,7 +25,7 @@ export interface PartitionEvents extends PartitionMergeEvents {
 const REFUSE_MS = 2000
 
 export class PartitionMonitor {
-  readonly #host: PartitionHost
+  readonly #host: ClusterHost
   readonly #events: PartitionEvents
   readonly #policy: PartitionPolicy
   readonly #election: SideElection
@@ -36,7 +36,7 @@ export class PartitionMonitor {
   /** When that was told last. */
   #reachedDisc = true
 
-  constructor(host: PartitionHost, handling: PartitionHandling, events: PartitionEvents) {
+  constructor(host: ClusterHost, handling: PartitionHandling, events: PartitionEvents) {
     this.#host = host
     this.#events = events
     this.#policy = new PartitionPolicy(handling)

@@ -3,9 +3,9 @@
  * disc node that knows most go on without them. Looked up while there is no leader, by asking those that are heard how far their logs go.
  */
 import type { NodeId, NodeName } from '@warren/kernel'
+import type { ClusterHost } from '../host/cluster-host.ts'
 import { encodeJson } from '../protocol/membership-messages.ts'
 import { decodePositionAnswer, POSITION, type PositionAnswer } from '../protocol/partition-messages.ts'
-import type { PartitionHost } from './partition-host.ts'
 
 /** Elections, and sides that go on by themselves, are over by then. */
 const STUCK_MS = 5_000
@@ -15,12 +15,12 @@ const ASK_TIMEOUT_MS = 2_000
 type Candidate = PositionAnswer & { readonly name: NodeName }
 
 export class QuorumLossAdvice {
-  readonly #host: PartitionHost
+  readonly #host: ClusterHost
   #leaderlessSinceMs: number | undefined = undefined
   #askAtMs = 0
   #text: string | undefined = undefined
 
-  constructor(host: PartitionHost) {
+  constructor(host: ClusterHost) {
     this.#host = host
   }
 
@@ -43,7 +43,7 @@ export class QuorumLossAdvice {
   }
 
   #survey(own: PositionAnswer): void {
-    const { self, metadata, requests } = this.#host
+    const { self, metadata } = this.#host
     const candidates: Candidate[] = self.role === 'disc' ? [{ ...own, name: self.name }] : []
     let missing = 1
     const answered = (): void => {
@@ -53,19 +53,11 @@ export class QuorumLossAdvice {
     for (const { id, name, role } of metadata.members()) {
       if (role !== 'disc' || id === self.id || !this.#host.hears(id)) continue
       missing += 1
-      requests.request(
-        id,
-        POSITION,
-        encodeJson({}),
-        (response) => {
-          const position = response.ok ? decodePositionAnswer(response.value) : undefined
-          if (position?.ok === true && position.value.lineage === own.lineage) {
-            candidates.push({ ...position.value, name })
-          }
-          answered()
-        },
-        ASK_TIMEOUT_MS,
-      )
+      const query = { name: POSITION, payload: encodeJson({}), decode: decodePositionAnswer, timeoutMs: ASK_TIMEOUT_MS }
+      this.#host.query(id, query, (position) => {
+        if (position?.lineage === own.lineage) candidates.push({ ...position, name })
+        answered()
+      })
     }
     answered()
   }

@@ -3,9 +3,9 @@
  * hears say that they are cut off too. Where their views differ two may go on; then the sides meet again and are reunited.
  */
 import type { Lineage, NodeId, NodeName } from '@warren/kernel'
+import type { ClusterHost } from '../host/cluster-host.ts'
 import { encodeJson } from '../protocol/membership-messages.ts'
 import { decodePositionAnswer, POSITION, type PositionAnswer } from '../protocol/partition-messages.ts'
-import type { PartitionHost } from './partition-host.ts'
 
 const ASK_AGAIN_MS = 500
 const ASK_TIMEOUT_MS = 1000
@@ -13,12 +13,12 @@ const ASK_TIMEOUT_MS = 1000
 type Candidate = PositionAnswer & { readonly name: NodeName }
 
 export class SideElection {
-  readonly #host: PartitionHost
+  readonly #host: ClusterHost
   readonly #isCutOff: () => boolean
   readonly #onElected: () => void
   #askAtMs = Number.NEGATIVE_INFINITY
 
-  constructor(host: PartitionHost, isCutOff: () => boolean, onElected: () => void) {
+  constructor(host: ClusterHost, isCutOff: () => boolean, onElected: () => void) {
     this.#host = host
     this.#isCutOff = isCutOff
     this.#onElected = onElected
@@ -52,28 +52,17 @@ export class SideElection {
   }
 
   #ask(others: readonly { readonly id: NodeId; readonly name: NodeName }[]): void {
-    const { requests, self } = this.#host
+    const { self, lineage, node } = this.#host
     const own: Candidate = { ...this.position(), name: self.name }
-    const { lineage, node } = this.#host
     const { term } = node
     let missing = others.length
     let isBest = true
     for (const { id, name } of others) {
-      const judge = (candidate: Candidate | undefined) => {
+      this.#host.query(id, { name: POSITION, decode: decodePositionAnswer, timeoutMs: ASK_TIMEOUT_MS }, (position) => {
         missing -= 1
-        if (candidate === undefined || !isBehind(candidate, own, lineage)) isBest = false
+        if (position === undefined || !isBehind({ ...position, name }, own, lineage)) isBest = false
         if (missing === 0 && isBest && this.#host.lineage === lineage && node.term === term) this.#onElected()
-      }
-      requests.request(
-        id,
-        POSITION,
-        new Uint8Array(0),
-        (response) => {
-          const answer = response.ok ? decodePositionAnswer(response.value) : undefined
-          judge(answer?.ok ? { ...answer.value, name } : undefined)
-        },
-        ASK_TIMEOUT_MS,
-      )
+      })
     }
   }
 }

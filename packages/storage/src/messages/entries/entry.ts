@@ -28,7 +28,7 @@ export const TARGETS_MAX = 65535
 const ENTRY_CHECKSUM = 4
 const ENTRY_CHECKED = 8
 
-/** Where things are in an entry; older segments have them elsewhere (entry-format-1.ts). */
+/** Where things are in an entry; older segments have them elsewhere (`LAYOUT_1`). */
 export interface EntryLayout {
   readonly prefixBytes: number
   readonly kind: number

@@ -1,0 +1,91 @@
+/** The view of the node that membership and partition handling share: the replica, the peers and the node's ports. */
+import type { Clock, Lineage, Log, NodeId, Random, Result, Timers } from '@warren/kernel'
+import type { HeardNode } from '@warren/model'
+import type { MetadataReplica } from '../consensus/metadata-replica.ts'
+import type { ControlLanes, PeerVitals } from '../interfaces/control.ts'
+import type { LocalMember } from '../interfaces/metadata-access.ts'
+import type { PeerWatch } from '../peers/peer-watch.ts'
+
+interface HostParts {
+  readonly self: LocalMember
+  readonly lanes: Pick<ControlLanes, 'ask'>
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly random: Random
+  readonly log: Log
+  readonly replica: MetadataReplica
+  readonly watch: PeerWatch
+  ownVitals(): PeerVitals
+  /** Makes this node the only voter of a new lineage. Unsafe unless the partition policy has decided it. */
+  goAlone(lineage: Lineage, apart: readonly HeardNode[]): void
+  /** Whether this incarnation of the node has announced a planned stop. */
+  isStopping(node: NodeId, incarnation: number): boolean
+  /** Whether this lineage is about to be abandoned, so that no node may join it. */
+  isYielding(): boolean
+  /** Whether members of another lineage are reachable. A node that is unknown here may belong to that lineage. */
+  isParted(): boolean
+}
+
+interface Query<Answer> {
+  readonly name: string
+  /** Default: empty. */
+  readonly payload?: Uint8Array
+  readonly decode: (payload: Uint8Array) => Result<Answer, string>
+  readonly timeoutMs?: number
+}
+
+export type ClusterHost = Readonly<ReturnType<typeof makeClusterHost>>
+
+export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
+  const { self } = parts
+  return {
+    ...parts,
+    node: replica.node,
+    requests: watch.requests,
+    detector: watch.detector,
+    get metadata() {
+      return replica.metadata
+    },
+    get lineage() {
+      return replica.lineage
+    },
+    propose: replica.propose.bind(replica),
+    proposeConfiguration: replica.proposeConfiguration.bind(replica),
+    /** Appends a configuration change that has no command. */
+    changeVoters: replica.changeVoters.bind(replica),
+    barrier: replica.barrier.bind(replica),
+    wake: replica.wake.bind(replica),
+    peers: watch.peers.bind(watch),
+    learned: watch.learned.bind(watch),
+    /** What a reachable peer last reported about itself, whichever lineage it follows. */
+    vitals: watch.vitals.bind(watch),
+    /** Whether the node runs a release that cannot be in one cluster with this one. */
+    isOfOtherVersion: watch.isOfOtherVersion.bind(watch),
+    /** Whether the node may still be serving clients, even if it is unreachable. */
+    isLeased: (node: NodeId): boolean => replica.visibility.isLeased(node),
+    /** Whether the node is running, as far as this node can tell. */
+    runs: (node: NodeId): boolean =>
+      node === self.id || (replica.metadata.member(node)?.running === true && !watch.detector.isSuspected(node)),
+    /** Whether the peer is reachable and follows the same lineage. */
+    hears: (node: NodeId): boolean => node !== self.id && watch.isReachable(node),
+    /** Whether the peer is reachable and follows another lineage. */
+    hearsElsewhere: (node: NodeId): boolean => watch.vitals(node) !== undefined && !watch.isReachable(node),
+    /** The members that the peer reports as reachable. */
+    heardBy: (node: NodeId): readonly NodeId[] => watch.vitals(node)?.hears ?? [],
+    isMember: (): boolean => replica.metadata.member(self.id) !== undefined,
+    /** Whether a leader is known and reachable. */
+    hasLeader(): boolean {
+      const leader = replica.node.leader as NodeId | undefined
+      return leader !== undefined && watch.isReachable(leader)
+    },
+    /** Sends a request to a peer. The answer is undefined if the request fails or the response is malformed. */
+    query<Answer>(node: NodeId, query: Query<Answer>, done: (answer: Answer | undefined) => void): void {
+      const { name, payload = new Uint8Array(0), decode, timeoutMs } = query
+      const onResponse = (response: Result<Uint8Array, unknown>): void => {
+        const answer = response.ok ? decode(response.value) : undefined
+        done(answer?.ok ? answer.value : undefined)
+      }
+      watch.requests.request(node, name, payload, onResponse, timeoutMs)
+    },
+  }
+}
