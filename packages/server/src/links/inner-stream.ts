@@ -1,13 +1,17 @@
-/** The way from a shovel to the broker of its own node, without a socket. */
-import type { Principal } from '@warren/broker'
+/** An AMQP connection inside the process, for shovels and federation links that use their own node. */
+import { AMQP_0_9_1 } from '@warren/amqp'
+import type { Principal, TransportFacts } from '@warren/broker'
 import type { UserName } from '@warren/kernel'
+import { NODE_TIMERS } from '@warren/platform'
+import type { Broker, Transport } from '@warren/session'
 import type { BrokerAddress, ByteStream, StreamOwner } from '@warren/shovel'
-import type { ClientLink, InnerClient } from '../listeners/inner-transport.ts'
 
-/** Nobody, as RabbitMQ calls it: whoever may set a parameter in the vhost has said what is to be done there. */
+export const CLOSED_BY_NODE = 'connection closed by this node'
+
+/** The user of an address without credentials. It has every permission, because setting the parameter was authorised. */
 const NOBODY: Principal = {
-  name: '' as UserName, // No user can have it.
-  tags: ['impersonator'], // Messages keep the name of who has published them.
+  name: '' as UserName, // No real user can have this name.
+  tags: ['impersonator'], // Messages keep the user id of their publisher.
   rights: {
     mayEnter: () => true,
     mayAccess: () => true,
@@ -18,48 +22,104 @@ const NOBODY: Principal = {
   },
 }
 
-type Connect = (client: InnerClient) => ClientLink | undefined
+export function connectInside(broker: Broker, address: BrokerAddress, owner: StreamOwner): ByteStream {
+  return new InnerTransport(broker, address.user === undefined ? NOBODY : undefined, owner).clientEnd()
+}
 
-export class InnerStream implements ByteStream {
-  readonly #link: ClientLink | undefined
-  #isOver = false
+/** The broker's end of the connection. Bytes cross in a later turn, so neither end is called from inside its own write. */
+class InnerTransport implements Transport {
+  readonly facts: TransportFacts = { peerHost: '127.0.0.1', peerPort: 0, host: '127.0.0.1', port: 0 }
+  readonly insider: Principal | undefined
+  writableBytes = 0
+  readonly #toBroker: Buffer[] = []
+  readonly #toClient: { readonly buffer: Buffer; readonly done: () => void }[] = []
+  readonly #connection: ReturnType<typeof AMQP_0_9_1.accept>
+  /** Undefined once the client has destroyed its end. */
+  #owner: StreamOwner | undefined
+  #unsentBytes = 0
+  #isPaused = false
+  #isClientPaused = false
+  #isClosed = false
 
-  constructor(connect: Connect, address: BrokerAddress, owner: StreamOwner) {
-    const closed = (): void => {
-      if (!this.#isOver) owner.closed('connection closed by this node')
+  constructor(broker: Broker, insider: Principal | undefined, owner: StreamOwner) {
+    this.insider = insider
+    this.#owner = owner
+    this.#connection = AMQP_0_9_1.accept(this, broker)
+  }
+
+  clientEnd(): ByteStream {
+    const unsentBytes = (): number => this.#unsentBytes
+    return {
+      get unsentBytes() {
+        return unsentBytes()
+      },
+      write: (bytes) => {
+        this.#unsentBytes += bytes.length
+        this.#toBroker.push(bytes)
+        NODE_TIMERS.soon(() => this.#deliverToBroker())
+      },
+      pause: () => {
+        this.#isClientPaused = true
+      },
+      resume: () => {
+        this.#isClientPaused = false
+        NODE_TIMERS.soon(() => this.#deliverToClient())
+      },
+      destroy: () => {
+        this.#owner = undefined
+        this.destroy()
+      },
     }
-    this.#link = connect({
-      peerHost: '127.0.0.1',
-      ...(address.user === undefined ? { insider: NOBODY } : {}),
-      received: (bytes) => {
-        if (!this.#isOver) owner.received(bytes, bytes.length)
-      },
-      drained: () => {
-        if (!this.#isOver) owner.drained()
-      },
-      closed,
-    })
-    if (this.#link === undefined) setImmediate(closed)
   }
 
-  get unsentBytes(): number {
-    return this.#link?.unsentBytes ?? 0
+  write(buffer: Buffer, done: () => void): void {
+    this.writableBytes += buffer.length
+    this.#toClient.push({ buffer, done })
+    NODE_TIMERS.soon(() => this.#deliverToClient())
   }
 
-  write(bytes: Buffer): void {
-    this.#link?.send(bytes)
+  pauseReading(): void {
+    this.#isPaused = true
   }
 
-  pause(): void {
-    this.#link?.pause()
+  resumeReading(): void {
+    this.#isPaused = false
+    NODE_TIMERS.soon(() => this.#deliverToBroker())
   }
 
-  resume(): void {
-    this.#link?.resume()
+  end(): void {
+    NODE_TIMERS.soon(() => this.destroy())
   }
 
   destroy(): void {
-    this.#isOver = true
-    this.#link?.close()
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#toBroker.length = 0
+    NODE_TIMERS.soon(() => {
+      this.#deliverToClient()
+      this.#connection.transportClosed(undefined)
+      this.#owner?.closed(CLOSED_BY_NODE)
+    })
+  }
+
+  #deliverToBroker(): void {
+    while (!this.#isPaused && !this.#isClosed) {
+      const bytes = this.#toBroker.shift()
+      if (bytes === undefined) return
+      this.#connection.receive(bytes, bytes.length)
+      this.#unsentBytes -= bytes.length
+      if (this.#toBroker.length === 0) this.#owner?.drained()
+    }
+  }
+
+  /** After the connection has closed, the buffers are returned to the broker unread. */
+  #deliverToClient(): void {
+    while (!this.#isClientPaused || this.#isClosed) {
+      const written = this.#toClient.shift()
+      if (written === undefined) return
+      this.writableBytes -= written.buffer.length
+      if (!this.#isClosed) this.#owner?.received(written.buffer, written.buffer.length)
+      written.done()
+    }
   }
 }

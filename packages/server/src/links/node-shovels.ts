@@ -8,6 +8,7 @@ import { COMPONENTS } from '@warren/operations'
 import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '@warren/platform'
 import type { Broker } from '@warren/session'
 import {
+  type BrokerAddress,
   type ByteStream,
   type Dialer,
   FederationLinks,
@@ -15,8 +16,7 @@ import {
   type StaticShovel,
   type StreamOwner,
 } from '@warren/shovel'
-import { connectInside } from '../listeners/inner-transport.ts'
-import { InnerStream } from './inner-stream.ts'
+import { CLOSED_BY_NODE, connectInside } from './inner-stream.ts'
 import { SocketStream } from './socket-stream.ts'
 
 /** Clients may declare thousands of queues a second. */
@@ -39,14 +39,12 @@ export interface NodeShovels {
 /** Call this once the cluster knows the node as running. By then the nodes that ran its shovels have released them. */
 export function startShovels({ metadata, broker, self, staticShovels, log }: NodeShovelsOptions): NodeShovels {
   const mayRun = (): boolean => !metadata.status().isPaused
-  const connect = (client: Parameters<typeof connectInside>[1]) =>
-    mayRun() ? connectInside(broker, client, NODE_TIMERS) : undefined
-  const dialer: Dialer = {
-    dial: (address, owner) =>
-      address.host === undefined
-        ? new InnerStream(connect, address, owner)
-        : dialed(owner, () => new SocketStream(address, owner)),
+  const open = (address: BrokerAddress, owner: StreamOwner): ByteStream => {
+    if (address.host !== undefined) return new SocketStream(address, owner)
+    if (!mayRun()) throw new Error(CLOSED_BY_NODE)
+    return connectInside(broker, address, owner)
   }
+  const dialer: Dialer = { dial: (address, owner) => dialed(owner, () => open(address, owner)) }
   const parts = {
     dialer,
     clock: NODE_CLOCK,
@@ -134,7 +132,7 @@ async function isHungry(broker: Broker, metadata: Metadata, vhost: string, name:
   return consumers.ok && consumers.value.some(({ priority }) => priority >= 0)
 }
 
-/** Reports a TLS file that cannot be read as a failed connection. */
+/** Reports an error in `open`, such as an unreadable TLS file, as a failed connection. */
 function dialed(owner: StreamOwner, dial: () => ByteStream): ByteStream {
   try {
     return dial()
