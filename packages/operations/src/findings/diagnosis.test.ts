@@ -31,7 +31,7 @@ const HOLDERS = ['amy', 'bob'].map((user) => ({ user, channel: user, consumer_ta
 const PLACE = {
   node: { id: 'a' },
   app: {
-    metadata: { members: () => [{ id: 'b', name: 'b', running: true }], queues: () => [] },
+    metadata: { members: () => [{ id: 'b', name: 'b', running: true }], queues: () => [], parameters: () => [] },
     askPeer: async (_id: string, { kind }: { kind: string }) => ok(kind === 'heldByConsumer' ? HOLDERS : FINDINGS),
   },
 } as unknown as Place

@@ -1,8 +1,9 @@
-/** What is the matter: with one queue, or anywhere in the cluster. */
+/** Collects the findings of one queue or of the whole cluster, and mutes them. */
 
+import { createHash } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { grouped, ok, type VhostName } from '@warren/kernel'
-import { isBelowMinimum, type QueueRecord } from '@warren/model'
+import { grouped, ok, type QueueName, type VhostName } from '@warren/kernel'
+import { isBelowMinimum, type Metadata, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import { snapshotsOf } from '../cluster/cluster-nodes.ts'
 import { alarmsOf } from '../cluster/health.ts'
@@ -13,20 +14,32 @@ import { deadLetterTargets } from '../queues/dead-letter-sources.ts'
 import { holdersOf } from '../queues/holders.ts'
 import { isQueueDown, messagesIn } from '../queues/queue-view.ts'
 import { type ActionContext, defineAction, defineQueueAction, type Outcome } from '../registry/action.ts'
+import { refusal } from '../registry/action-error.ts'
 import { NO_INPUT, VHOST } from '../registry/fields.ts'
 import { membersOf } from '../registry/members.ts'
 import { runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
 import { type Finding, type Severity, worstFirst } from './finding.ts'
 import { flowFindings, replicaFindings } from './queue-findings.ts'
 
-/** In one answer; of each node and sort so many queues, those with most messages. */
+/** Per response. */
 const FINDINGS_MAX = 500
+/** Per node and code. The longest queues are reported. */
 const QUEUES_MAX = 100
-/** Looked at without a pause: a few milliseconds. */
+/** Checking this many queues blocks the event loop for a few milliseconds. */
 const QUEUES_AT_ONCE = 500
 const HOLDERS_MAX = 20
+/** Mutes are replicated metadata, and outlive the objects that they name. */
+const MUTES_MAX = 1_000
+const MUTE_PREFIX = 'muted_finding.'
+/** Alarms and a lost quorum affect every client, so they cannot be muted. */
+const MUTABLE_CODES = [
+  ...(['not_served', 'lacks_replicas', 'damaged', 'dead_letters_blocked', 'no_consumers', 'stuck'] as const),
+  ...(['in_circles', 'too_slow', 'node_down', 'partition'] as const),
+]
 
-/** The first finding is the answer to why it grows. `seesUser`: whether the caller may see that user's connections. */
+export type ListedFinding = Finding & { readonly muted?: true }
+
+/** The first finding is the main cause. `seesUser`: whether the caller may see that user's connections. */
 export async function diagnoseQueue(
   place: Place,
   record: QueueRecord,
@@ -58,19 +71,23 @@ export interface AttentionScope {
   readonly isWhole: boolean
   /** Whether the caller may see a user's connections. Default: all. */
   readonly seesUser?: (user: string) => boolean
+  readonly includesMuted?: boolean
 }
 
-/** Worst first. */
+/** Most severe first, with muted findings last. */
 export async function clusterAttention(
   place: Place,
-  { sees, isWhole, seesUser = () => true }: AttentionScope,
-): Promise<readonly Finding[]> {
+  { sees, isWhole, seesUser = () => true, includesMuted = false }: AttentionScope,
+): Promise<readonly ListedFinding[]> {
   const { answers } = await runOnAllNodes(place, findingsOnNode, {})
   const ofQueues = [...(await replicasEverywhere(place.app)), ...answers.flatMap(({ value }) => value)].filter(
     ({ object }) => object.kind === 'queue' && sees(object.vhost as VhostName), // A name that the metadata had.
   )
   const ofNodes = isWhole ? await ofCluster(place) : []
-  return worstFirst([...ofNodes, ...ofQueues.map((one) => withoutHiddenConsumer(one, seesUser))]).slice(0, FINDINGS_MAX)
+  const found = worstFirst([...ofNodes, ...ofQueues.map((one) => withoutHiddenConsumer(one, seesUser))])
+  const byMuted = grouped(found, mutedTest(place.app.metadata))
+  const muted = includesMuted ? (byMuted.get(true) ?? []).map(asMuted) : []
+  return [...(byMuted.get(false) ?? []), ...muted].slice(0, FINDINGS_MAX)
 }
 
 /**
@@ -85,7 +102,11 @@ export async function findingsByQueue(place: Place): Promise<(queue: QueueRecord
     answers.flatMap(({ value }) => value),
     ({ object }) => keyOf(object),
   )
-  return (queue) => worstFirst([...replicaFindings(queue, members), ...(fromLeaders.get(keyOf(queue)) ?? [])])
+  const isMuted = mutedTest(place.app.metadata)
+  return (queue) =>
+    worstFirst([...replicaFindings(queue, members), ...(fromLeaders.get(keyOf(queue)) ?? [])]).filter(
+      (finding) => !isMuted(finding),
+    )
 }
 
 export const diagnosis = defineQueueAction({
@@ -94,7 +115,11 @@ export const diagnosis = defineQueueAction({
   input: NO_INPUT,
   permission: { tag: 'management' },
   runsOn: 'thisNode',
-  run: (context, _input, queue) => diagnoseQueue(context, queue, (user) => seesUser(context, user)),
+  async run(context, _input, queue): Promise<Outcome<readonly ListedFinding[]>> {
+    const found = await diagnoseQueue(context, queue, (user) => seesUser(context, user))
+    const isMuted = mutedTest(context.app.metadata)
+    return found.ok ? ok(found.value.map((finding) => (isMuted(finding) ? asMuted(finding) : finding))) : found
+  },
 })
 
 export const flowOfQueue = defineQueueAction({
@@ -121,34 +146,102 @@ export const findingsOnNode = defineAction({
 export const attention = defineAction({
   name: 'listFindings',
   summary: 'List the problems that need attention',
-  input: z.object({ vhost: VHOST.optional() }),
+  input: z.object({ vhost: VHOST.optional(), includesMuted: z.boolean().default(false) }),
   permission: { tag: 'management' },
   runsOn: 'thisNode',
-  async run(context, { vhost }) {
+  async run(context, { vhost, includesMuted }) {
     const { user } = context
     const findings = await clusterAttention(context, {
       sees: (name) => (vhost === undefined || name === vhost) && (user?.seesVhost(name) ?? true),
       isWhole: user?.isMonitor ?? true,
       seesUser: (name) => seesUser(context, name),
+      includesMuted,
     })
     return ok(findings)
   },
 })
 
+export const muteFinding = defineAction({
+  name: 'muteFinding',
+  summary: 'Mute or unmute a finding',
+  input: z.object({
+    code: z.enum(MUTABLE_CODES),
+    name: z.string().describe('The queue, or the node for node_down and partition'),
+    vhost: VHOST.default('/' as VhostName).describe("The queue's virtual host"),
+    muted: z.boolean(),
+  }),
+  permission: { tag: 'policymaker' },
+  runsOn: 'thisNode',
+  async run({ app, user }, { code, name, vhost, muted }) {
+    const { metadata } = app
+    const isNode = code === 'node_down' || code === 'partition'
+    const isVisible = user === undefined || (isNode ? user.isMonitor : user.seesVhost(vhost))
+    const exists = isNode
+      ? [...metadata.members()].some((member) => member.name === name)
+      : metadata.queue(vhost, name as QueueName) !== undefined // Only looked up.
+    // The mute of a deleted object can still be removed.
+    if (!isVisible || (muted && !exists))
+      return refusal('missing', isNode ? `no node '${name}'` : `no queue '${name}' in vhost '${vhost}'`)
+    const parameter = { component: '', vhost: '', name: muteName(code, isNode ? { name } : { vhost, name }) } as const
+    if (!muted) return app.propose({ kind: 'clearParameter', ...parameter })
+    const mutes = muteNames(metadata)
+    if (mutes.size >= MUTES_MAX && !mutes.has(parameter.name))
+      return refusal('rejected', `at most ${MUTES_MAX} findings can be muted: unmute some first`)
+    return app.propose({ kind: 'setParameter', ...parameter, value: JSON.stringify(code) })
+  },
+})
+
+/**
+ * A mute is a global parameter, which nodes of every version replicate and export. Its name is a hash, because every
+ * policymaker can list global parameters and must not learn the queue names of other vhosts.
+ */
+function muteName(code: string, { vhost, name }: { readonly vhost?: string; readonly name: string }): string {
+  return (
+    MUTE_PREFIX +
+    createHash('sha256')
+      .update(JSON.stringify([code, vhost, name]))
+      .digest('hex')
+      .slice(0, 32)
+  )
+}
+
+function muteNames(metadata: Metadata): ReadonlySet<string> {
+  const globals = [...metadata.parameters()].filter(({ component }) => component === '')
+  return new Set(globals.map(({ name }) => name).filter((name) => name.startsWith(MUTE_PREFIX)))
+}
+
+/** Muting a node that is down also mutes the missing replicas on it, but not the queues that are unavailable. */
+function mutedTest(metadata: Metadata): (finding: Finding) => boolean {
+  const mutes = muteNames(metadata)
+  const isNodeMuted = (node: unknown): boolean => mutes.has(muteName('node_down', { name: String(node) }))
+  return ({ code, object, facts: { missing } }) => {
+    if (mutes.size === 0) return false
+    if (mutes.has(muteName(code, object))) return true
+    return code === 'lacks_replicas' && Array.isArray(missing) && missing.length > 0 && missing.every(isNodeMuted)
+  }
+}
+
+function asMuted(finding: Finding): ListedFinding {
+  return { ...finding, muted: true }
+}
+
 function seesUser({ user }: ActionContext, name: string): boolean {
   return user === undefined || user.isMonitor || user.principal.name === name
 }
 
-/** Of all queues that are led here, those that somebody should look at. */
+/** The main error or warning of each queue that this node leads. Muted findings do not displace others. */
 async function nodeFindings(app: AppControl): Promise<readonly Finding[]> {
   const found: { readonly finding: Finding; readonly messages: number }[] = []
+  const isMuted = mutedTest(app.metadata)
   const isDeadLetterTarget = deadLetterTargets(app.metadata)
   let looked = 0
   for (const queue of app.ledQueues()) {
     looked += 1
     if (looked % QUEUES_AT_ONCE === 0) await nextTurn()
-    const [finding] = flowFindings(queue, Date.now(), isDeadLetterTarget).filter(({ severity }) => severity !== 'info')
-    if (finding !== undefined) found.push({ finding, messages: lengthOf(queue) })
+    const problems = flowFindings(queue, Date.now(), isDeadLetterTarget).filter(({ severity }) => severity !== 'info')
+    const unmuted = problems.find((finding) => !isMuted(finding))
+    const finding = unmuted ?? problems[0]
+    if (finding !== undefined) found.push({ finding, messages: unmuted === undefined ? -1 : lengthOf(queue) })
   }
   found.sort((one, other) => other.messages - one.messages)
   const counts = new Map<string, number>()

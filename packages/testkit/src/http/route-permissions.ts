@@ -168,6 +168,7 @@ const BY_TAG: readonly Row[] = [
     DELETE /federation-links/vhost/:vhost/:id/:node/restart`,
   ),
   ...rows('policymaker', true, 'POST /policy-preview/:vhost'),
+  ...rows('policymaker', true, 'PUT /findings/mute'),
   ...rows(
     'administrator',
     false,

@@ -4,13 +4,28 @@ import { list, named } from '../../spec/spec-parts.ts'
 
 const SECTION = 'Monitoring, observability and health checks'
 
+function muteSpec(name: string, verb: string, summary: string): CommandDeclaration {
+  return {
+    name,
+    section: SECTION,
+    summary,
+    usage: '[--vhost <vhost>] <code> <name>',
+    arguments: [
+      { name: 'code', text: 'Code of the finding, as shown by list_findings' },
+      { name: 'name', text: 'Name of the queue, or of the node for node_down and partition' },
+    ],
+    banner: ({ arguments: [code, object] }) => [`${verb} finding ${code} for '${object}' ...`],
+  }
+}
+
 export const FINDING_SPECS: readonly CommandDeclaration[] = [
   {
     ...list({
       name: 'list_findings',
       section: SECTION,
       summary: 'Lists problems that were detected in the cluster, most severe first',
-      usage: '',
+      usage: '[--muted]',
+      options: [{ flags: '--muted', text: 'lists the muted findings instead' }],
       banner: () => ['Listing findings ...'],
       preset: 'severity code object since facts',
     }),
@@ -29,4 +44,6 @@ export const FINDING_SPECS: readonly CommandDeclaration[] = [
     }),
     check: named('queue name'),
   },
+  muteSpec('mute_finding', 'Muting', 'Hides a finding on all nodes until it is unmuted'),
+  muteSpec('unmute_finding', 'Unmuting', 'Shows a muted finding again'),
 ]

@@ -1,17 +1,25 @@
-/** What needs somebody's attention, and why a queue grows. */
+/** Routes for alarms, findings and queue diagnosis. */
 
-import { attention, clusterAlarms, diagnosis } from '@warren/operations'
+import { attention, clusterAlarms, diagnosis, muteFinding } from '@warren/operations'
 import { type Answer, json, list } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'
-import { type Resources, strictEndpoint } from '../../http/endpoint.ts'
+import { QUERY_FLAG, type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { perform, strictActionEndpoint } from '../action-endpoint.ts'
+
+const LIST_SPEC = { query: { include_muted: QUERY_FLAG.describe('Also list muted findings') } }
 
 export const FINDING_ROUTES: Resources = {
   '/alarms': { GET: strictEndpoint('management', 'List resource alarms', alarms) },
-  '/attention': { GET: strictEndpoint('management', 'List the problems that need attention', listFindings) },
+  '/attention': { GET: strictEndpoint('management', 'List the problems that need attention', listFindings, LIST_SPEC) },
   '/attention/:vhost': {
-    GET: strictEndpoint('management', 'List the problems of a virtual host that need attention', listFindings),
+    GET: strictEndpoint(
+      'management',
+      'List the problems of a virtual host that need attention',
+      listFindings,
+      LIST_SPEC,
+    ),
   },
+  '/findings/mute': { PUT: strictActionEndpoint(muteFinding) },
   '/queues/:vhost/:name/diagnosis': { GET: strictActionEndpoint(diagnosis, { answer: json }) },
 }
 
@@ -22,5 +30,6 @@ async function alarms(call: Call): Promise<Answer> {
 }
 
 async function listFindings(call: Call): Promise<Answer> {
-  return list(await perform(call, attention, { vhost: call.vhost || undefined }))
+  const includesMuted = call.query.get('include_muted') === 'true'
+  return list(await perform(call, attention, { vhost: call.vhost || undefined, includesMuted }))
 }
