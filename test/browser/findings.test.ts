@@ -23,9 +23,20 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByText('Dead-letter queue with 1 message').waitFor()
   })
 
+  test('a finding is muted and unmuted on the overview', async () => {
+    const { page } = tour
+    await tour.open([])
+    await page.getByRole('button', { name: 'Mute', exact: true }).click()
+    await page.getByText('No problems found.').waitFor()
+    await page.getByText('1 muted finding').click()
+    await tour.inspect('overview with a muted finding')
+    await page.getByRole('button', { name: 'Unmute' }).click()
+    await page.getByText('No problems found.').waitFor({ state: 'detached' })
+  })
+
   test('a node that dies is one incident, and the list marks the queues that lost a replica', async () => {
     const { page, console } = tour
-    await console.api('DELETE', 'queues/%2F/work')
+    for (const name of ['work', 'parked']) await console.api('DELETE', `queues/%2F/${name}`)
     const lost = console.cluster.node(2)
     await console.api('PUT', 'policies/%2F/mirrored', { pattern: '^mirrored', definition: { 'ha-mode': 'all' } })
     for (const number of [1, 2, 3]) {
@@ -43,5 +54,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.open(['queues'])
     for (const name of ['mirrored-1', 'quorum-1']) await row(name).getByText('replica missing').waitFor()
     await tour.inspect('queues with a node down')
+    await console.cluster.node(1).mustCtl('mute_finding', 'node_down', lost.name)
+    expect(await console.api('GET', 'attention')).toMatchObject(Array(3).fill({ code: 'not_served' }))
   })
 })

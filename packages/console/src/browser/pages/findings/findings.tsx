@@ -1,15 +1,16 @@
 /** Shows findings on the overview and on a queue's page. */
 
-import type { Finding } from '@warren/operations/types'
+import type { ActionInput, ListedFinding as Finding, muteFinding } from '@warren/operations/types'
 import type { JSX } from 'preact'
+import { ActionButton } from '../../parts/action-button.tsx'
 import { vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
-import { apiPath } from '../../state/api.ts'
+import { apiPath, withQuery } from '../../state/api.ts'
 import type { Queue } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
-import { isMonitor } from '../../state/session.ts'
+import { isMonitor, isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted, countText } from '../../text/amounts.ts'
 import { DamagedMessages } from './damaged-messages.tsx'
@@ -19,6 +20,8 @@ import { type Incident, incidentsOf } from './incidents.ts'
 const TONES = { error: 'bad', warning: 'fair', info: 'good' } as const
 /** Further findings with the same code are collapsed. */
 const SHOWN_MAX = 4
+/** The API's limit per response. */
+const FINDINGS_MAX = 500
 
 interface FindingProps {
   readonly finding: Finding
@@ -33,7 +36,7 @@ function FindingNotice({ finding, isOwn = false, consequences = [] }: FindingPro
   const place = pathOf(finding)
   return (
     <Notice
-      tone={TONES[severity]}
+      tone={finding.muted === true ? 'plain' : TONES[severity]}
       title={
         <>
           {isOwn ? (
@@ -60,6 +63,7 @@ function FindingNotice({ finding, isOwn = false, consequences = [] }: FindingPro
       {advice === '' ? undefined : (
         <>
           <Name text={advice} /> <Offer finding={finding} place={place} />
+          <MuteButton finding={finding} />
           <Consequences findings={consequences} />
         </>
       )}
@@ -88,6 +92,22 @@ function Offer({
     <a class="offer" href={hashOf(place, { tab })}>
       {text}
     </a>
+  )
+}
+
+function MuteButton({ finding: { code, severity, object, muted } }: { readonly finding: Finding }): JSX.Element | null {
+  if (code === 'alarm' || code === 'no_majority' || severity === 'info') return null
+  if (!isPolicymaker.value || (object.kind !== 'queue' && !isMonitor.value)) return null
+  const { kind: _, ...subject } = object
+  const body: Omit<ActionInput<typeof muteFinding>, 'code'> = { ...subject, muted: muted !== true }
+  return (
+    <ActionButton
+      label={muted ? 'Unmute' : 'Mute'}
+      isSmall
+      method="PUT"
+      path="api/findings/mute"
+      body={{ ...body, code }}
+    />
   )
 }
 
@@ -123,17 +143,27 @@ function capital(text: string): string {
 
 /** The findings for the nodes and for the queues of the selected vhost, most severe first. */
 export function Attention(): JSX.Element | null {
-  const findings = useLive<readonly Finding[]>(vhostPath('attention')).value
+  const findings = useLive<readonly Finding[]>(withQuery(vhostPath('attention'), { include_muted: true })).value
   if (findings === undefined) return null
-  if (findings.length === 0) return <Notice tone="good" title="No problems found." />
+  const active = findings.filter(({ muted }) => muted !== true)
+  const muted = findings.filter((finding) => finding.muted === true).map((cause) => ({ cause, consequences: [] }))
   // The frame already shows alarms on every page.
-  const incidents = incidentsOf(findings.filter(({ code }) => code !== 'alarm'))
-  const groups = [...Map.groupBy(incidents, ({ cause }) => cause.code).values()]
+  const incidents = incidentsOf(active.filter(({ code }) => code !== 'alarm'))
   return (
     <section aria-label="Findings">
-      {groups.map((group) => (
-        <Group key={group[0]?.cause.code} incidents={group} />
+      {active.length === 0 ? <Notice tone="good" title="No problems found." /> : null}
+      {[...Map.groupBy(incidents, ({ cause }) => cause.code)].map(([code, group]) => (
+        <Group key={code} incidents={group} />
       ))}
+      {findings.length < FINDINGS_MAX ? null : (
+        <p class="lead quiet">Only the first {FINDINGS_MAX} findings are counted.</p>
+      )}
+      {muted.length === 0 ? null : (
+        <details class="more">
+          <summary>{counted(muted.length, 'muted finding')}</summary>
+          <Group incidents={muted} />
+        </details>
+      )}
     </section>
   )
 }
@@ -141,7 +171,7 @@ export function Attention(): JSX.Element | null {
 function Group({ incidents }: { readonly incidents: readonly Incident[] }): JSX.Element {
   const rest = incidents.slice(SHOWN_MAX)
   const all = incidents.map(({ cause, consequences }) => (
-    <FindingNotice key={JSON.stringify(cause.object)} finding={cause} consequences={consequences} />
+    <FindingNotice key={JSON.stringify([cause.code, cause.object])} finding={cause} consequences={consequences} />
   ))
   return (
     <>
