@@ -109,7 +109,7 @@ export function numberOption(request: ControlRequest, name: string): number | un
   if (value === undefined) return undefined
   const number = Number(value)
   if (!(number >= 0)) throw new CommandRefusal(usage(`Invalid options for this command:\n--${name} : ${value}`))
-  return number
+  return Math.min(number, Number.MAX_SAFE_INTEGER) // JSON has no infinity.
 }
 
 /** Applies the metadata that the cluster has committed first, so that every node gives the same result. */

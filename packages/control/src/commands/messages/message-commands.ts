@@ -92,6 +92,5 @@ function headerOf(text: string): { readonly [name: string]: string } {
 }
 
 function payloadForm(request: ControlRequest): { readonly truncate: number | undefined; readonly isBase64: boolean } {
-  const truncate = numberOption(request, 'truncate')
-  return { truncate: truncate && Math.min(truncate, Number.MAX_SAFE_INTEGER), isBase64: flagOption(request, 'base64') }
+  return { truncate: numberOption(request, 'truncate'), isBase64: flagOption(request, 'base64') }
 }
