@@ -1,12 +1,12 @@
 /** The running and recently ended jobs of this node. They are kept in memory while the application runs. */
 
-/** `origin`: the queue that each message has died in last. */
+/** `origin` is the queue from which each message was last dead-lettered. */
 export type MoveDestination =
   | { readonly kind: 'queue'; readonly name: string }
   /** Without a key each message keeps its own. */
   | { readonly kind: 'exchange'; readonly name: string; readonly routingKey?: string }
   | { readonly kind: 'origin' }
-  /** They are deleted. */
+  /** The messages are deleted. */
   | { readonly kind: 'nowhere' }
 
 /** Why a message has no destination. `refused`: the user lacks the write permission. */
@@ -25,21 +25,21 @@ export type JobFacts = {
   readonly queue: string
   readonly to: MoveDestination
   readonly copy: boolean
-  /** Null for one of the command line. */
+  /** Null for a job started by ctl. */
   readonly user: string | null
   readonly state: JobState
-  /** Why it failed. */
+  /** Why the job failed. */
   readonly reason: string | null
   readonly done: number
-  /** They are back in the queue. */
+  /** Messages that the destination refused, and that were requeued. */
   readonly failed: number
   /** Messages that the job left untouched. */
   readonly skipped: number
   /** The `skipped` messages by reason. Absent in the job of an older node. */
   readonly skipped_reasons?: { readonly [reason in SkipReason]?: number }
-  /** As far as it is known: messages that were there at the beginning. */
+  /** An estimate: the selected messages that were in the queue at the start. */
   readonly total: number
-  /** A second, since it began. */
+  /** Messages per second since the start. */
   readonly rate: number
   /** Milliseconds since 1970. */
   readonly started: number
@@ -48,7 +48,7 @@ export type JobFacts = {
 
 export interface Job {
   readonly facts: JobFacts
-  /** What is under way still ends; then it is `stopped`. */
+  /** Messages in flight are completed; then the state is `stopped`. */
   stop(): void
 }
 
@@ -59,12 +59,11 @@ export class Jobs {
   #jobs: Job[] = []
   #lastNumber = 0
 
-  /** False when there are too many. */
+  /** False if too many jobs are running. */
   get hasRoom(): boolean {
     return this.#jobs.filter(isRunning).length < RUNNING_MAX
   }
 
-  /** Of the next one. */
   nextId(node: string): string {
     this.#lastNumber += 1
     return `${this.#lastNumber}.${node}`
@@ -80,7 +79,7 @@ export class Jobs {
     return this.#jobs.map(({ facts }) => facts).sort((one, other) => other.started - one.started)
   }
 
-  /** Its facts then; null for one that is not here. */
+  /** Null for an unknown job. */
   stop(id: string): JobFacts | null {
     const job = this.#jobs.find(({ facts }) => facts.id === id)
     job?.stop()

@@ -1,7 +1,6 @@
 /**
- * What `ctl` commands need of a node. The composition root implements it over the runtime, the cluster and the broker;
- * the control commands and their tests know nothing else. The runtime outlives the application: what needs the
- * application (metadata, broker, peers) is reached through `app()`, which is undefined while it does not run.
+ * What actions need of a node; the server implements these ports. The process outlives the application, so metadata,
+ * broker and peers are reached through `app()`, which is undefined while the application is not running.
  */
 
 import type {
@@ -35,15 +34,15 @@ import type { NodeTotals } from './node-totals.ts'
 import type { ScrapedFacts } from './scraped-facts.ts'
 import type { TakenMessages } from './taken-messages.ts'
 
-/** `expect`: takes the next cookie besides its own; `use`: turns to it; `settle` and `giveUp`: takes one alone. */
+/** `expect` also accepts the new cookie, `use` switches to it, `settle` keeps only it, and `giveUp` only the old one. */
 export type CookieStep = 'expect' | 'use' | 'settle' | 'giveUp'
 
 export interface CookieControl {
   /** base64(md5(cookie)): lets operators compare secrets without showing them. */
   readonly hash: string
-  /** A new one, sealed for the other members. */
+  /** Generates a cookie, encrypted for the other members. */
   invent(): string
-  /** Undefined when that is done, else what stands in the way. */
+  /** Returns the problem, or undefined on success. */
   take(step: CookieStep, sealed: string): string | undefined
 }
 
@@ -55,15 +54,15 @@ export type StartRefusal =
   | { readonly kind: 'inconsistentCluster'; readonly remote: NodeName }
   /** A ram node found none of its disc nodes. */
   | { readonly kind: 'noDiscNodeReachable'; readonly tried: readonly NodeName[] }
-  /** A blank node found a cluster that has a member of its name: it has lost its data, and has to be forgotten there first. */
+  /** The cluster has a member of this blank node's name, which must be forgotten first. */
   | { readonly kind: 'nameTaken'; readonly thinks: NodeName; readonly clusteredWith: NodeName }
   | { readonly kind: 'bootFailed'; readonly text: string }
-  /** Somebody asked for that while it started. */
+  /** A stop was requested during the start. */
   | { readonly kind: 'stopped' }
 
 export type ResetRefusal =
   | { readonly kind: 'onlyDiscNode' }
-  /** Clustered, but no other member answers, so that nobody could be told. */
+  /** The node is clustered, but no other member responds. */
   | { readonly kind: 'noRunningClusterNodes' }
   | Unavailable
 
@@ -78,7 +77,7 @@ export type JoinRefusal =
     }
   /** The seed's process answers, but its application is stopped. */
   | { readonly kind: 'remoteNotRunning' }
-  /** Only one of the two believes in the membership. */
+  /** Only one of the two nodes lists the other as a member. */
   | { readonly kind: 'inconsistentCluster'; readonly thinks: NodeName; readonly clusteredWith: NodeName }
   | { readonly kind: 'incompatible'; readonly text: string }
   /** Enabled in the cluster, and unknown to this node's software. */
@@ -88,9 +87,9 @@ export type JoinRefusal =
 export type ChangeRoleRefusal =
   | { readonly kind: 'notClustered' }
   | { readonly kind: 'onlyDiscNode' }
-  /** No other member answers, so that nobody could be told. */
+  /** No other member responds. */
   | { readonly kind: 'noRunningClusterNodes' }
-  /** It has left, and could not come back: it is a blank standalone node now. */
+  /** The node left the cluster and could not rejoin. It is now a blank standalone node. */
   | { readonly kind: 'notTakenBack'; readonly reason: string }
   | Unavailable
 
@@ -99,9 +98,9 @@ export type UpdateContactsRefusal =
   { readonly kind: 'notMember' } | { readonly kind: 'seedNotRunning' } | Extract<JoinRefusal, { kind: 'unreachable' }>
 
 export type ForceRefusal =
-  /** A ram node, or one that the metadata of its cluster has not reached yet: there is nothing to go on with. */
+  /** A ram node, or a node that has not received the cluster's metadata yet. */
   | { readonly kind: 'noMetadata' }
-  /** Who is to be forgotten is not known here. */
+  /** The node to forget is not a known member. */
   | { readonly kind: 'notMember' }
   | { readonly kind: 'ramNodeOrOthersRun' }
 
@@ -120,13 +119,13 @@ export type ClientControl = Pick<
 export interface ShovelControl {
   list(): readonly ShovelStatus[]
   carried(): CarriedReport
-  /** False when it does not run on this node. */
+  /** False if it runs on another node or not at all. */
   restart(vhost: string, name: string): boolean
 }
 
 export interface FederationControl {
   list(): readonly FederationLinkStatus[]
-  /** False when it does not run on this node. */
+  /** False if it runs on another node or not at all. */
   restart(id: string): boolean
 }
 
@@ -138,31 +137,31 @@ export interface Place {
 
 /** The running application. */
 export interface AppControl {
-  /** Of this start; part of the process ids that lists show. */
+  /** Identifies this start of the application, and is part of the process ids in lists. */
   readonly incarnation: Incarnation
   /** The local replica. */
   readonly metadata: Metadata
   propose(command: Command): Promise<Result<CommandOk, DomainError | Unavailable>>
   /** Resolves once everything committed before the call is applied here; without a leader it fails within 2 s. */
   barrier(): Promise<Result<void, Unavailable>>
-  /** Which members cannot be heard, by the member that says so; as far as this node knows. */
+  /** The members that this node cannot reach. */
   partitions(): readonly { readonly node: NodeName; readonly cannotReach: readonly NodeName[] }[]
   view(): NodeView
-  /** What helps, with its commands, where the cluster decides nothing any more; undefined elsewhere. */
+  /** Advice for the operator while there is no metadata quorum. */
   readonly wayOut: string | undefined
   /** The transport of `run-action.ts`: the other node responds with `answerPeer`. Fails after `timeoutMs`. */
   askPeer(id: NodeId, query: { readonly kind: string }, timeoutMs: number): Promise<Result<Json, Unavailable>>
-  /** Takes a member out whose application is stopped; durable queues that only it holds are deleted. */
+  /** Removes a member whose application is stopped; durable queues that only it holds are deleted. */
   forgetMember(id: NodeId): Promise<Result<void, ForgetError>>
 
-  /** The user, if the password is right and the user may come from there. */
+  /** Checks the password, and that the user may log in from that address. */
   login(credentials: Credentials, peerHost: string): Promise<Result<Principal, LoginError>>
-  /** The same for who has logged in before, and needs no password. */
+  /** The same without a password, for a user who has a session. */
   admit(user: string, peerHost: string): Result<UserRecord, LoginError>
-  /** What this node has and has counted. O(channels + queues in use). */
+  /** This node's gauges and counters. O(channels + queues in use). */
   totals(): NodeTotals
   scraped(): Promise<ScrapedFacts>
-  /** Those counted by `totals().logins`. */
+  /** Resets `totals().logins`. */
   forgetLogins(): void
 
   readonly clients: ClientControl
@@ -170,37 +169,36 @@ export interface AppControl {
   lastLogins(): Iterable<readonly [user: string, atMs: number]>
   /** For opening sessions. Undefined while the node is paused. */
   readonly servingBroker: Pick<Broker, 'connect' | 'services'> | undefined
-  /** For maintenance: clients get 320, and nobody is let in until `openToClients`. Returns how many were sent away. */
+  /** For maintenance: clients get 320, and new ones are refused until `openToClients`. Returns the number closed. */
   closeToClients(): number
   openToClients(): Promise<Result<void, Unavailable>>
-  /** Nobody new is let in; those who are there stay. */
+  /** Refuses new connections, and keeps the open ones. */
   suspendListeners(): void
   resumeListeners(): Promise<Result<void, Unavailable>>
-  /** Undefined when the queue is not led here. `contents`: with the numbers for which it looks at each message. */
+  /** Undefined unless this node leads the queue. `contents` adds the statistics that scan every message. */
   queueStatistics(uid: QueueUid, contents: boolean): Promise<LeaderStatistics | undefined>
 
-  /** A queue that is led here; and those of them that have something to do. */
+  /** A queue that this node leads, and all such queues that are in use. */
   ledQueue(uid: QueueUid): QueueSight | undefined
   ledQueues(): Iterable<QueueSight>
   /** Compares memory and disk space with the current limits now, and blocks or unblocks publishers accordingly. */
   checkResources(): Promise<void>
-  /** What this node is about for operators. */
   readonly jobs: Jobs
-  /** For what is done in the name of clients; they keep no process alive. */
+  /** For work on behalf of clients. These timers do not keep the process alive. */
   readonly timers: Timers
-  /** Over HTTP, at this node. */
+  /** The unsettled messages that were taken over HTTP on this node. */
   readonly taken: TakenMessages
-  /** Those that run on this node. */
+  /** The shovels and links that run on this node. */
   readonly shovels: ShovelControl
   readonly federationLinks: FederationControl
   /** Undefined unless this node leads the queue and has opened it. */
   leaderQueue(uid: QueueUid): LocalQueue | undefined
-  /** For a look at the messages of a queue that is led here. */
+  /** Peeks at the messages of a queue that this node leads. */
   messages(uid: QueueUid): MessagePeek | undefined
 
-  /** The rest works wherever the queue lives (QueueHandle's methods). */
+  /** The remaining methods work on any node, through the queue's handle. */
   queueConsumers(record: QueueRecord): Promise<Result<readonly QueueConsumerFacts[], QueueError>>
-  /** Resolves to the number of ready messages that went. */
+  /** Resolves to the number of ready messages that were deleted. */
   deleteQueue(
     record: QueueRecord,
     options: { readonly ifUnused: boolean; readonly ifEmpty: boolean },
@@ -208,17 +206,17 @@ export interface AppControl {
   purgeQueue(record: QueueRecord): Promise<Result<number, QueueError>>
 }
 
-/** The process. Calls may come at the same time; the node puts changes of state in an order. */
+/** The process. Calls may be concurrent; the node serialises changes of its state. */
 export interface NodeControl {
   readonly name: NodeName
   /** Changes at reset. */
   readonly id: NodeId
   readonly appState: AppState
-  /** It has never been in a cluster, not even in one of its own, since it was made or reset. */
+  /** The node has not formed or joined a cluster since it was created or reset. */
   readonly isBlank: boolean
   /** The other members, as last seen. */
   readonly otherMembers: readonly NodeName[]
-  /** Which nodes the start that is under way waits for, in words; undefined when it waits for none. */
+  /** Describes the nodes that the current start waits for, if any. */
   readonly awaited: string | undefined
   /** Undefined unless `appState` is `running` or `paused`. */
   app(): AppControl | undefined
@@ -229,7 +227,7 @@ export interface NodeControl {
   stopApp(): Promise<void>
   /** Application stopped. Leaves the cluster and wipes the data. */
   reset(): Promise<Result<void, ResetRefusal>>
-  /** Application stopped. Wipes the data and tells nobody: the others go on listing this node. */
+  /** Application stopped. Wipes the data without informing the other members, which still list this node. */
   forceReset(): Promise<void>
   /** Application stopped. Leaves the cluster, wipes the data and joins again. */
   changeRole(role: MemberRole): Promise<Result<'changed' | 'same', ChangeRoleRefusal>>
@@ -238,7 +236,7 @@ export interface NodeControl {
   /** Application stopped. Takes over the list of members that `seed` has; it may end in `:port`. */
   updateContacts(seed: NodeName): Promise<Result<void, UpdateContactsRefusal>>
   /**
-   * Application not running. The next start, or the one that waits, goes on without the other members; `forget` is taken out
+   * Application not running. The next start, or the one that waits, proceeds without the other members; `forget` is removed
    * with it.
    */
   forceBoot(forget?: NodeName): Promise<Result<void, ForceRefusal>>
@@ -252,7 +250,7 @@ export interface NodeControl {
   /** Whether a connection to that listener of this node is accepted. */
   connects(listener: ListenerSnapshot): Promise<boolean>
   readonly cookie: CookieControl
-  /** The effective configuration by key; secrets left out. */
+  /** The effective configuration by key; without secrets. */
   environment(): { readonly [key: string]: Json }
   /** base64(salt + sha256(salt + utf8 password)) with 4 random salt bytes. */
   hashPassword(password: string): string
