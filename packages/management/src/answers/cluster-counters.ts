@@ -51,7 +51,7 @@ export function sumOf(all: readonly Counters[]): Counters {
   return sums
 }
 
-/** Of the nodes that run and answer, by name. */
+/** The snapshots of the nodes that are running and respond. */
 export async function snapshotsByName(place: Place): Promise<ReadonlyMap<string, NodeSnapshot>> {
   return new Map((await snapshotsOf(place)).map((snapshot) => [snapshot.name, snapshot]))
 }

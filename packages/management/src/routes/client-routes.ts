@@ -86,7 +86,10 @@ const COLUMNS: { readonly [what in What | 'consumers']: readonly string[] } = {
 
 type What = 'connections' | 'channels'
 
-/** What rows and answers have alike: for the order of a page only these are asked for, then all of what is on it. */
+/**
+ * Fields that rows and responses share. To sort by one of them, only that column is gathered first, and full rows only
+ * for the page.
+ */
 const PLAIN_KEYS: { readonly [what in What]: ReadonlySet<string> } = {
   connections: new Set([
     ...['name', 'user', 'vhost', 'state', 'channels', 'peer_host', 'peer_port', 'connected_at', 'recv_oct', 'send_oct'],
@@ -97,7 +100,7 @@ const PLAIN_KEYS: { readonly [what in What]: ReadonlySet<string> } = {
     ...['messages_uncommitted', 'acks_uncommitted', 'prefetch_count', 'confirm', 'transactional'],
   ]),
 }
-/** Answers made without a pause. */
+/** Converting this many rows takes a few milliseconds. */
 const MADE_AT_ONCE = 200
 
 async function listClients(call: Call, what: What, show: typeof connectionJson): Promise<Answer> {
@@ -116,7 +119,7 @@ async function listClients(call: Call, what: What, show: typeof connectionJson):
   const pids = slicePage(page, sorted(wanted, query)).map(({ pid }) => String(pid))
   const rows = new Map((await rowsOf(call, what, { columns: COLUMNS[what], pids })).map((row) => [row['pid'], row]))
   const items = pids.flatMap((pid) => {
-    const row = rows.get(pid) // Unless it has gone meanwhile.
+    const row = rows.get(pid) // It may have closed in the meantime.
     return row === undefined ? [] : [withColumns(query)(show(row, growthOf))]
   })
   return pageAnswer(page, items, { filtered: wanted.length, total: all.length })
@@ -131,7 +134,7 @@ async function inTurns(rows: readonly Row[], show: (row: Row) => JsonObject): Pr
   return shown
 }
 
-/** Those that the visitor may see: all with the tag monitoring, else the own ones. */
+/** Returns the caller's own rows, or all rows with the monitoring tag. */
 export async function rowsOf(
   call: Call,
   what: What,
@@ -147,7 +150,7 @@ export async function rowsOf(
   )
 }
 
-/** Of one application, as `/applications` names it, or of one user, if the query asks for that. */
+/** Filters by the query parameters `application` and `user`. */
 function applicationFilter(query: URLSearchParams): (row: Row) => boolean {
   const [application, user] = [query.get('application'), query.get('user')]
   return (row) =>
@@ -189,7 +192,7 @@ function consumerShower(call: Call, users: ReadonlyMap<string, Json>): (row: Row
   }
 }
 
-/** `seeing`: the tag with which others' are the visitor's business too. */
+/** Finds the connection or channel in the path. Access to another user's needs the tag `seeing`. */
 async function named(
   call: Call,
   what: 'connections' | 'channels',

@@ -1,4 +1,4 @@
-/** Export and import of definitions, whole and by vhost. */
+/** Export and import of definitions, for the cluster or for one vhost. */
 
 import type { VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
@@ -31,7 +31,7 @@ const OF_CLUSTER: Resource = {
 export const DEFINITION_ROUTES: Resources = {
   '/definitions': OF_CLUSTER,
   '/all-configuration': OF_CLUSTER,
-  // Not `:vhost`: one that is missing has an answer of its own here.
+  // Not `:vhost`, because this route reports a missing vhost differently.
   '/definitions/:of': OF_CLUSTER,
 }
 

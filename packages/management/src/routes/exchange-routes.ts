@@ -89,7 +89,7 @@ function exchangeJson(exchange: ExchangeRecord): JsonObject {
   }
 }
 
-/** What went in, and how often a message went on to a queue, by vhost and name; on all nodes. */
+/** The `message_stats` of exchanges, summed over all nodes. */
 async function exchangeCounts(call: Call): Promise<(exchange: ExchangeRecord) => JsonObject> {
   const { query, growthOf } = call
   if (!isWanted(query, /message_stats/) || query.get('disable_stats') === 'true') return () => ({})
@@ -161,7 +161,7 @@ function listBindings(call: Call): Answer {
       for (const binding of bindings) yield bindingJson(binding)
     }
   }
-  // Records never change; the tables that they are in do, while a long answer is sent.
+  // The lists are copied first, because the metadata may change while a long response is sent.
   const parts = vhostsOf(call).map((vhost) => ({
     queues: [...metadata.queues(vhost)].filter(({ state }) => state === 'running'),
     bindings: [...metadata.bindings(vhost)],
@@ -193,7 +193,7 @@ function destinationKind(call: Call): 'queue' | 'exchange' {
   throw notFound()
 }
 
-/** Between the two that the path names. Throws HttpRefusal when one of them does not exist. */
+/** The bindings between the source and the destination in the path. Throws HttpRefusal if either does not exist. */
 function bindingsOf(call: Call): readonly BindingRecord[] {
   const { metadata } = call.app
   const kind = destinationKind(call)
@@ -216,7 +216,7 @@ function bindingsBetween(call: Call): Answer {
   return selected(queue === undefined ? bindings : [defaultBindingJson(queue), ...bindings], call.query)
 }
 
-/** The address of the binding is relative, as RabbitMQ's: its last part is the key, encoded once more. */
+/** As in RabbitMQ, the location of the new binding is relative, and its properties key is encoded twice. */
 async function bind(call: Call, body: JsonObject): Promise<Answer> {
   const kind = destinationKind(call)
   const source = exchangeName(parameter(call, 'source'))
@@ -226,7 +226,7 @@ async function bind(call: Call, body: JsonObject): Promise<Answer> {
   const names = kind === 'queue' ? { queue: destination, exchange: source } : { destination, source }
   const binding = { source, destination: { kind, name: destination }, routingKey, arguments: table }
   await requestAsUser(call, { ...names, routingKey }, (channel, done) => channel.changeBinding('bind', binding, done))
-  const key = propertiesKey({ routingKey: routingKey as BindingRecord['routingKey'], arguments: table }) // Bound with it.
+  const key = propertiesKey({ routingKey: routingKey as BindingRecord['routingKey'], arguments: table }) // Validated by the bind.
   return { kind: 'empty', status: 201, headers: { location: `${quoted(destination)}/${quotedKey(key)}` } }
 }
 

@@ -1,4 +1,4 @@
-/** Health checks for load balancers, orchestrators and monitors. A failed one is answered with 503. */
+/** Health checks for load balancers, orchestrators and monitors. A failed check responds with 503. */
 
 import { isBelowMinimum, type Json } from '@warren/model'
 import {
@@ -32,7 +32,7 @@ export const HEALTH_ROUTES: Resources = {
   ),
   '/health/checks/port-listener/:port': check('Check for a listener on a port', checkPort),
   '/health/checks/protocol-listener/:protocol': check('Check for listeners of protocols', checkProtocol),
-  // A node whose application runs serves all of them.
+  // A running node serves all virtual hosts.
   '/health/checks/virtual-hosts': check('Check that all virtual hosts are running', () => OK),
   '/health/checks/certificate-expiration/:within/:unit': check('Check for expiring certificates', checkCertificates),
   '/health/checks/node-is-mirror-sync-critical': check(
@@ -43,14 +43,14 @@ export const HEALTH_ROUTES: Resources = {
     'Check that quorum queues survive the loss of this node',
     checkQuorum,
   ),
-  // The application runs only with its metadata.
+  // The application does not start without its metadata.
   '/health/checks/metadata-store/initialized': check('Check that the metadata store is initialised', () => OK),
   '/health/checks/metadata-store/initialized/with-data': check('Check that the metadata store has data', checkMetadata),
   [`${LEADERLESS}/all-vhosts`]: check('Check that quorum queues have a leader', checkLeaders),
   [`${LEADERLESS}/all-vhosts/pattern/:pattern`]: check('Check that quorum queues have a leader', checkLeaders),
   [`${LEADERLESS}/vhost/:vhost`]: check('Check that quorum queues have a leader', checkLeaders),
   [`${LEADERLESS}/vhost/:vhost/pattern/:pattern`]: check('Check that quorum queues have a leader', checkLeaders),
-  '/healthchecks/node': check('Check this node (deprecated)', () => OK), // Deprecated: it answers, so it runs.
+  '/healthchecks/node': check('Check this node (deprecated)', () => OK),
   '/healthchecks/node/:node': check('Check that a node is running (deprecated)', checkNode),
 }
 
@@ -61,7 +61,7 @@ function failed(facts: { readonly [name: string]: Json }): HttpRefusal {
 async function checkAlarms(call: Call): Promise<Answer> {
   const { alarms, warnings } = await clusterAlarms(call)
   if (alarms.length > 0 || warnings.length === 0) return alarmAnswer(alarms, 'in the cluster')
-  // A node that does not answer may have any alarm.
+  // A node that does not respond may have an alarm.
   throw failed({ reason: warnings.join('; '), alarms: [] })
 }
 
@@ -79,7 +79,7 @@ function checkPort(call: Call): Answer {
   throw failed({ reason: 'No active listener', missing: port, ports })
 }
 
-/** Takes several protocols with commas between them. `missing` is a list then, as in RabbitMQ 4.1. */
+/** Accepts several protocols, separated by commas. `missing` is then a list, as in RabbitMQ 4.1. */
 function checkProtocol(call: Call): Answer {
   const given = parameter(call, 'protocol')
   const wanted = given.split(',').map(protocolName)
@@ -91,7 +91,7 @@ function checkProtocol(call: Call): Answer {
   throw failed({ reason: 'No active listener', missing: isSingle ? given : absent, protocols })
 }
 
-/** Of the ports of this node that clients use. */
+/** Checks the certificates of this node's client listeners. */
 function checkCertificates(call: Call): Answer {
   const unit = parameter(call, 'unit')
   const count = Number(parameter(call, 'within'))
@@ -110,7 +110,7 @@ function checkCertificates(call: Call): Answer {
   throw failed({ reason: 'Certificates expiring', expired: shown })
 }
 
-/** Whether queues would be left without a mirror in step if this node went. */
+/** Fails if stopping this node would leave a queue without a synchronised mirror. */
 function checkMirrors(call: Call): Answer {
   if ([...call.app.metadata.members()].length === 1) return json({ status: 'ok', reason: 'single node cluster' })
   const critical = mirrorCriticalQueues(call)
@@ -119,7 +119,7 @@ function checkMirrors(call: Call): Answer {
   throw failed({ reason: 'There are classic mirrored queues without online synchronised mirrors', queues })
 }
 
-/** Whether queues would be left without a majority if this node went. */
+/** Fails if stopping this node would leave a quorum queue without a majority. */
 function checkQuorum({ app, node }: Call): Answer {
   if ([...app.metadata.members()].length === 1) return json({ status: 'ok', reason: 'single node cluster' })
   const critical = quorumCriticalQueues(app.metadata.queues(), node.id)

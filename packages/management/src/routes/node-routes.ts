@@ -105,7 +105,7 @@ export const NODE_ROUTES: Resources = {
   },
 }
 
-/** Of one vhost, if the path names one; churn and ports are the cluster's all the same. */
+/** Covers one vhost if the path names one. Churn and listeners are always those of the cluster. */
 async function overview(call: Call): Promise<Answer> {
   const { app, node, growthOf, visitor } = call
   const isMonitor = has(visitor, 'monitoring')
@@ -142,7 +142,7 @@ async function overview(call: Call): Promise<Answer> {
       ...versionsJson(snapshot),
       crypto_lib_version: `OpenSSL ${process.versions['openssl']}`,
       cluster_name: app.metadata.clusterName,
-      // They are cheap, and there all the same.
+      // The overview includes its statistics regardless, because they are cheap.
       disable_stats: call.query.get('disable_stats') === 'true',
       enable_queue_totals: call.query.get('enable_queue_totals') === 'true',
       message_stats: hasActivity ? growth.details(messages, 'msg_rates') : {},
@@ -156,7 +156,7 @@ async function overview(call: Call): Promise<Answer> {
   )
 }
 
-/** Who does not monitor sees its own only. */
+/** Without the monitoring tag, only the caller's own are counted. */
 async function visibleClients(call: Call): Promise<{ readonly channels: number; readonly connections: number }> {
   const { visitor } = call
   const isMonitor = has(visitor, 'monitoring')
@@ -168,7 +168,7 @@ async function visibleClients(call: Call): Promise<{ readonly channels: number; 
   return { channels: await count('channels'), connections: await count('connections') }
 }
 
-/** Of the queues in the visitor's vhosts. */
+/** Sums the statistics of the queues in the caller's vhosts. */
 async function visibleNumbers(
   call: Call,
 ): Promise<{ readonly lengths: Counters; readonly messages: Counters; readonly consumers: number }> {
@@ -226,7 +226,7 @@ function showConfiguration({ node }: Call): Answer {
   return { kind: 'text', type: 'text/plain; charset=utf-8', parts }
 }
 
-/** In hundredths of what the process has. */
+/** Percentages of the process's memory. */
 async function showMemoryShares(call: Call): Promise<Answer> {
   const memory = (await snapshotsByName(call)).get(parameter(call, 'node'))?.memory
   if (memory === undefined) throw notFound()
@@ -247,7 +247,7 @@ async function forgetLogins(call: Call): Promise<Answer> {
   return DONE
 }
 
-/** Rates and history; counters of the broker go on. */
+/** Clears rates and their history. The broker's counters are not reset. */
 function forgetStatistics(call: Call): Answer {
   const { node } = call.parameters
   if (node !== undefined && ![...call.app.metadata.members()].some(({ name }) => name === node)) throw notFound()
@@ -267,7 +267,7 @@ function listFeatureFlags({ app, query }: Call): Answer {
   return selected(flags, query)
 }
 
-/** Answers at once (RabbitMQ): it may take long. */
+/** Responds immediately, as RabbitMQ does, because rebalancing can take long. */
 function rebalance({ node, app, log }: Call): Answer {
   runAction({ node, app, log }, rebalanceQueues, { type: 'all' }).then(
     (outcome) => {
@@ -278,7 +278,7 @@ function rebalance({ node, app, log }: Call): Answer {
   return DONE
 }
 
-/** As the administrator has chosen it for the console, with the global parameter of this name; whoever signs in sees it. */
+/** The console's colour comes from the global parameter `console_colour`, and every user may read it. */
 function consoleColour(metadata: Metadata): JsonObject {
   for (const { component, name, value } of metadata.parameters())
     if (component === '' && name === 'console_colour') return { colour: JSON.parse(value) as Json }

@@ -1,4 +1,4 @@
-/** What the HTTP API must not change, whether through a single request or through an import. */
+/** Objects that the HTTP API must not change, whether through a single request or an import. */
 
 import type { UserName } from '@warren/kernel'
 import type { ActingUser } from '@warren/operations'

@@ -1,4 +1,4 @@
-/** Finds what a path names, also when it was declared on another node a moment ago: the API asks for all of that before it answers. */
+/** Looks up the objects that a path names. The API's read barrier has made the metadata current. */
 import type { ExchangeName, QueueName, VhostName } from '@warren/kernel'
 import type { ExchangeRecord, Metadata, QueueRecord } from '@warren/model'
 import { isQueueDown, membersOf, type QueueView, queueNumbers } from '@warren/operations'
@@ -6,7 +6,7 @@ import { maySee } from '../access/visitor.ts'
 import { type Call, parameter } from '../http/call.ts'
 import { notFound } from '../http/refusal.ts'
 
-/** The one of the path, or all that the visitor may see. */
+/** The vhost in the path, or all vhosts that the caller may see. */
 export function vhostsOf({ app, visitor, vhost }: Call): readonly VhostName[] {
   if (vhost !== '') return [vhost]
   return [...app.metadata.vhosts()].map(({ name }) => name).filter((name) => maySee(app, visitor, name))
@@ -17,10 +17,13 @@ interface Ordered {
   readonly records: readonly QueueRecord[]
 }
 
-/** Of thousands, sorting would be most of the work for one page: they stay in order until something changes. */
+/**
+ * The sorted list is cached until the metadata changes, because sorting thousands of queues would dominate the cost of
+ * a page.
+ */
 const ordered = new WeakMap<Metadata, Ordered>()
 
-/** All that the visitor may see, or those of the vhost of the path, by vhost and name. */
+/** The queues of `vhostsOf`, sorted by vhost and name. */
 export function queuesOf(call: Call): readonly QueueRecord[] {
   const { metadata } = call.app
   let known = ordered.get(metadata)
@@ -57,7 +60,7 @@ export function exchangeOf(call: Call, name = 'name'): ExchangeRecord {
   return record
 }
 
-/** With the numbers of their leaders, unless `statistics` is false. */
+/** Includes the statistics from the queue leaders, unless `statistics` is false. */
 export async function queueViews(
   { app, node }: Call,
   records: readonly QueueRecord[],

@@ -1,4 +1,4 @@
-/** Queues: lists, declare, delete, purge, mirrors. Their messages are in message-routes.ts. */
+/** Listing, declaring, deleting and purging queues, and synchronising their mirrors. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { permissionsToDeclareQueue } from '@warren/broker'
@@ -52,7 +52,7 @@ import { requestAsUser } from '../messaging/as-user.ts'
 import { actionEndpoint } from './action-endpoint.ts'
 import { consumerTimeouts, queueOf, queuesOf, queueViews } from './queue-lookup.ts'
 
-/** Some milliseconds. */
+/** Processing this many takes a few milliseconds. */
 const SHOWN_AT_ONCE = 250
 const CONTENTS_KEYS = /\b(?:messages_persistent|message_bytes_persistent|head_message_timestamp)\b/
 
@@ -117,7 +117,7 @@ async function listQueues(call: Call): Promise<Answer> {
     const shown = slicePage(page, await ordered(call, matching, order))
     const viewOf = await queueViews(call, shown, options)
     const items = shown.map((record) => show(viewOf(record)))
-    // Leaders know rates of a minute; what is shown may be newer.
+    // The leaders' rates cover a minute. The rates in the response may be newer, so the page is sorted again.
     const placed = field.endsWith('.rate') ? sorted(items, query) : items
     return pageAnswer(page, placed.map(withColumns(query)), { filtered: matching.length, total: records.length })
   }
@@ -291,7 +291,7 @@ function syncInput(call: Call, { action }: JsonObject): ActionInput<typeof syncM
   return { action: action === 'sync' ? 'sync' : 'cancel' }
 }
 
-/** `true` and `"true"` both are. */
+/** Accepts a boolean or its text, as RabbitMQ does. */
 export function flag(body: JsonObject, name: string): boolean {
   const value = body[name]
   if (value === undefined || value === null || value === false || value === 'false') return false

@@ -1,4 +1,4 @@
-/** Replicas of quorum queues (RabbitMQ 3.13): one is added or taken out, of one queue or of all. */
+/** Adding and removing replicas of one quorum queue or of many (RabbitMQ 3.13). */
 
 import {
   type ActionError,

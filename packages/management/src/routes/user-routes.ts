@@ -1,4 +1,4 @@
-/** Users and what they may do. */
+/** Users and their permissions. */
 
 import type { UserName, VhostName } from '@warren/kernel'
 import type { Json, Metadata, PermissionRecord, TopicPermissionRecord, UserRecord } from '@warren/model'
@@ -132,7 +132,7 @@ function userJson(metadata: Metadata, { name, passwordHash, tags }: UserRecord):
   }
 }
 
-/** When each user came last, on any node that runs; null: not since they started. */
+/** Each user's last login on any running node; null if there was none since the nodes started. */
 async function lastLogins(call: Call): Promise<(user: UserRecord) => JsonObject> {
   const { rows } = await gatherRows(call, { what: 'logins', columns: Object.keys(LOGIN_COLUMNS) })
   const last = new Map<string, number>()
@@ -180,7 +180,7 @@ async function putUser(call: Call, body: JsonObject): Promise<Answer> {
   return DONE
 }
 
-/** A list, or names with commas between them. */
+/** Accepts a list, or names separated by commas. */
 function tagsOf({ tags }: JsonObject): readonly string[] {
   if (tags === undefined) throw badRequest('tags_not_present')
   const given: readonly Json[] = Array.isArray(tags) ? (tags as readonly Json[]) : textOf(tags, 'tags').split(',')
@@ -261,7 +261,7 @@ function permissionRefused(error: ActionError): HttpRefusal | undefined {
   return error.kind === 'invalidRegex' ? badRequest(['invalid_regexp', error.pattern, error.reason]) : undefined
 }
 
-/** All, those of the vhost, or those of one user there, who must have some. */
+/** Filters by the vhost and the user in the path. A user without topic permissions gives 404. */
 function listTopicPermissions(call: Call): Answer {
   const { vhost, parameters, app } = call
   const isMeant = (one: { readonly vhost: VhostName; readonly user: UserName }): boolean =>

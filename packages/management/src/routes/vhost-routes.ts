@@ -43,7 +43,7 @@ export const VHOST_ROUTES: Resources = {
   '/vhosts': {
     GET: endpoint('management', 'List virtual hosts', listVhosts, { query: { ...SORT_QUERY, ...RATES_QUERY } }),
   },
-  // Not `:vhost`, for that one has to exist.
+  // Not `:vhost`, because that must exist before the route runs.
   '/vhosts/:name': {
     GET: endpoint('administrator', 'Get a virtual host', showVhost, { query: RATES_QUERY }),
     PUT: endpoint('administrator', 'Create or update a virtual host', putVhost, { body: VHOST_BODY }),
@@ -63,7 +63,7 @@ export const VHOST_ROUTES: Resources = {
   },
 }
 
-/** Who monitors sees names and totals of all, also of those without permissions (RabbitMQ). */
+/** With the monitoring tag, all vhosts are listed, including those without permissions (RabbitMQ). */
 async function listVhosts(call: Call): Promise<Answer> {
   const seen = has(call.visitor, 'monitoring')
     ? [...call.app.metadata.vhosts()].map(({ name }) => name)
@@ -110,7 +110,7 @@ async function vhostsJson(call: Call, names: readonly VhostName[]): Promise<Json
   }))
 }
 
-/** Some milliseconds. */
+/** Processing this many takes a few milliseconds. */
 const ADDED_AT_ONCE = 2_000
 
 async function messageCounts(call: Call, names: readonly VhostName[]): Promise<ReadonlyMap<VhostName, JsonObject>> {
@@ -120,7 +120,7 @@ async function messageCounts(call: Call, names: readonly VhostName[]): Promise<R
   const numbers = await queueNumbers(call, queues, { contents: false, warnings: [] })
   const sums = new Map<VhostName, { readonly lengths: Sum; readonly counters: Sum }>()
   for (const [index, { vhost, uid }] of queues.entries()) {
-    if (index > 0 && index % ADDED_AT_ONCE === 0) await nextTurn() // Clients and heartbeats come in between.
+    if (index > 0 && index % ADDED_AT_ONCE === 0) await nextTurn()
     const statistics = numbers.get(uid)
     if (statistics === undefined) continue
     const sum = sums.get(vhost) ?? { lengths: {}, counters: {} }
@@ -132,7 +132,7 @@ async function messageCounts(call: Call, names: readonly VhostName[]): Promise<R
   if (isWanted(call.query, /message_stats/)) {
     const columns = ['vhost', 'confirmed', 'returned', 'dropped']
     for (const row of (await gatherRows(call, { what: 'exchanges', columns })).rows) {
-      const count = (name: string): number => Number(row[name] ?? 0) // An older node does not count these.
+      const count = (name: string): number => Number(row[name] ?? 0) // Nodes of an older release do not count these.
       const counters = {
         confirm: count('confirmed'),
         return_unroutable: count('returned'),
@@ -214,7 +214,7 @@ function vhostChanges(call: Call, vhost: VhostRecord, body: JsonObject): ActionI
   }
 }
 
-/** Programs write back what they have read: `undefined`, where there is none (Terraform). */
+/** Terraform sends back the text `undefined` that it read from a vhost without a default type. */
 function typeIn(body: JsonObject): QueueType | undefined {
   const type = body['default_queue_type'] ?? body['defaultqueuetype'] // RabbitMQ 3.10 has the second.
   if (type === undefined || type === null || type === '' || type === 'undefined') return undefined
@@ -231,7 +231,7 @@ function tagList(tags: Json | undefined): readonly string[] {
   return given.map((tag) => textOf(tag, 'tags').trim()).filter((tag) => tag !== '')
 }
 
-/** It runs wherever the application does. */
+/** A vhost runs on every running node, so there is nothing to start. */
 function startVhost(call: Call): Answer {
   const node = parameter(call, 'node')
   if ([...call.app.metadata.members()].some(({ name, running }) => running && name === node)) return DONE

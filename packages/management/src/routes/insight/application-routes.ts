@@ -1,4 +1,4 @@
-/** Who is connected, by application: what clients call themselves, without what tells one instance from the next. */
+/** Connections grouped by application: the client-provided name without its instance suffix. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { APPLICATION_COLUMNS, type Application, applicationFacts, applicationsOf } from '@warren/operations'
@@ -18,7 +18,7 @@ const LIST = {
 
 export const APPLICATION_ROUTES: Resources = { '/applications': LIST, '/applications/:vhost': LIST }
 
-/** Connections looked at without a pause. */
+/** Processing this many connections takes a few milliseconds. */
 const AT_ONCE = 500
 
 async function listApplications(call: Call): Promise<Answer> {
@@ -36,7 +36,7 @@ async function listApplications(call: Call): Promise<Answer> {
   return selected(shown, call.query, true)
 }
 
-/** Of those of its connections that have been looked at twice; not known while none has. */
+/** Sums the rates of the connections that have two samples. The rate is unknown if none has. */
 function traffic({ growthOf, query }: Call, { connections }: Application): JsonObject {
   const rates = connections.map((row) => {
     const bytes = { recv_oct: Number(row['recv_oct']), send_oct: Number(row['send_oct']) }

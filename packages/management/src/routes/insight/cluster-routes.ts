@@ -1,4 +1,4 @@
-/** What RabbitMQ's API has no path for: the cluster as its nodes see it, and the way of a message before it is sent. */
+/** Warren's routes for the state of the cluster and for previewing how a message is routed. */
 
 import { routingProperties } from '@warren/model'
 import { clusterFacts, followRoute } from '@warren/operations'

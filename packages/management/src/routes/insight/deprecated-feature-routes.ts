@@ -1,4 +1,7 @@
-/** Features that RabbitMQ has deprecated or removed. Warren keeps them; the lists tell what a move to RabbitMQ 4 would meet. */
+/**
+ * Features that RabbitMQ has deprecated or removed. Warren keeps them; the lists show what a move to RabbitMQ 4 would
+ * affect.
+ */
 import type { QueueRecord } from '@warren/model'
 import { gatherRows } from '@warren/operations'
 import { selected } from '../../answers/selection.ts'

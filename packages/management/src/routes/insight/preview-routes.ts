@@ -1,4 +1,4 @@
-/** What a change would do, before anybody makes it: of policies, permissions and definitions. */
+/** Previews of changes to policies, permissions and definitions. */
 
 import type { VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
@@ -56,11 +56,11 @@ export const PREVIEW_ROUTES: Resources = {
     }),
   },
   '/definitions-compare': COMPARE,
-  // Not `:vhost`: one that is missing has an answer of its own here.
+  // Not `:vhost`, because this route reports a missing vhost differently.
   '/definitions-compare/:of': COMPARE,
 }
 
-/** A policy as it is put, and its name; with `operator` one of the operator's. */
+/** The body is a policy and its name. `operator` makes it an operator policy. */
 async function policyEffects(call: Call, body: z.infer<typeof PREVIEW_BODY>): Promise<Answer> {
   if ((body.vhost ?? call.vhost) !== call.vhost) throw badRequest('"vhost" differs from the vhost in the path')
   const isOperator = body.operator === true

@@ -1,4 +1,7 @@
-/** Routes without a login, as in RabbitMQ: the probes that orchestrators send, and the version. They ask no other node. */
+/**
+ * Routes without authentication, as in RabbitMQ: the probes of orchestrators, and the version. They contact no other
+ * node.
+ */
 import type { NodeControl } from '@warren/operations'
 import { json } from '../../http/answer.ts'
 import type { Resource, Resources } from '../../http/endpoint.ts'

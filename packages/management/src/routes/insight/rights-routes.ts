@@ -1,4 +1,7 @@
-/** What the one who asks may do with a queue or an exchange, wherever that user is known: the console offers no more than that. */
+/**
+ * The caller's own permissions, also from an authentication backend. The console hides the actions that they do not
+ * allow.
+ */
 
 import { mayAccess, mayEnter, type ResourceKind } from '@warren/broker'
 import type { VhostName } from '@warren/kernel'
@@ -14,7 +17,7 @@ export const RIGHTS_ROUTES: Resources = {
   '/queues/:vhost/:name/rights': {
     GET: strictEndpoint('management', 'Get your permissions on a queue', async (call) => {
       const own = await rightsTo(call, 'queue', parameter(call, 'name'))
-      // A message for a queue by its name goes through the default exchange.
+      // Publishing to a queue by name uses the default exchange.
       return json({ ...own, publish: (await rightsTo(call, 'exchange', '')).write })
     }),
   },
@@ -26,17 +29,19 @@ export const RIGHTS_ROUTES: Resources = {
   },
 }
 
-/** Of the vhosts that `/vhosts` lists: who monitors knows of all, also of those whose queues it may not `look` at. */
+/**
+ * Covers the same vhosts as `/vhosts`: all of them with the monitoring tag. `look` is whether the caller has access.
+ */
 function vhostRights(call: Call): Answer {
   const open = new Set(vhostsOf(call))
   const known = has(call.visitor, 'monitoring') ? Array.from(call.app.metadata.vhosts(), ({ name }) => name) : [...open]
   return json(known.map((vhost) => ({ vhost, look: open.has(vhost), ...rightsIn(call, vhost) })))
 }
 
-/** The two ways to write that nothing is allowed (RabbitMQ: Access Control). */
+/** The two patterns that allow nothing (RabbitMQ: Access Control). */
 const NO_NAME = new Set(['', '^$'])
 
-/** False where no name is allowed. A backend outside of the cluster answers for single names only, so that it may allow any. */
+/** False if no name is allowed. An authentication backend decides per name, so it may allow any. */
 function rightsIn({ app, visitor: { user } }: Call, vhost: VhostName): Readonly<Record<Access, boolean>> {
   const may = (access: Access): boolean =>
     user.rights === undefined
@@ -45,7 +50,7 @@ function rightsIn({ app, visitor: { user } }: Call, vhost: VhostName): Readonly<
   return { configure: may('configure'), write: may('write'), read: may('read') }
 }
 
-/** By the name alone: the object need not be there. */
+/** Checks the name only: the object need not exist. */
 async function rightsTo(
   { app, visitor: { user }, vhost }: Call,
   kind: ResourceKind,
@@ -56,7 +61,7 @@ async function rightsTo(
   const known = all()
   const { rights } = user
   if (rights === undefined) return known
-  // A backend outside of the cluster has just been asked for what was not known.
+  // The first check made the authentication backend look up the permissions that were not cached.
   await new Promise<void>((settled) => rights.settle(settled))
   return all()
 }

@@ -1,4 +1,4 @@
-/** Objects by a part of their names; who publishes to a queue, whose dead letters come there, and who holds its messages. */
+/** Search by name, and a queue's publishers, dead-letter sources and holders of unacknowledged messages. */
 
 import { deadLetterSources, findObjects, holdersOf, publishersOf } from '@warren/operations'
 import { has, maySee } from '../../access/visitor.ts'
@@ -56,7 +56,7 @@ async function listHolders(call: Call): Promise<Answer> {
   )
 }
 
-/** Of others only who may see their connections. */
+/** Other users' channels are shown only with the monitoring tag. */
 async function listPublishers(call: Call): Promise<Answer> {
   const { growthOf, visitor } = call
   const rows = (await publishersOf(call, queueOf(call))).filter(

@@ -1,4 +1,4 @@
-/** Federation links as RabbitMQ's plugin shows them; they are made by parameters and policies. */
+/** The status of federation links, as in RabbitMQ's plugin. Parameters and policies create the links. */
 import { type ListedLink, listFederationLinks, restartFederationLink, runOnAllNodes } from '@warren/operations'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, DONE } from '../../http/answer.ts'

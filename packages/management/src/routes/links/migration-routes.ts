@@ -1,4 +1,7 @@
-/** The move from a RabbitMQ and back, as `ctl migrate` has it. Its steps take the address and the password of another broker: administrators alone. */
+/**
+ * Migration from and to RabbitMQ, like `ctl migrate`. It handles another broker's credentials, so it needs an
+ * administrator.
+ */
 
 import {
   finishMigration,
@@ -65,7 +68,7 @@ export const MIGRATION_ROUTES: Resources = {
 const CONFLICT = 409
 type Outcome<Value> = { readonly ok: true; readonly value: Value } | { readonly ok: false; readonly error: string }
 
-/** With `if-any=true` null, not 404, while none is under way: a page that looks now and then makes no errors of it. */
+/** With `if-any=true`, responds with null instead of 404 if no migration is in progress, for clients that poll. */
 async function status(call: Call): Promise<Answer> {
   if (call.query.get('if-any') === 'true' && migrationOf(call.app.metadata) === undefined) return json(null)
   return json(known(call, await migrationStatus(call)))
@@ -91,7 +94,7 @@ async function start(call: Call, body: Body): Promise<Answer> {
   return started(outcome.value)
 }
 
-/** 409: something stands in the way, and nothing was changed. */
+/** Status 409 means that the plan has obstacles and nothing was changed. */
 function started(value: { readonly plan: MigrationPlan } & JsonObject): Answer {
   return value.plan.obstacles.length === 0 ? json(value) : { kind: 'json', status: CONFLICT, value }
 }

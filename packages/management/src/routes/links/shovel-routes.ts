@@ -1,4 +1,4 @@
-/** Shovels as RabbitMQ's plugin shows them; they are made as parameters. */
+/** The status of shovels, as in RabbitMQ's plugin. Runtime parameters create the shovels. */
 
 import {
   clearParameter,
@@ -61,7 +61,7 @@ async function restart(call: Call): Promise<Answer> {
   return DONE
 }
 
-/** What does not apply is left out, as in RabbitMQ. */
+/** Fields that do not apply are omitted, as in RabbitMQ. */
 function shovelJson(shovel: ListedShovel): JsonObject {
   const { node, vhost, name, type, state } = shovel
   const facts = {
@@ -90,7 +90,7 @@ function shovelJson(shovel: ListedShovel): JsonObject {
   return { ...facts, ...Object.fromEntries(given), blocked_status: shovel.isBlocked ? 'blocked' : 'running' }
 }
 
-/** `2026-12-22 7:47:02`: the hour has no leading zero there. */
+/** RabbitMQ's format, in which the hour has no leading zero: `2026-12-22 7:47:02`. */
 export function linkTime(ms: number): string {
   return new Date(ms).toISOString().slice(0, 19).replace(/T0?/, ' ')
 }

@@ -1,4 +1,4 @@
-/** For programs that have HTTP alone: publish in batches with confirms, take messages and answer for them. */
+/** For clients without AMQP: publishing batches with confirms, and fetching and settling messages. */
 
 import type { ContentParts } from '@warren/codec'
 import type { ExchangeName, QueueName } from '@warren/kernel'

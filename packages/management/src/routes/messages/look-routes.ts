@@ -1,4 +1,4 @@
-/** Looks into queues: messages stay where they are, as they are. What takes them is in message-routes.ts. */
+/** Browsing the messages of a queue without consuming or changing them. */
 
 import { Readable } from 'node:stream'
 import type { QueueRecord } from '@warren/model'
@@ -69,7 +69,7 @@ async function getMessage(call: Call): Promise<Answer> {
   return json(accepted(message, ({ kind }) => (kind === 'missing' ? notFound() : undefined)))
 }
 
-/** Always to be saved, whatever it is: shown by a browser, it could be a page that acts for who looks at it. */
+/** The payload is always an attachment: a browser that displayed it could run its scripts with the user's session. */
 async function rawBody(call: Call, index: number): Promise<Answer> {
   const record = queueOf(call)
   const partFrom = async (from: number): Promise<{ readonly bodyBytes: number; readonly part: Buffer } | undefined> => {

@@ -1,4 +1,4 @@
-/** Messages by hand, for people who look into queues and try things out: publish and get. */
+/** RabbitMQ's routes for publishing and getting single messages, meant for testing and debugging. */
 
 import type { ContentParts } from '@warren/codec'
 import { propertiesJson } from '@warren/operations'
@@ -39,13 +39,13 @@ export const MESSAGE_ROUTES: Resources = {
   '/aliveness-test/:vhost': { GET: endpoint('management', 'Publish and consume a test message', testAliveness) },
 }
 
-/** Bodies in one answer; what is beyond stays in the queue. */
+/** The limit of the payloads in one response. Further messages stay in the queue. */
 const ANSWER_BYTES_MAX = 64 * 1024 ** 2
 const ALIVENESS_QUEUE = 'aliveness-test'
 const NOT_FOUND = 404
 const QUOTED_LENGTH_MAX = 100
 
-/** With a confirm, and mandatory: the answer tells whether a queue has it. */
+/** Publishes as mandatory and waits for the confirm, so that the response tells whether a queue has the message. */
 async function publish(call: Call, body: JsonObject): Promise<Answer> {
   const message: ContentParts = {
     exchange: exchangeName(parameter(call, 'name')),
@@ -98,7 +98,7 @@ async function getMessages(call: Call, body: JsonObject): Promise<Answer> {
   return list(messages.map((message) => messageJson(message, encoding, truncate)))
 }
 
-/** What is to go back does so after the last one, or the same message would come each time. */
+/** Messages are requeued only after the last get, or each get would return the same message. */
 async function take(session: HttpSession, queue: string, count: number, mode: string): Promise<readonly Received[]> {
   const noAck = mode === 'ack_requeue_false'
   const messages: Received[] = []
@@ -133,7 +133,7 @@ export function messageJson(message: Received, encoding: string, truncate: numbe
   }
 }
 
-/** One message through a queue of its own, which stays (RabbitMQ). */
+/** Sends one message through a dedicated queue, which is not deleted afterwards (RabbitMQ). */
 async function testAliveness(call: Call): Promise<Answer> {
   const message = { exchange: '', routingKey: ALIVENESS_QUEUE, properties: {}, body: Buffer.from('test_message') }
   const spec = { queue: ALIVENESS_QUEUE, durable: false, exclusive: false, autoDelete: false, arguments: [] }

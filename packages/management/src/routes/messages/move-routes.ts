@@ -1,4 +1,4 @@
-/** Moves messages of a queue elsewhere, as a job. */
+/** Jobs that move, copy or delete the messages of a queue. */
 
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import { type JobFacts, listJobs, type MoveDestination, moveMessages, runOnQueue, stopJob } from '@warren/operations'

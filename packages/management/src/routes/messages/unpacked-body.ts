@@ -1,9 +1,9 @@
-/** Bodies that are packed as browsers cannot unpack them themselves: `?raw&unpack=zstd`. */
+/** Decompresses a payload for `?raw&unpack=zstd`, because browsers do not support every encoding. */
 import { pipeline, Readable, type Transform } from 'node:stream'
 import * as zlib from 'node:zlib'
 import { badRequest } from '../../http/refusal.ts'
 
-/** A small body may unpack to gigabytes: what is more is left out. */
+/** A small payload can expand to gigabytes, so the result is truncated. */
 const UNPACKED_BYTES_MAX = 5_000_000
 
 const UNPACKERS: Readonly<Record<string, (() => Transform) | undefined>> = {
@@ -13,7 +13,7 @@ const UNPACKERS: Readonly<Record<string, (() => Transform) | undefined>> = {
   zstd: zlib.createZstdDecompress, // Undefined before Node.js 22.15.
 }
 
-/** Its beginning, at most `UNPACKED_BYTES_MAX`. Throws HttpRefusal. */
+/** Returns at most `UNPACKED_BYTES_MAX` bytes. Throws HttpRefusal. */
 export async function unpackedBody(parts: AsyncIterable<Buffer>, packing: string): Promise<Buffer> {
   const unpacker = Object.hasOwn(UNPACKERS, packing) ? UNPACKERS[packing]?.() : undefined
   if (unpacker === undefined) throw badRequest(`unpack has to be one of ${known().join(', ')}`)

@@ -1,4 +1,4 @@
-/** Queues that change in place: name, type and arguments. */
+/** Changing the name, type and arguments of a queue in place, and spreading it. */
 
 import { permissionsToChangeQueue } from '@warren/broker'
 import type { Json } from '@warren/model'

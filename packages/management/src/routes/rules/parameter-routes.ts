@@ -1,4 +1,4 @@
-/** Runtime parameters, and the limits that are kept as such. */
+/** Runtime parameters, and the limits that are stored as parameters. */
 
 import { parseTrustedJson, type UserName } from '@warren/kernel'
 import { type Json, type ParameterRecord, VHOST_LIMITS } from '@warren/model'
@@ -118,7 +118,7 @@ function missing(): never {
   throw notFound()
 }
 
-/** Those of vhosts: of components, limits, and the policies of the operator, which RabbitMQ keeps there too. */
+/** The parameters of vhosts. As in RabbitMQ, they include limits and operator policies. */
 function parametersOf(call: Call): readonly JsonObject[] {
   const vhosts = new Set<string>(vhostsOf(call))
   const limits = [...call.app.metadata.parameters()]

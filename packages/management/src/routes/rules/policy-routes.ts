@@ -1,4 +1,4 @@
-/** Policies, and the operator's beside them. */
+/** Policies and operator policies. */
 
 import { stringifyJson } from '@warren/kernel'
 import type { Json, PolicyRecord } from '@warren/model'
@@ -72,7 +72,7 @@ function policyResource(table: Table): Resource {
 }
 
 export function policyJson({ vhost, name, pattern, applyTo, definition, priority }: PolicyRecord): JsonObject {
-  // The definition was JSON.
+  // The definition was parsed from JSON.
   return { vhost, name, pattern, 'apply-to': applyTo, definition: definition as Json, priority }
 }
 
