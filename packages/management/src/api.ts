@@ -1,5 +1,4 @@
 /** Routes a request, authenticates and authorises the caller, and sends the response. Loaded on the first request. */
-
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { siteVersion } from '@warren/console'
 import type { Log, VhostName } from '@warren/kernel'
@@ -206,7 +205,8 @@ export class Api {
     }
     const run = async (): Promise<Answer> => {
       const answer = await endpoint.run(call)
-      if (request.method !== 'GET' || answer.kind !== 'json' || !isObject(answer.value)) return answer
+      const isRead = request.method === 'GET' || request.method === 'HEAD'
+      if (!isRead || answer.kind !== 'json' || !isObject(answer.value)) return answer
       return { ...answer, value: withColumns(query)(answer.value) }
     }
     const ageMs = ageMsOf(request)

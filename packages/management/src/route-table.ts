@@ -6,6 +6,7 @@ import { EXCHANGE_ROUTES } from './routes/exchange-routes.ts'
 import { HEALTH_ROUTES } from './routes/health-routes.ts'
 import { APPLICATION_ROUTES } from './routes/insight/application-routes.ts'
 import { CLUSTER_ROUTES } from './routes/insight/cluster-routes.ts'
+import { DEPRECATED_FEATURE_ROUTES } from './routes/insight/deprecated-feature-routes.ts'
 import { FINDING_ROUTES } from './routes/insight/finding-routes.ts'
 import { LIMIT_ROUTES } from './routes/insight/limit-routes.ts'
 import { PREVIEW_ROUTES } from './routes/insight/preview-routes.ts'
@@ -32,7 +33,7 @@ import { VHOST_ROUTES } from './routes/vhost-routes.ts'
 
 /** Each key is a tag of the OpenAPI document and a section of the reference page. */
 export const ROUTES_BY_TAG: Readonly<Record<string, Resources>> = {
-  'Cluster and nodes': { ...NODE_ROUTES, ...CLUSTER_ROUTES },
+  'Cluster and nodes': { ...NODE_ROUTES, ...CLUSTER_ROUTES, ...DEPRECATED_FEATURE_ROUTES },
   'Health checks': { ...HEALTH_ROUTES, ...PROBE_ROUTES },
   Queues: { ...QUEUE_ROUTES, ...REPLICA_ROUTES, ...CHANGE_ROUTES },
   'Exchanges and bindings': EXCHANGE_ROUTES,

@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
-import type { Log } from '@warren/kernel'
+import { errorMessage, type Log } from '@warren/kernel'
 import type { AppControl } from '@warren/operations'
 import type { Answer } from '../http/answer.ts'
 import { badRequest, HttpRefusal, unavailable } from '../http/refusal.ts'
@@ -57,7 +57,7 @@ export class SingleSignOn {
     try {
       address = await provider.signInAddress({ returnTo, state, verifier })
     } catch (error) {
-      log.error('single sign-on could not be started', { reason: reasonOf(error) })
+      log.error('single sign-on could not be started', { reason: errorMessage(error) })
       throw unavailable('The identity provider is unavailable. See the log of the node.')
     }
     const pending: PendingSignIn = { state, verifier, returnTo, place }
@@ -86,7 +86,7 @@ export class SingleSignOn {
     try {
       grant = await provider.grant({ ...pending, callback: query })
     } catch (error) {
-      return failed('provider', reasonOf(error))
+      return failed('provider', errorMessage(error))
     }
     const visitor = await visitorOf(app, request, { user: '', password: grant.token }).catch(refused)
     if (visitor === undefined) return failed('refused', 'no authentication backend accepted the token')
@@ -138,8 +138,4 @@ function pageAddress(page: string): URL {
     throw badRequest('"page" must be the HTTP or HTTPS URL of the console')
   address.search = ''
   return address
-}
-
-function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

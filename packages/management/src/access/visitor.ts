@@ -1,8 +1,7 @@
 /** Authenticates the caller, and checks user tags and permissions as RabbitMQ's management plugin does. */
 import type { IncomingMessage } from 'node:http'
-import { mayAccess, mayEnter, type OutsideRights, type Principal, type ResourceKind } from '@warren/broker'
+import { mayEnter, type OutsideRights, type Principal } from '@warren/broker'
 import type { VhostName } from '@warren/kernel'
-import type { Access } from '@warren/model'
 import type { AppControl } from '@warren/operations'
 import { HttpRefusal, notAuthorised } from '../http/refusal.ts'
 
@@ -88,18 +87,4 @@ export function maySee(app: AppControl, visitor: Visitor, vhost: VhostName): boo
 
 export function demandVhost(app: AppControl, visitor: Visitor, vhost: VhostName): void {
   if (!maySee(app, visitor, vhost)) throw notAuthorised('User not authorised to access virtual host')
-}
-
-/** Checks a permission on a queue or exchange. Administrators need it too. */
-export async function demandAccess(
-  app: AppControl,
-  { user }: Visitor,
-  { vhost, name, kind = 'queue' }: { readonly vhost: VhostName; readonly name: string; readonly kind?: ResourceKind },
-  access: Access,
-): Promise<void> {
-  const isAllowed = (): boolean => mayAccess(app.metadata, user, { vhost, kind, name }, access)
-  if (isAllowed()) return
-  // A backend outside of the cluster may have to be asked first.
-  await new Promise<void>((settled) => (user.rights === undefined ? settled() : user.rights.settle(settled)))
-  if (!isAllowed()) throw notAuthorised('Access refused.')
 }

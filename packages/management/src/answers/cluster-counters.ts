@@ -43,11 +43,13 @@ export function messageCounters(sum: Sum): Counters {
   }
 }
 
+export function addTo(sums: Record<string, number>, counters: Counters): void {
+  for (const name in counters) sums[name] = (sums[name] ?? 0) + (counters[name] ?? 0)
+}
+
 export function sumOf(all: readonly Counters[]): Counters {
   const sums: Record<string, number> = {}
-  for (const counters of all) {
-    for (const [name, count] of Object.entries(counters)) sums[name] = (sums[name] ?? 0) + count
-  }
+  for (const counters of all) addTo(sums, counters)
   return sums
 }
 

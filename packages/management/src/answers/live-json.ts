@@ -1,10 +1,10 @@
 /** The JSON of connections, channels and consumers, built from the rows that the nodes report. */
-
 import type { QueueConsumerFacts } from '@warren/broker'
 import { exactInteger, tableToPlain } from '@warren/codec'
 import type { Json, QueueRecord } from '@warren/model'
 import { type Members, parseProcessId, type Row } from '@warren/operations'
 import type { JsonObject } from '../http/request-body.ts'
+import { hasActivity } from './queue-json.ts'
 import type { Counters, GrowthOf } from './rates.ts'
 
 /** Converts a row's field table `[["x","longstr","y"]]` to `{"x":"y"}`. */
@@ -70,7 +70,7 @@ export function channelJson(row: Row, growthOf: GrowthOf): JsonObject {
   const name = String(row['name'])
   const { connection_name, peer_host, peer_port } = channelEnds(name)
   const counters = channelCounters(row)
-  const isActive = Object.values(counters).some((count) => count > 0)
+  const isActive = hasActivity(counters)
   const growth = growthOf(`channel ${String(row['pid'])}`, counters)
   return {
     ...pick(row, 'acks_uncommitted confirm consumer_count global_prefetch_count messages_unacknowledged'),

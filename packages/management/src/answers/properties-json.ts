@@ -1,4 +1,4 @@
-/** Reads the properties of a message from a request. A value that AMQP cannot carry is refused, never wrapped or cut. */
+/** Reads message properties, field tables and flags from a request body. A value that AMQP cannot carry is refused, never wrapped or cut. */
 import { type BasicProperties, type FieldTable, plainToTable } from '@warren/codec'
 import { type Json, tableProblem } from '@warren/model'
 import { NUMBER_PROPERTIES, TEXT_PROPERTIES } from '@warren/operations'
@@ -63,4 +63,23 @@ function numberProperty(value: Json, name: keyof typeof NUMBER_MAX): number | bi
   const exact = BigInt(digits)
   if (exact > NUMBER_MAX[name]) throw badRequest(`${name} must be an integer from 0 to ${NUMBER_MAX[name]}`)
   return exact > Number.MAX_SAFE_INTEGER ? exact : Number(exact)
+}
+
+/** Accepts a boolean or its text, as RabbitMQ does. */
+export function flag(body: JsonObject, name: string): boolean {
+  const value = body[name]
+  if (value === undefined || value === null || value === false || value === 'false') return false
+  if (value === true || value === 'true') return true
+  throw badRequest(['not_boolean', value])
+}
+
+export function tableOf(body: JsonObject): FieldTable {
+  const { arguments: table } = body
+  return isObject(table) ? readTable(table, 'arguments') : []
+}
+
+/** Accepts a list, or names separated by commas. */
+export function tagList(tags: Json | undefined): readonly string[] {
+  const given: readonly Json[] = Array.isArray(tags) ? (tags as readonly Json[]) : textOf(tags, 'tags').split(',')
+  return given.map((tag) => textOf(tag, 'tags').trim()).filter((tag) => tag !== '')
 }

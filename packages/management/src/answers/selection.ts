@@ -1,4 +1,5 @@
 /** Applies the query parameters of lists: columns, sorting, paging and the name filter. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { grouped, stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { type Answer, list } from '../http/answer.ts'
@@ -12,6 +13,9 @@ const PAGE_SIZE_MAX = 500
 const NAME_FILTER_LENGTH_MAX = 1_024
 /** Responses are nested less than half as deep. */
 const COLUMN_DEPTH_MAX = 16
+
+/** Building the JSON of this many items takes a few milliseconds. */
+const BATCH_SIZE = 200
 
 interface Page {
   readonly number: number
@@ -159,10 +163,10 @@ export function slicePage<Item>(page: Page, items: readonly Item[]): readonly It
 }
 
 /** The response for a list, with the query applied. `isPaged` is whether the route supports paging. */
-export function selected(items: JsonObject[], query: URLSearchParams, isPaged = false): Answer {
+export function selected(items: readonly JsonObject[], query: URLSearchParams, isPaged = false): Answer {
   const columns = withColumns(query)
   const page = isPaged ? pageOf(query) : undefined
-  if (page === undefined) return list(mapped(sorted(items, query), columns))
+  if (page === undefined) return list(mapped(sorted([...items], query), columns))
   const matches = nameFilter(query)
   const filtered = sorted(
     items.filter((item) => isNamed(item, matches)),
@@ -172,6 +176,16 @@ export function selected(items: JsonObject[], query: URLSearchParams, isPaged = 
   return pageAnswer(page, shown, { filtered: filtered.length, total: items.length })
 }
 
-function* mapped<From, To>(items: Iterable<From>, change: (item: From) => To): Iterable<To> {
+export function* mapped<From, To>(items: Iterable<From>, change: (item: From) => To): Iterable<To> {
   for (const item of items) yield change(item)
+}
+
+/** Like `map`, but yields to the event loop between batches, so that clients and heartbeats are served. */
+export async function mapInBatches<From, To>(items: readonly From[], change: (item: From) => To): Promise<To[]> {
+  const changed: To[] = []
+  for (const item of items) {
+    if (changed.length > 0 && changed.length % BATCH_SIZE === 0) await nextTurn()
+    changed.push(change(item))
+  }
+  return changed
 }

@@ -1,5 +1,4 @@
 /** An authenticated request, as a route receives it. */
-
 import type { IncomingMessage } from 'node:http'
 import type { Log, VhostName } from '@warren/kernel'
 import type { AppControl, NodeControl } from '@warren/operations'

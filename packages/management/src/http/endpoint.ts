@@ -4,6 +4,7 @@
  */
 import { z } from 'zod'
 import type { Need } from '../access/visitor.ts'
+import { selected } from '../answers/selection.ts'
 import type { Answer } from './answer.ts'
 import type { Call } from './call.ts'
 import { badRequest } from './refusal.ts'
@@ -51,6 +52,7 @@ export interface PublicEndpoint extends EndpointInfo {
   readonly run: (call: Pick<Call, 'node'>) => Answer
 }
 
+export type Items = readonly JsonObject[]
 export type Run<Body = JsonObject> = (call: Call, body: Body) => Answer | Promise<Answer>
 
 export const QUERY_TEXT = z.string()
@@ -85,6 +87,8 @@ export const RATES_QUERY: QueryShape = {
   ),
 }
 
+export const PAGED_RATES_QUERY: QueryShape = { ...PAGE_QUERY, ...RATES_QUERY }
+
 /** A JSON object whose keys the user chooses: headers, arguments. It is passed on as it is, `__proto__` included. */
 export const FREE_OBJECT = z
   .custom<JsonObject>(
@@ -109,6 +113,17 @@ export function endpoint(needs: Need, summary: string, run: Run, spec: EndpointS
     summary,
     run: (call) => run(call, typeof body === 'object' ? withRequiredKeys(jsonObject(call.raw), body) : {}),
   }
+}
+
+/** One of RabbitMQ's lists without paging. The response is sorted and projected as the query asks. */
+export function listEndpoint(
+  needs: Need,
+  summary: string,
+  items: (call: Call) => Items | Promise<Items>,
+  query: QueryShape = {},
+): Endpoint {
+  const run = async (call: Call) => selected(await items(call), call.query)
+  return endpoint(needs, summary, run, { query: { ...SORT_QUERY, ...query } })
 }
 
 /** One of Warren's own routes: an unknown, mistyped or repeated field is refused. Use `z.strictObject` at every level. */

@@ -1,25 +1,36 @@
-/** Applies the broker's authorization rules to a request that does not go through an AMQP channel. */
-
-import { missingPermission, publishRefusal, type RequiredPermission } from '@warren/broker'
+/** Applies the broker's authorization rules to a request that does not go through a session. */
+import {
+  mayAccess,
+  missingPermission,
+  publishRefusal,
+  type RequiredPermission,
+  type ResourceKind,
+} from '@warren/broker'
 import type { ExchangeName } from '@warren/kernel'
+import type { Access } from '@warren/model'
 import { has } from '../access/visitor.ts'
 import type { Call } from './call.ts'
 import { missing, notAuthorised } from './refusal.ts'
 
-type Caller = Pick<Call, 'app' | 'visitor' | 'vhost'>
-
 /** A backend is asked about the exchange first, and then about the routing keys. */
 const BACKEND_ROUNDS_MAX = 2
 
-export async function demandPermissions(call: Caller, required: readonly RequiredPermission[]): Promise<void> {
+export async function demandPermissions(call: Call, required: readonly RequiredPermission[]): Promise<void> {
   const lacking = await settled(call, () =>
     missingPermission(call.app.metadata, call.visitor.user, call.vhost, required),
   )
   if (lacking !== undefined) throw notAuthorised('Access refused.')
 }
 
+/** Checks a permission on a queue or exchange. Administrators need it too. */
+export async function demandAccess(call: Call, access: Access, kind: ResourceKind, name: string): Promise<void> {
+  const { app, visitor, vhost } = call
+  const isRefused = () => !mayAccess(app.metadata, visitor.user, { vhost, kind, name }, access) || undefined
+  if (await settled(call, isRefused)) throw notAuthorised('Access refused.')
+}
+
 /** Throws HttpRefusal unless the user may publish to the exchange with each of the routing keys. */
-export async function demandPublish(call: Caller, name: ExchangeName, routingKeys: Iterable<string>): Promise<void> {
+export async function demandPublish(call: Call, name: ExchangeName, routingKeys: Iterable<string>): Promise<void> {
   const { app, visitor, vhost } = call
   const keys = [undefined, ...new Set(routingKeys)]
   const refusal = await settled(call, () =>
@@ -31,7 +42,7 @@ export async function demandPublish(call: Caller, name: ExchangeName, routingKey
 }
 
 /** An authentication backend refuses what it has not looked up yet, so `check` is repeated after the lookup. */
-async function settled<Refusal>({ visitor }: Caller, check: () => Refusal | undefined): Promise<Refusal | undefined> {
+async function settled<Refusal>({ visitor }: Call, check: () => Refusal | undefined): Promise<Refusal | undefined> {
   const { rights } = visitor.user
   let refusal = check()
   for (let round = 0; round < BACKEND_ROUNDS_MAX && refusal !== undefined && rights !== undefined; round += 1) {

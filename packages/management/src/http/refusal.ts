@@ -30,6 +30,12 @@ export function notFound(): HttpRefusal {
   return new HttpRefusal(404, { error: 'Object Not Found', reason: 'Not Found' })
 }
 
+/** Returns an object that the path names, or throws 404. */
+export function existing<Value>(value: Value | undefined): Value {
+  if (value === undefined) throw notFound()
+  return value
+}
+
 /** A 404 with a specific reason. */
 export function missing(reason: string): HttpRefusal {
   return new HttpRefusal(404, { error: 'not_found', reason })

@@ -1,5 +1,4 @@
 /** The page of the setup link: it creates the first administrator and signs that user in to the console. */
-
 import type { IncomingMessage } from 'node:http'
 import type { UserName } from '@warren/kernel'
 import { type AppControl, addUser, type NodeControl, runAction, setPermissions } from '@warren/operations'

@@ -1,5 +1,4 @@
 /** The adapter between HTTP and the registry of operator actions: a request in, RabbitMQ's statuses and JSON out. */
-
 import type { VhostName } from '@warren/kernel'
 import type { Access, QueueRecord } from '@warren/model'
 import {
@@ -13,10 +12,11 @@ import {
   runOnQueue,
 } from '@warren/operations'
 import type { z } from 'zod'
-import { demand, demandAccess, has, maySee } from '../access/visitor.ts'
+import { demand, has, maySee } from '../access/visitor.ts'
 import { type Answer, CREATED, DONE } from '../http/answer.ts'
 import type { Call } from '../http/call.ts'
 import { type Endpoint, type EndpointSpec, endpoint, strictEndpoint } from '../http/endpoint.ts'
+import { demandAccess } from '../http/permissions.ts'
 import { badRequest, HttpRefusal, missing, unavailable } from '../http/refusal.ts'
 import type { JsonObject } from '../http/request-body.ts'
 import { importRefusals } from './protected-definitions.ts'
@@ -108,7 +108,7 @@ function refusalOf(error: ActionError): HttpRefusal {
 /** Administrators need the permission too, but only they may read another connection's exclusive queue. */
 export async function permittedQueue(call: Call, access: Access | undefined): Promise<QueueRecord> {
   const queue = queueOf(call)
-  if (access !== undefined) await demandAccess(call.app, call.visitor, queue, access)
+  if (access !== undefined) await demandAccess(call, access, 'queue', queue.name)
   if (access === 'read' && queue.exclusiveOwner !== undefined && !has(call.visitor, 'administrator')) {
     throw badRequest(
       `RESOURCE_LOCKED - cannot obtain exclusive access to locked queue '${queue.name}' in vhost '${queue.vhost}'`,

@@ -1,5 +1,4 @@
 /** Connections, channels and consumers, gathered from all nodes. */
-
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { QueueName, VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
@@ -14,10 +13,11 @@ import {
   parseProcessId,
   type Row,
 } from '@warren/operations'
-import { has, maySee } from '../access/visitor.ts'
+import { has } from '../access/visitor.ts'
 import { channelJson, connectionJson, consumerJson } from '../answers/live-json.ts'
 import {
   isNamed,
+  mapInBatches,
   nameFilter,
   pageAnswer,
   pageOf,
@@ -29,26 +29,32 @@ import {
 } from '../answers/selection.ts'
 import { type Answer, DONE, json } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
-import { endpoint, PAGE_QUERY, QUERY_TEXT, RATES_QUERY, type Resources, SORT_QUERY } from '../http/endpoint.ts'
-import { badRequest, notAuthorised, notFound } from '../http/refusal.ts'
+import {
+  endpoint,
+  type Items,
+  listEndpoint,
+  PAGED_RATES_QUERY,
+  QUERY_TEXT,
+  RATES_QUERY,
+  type Resources,
+} from '../http/endpoint.ts'
+import { seesUser } from '../http/permissions.ts'
+import { badRequest, existing, notAuthorised, notFound } from '../http/refusal.ts'
 import type { JsonObject } from '../http/request-body.ts'
 import { accepted } from './action-endpoint.ts'
-import { consumerTimeouts } from './queue-lookup.ts'
+import { consumerTimeouts, vhostsOf } from './queue-lookup.ts'
 
 export const CONNECTIONS_QUERY = {
-  ...PAGE_QUERY,
-  ...RATES_QUERY,
+  ...PAGED_RATES_QUERY,
   application: QUERY_TEXT.describe('Only the connections of this application'),
   user: QUERY_TEXT.describe('Only the connections of this user'),
 }
-const CONSUMERS_QUERY = { ...SORT_QUERY, ...RATES_QUERY, queue: QUERY_TEXT.describe('Only consumers of this queue') }
+const CONSUMERS_QUERY = { ...RATES_QUERY, queue: QUERY_TEXT.describe('Only consumers of this queue') }
 const LIST_CONNECTIONS = {
   GET: endpoint('management', 'List connections', listConnections, { query: CONNECTIONS_QUERY }),
 }
-const LIST_CHANNELS = {
-  GET: endpoint('management', 'List channels', listChannels, { query: { ...PAGE_QUERY, ...RATES_QUERY } }),
-}
-const LIST_CONSUMERS = { GET: endpoint('management', 'List consumers', listConsumers, { query: CONSUMERS_QUERY }) }
+const LIST_CHANNELS = { GET: endpoint('management', 'List channels', listChannels, { query: PAGED_RATES_QUERY }) }
+const LIST_CONSUMERS = { GET: listEndpoint('management', 'List consumers', listConsumers, CONSUMERS_QUERY) }
 
 export const CLIENT_ROUTES: Resources = {
   '/connections': LIST_CONNECTIONS,
@@ -58,17 +64,13 @@ export const CLIENT_ROUTES: Resources = {
     DELETE: endpoint('management', 'Close a connection; the X-Reason header gives the reason', closeOne),
   },
   '/connections/:name/channels': {
-    GET: endpoint('management', 'List the channels of a connection', connectionChannels, {
-      query: { ...SORT_QUERY, ...RATES_QUERY },
-    }),
+    GET: listEndpoint('management', 'List the channels of a connection', connectionChannels, RATES_QUERY),
   },
   '/connections/:name/sessions': {
     GET: endpoint('management', 'List the sessions of an AMQP 1.0 connection', connectionSessions),
   },
   '/connections/username/:user': {
-    GET: endpoint('management', 'List the connections of a user', userConnections, {
-      query: { ...SORT_QUERY, ...RATES_QUERY },
-    }),
+    GET: listEndpoint('management', 'List the connections of a user', userConnections, RATES_QUERY),
     DELETE: endpoint('management', 'Close all connections of a user', closeOfUser),
   },
   '/channels': LIST_CHANNELS,
@@ -100,15 +102,13 @@ const PLAIN_KEYS: { readonly [what in What]: ReadonlySet<string> } = {
     ...['messages_uncommitted', 'acks_uncommitted', 'prefetch_count', 'confirm', 'transactional'],
   ]),
 }
-/** Converting this many rows takes a few milliseconds. */
-const MADE_AT_ONCE = 200
 
 async function listClients(call: Call, what: What, show: typeof connectionJson): Promise<Answer> {
   const { query, growthOf } = call
   const page = pageOf(query)
   const [key, ...inner] = sortPath(query)
   if (page === undefined || inner.length > 0 || (key !== undefined && !PLAIN_KEYS[what].has(key))) {
-    return selected(await inTurns(await rowsOf(call, what), (row) => show(row, growthOf)), query, true)
+    return selected(await mapInBatches(await rowsOf(call, what), (row) => show(row, growthOf)), query, true)
   }
   const isByOwnName = what === 'connections' && ['name', 'application'].some((name) => query.has(name))
   const columns = ['pid', 'name', 'user', 'vhost', ...(isByOwnName ? ['user_provided_name'] : [])]
@@ -125,15 +125,6 @@ async function listClients(call: Call, what: What, show: typeof connectionJson):
   return pageAnswer(page, items, { filtered: wanted.length, total: all.length })
 }
 
-async function inTurns(rows: readonly Row[], show: (row: Row) => JsonObject): Promise<JsonObject[]> {
-  const shown: JsonObject[] = []
-  for (const row of rows) {
-    if (shown.length > 0 && shown.length % MADE_AT_ONCE === 0) await nextTurn()
-    shown.push(show(row))
-  }
-  return shown
-}
-
 /** Returns the caller's own rows, or all rows with the monitoring tag. */
 export async function rowsOf(
   call: Call,
@@ -141,12 +132,10 @@ export async function rowsOf(
   asked: Pick<ListQuery, 'columns' | 'pids'> = { columns: COLUMNS[what] },
 ): Promise<readonly Row[]> {
   const { rows } = await gatherRows(call, { what, ...asked })
-  const { visitor, vhost } = call
-  const isMonitor = has(visitor, 'monitoring')
+  const isVisible = seesUser(call)
   const isMeant = what === 'connections' ? applicationFilter(call.query) : () => true
   return rows.filter(
-    (row) =>
-      (isMonitor || row['user'] === visitor.user.name) && (vhost === '' || row['vhost'] === vhost) && isMeant(row),
+    (row) => isVisible(row['user']) && (call.vhost === '' || row['vhost'] === call.vhost) && isMeant(row),
   )
 }
 
@@ -166,22 +155,17 @@ function listChannels(call: Call): Promise<Answer> {
   return listClients(call, 'channels', channelJson)
 }
 
-async function listConsumers(call: Call): Promise<Answer> {
-  const { app, visitor, vhost } = call
+async function listConsumers(call: Call): Promise<Items> {
   const consumers = await gatherRows(call, { what: 'consumers', columns: COLUMNS.consumers })
   await nextTurn()
   const channels = await gatherRows(call, { what: 'channels', columns: ['name', 'user'] })
   const users = new Map<string, Json>(channels.rows.map((row) => [String(row['name']), row['user'] ?? '']))
-  const visible = new Set<Json>(
-    [...app.metadata.vhosts()].map(({ name }) => name).filter((name) => maySee(app, visitor, name)),
-  )
-  const isMonitor = has(visitor, 'monitoring')
-  const isOwn = (row: Row): boolean => isMonitor || users.get(String(row['channel_name'])) === visitor.user.name
-  const isShown = (row: Row): boolean =>
-    isOwn(row) && (vhost === '' ? visible.has(row['vhost'] ?? '') : row['vhost'] === vhost)
+  const vhosts = new Set<unknown>(vhostsOf(call))
+  const isVisible = seesUser(call)
+  const isShown = (row: Row): boolean => isVisible(users.get(String(row['channel_name']))) && vhosts.has(row['vhost'])
   const queue = call.query.get('queue')
   const rows = consumers.rows.filter((row) => (queue === null || row['queue_name'] === queue) && isShown(row))
-  return selected(await inTurns(rows, consumerShower(call, users)), call.query)
+  return mapInBatches(rows, consumerShower(call, users))
 }
 
 function consumerShower(call: Call, users: ReadonlyMap<string, Json>): (row: Row) => JsonObject {
@@ -193,20 +177,15 @@ function consumerShower(call: Call, users: ReadonlyMap<string, Json>): (row: Row
 }
 
 /** Finds the connection or channel in the path. Access to another user's needs the tag `seeing`. */
-async function named(
-  call: Call,
-  what: 'connections' | 'channels',
-  seeing: 'monitoring' | 'administrator',
-): Promise<Row> {
+async function named(call: Call, what: What, seeing: 'monitoring' | 'administrator'): Promise<Row> {
   const { rows } = await gatherRows(call, { what, columns: COLUMNS[what] })
-  const row = rows.find((one) => one['name'] === parameter(call, 'name'))
-  if (row === undefined) throw notFound()
+  const row = existing(rows.find((one) => one['name'] === parameter(call, 'name')))
   if (row['user'] === call.visitor.user.name || has(call.visitor, seeing)) return row
   throw notAuthorised('User not authorised to access object')
 }
 
 async function showConnection(call: Call): Promise<Answer> {
-  return json(withColumns(call.query)(connectionJson(await named(call, 'connections', 'monitoring'), call.growthOf)))
+  return json(connectionJson(await named(call, 'connections', 'monitoring'), call.growthOf))
 }
 
 async function showChannel(call: Call): Promise<Answer> {
@@ -215,16 +194,13 @@ async function showChannel(call: Call): Promise<Answer> {
   const users = new Map([[String(row['name']), row['user'] ?? '']])
   const own = rows.filter((one) => one['channel_name'] === row['name']).map(consumerShower(call, users))
   const details = { consumer_details: own, deliveries: [], publishes: [] }
-  return json(withColumns(call.query)({ ...channelJson(row, call.growthOf), ...details }))
+  return json({ ...channelJson(row, call.growthOf), ...details })
 }
 
-async function connectionChannels(call: Call): Promise<Answer> {
+async function connectionChannels(call: Call): Promise<Items> {
   const connection = await named(call, 'connections', 'monitoring')
   const rows = (await rowsOf(call, 'channels')).filter((row) => row['connection'] === connection['pid'])
-  return selected(
-    rows.map((row) => channelJson(row, call.growthOf)),
-    call.query,
-  )
+  return rows.map((row) => channelJson(row, call.growthOf))
 }
 
 /** Only AMQP 1.0 has sessions. */
@@ -233,12 +209,9 @@ async function connectionSessions(call: Call): Promise<Answer> {
   throw badRequest('connection does not use AMQP 1.0')
 }
 
-async function userConnections(call: Call): Promise<Answer> {
+async function userConnections(call: Call): Promise<Items> {
   const rows = (await rowsOf(call, 'connections')).filter((row) => row['user'] === parameter(call, 'user'))
-  return selected(
-    rows.map((row) => connectionJson(row, call.growthOf)),
-    call.query,
-  )
+  return rows.map((row) => connectionJson(row, call.growthOf))
 }
 
 async function closeOne(call: Call): Promise<Answer> {

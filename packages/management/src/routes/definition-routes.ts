@@ -1,5 +1,4 @@
 /** Export and import of definitions, for the cluster or for one vhost. */
-
 import type { VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import {

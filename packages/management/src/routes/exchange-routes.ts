@@ -5,23 +5,25 @@ import type { BindingRecord, ExchangeRecord, Json } from '@warren/model'
 import { EXCHANGE_COLUMNS, gatherRows } from '@warren/operations'
 import { z } from 'zod'
 import { bindingJson, defaultBindingJson, isKeyOf, propertiesKey, quoted, quotedKey } from '../answers/binding-json.ts'
-import { isWanted, selected, withColumns } from '../answers/selection.ts'
+import { flag, tableOf } from '../answers/properties-json.ts'
+import { isWanted, mapped, selected, withColumns } from '../answers/selection.ts'
 import { type Answer, CREATED, DONE, json, list } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
 import {
   endpoint,
   FREE_OBJECT,
-  PAGE_QUERY,
+  type Items,
+  listEndpoint,
+  PAGED_RATES_QUERY,
   QUERY_FLAG,
   RATES_QUERY,
   type Resources,
   SORT_QUERY,
 } from '../http/endpoint.ts'
-import { notFound } from '../http/refusal.ts'
+import { existing, notFound } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { requestAsUser } from '../messaging/as-user.ts'
-import { exchangeName, exchangeOf, vhostsOf } from './queue-lookup.ts'
-import { flag, tableOf } from './queue-routes.ts'
+import { byVhostAndName, exchangeName, exchangeOf, vhostsOf } from './queue-lookup.ts'
 
 const EXCHANGE_BODY = z.object({
   type: z.string().default('direct'),
@@ -33,10 +35,10 @@ const EXCHANGE_BODY = z.object({
 const BINDING_BODY = z.object({ routing_key: z.string().default(''), arguments: FREE_OBJECT.optional() })
 const IF_UNUSED = QUERY_FLAG.describe('Refuse if the exchange has bindings')
 
+const LIST = { GET: endpoint('management', 'List exchanges', listExchanges, { query: PAGED_RATES_QUERY }) }
+const LIST_BINDINGS = { GET: endpoint('management', 'List bindings', listBindings, { query: SORT_QUERY }) }
 const OF_BINDINGS = {
-  GET: endpoint('management', 'List the bindings between a source and a destination', bindingsBetween, {
-    query: SORT_QUERY,
-  }),
+  GET: listEndpoint('management', 'List the bindings between a source and a destination', bindingsBetween),
   POST: endpoint('management', 'Create a binding', bind, { body: BINDING_BODY, status: [201] }),
 }
 const OF_BINDING = {
@@ -45,33 +47,23 @@ const OF_BINDING = {
 }
 
 export const EXCHANGE_ROUTES: Resources = {
-  '/exchanges': {
-    GET: endpoint('management', 'List exchanges', listExchanges, { query: { ...PAGE_QUERY, ...RATES_QUERY } }),
-  },
-  '/exchanges/:vhost': {
-    GET: endpoint('management', 'List the exchanges of a virtual host', listExchanges, {
-      query: { ...PAGE_QUERY, ...RATES_QUERY },
-    }),
-  },
+  '/exchanges': LIST,
+  '/exchanges/:vhost': LIST,
   '/exchanges/:vhost/:name': {
     GET: endpoint('management', 'Get an exchange', showExchange, { query: RATES_QUERY }),
     PUT: endpoint('management', 'Declare an exchange', declareExchange, { body: EXCHANGE_BODY }),
     DELETE: endpoint('management', 'Delete an exchange', deleteExchange, { query: { 'if-unused': IF_UNUSED } }),
   },
   '/exchanges/:vhost/:name/bindings/source': {
-    GET: endpoint('management', 'List the bindings from an exchange', (call) => exchangeBindings(call, 'source'), {
-      query: SORT_QUERY,
-    }),
+    GET: listEndpoint('management', 'List the bindings from an exchange', (call) => exchangeBindings(call, 'source')),
   },
   '/exchanges/:vhost/:name/bindings/destination': {
-    GET: endpoint('management', 'List the bindings to an exchange', (call) => exchangeBindings(call, 'destination'), {
-      query: SORT_QUERY,
-    }),
+    GET: listEndpoint('management', 'List the bindings to an exchange', (call) =>
+      exchangeBindings(call, 'destination'),
+    ),
   },
-  '/bindings': { GET: endpoint('management', 'List bindings', listBindings, { query: SORT_QUERY }) },
-  '/bindings/:vhost': {
-    GET: endpoint('management', 'List the bindings of a virtual host', listBindings, { query: SORT_QUERY }),
-  },
+  '/bindings': LIST_BINDINGS,
+  '/bindings/:vhost': LIST_BINDINGS,
   '/bindings/:vhost/e/:source/:kind/:destination': OF_BINDINGS,
   '/bindings/:vhost/e/:source/:kind/:destination/:props': OF_BINDING,
 }
@@ -111,10 +103,7 @@ async function exchangeCounts(call: Call): Promise<(exchange: ExchangeRecord) =>
 
 async function listExchanges(call: Call): Promise<Answer> {
   const exchanges = vhostsOf(call).flatMap((vhost) => [...call.app.metadata.exchanges(vhost)])
-  exchanges.sort((left, right) => {
-    if (left.vhost !== right.vhost) return left.vhost < right.vhost ? -1 : 1
-    return left.name < right.name ? -1 : 1
-  })
+  exchanges.sort(byVhostAndName)
   const countsOf = await exchangeCounts(call)
   return selected(
     exchanges.map((exchange) => ({ ...exchangeJson(exchange), ...countsOf(exchange) })),
@@ -127,7 +116,7 @@ async function showExchange(call: Call): Promise<Answer> {
   const exchange = exchangeOf(call)
   const shown = { ...exchangeJson(exchange), ...(await exchangeCounts(call))(exchange) }
   const isPlain = call.query.get('disable_stats') === 'true'
-  return json(withColumns(call.query)(isPlain ? shown : { ...shown, incoming: [], outgoing: [] }))
+  return json(isPlain ? shown : { ...shown, incoming: [], outgoing: [] })
 }
 
 async function declareExchange(call: Call, body: JsonObject): Promise<Answer> {
@@ -167,23 +156,18 @@ function listBindings(call: Call): Answer {
     bindings: [...metadata.bindings(vhost)],
   }))
   if (call.query.has('sort') || call.query.has('sort_reverse')) return selected([...items()], call.query)
-  const columns = withColumns(call.query)
-  return list(
-    (function* () {
-      for (const item of items()) yield columns(item)
-    })(),
-  )
+  return list(mapped(items(), withColumns(call.query)))
 }
 
-function exchangeBindings(call: Call, end: 'source' | 'destination'): Answer {
+function exchangeBindings(call: Call, end: 'source' | 'destination'): Items {
   const { name } = exchangeOf(call)
   const { metadata } = call.app
   if (end === 'source' && name === '') {
-    return selected([...metadata.queues(call.vhost)].map(defaultBindingJson), call.query)
+    return [...metadata.queues(call.vhost)].map(defaultBindingJson)
   }
   const isMeant = ({ source, destination }: BindingRecord): boolean =>
     end === 'source' ? source === name : destination.kind === 'exchange' && destination.name === name
-  return selected([...metadata.bindings(call.vhost)].filter(isMeant).map(bindingJson), call.query)
+  return [...metadata.bindings(call.vhost)].filter(isMeant).map(bindingJson)
 }
 
 function destinationKind(call: Call): 'queue' | 'exchange' {
@@ -209,11 +193,11 @@ function bindingsOf(call: Call): readonly BindingRecord[] {
   )
 }
 
-function bindingsBetween(call: Call): Answer {
+function bindingsBetween(call: Call): Items {
   const bindings = bindingsOf(call).map(bindingJson)
   const isDefault = exchangeName(parameter(call, 'source')) === ''
   const queue = isDefault ? call.app.metadata.queue(call.vhost, parameter(call, 'destination') as QueueName) : undefined
-  return selected(queue === undefined ? bindings : [defaultBindingJson(queue), ...bindings], call.query)
+  return queue === undefined ? bindings : [defaultBindingJson(queue), ...bindings]
 }
 
 /** As in RabbitMQ, the location of the new binding is relative, and its properties key is encoded twice. */
@@ -232,9 +216,7 @@ async function bind(call: Call, body: JsonObject): Promise<Answer> {
 
 function bindingOf(call: Call): BindingRecord {
   const key = parameter(call, 'props')
-  const binding = bindingsOf(call).find((one) => isKeyOf(one, key))
-  if (binding === undefined) throw notFound()
-  return binding
+  return existing(bindingsOf(call).find((one) => isKeyOf(one, key)))
 }
 
 function showBinding(call: Call): Answer {
@@ -242,7 +224,7 @@ function showBinding(call: Call): Answer {
   const isDefault = exchangeName(parameter(call, 'source')) === ''
   const queue = isDefault ? call.app.metadata.queue(call.vhost, name as QueueName) : undefined // Looked up only.
   if (queue !== undefined && parameter(call, 'props') === quoted(name)) return json(defaultBindingJson(queue))
-  return json(withColumns(call.query)(bindingJson(bindingOf(call))))
+  return json(bindingJson(bindingOf(call)))
 }
 
 async function unbind(call: Call): Promise<Answer> {

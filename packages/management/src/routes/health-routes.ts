@@ -1,5 +1,4 @@
 /** Health checks for load balancers, orchestrators and monitors. A failed check responds with 503. */
-
 import { isBelowMinimum, type Json } from '@warren/model'
 import {
   alarmsOf,
@@ -18,12 +17,13 @@ import { nameMatcher } from '../answers/name-matcher.ts'
 import { type Answer, json } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
 import { endpoint, type Resources, type Run } from '../http/endpoint.ts'
-import { badRequest, HttpRefusal, notFound } from '../http/refusal.ts'
-import { queuesOf } from './queue-lookup.ts'
+import { badRequest, existing, HttpRefusal } from '../http/refusal.ts'
+import { memberNamed, queuesOf } from './queue-lookup.ts'
 
 const check = (summary: string, run: Run) => ({ GET: endpoint('management', summary, run) })
 const OK: Answer = json({ status: 'ok' })
 const LEADERLESS = '/health/checks/quorum-queues-without-elected-leaders'
+const LEADERS = check('Check that quorum queues have a leader', checkLeaders)
 
 export const HEALTH_ROUTES: Resources = {
   '/health/checks/alarms': check('Check for alarms in the cluster', checkAlarms),
@@ -35,21 +35,15 @@ export const HEALTH_ROUTES: Resources = {
   // A running node serves all virtual hosts.
   '/health/checks/virtual-hosts': check('Check that all virtual hosts are running', () => OK),
   '/health/checks/certificate-expiration/:within/:unit': check('Check for expiring certificates', checkCertificates),
-  '/health/checks/node-is-mirror-sync-critical': check(
-    'Check that mirrored queues survive the loss of this node',
-    checkMirrors,
-  ),
-  '/health/checks/node-is-quorum-critical': check(
-    'Check that quorum queues survive the loss of this node',
-    checkQuorum,
-  ),
+  '/health/checks/node-is-mirror-sync-critical': check('Check if this node is mirror critical', checkMirrors),
+  '/health/checks/node-is-quorum-critical': check('Check if this node is quorum critical', checkQuorum),
   // The application does not start without its metadata.
   '/health/checks/metadata-store/initialized': check('Check that the metadata store is initialised', () => OK),
   '/health/checks/metadata-store/initialized/with-data': check('Check that the metadata store has data', checkMetadata),
-  [`${LEADERLESS}/all-vhosts`]: check('Check that quorum queues have a leader', checkLeaders),
-  [`${LEADERLESS}/all-vhosts/pattern/:pattern`]: check('Check that quorum queues have a leader', checkLeaders),
-  [`${LEADERLESS}/vhost/:vhost`]: check('Check that quorum queues have a leader', checkLeaders),
-  [`${LEADERLESS}/vhost/:vhost/pattern/:pattern`]: check('Check that quorum queues have a leader', checkLeaders),
+  [`${LEADERLESS}/all-vhosts`]: LEADERS,
+  [`${LEADERLESS}/all-vhosts/pattern/:pattern`]: LEADERS,
+  [`${LEADERLESS}/vhost/:vhost`]: LEADERS,
+  [`${LEADERLESS}/vhost/:vhost/pattern/:pattern`]: LEADERS,
   '/healthchecks/node': check('Check this node (deprecated)', () => OK),
   '/healthchecks/node/:node': check('Check that a node is running (deprecated)', checkNode),
 }
@@ -153,8 +147,7 @@ function checkMetadata({ app }: Call): Answer {
 
 function checkNode(call: Call): Answer {
   const name = parameter(call, 'node')
-  const member = [...call.app.metadata.members()].find((one) => one.name === name)
-  if (member === undefined) throw notFound()
+  const member = existing(memberNamed(call, name))
   if (member.running) return OK
   throw failed({ reason: `node ${name} is not running` })
 }

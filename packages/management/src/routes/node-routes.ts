@@ -1,5 +1,4 @@
 /** Nodes, and the cluster as a whole. */
-
 import type { Json, Metadata } from '@warren/model'
 import {
   actionErrorText,
@@ -7,12 +6,8 @@ import {
   enableFeatureFlag,
   featureFlagFacts,
   gatherRows,
-  isQueueDown,
   loginRows,
-  membersOf,
-  messagesIn,
   type NodeTotals,
-  queueNumbers,
   rebalanceQueues,
   resetLoginCounts,
   runAction,
@@ -33,17 +28,24 @@ import {
   nodeJson,
   versionsJson,
 } from '../answers/node-json.ts'
-import { queueCounters } from '../answers/queue-json.ts'
+import { hasActivity, queueCounters, queueLengths } from '../answers/queue-json.ts'
 import type { Counters } from '../answers/rates.ts'
-import { selected, withColumns } from '../answers/selection.ts'
 import { type Answer, DONE, json } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
-import { endpoint, QUERY_FLAG, RATES_QUERY, type Resources, SORT_QUERY, strictEndpoint } from '../http/endpoint.ts'
-import { notFound } from '../http/refusal.ts'
+import {
+  endpoint,
+  type Items,
+  listEndpoint,
+  QUERY_FLAG,
+  RATES_QUERY,
+  type Resources,
+  strictEndpoint,
+} from '../http/endpoint.ts'
+import { seesUser } from '../http/permissions.ts'
+import { existing } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { accepted, actionEndpoint } from './action-endpoint.ts'
-import { DEPRECATED_FEATURE_ROUTES } from './insight/deprecated-feature-routes.ts'
-import { vhostsOf } from './queue-lookup.ts'
+import { memberNamed, statisticsOf, vhostsOf } from './queue-lookup.ts'
 
 const NAME_BODY = z.object({ name: z.string() })
 const NODE_QUERY = { ...RATES_QUERY, memory: QUERY_FLAG.describe('Include the memory breakdown') }
@@ -63,7 +65,7 @@ export const NODE_ROUTES: Resources = {
       status: [204],
     }),
   },
-  '/nodes': { GET: endpoint('monitoring', 'List nodes', listNodes, { query: { ...SORT_QUERY, ...RATES_QUERY } }) },
+  '/nodes': { GET: listEndpoint('monitoring', 'List nodes', listNodes, RATES_QUERY) },
   '/nodes/:node': { GET: endpoint('monitoring', 'Get a node', showNode, { query: NODE_QUERY }) },
   '/nodes/:node/memory': { GET: endpoint('monitoring', "Get a node's memory use in bytes", showMemory) },
   '/nodes/:node/memory/relative': {
@@ -79,7 +81,7 @@ export const NODE_ROUTES: Resources = {
     }),
   },
   '/auth/attempts/:node': {
-    GET: endpoint('monitoring', "List a node's authentication attempts", listLogins, { query: SORT_QUERY }),
+    GET: listEndpoint('monitoring', "List a node's authentication attempts", listLogins),
     DELETE: endpoint('monitoring', "Reset a node's authentication counters", forgetLogins),
   },
   // Counted by protocol only, which is RabbitMQ's default.
@@ -89,14 +91,13 @@ export const NODE_ROUTES: Resources = {
   },
   '/reset': { DELETE: endpoint('administrator', 'Reset rates and their history', forgetStatistics) },
   '/reset/:node': { DELETE: endpoint('administrator', 'Reset rates and their history', forgetStatistics) },
-  '/feature-flags': { GET: endpoint('administrator', 'List feature flags', listFeatureFlags, { query: SORT_QUERY }) },
+  '/feature-flags': { GET: listEndpoint('administrator', 'List feature flags', listFeatureFlags) },
   '/feature-flags/:name/enable': {
     PUT: actionEndpoint(enableFeatureFlag, (call) => ({ name: parameter(call, 'name') }), { status: [204] }),
   },
   '/rebalance/queues': {
     POST: endpoint('administrator', 'Start rebalancing queue leaders', rebalance, { status: [204] }),
   },
-  ...DEPRECATED_FEATURE_ROUTES,
   '/extensions': { GET: endpoint('management', 'List management UI extensions (always empty)', () => json([])) },
   '/whoami': {
     GET: endpoint('management', 'Get the authenticated user', ({ visitor }) =>
@@ -121,65 +122,48 @@ async function overview(call: Call): Promise<Answer> {
     : await visibleNumbers(call)
   const churned = sumOf(totals.map(churn))
   const part = call.vhost === '' ? `of ${visitor.user.name}` : `in ${call.vhost}`
-  const growth = growthOf(isWhole ? OVERVIEW : `${OVERVIEW} ${part}`, {
-    ...lengths,
-    ...messages,
-    ...churned,
-  })
-  const hasActivity = Object.values(messages).some((count) => count > 0)
+  const growth = growthOf(isWhole ? OVERVIEW : `${OVERVIEW} ${part}`, { ...lengths, ...messages, ...churned })
   const clients = isWhole
     ? { channels: sum((one) => one.channels), connections: sum((one) => one.connections) }
-    : await visibleClients(call)
+    : { channels: await visibleCount(call, 'channels'), connections: await visibleCount(call, 'connections') }
   const objects = { ...clients, exchanges, queues }
-  return json(
-    withColumns(call.query)({
-      management_version: snapshot.rabbitmqVersion,
-      rates_mode: 'basic',
-      sample_retention_policies: { global: [600, 3600, 86400], basic: [600, 3600], detailed: [600] },
-      exchange_types: EXCHANGE_TYPES,
-      product_version: snapshot.version,
-      product_name: 'Warren',
-      ...versionsJson(snapshot),
-      crypto_lib_version: `OpenSSL ${process.versions['openssl']}`,
-      cluster_name: app.metadata.clusterName,
-      // The overview includes its statistics regardless, because they are cheap.
-      disable_stats: call.query.get('disable_stats') === 'true',
-      enable_queue_totals: call.query.get('enable_queue_totals') === 'true',
-      message_stats: hasActivity ? growth.details(messages, 'msg_rates') : {},
-      churn_rates: growth.details(churned, 'msg_rates'),
-      queue_totals: growth.details(lengths, 'lengths'),
-      object_totals: isMonitor ? { ...objects, consumers } : objects,
-      statistics_db_event_queue: 0,
-      is_op_policy_updating_enabled: !call.restrictions.refusesOperatorPolicyChanges,
-      ...(isMonitor ? await portsJson(call) : {}),
-    }),
-  )
+  return json({
+    management_version: snapshot.rabbitmqVersion,
+    rates_mode: 'basic',
+    sample_retention_policies: { global: [600, 3600, 86400], basic: [600, 3600], detailed: [600] },
+    exchange_types: EXCHANGE_TYPES,
+    product_version: snapshot.version,
+    product_name: 'Warren',
+    ...versionsJson(snapshot),
+    crypto_lib_version: `OpenSSL ${process.versions['openssl']}`,
+    cluster_name: app.metadata.clusterName,
+    // The overview includes its statistics regardless, because they are cheap.
+    disable_stats: call.query.get('disable_stats') === 'true',
+    enable_queue_totals: call.query.get('enable_queue_totals') === 'true',
+    message_stats: hasActivity(messages) ? growth.details(messages, 'msg_rates') : {},
+    churn_rates: growth.details(churned, 'msg_rates'),
+    queue_totals: growth.details(lengths, 'lengths'),
+    object_totals: isMonitor ? { ...objects, consumers } : objects,
+    statistics_db_event_queue: 0,
+    is_op_policy_updating_enabled: !call.restrictions.refusesOperatorPolicyChanges,
+    ...(isMonitor ? await portsJson(call) : {}),
+  })
 }
 
 /** Without the monitoring tag, only the caller's own are counted. */
-async function visibleClients(call: Call): Promise<{ readonly channels: number; readonly connections: number }> {
-  const { visitor } = call
-  const isMonitor = has(visitor, 'monitoring')
-  const count = async (what: 'channels' | 'connections'): Promise<number> => {
-    const { rows } = await gatherRows(call, { what, columns: ['user', 'vhost'] })
-    const here = rows.filter(({ vhost }) => call.vhost === '' || vhost === call.vhost)
-    return here.filter(({ user }) => isMonitor || user === visitor.user.name).length
-  }
-  return { channels: await count('channels'), connections: await count('connections') }
+async function visibleCount(call: Call, what: 'channels' | 'connections'): Promise<number> {
+  const { rows } = await gatherRows(call, { what, columns: ['user', 'vhost'] })
+  const isVisible = seesUser(call)
+  return rows.filter(({ user, vhost }) => isVisible(user) && (call.vhost === '' || vhost === call.vhost)).length
 }
 
 /** Sums the statistics of the queues in the caller's vhosts. */
 async function visibleNumbers(
   call: Call,
 ): Promise<{ readonly lengths: Counters; readonly messages: Counters; readonly consumers: number }> {
-  const members = membersOf(call)
   const queues = vhostsOf(call).flatMap((vhost) => [...call.app.metadata.queues(vhost)])
-  const up = queues.filter((queue) => !isQueueDown(queue, members))
-  const numbers = [...(await queueNumbers(call, up, { contents: false, warnings: [] })).values()]
-  const ready = numbers.reduce((count, one) => count + one.messagesReady, 0)
-  const unacknowledged = numbers.reduce((count, one) => count + one.messagesUnacknowledged, 0)
-  const messages = numbers.reduce((count, one) => count + messagesIn(one), 0)
-  const lengths = { messages, messages_ready: ready, messages_unacknowledged: unacknowledged }
+  const numbers = [...(await statisticsOf(call, queues)).values()]
+  const lengths = { messages: 0, messages_ready: 0, messages_unacknowledged: 0, ...sumOf(numbers.map(queueLengths)) }
   const consumers = numbers.reduce((count, one) => count + one.consumers, 0)
   return { lengths, messages: sumOf(numbers.map(queueCounters)), consumers }
 }
@@ -191,32 +175,25 @@ async function portsJson(call: Call): Promise<JsonObject> {
   return { node: call.node.name, listeners, contexts }
 }
 
-async function listNodes(call: Call): Promise<Answer> {
-  return selected(
-    (await nodeFacts(call)).map((facts) => nodeJson(facts, call.growthOf)),
-    call.query,
-  )
+async function listNodes(call: Call): Promise<Items> {
+  return (await nodeFacts(call)).map((facts) => nodeJson(facts, call.growthOf))
 }
 
 async function showNode(call: Call): Promise<Answer> {
-  const facts = (await nodeFacts(call)).find(({ member }) => member.name === parameter(call, 'node'))
-  if (facts === undefined) throw notFound()
+  const facts = existing((await nodeFacts(call)).find(({ member }) => member.name === parameter(call, 'node')))
   const memory =
     call.query.get('memory') === 'true' && facts.snapshot !== undefined ? memoryJson(facts.snapshot) : undefined
-  return json(
-    withColumns(call.query)({ ...nodeJson(facts, call.growthOf), ...(memory === undefined ? {} : { memory }) }),
-  )
+  return json({ ...nodeJson(facts, call.growthOf), ...(memory === undefined ? {} : { memory }) })
 }
 
 async function showMemory(call: Call): Promise<Answer> {
-  const snapshot = (await snapshotsByName(call)).get(parameter(call, 'node'))
-  if (snapshot === undefined) throw notFound()
+  const snapshot = existing((await snapshotsByName(call)).get(parameter(call, 'node')))
   return json({ memory: { ...memoryCategoriesJson(snapshot), ...memoryJson(snapshot) } })
 }
 
 /** ETS tables are part of the Erlang runtime; this is RabbitMQ's response when a node has none that match. */
 function showEtsTables(call: Call): Answer {
-  if (![...membersOf(call).values()].some(({ name }) => name === parameter(call, 'node'))) throw notFound()
+  existing(memberNamed(call, parameter(call, 'node')))
   return json({ ets_tables_memory: 'no_tables' })
 }
 
@@ -228,21 +205,18 @@ function showConfiguration({ node }: Call): Answer {
 
 /** Percentages of the process's memory. */
 async function showMemoryShares(call: Call): Promise<Answer> {
-  const memory = (await snapshotsByName(call)).get(parameter(call, 'node'))?.memory
-  if (memory === undefined) throw notFound()
+  const memory = existing((await snapshotsByName(call)).get(parameter(call, 'node'))?.memory)
   const shares = memory.parts.map(([name, bytes]) => [name, Math.round((bytes / memory.totalBytes) * 100)] as const)
   return json({ memory: { ...Object.fromEntries(shares), total: 100 } })
 }
 
-async function listLogins(call: Call): Promise<Answer> {
-  const totals = (await clusterTotals(call)).get(parameter(call, 'node'))
-  if (totals === undefined) throw notFound()
-  return selected([...loginRows(totals)], call.query)
+async function listLogins(call: Call): Promise<Items> {
+  const totals = existing((await clusterTotals(call)).get(parameter(call, 'node')))
+  return [...loginRows(totals)]
 }
 
 async function forgetLogins(call: Call): Promise<Answer> {
-  const node = runningNodeNamed(call, parameter(call, 'node'))
-  if (node === undefined) throw notFound()
+  const node = existing(runningNodeNamed(call, parameter(call, 'node')))
   accepted(await runOnNode(call, resetLoginCounts, node, {}))
   return DONE
 }
@@ -250,12 +224,12 @@ async function forgetLogins(call: Call): Promise<Answer> {
 /** Clears rates and their history. The broker's counters are not reset. */
 function forgetStatistics(call: Call): Answer {
   const { node } = call.parameters
-  if (node !== undefined && ![...call.app.metadata.members()].some(({ name }) => name === node)) throw notFound()
+  if (node !== undefined) existing(memberNamed(call, node))
   call.forgetGrowth()
   return DONE
 }
 
-function listFeatureFlags({ app, query }: Call): Answer {
+function listFeatureFlags({ app }: Call): Items {
   const flags = featureFlagFacts(app.metadata).map(({ name, description, state, stability }) => ({
     name,
     desc: description,
@@ -264,7 +238,7 @@ function listFeatureFlags({ app, query }: Call): Answer {
     stability,
     provided_by: 'warren',
   }))
-  return selected(flags, query)
+  return flags
 }
 
 /** Responds immediately, as RabbitMQ does, because rebalancing can take long. */

@@ -1,5 +1,4 @@
 /** Objects that the HTTP API must not change, whether through a single request or an import. */
-
 import type { UserName } from '@warren/kernel'
 import type { ActingUser } from '@warren/operations'
 import type { Call } from '../http/call.ts'

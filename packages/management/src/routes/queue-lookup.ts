@@ -1,10 +1,10 @@
 /** Looks up the objects that a path names. The API's read barrier has made the metadata current. */
-import type { ExchangeName, QueueName, VhostName } from '@warren/kernel'
-import type { ExchangeRecord, Metadata, QueueRecord } from '@warren/model'
-import { isQueueDown, membersOf, type QueueView, queueNumbers } from '@warren/operations'
+import type { ExchangeName, QueueName, UserName, VhostName } from '@warren/kernel'
+import type { ExchangeRecord, MemberRecord, Metadata, QueueRecord, UserRecord } from '@warren/model'
+import { isQueueDown, membersOf, type QueueNumbers, type QueueView, queueNumbers } from '@warren/operations'
 import { maySee } from '../access/visitor.ts'
 import { type Call, parameter } from '../http/call.ts'
-import { notFound } from '../http/refusal.ts'
+import { existing } from '../http/refusal.ts'
 
 /** The vhost in the path, or all vhosts that the caller may see. */
 export function vhostsOf({ app, visitor, vhost }: Call): readonly VhostName[] {
@@ -37,44 +37,58 @@ export function queuesOf(call: Call): readonly QueueRecord[] {
   return seesAll ? known.records : known.records.filter(({ vhost }) => vhosts.has(vhost))
 }
 
-function byVhostAndName(left: QueueRecord, right: QueueRecord): number {
+export function byVhostAndName<Named extends QueueRecord | ExchangeRecord>(left: Named, right: Named): number {
   if (left.vhost !== right.vhost) return left.vhost < right.vhost ? -1 : 1
   return left.name < right.name ? -1 : 1
 }
 
 export function queueOf(call: Call): QueueRecord {
-  const record = call.app.metadata.queue(call.vhost, parameter(call, 'name') as QueueName) // Looked up only.
-  if (record === undefined) throw notFound()
-  return record
+  return existing(call.app.metadata.queue(call.vhost, parameter(call, 'name') as QueueName)) // Looked up only.
 }
 
-export const DEFAULT_EXCHANGE = 'amq.default'
-
 export function exchangeName(text: string): ExchangeName {
-  return (text === DEFAULT_EXCHANGE ? '' : text) as ExchangeName // Looked up only.
+  return (text === 'amq.default' ? '' : text) as ExchangeName // Looked up only.
 }
 
 export function exchangeOf(call: Call, name = 'name'): ExchangeRecord {
-  const record = call.app.metadata.exchange(call.vhost, exchangeName(parameter(call, name)))
-  if (record === undefined) throw notFound()
-  return record
+  return existing(call.app.metadata.exchange(call.vhost, exchangeName(parameter(call, name))))
+}
+
+export function userOf(call: Call): UserRecord {
+  return existing(call.app.metadata.user(parameter(call, 'user') as UserName)) // Looked up only.
+}
+
+/** The user in the path, or all users. */
+export function usersOf(call: Call): readonly UserName[] {
+  const users = call.parameters['user'] === undefined ? call.app.metadata.users() : [userOf(call)]
+  return Array.from(users, ({ name }) => name)
+}
+
+export function memberNamed({ app }: Call, name: string): MemberRecord | undefined {
+  return [...app.metadata.members()].find((member) => member.name === name)
+}
+
+/** Gathers the statistics of the queues that are not down from their leaders. */
+export function statisticsOf(call: Call, queues: readonly QueueRecord[], contents = false): Promise<QueueNumbers> {
+  const members = membersOf(call)
+  const up = queues.filter((queue) => !isQueueDown(queue, members))
+  return queueNumbers(call, up, { contents, warnings: [] })
 }
 
 /** Includes the statistics from the queue leaders, unless `statistics` is false. */
 export async function queueViews(
-  { app, node }: Call,
+  call: Call,
   records: readonly QueueRecord[],
   { statistics = true, contents = false }: { readonly statistics?: boolean; readonly contents?: boolean } = {},
 ): Promise<(record: QueueRecord) => QueueView> {
-  const members = membersOf({ app })
-  const up = statistics ? records.filter((record) => !isQueueDown(record, members)) : []
-  const numbers = await queueNumbers({ app, node }, up, { contents, warnings: [] })
+  const members = membersOf(call)
+  const numbers = await statisticsOf(call, statistics ? records : [], contents)
   return (record) => ({
     record,
     members,
     isDown: isQueueDown(record, members),
     statistics: numbers.get(record.uid),
-    definition: app.metadata.policyDefinitionOf(record),
+    definition: call.app.metadata.policyDefinitionOf(record),
   })
 }
 

@@ -1,30 +1,19 @@
 /** Listing, declaring, deleting and purging queues, and synchronising their mirrors. */
-
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { permissionsToDeclareQueue } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
-import { declarer, domainErrorText, type QueueRecord, withDefaultType } from '@warren/model'
-import {
-  type ActionInput,
-  findingsByQueue,
-  gatherRows,
-  isQueueDown,
-  membersOf,
-  messagesIn,
-  type QueueView,
-  queueNumbers,
-  queueOwner,
-  syncMirrors,
-} from '@warren/operations'
+import { declarer, type QueueRecord, withDefaultType } from '@warren/model'
+import { type ActionInput, findingsByQueue, gatherRows, membersOf, type QueueView, queueOwner, syncMirrors } from '@warren/operations'
 import { z } from 'zod'
 import { bindingJson, defaultBindingJson } from '../answers/binding-json.ts'
 import { queueConsumerJson } from '../answers/live-json.ts'
-import { readTable } from '../answers/properties-json.ts'
-import { queueJson, queueWithoutStatistics } from '../answers/queue-json.ts'
+import { flag, tableOf } from '../answers/properties-json.ts'
+import { queueLengths, queueJson, queueWithoutStatistics } from '../answers/queue-json.ts'
 import { inOrder, type QueueOrder, queueOrder } from '../answers/queue-order.ts'
 import {
   isWanted,
+  mapInBatches,
+  mapped,
   nameFilter,
   pageAnswer,
   pageOf,
@@ -39,24 +28,23 @@ import { type Call, parameter } from '../http/call.ts'
 import {
   endpoint,
   FREE_OBJECT,
-  PAGE_QUERY,
+  type Items,
+  listEndpoint,
+  PAGED_RATES_QUERY,
   QUERY_FLAG,
   RATES_QUERY,
   type Resources,
-  SORT_QUERY,
 } from '../http/endpoint.ts'
 import { demandPermissions } from '../http/permissions.ts'
-import { badRequest, unavailable } from '../http/refusal.ts'
-import { isObject, type JsonObject, textOf } from '../http/request-body.ts'
+import { badRequest } from '../http/refusal.ts'
+import { type JsonObject, textOf } from '../http/request-body.ts'
 import { requestAsUser } from '../messaging/as-user.ts'
-import { actionEndpoint } from './action-endpoint.ts'
-import { consumerTimeouts, queueOf, queuesOf, queueViews } from './queue-lookup.ts'
+import { accepted, actionEndpoint } from './action-endpoint.ts'
+import { consumerTimeouts, memberNamed, queueOf, queuesOf, queueViews, statisticsOf } from './queue-lookup.ts'
 
-/** Processing this many takes a few milliseconds. */
-const SHOWN_AT_ONCE = 250
 const CONTENTS_KEYS = /\b(?:messages_persistent|message_bytes_persistent|head_message_timestamp)\b/
 
-const LIST_QUERY = { ...PAGE_QUERY, ...RATES_QUERY }
+const LIST = { GET: endpoint('management', 'List queues', listQueues, { query: PAGED_RATES_QUERY }) }
 const DELETE_QUERY = {
   'if-empty': QUERY_FLAG.describe('Refuse if the queue has messages'),
   'if-unused': QUERY_FLAG.describe('Refuse if the queue has consumers'),
@@ -70,21 +58,15 @@ const QUEUE_BODY = z.object({
 const ACTION_BODY = z.object({ action: z.enum(['sync', 'cancel_sync']) })
 
 export const QUEUE_ROUTES: Resources = {
-  '/queues': { GET: endpoint('management', 'List queues', listQueues, { query: LIST_QUERY }) },
-  '/queues/detailed': {
-    GET: endpoint('management', 'List queues with all details', listQueues, { query: LIST_QUERY }),
-  },
-  '/queues/:vhost': {
-    GET: endpoint('management', 'List the queues of a virtual host', listQueues, { query: LIST_QUERY }),
-  },
+  '/queues': LIST,
+  '/queues/detailed': LIST,
+  '/queues/:vhost': LIST,
   '/queues/:vhost/:name': {
     GET: endpoint('management', 'Get a queue', showQueue, { query: RATES_QUERY }),
     PUT: endpoint('management', 'Declare a queue', declareQueue, { body: QUEUE_BODY }),
     DELETE: endpoint('management', 'Delete a queue', deleteQueue, { query: DELETE_QUERY }),
   },
-  '/queues/:vhost/:name/bindings': {
-    GET: endpoint('management', 'List the bindings of a queue', queueBindings, { query: SORT_QUERY }),
-  },
+  '/queues/:vhost/:name/bindings': { GET: listEndpoint('management', 'List the bindings of a queue', queueBindings) },
   '/queues/:vhost/:name/contents': { DELETE: endpoint('management', 'Purge a queue', purgeQueue) },
   '/queues/:vhost/:name/actions': {
     POST: actionEndpoint(syncMirrors, syncInput, { body: ACTION_BODY, status: [204] }),
@@ -123,8 +105,8 @@ async function listQueues(call: Call): Promise<Answer> {
   }
   const viewOf = await queueViews(call, records, options)
   if (page !== undefined || field !== '')
-    return selected(await inTurns(records, (record) => show(viewOf(record))), query, true)
-  return list(shownQueues(records, (record) => withColumns(query)(show(viewOf(record)))))
+    return selected(await mapInBatches(records, (record) => show(viewOf(record))), query, true)
+  return list(mapped(records, (record) => withColumns(query)(show(viewOf(record)))))
 }
 
 /** The connection that owns an exclusive queue. Connections are gathered only if the response can show one. */
@@ -157,48 +139,25 @@ async function ordered(
   const isReversed = call.query.get('sort_reverse') === 'true'
   if (order === undefined) return isReversed ? records.toReversed() : records
   const members = membersOf(call)
-  const up = order.needsNumbers ? records.filter((record) => !isQueueDown(record, members)) : []
-  const numbers = await queueNumbers(call, up, { contents: false, warnings: [] })
+  const numbers = await statisticsOf(call, order.needsNumbers ? records : [])
   return inOrder(order, { records, members, numbers, isReversed })
-}
-
-/** Of thousands a few at a time: clients and heartbeats come in between. */
-async function inTurns<Item>(records: readonly QueueRecord[], show: (record: QueueRecord) => Item): Promise<Item[]> {
-  const items: Item[] = []
-  for (const record of records) {
-    if (items.length > 0 && items.length % SHOWN_AT_ONCE === 0) await nextTurn()
-    items.push(show(record))
-  }
-  return items
-}
-
-function* shownQueues(
-  records: readonly QueueRecord[],
-  show: (record: QueueRecord) => JsonObject,
-): Iterable<JsonObject> {
-  for (const record of records) yield show(record)
 }
 
 function withTotals(view: QueueView): JsonObject {
   const basics = queueWithoutStatistics(view)
-  const { statistics } = view
-  if (statistics === undefined) return basics
-  const { messagesReady: ready, messagesUnacknowledged: unacknowledged } = statistics
-  const messages = messagesIn(statistics)
-  const totals = { messages, messages_ready: ready, messages_unacknowledged: unacknowledged }
-  return { ...basics, ...totals, state: 'running' }
+  return view.statistics === undefined ? basics : { ...basics, ...queueLengths(view.statistics), state: 'running' }
 }
 
 async function showQueue(call: Call): Promise<Answer> {
   const record = queueOf(call)
   if (call.query.get('disable_stats') === 'true') {
     const viewOf = await queueViews(call, [record], { statistics: false })
-    return json(withColumns(call.query)(queueWithoutStatistics(viewOf(record))))
+    return json(queueWithoutStatistics(viewOf(record)))
   }
   const viewOf = await queueViews(call, [record], { contents: true })
   const view = viewOf(record)
   const shown = { ...queueJson(view, call.growthOf), ...(await ownerDetails(call, [record]))(view) }
-  if (view.isDown) return json(withColumns(call.query)(shown))
+  if (view.isDown) return json(shown)
   const consumers = await call.app.queueConsumers(record)
   const known = consumers.ok ? consumers.value : []
   const tagOf = (consumer: (typeof known)[number] | undefined) => consumer?.consumerTag ?? null
@@ -207,18 +166,14 @@ async function showQueue(call: Call): Promise<Answer> {
     ...queueConsumerJson(consumer, record, view.members),
     consumer_timeout: timeoutMs,
   }))
-  return json(
-    withColumns(call.query)({
-      ...shown,
-      consumer_details: details,
-      deliveries: [],
-      incoming: [],
-      exclusive_consumer_tag: tagOf(known.find(({ exclusive }) => exclusive)),
-      single_active_consumer_tag: record.settings.singleActiveConsumer
-        ? tagOf(known.find(({ active }) => active))
-        : null,
-    }),
-  )
+  return json({
+    ...shown,
+    consumer_details: details,
+    deliveries: [],
+    incoming: [],
+    exclusive_consumer_tag: tagOf(known.find(({ exclusive }) => exclusive)),
+    single_active_consumer_tag: record.settings.singleActiveConsumer ? tagOf(known.find(({ active }) => active)) : null,
+  })
 }
 
 async function declareQueue(call: Call, body: JsonObject): Promise<Answer> {
@@ -240,8 +195,8 @@ async function declareOn(
 ): Promise<void> {
   const { app, visitor, vhost } = call
   const name = parameter(call, 'name') as QueueName // Checked by the metadata.
-  const member = [...app.metadata.members()].find((one) => one.name === node && one.running)
-  if (member === undefined) throw badRequest(`Node ${node} could not be contacted`)
+  const member = memberNamed(call, node)
+  if (member?.running !== true) throw badRequest(`Node ${node} could not be contacted`)
   const isNew = app.metadata.queue(vhost, name) === undefined
   await demandPermissions(call, permissionsToDeclareQueue(name, queue.arguments, isNew))
   const type = app.metadata.defaultQueueType(vhost) ?? call.node.settings.defaultQueueType
@@ -258,9 +213,7 @@ async function declareOn(
     mirrors: [],
     ...declarer(app.metadata.featureFlags, visitor.user.name),
   })
-  if (outcome.ok) return
-  if (outcome.error.kind === 'unavailable') throw unavailable(outcome.error.text)
-  throw badRequest(domainErrorText(outcome.error).text)
+  accepted(outcome)
 }
 
 async function deleteQueue(call: Call): Promise<Answer> {
@@ -277,29 +230,16 @@ async function purgeQueue(call: Call): Promise<Answer> {
   return DONE
 }
 
-function queueBindings(call: Call): Answer {
+function queueBindings(call: Call): Items {
   const record = queueOf(call)
   const bindings = [...call.app.metadata.bindings(call.vhost)].filter(
     ({ destination }) => destination.kind === 'queue' && destination.name === record.name,
   )
-  return selected([defaultBindingJson(record), ...bindings.map(bindingJson)], call.query)
+  return [defaultBindingJson(record), ...bindings.map(bindingJson)]
 }
 
 function syncInput(call: Call, { action }: JsonObject): ActionInput<typeof syncMirrors> {
   queueOf(call) // RabbitMQ reports a missing queue before an unknown action.
   if (action !== 'sync' && action !== 'cancel_sync') throw badRequest(['unknown', action ?? ''])
   return { action: action === 'sync' ? 'sync' : 'cancel' }
-}
-
-/** Accepts a boolean or its text, as RabbitMQ does. */
-export function flag(body: JsonObject, name: string): boolean {
-  const value = body[name]
-  if (value === undefined || value === null || value === false || value === 'false') return false
-  if (value === true || value === 'true') return true
-  throw badRequest(['not_boolean', value])
-}
-
-export function tableOf(body: JsonObject): FieldTable {
-  const { arguments: table } = body
-  return isObject(table) ? readTable(table, 'arguments') : []
 }

@@ -1,5 +1,4 @@
 /** Adding and removing replicas of one quorum queue or of many (RabbitMQ 3.13). */
-
 import {
   type ActionError,
   type ActionInput,
@@ -27,9 +26,7 @@ const GROW_BODY = z.object({
 })
 
 export const REPLICA_ROUTES: Resources = {
-  '/queues/quorum/:vhost/:name/status': {
-    GET: actionEndpoint(listReplicas, () => ({}), { answer: statusJson }),
-  },
+  '/queues/quorum/:vhost/:name/status': { GET: actionEndpoint(listReplicas, () => ({}), { answer: statusJson }) },
   '/queues/quorum/:vhost/:name/replicas/add': {
     POST: actionEndpoint(addReplica, nodeOf, { body: REPLICA_BODY, status: [204], refused: replicaRefused }),
   },

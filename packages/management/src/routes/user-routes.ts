@@ -1,5 +1,4 @@
 /** Users and their permissions. */
-
 import type { UserName, VhostName } from '@warren/kernel'
 import type { Json, Metadata, PermissionRecord, TopicPermissionRecord, UserRecord } from '@warren/model'
 import {
@@ -18,14 +17,15 @@ import {
   updateUser,
 } from '@warren/operations'
 import { z } from 'zod'
-import { selected } from '../answers/selection.ts'
+import { tagList } from '../answers/properties-json.ts'
 import { type Answer, CREATED, DONE, json } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
-import { endpoint, type Resources, required, SORT_QUERY, TAG_LIST } from '../http/endpoint.ts'
-import { badRequest, type HttpRefusal, notFound } from '../http/refusal.ts'
+import { endpoint, type Items, listEndpoint, type Resources, required, TAG_LIST } from '../http/endpoint.ts'
+import { badRequest, existing, type HttpRefusal, notFound } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { actionEndpoint, perform } from './action-endpoint.ts'
 import { isProtected, PROTECTED_USER } from './protected-definitions.ts'
+import { userOf } from './queue-lookup.ts'
 
 const USER_BODY = z.object({
   tags: required(TAG_LIST),
@@ -36,20 +36,18 @@ const USERS_BODY = z.object({ users: z.array(z.string()) })
 const PATTERN = z.string().describe('A regular expression')
 const PERMISSIONS_BODY = z.object({ configure: PATTERN, write: PATTERN, read: PATTERN })
 const TOPIC_BODY = z.object({ exchange: z.string(), write: PATTERN, read: PATTERN })
+const PERMISSIONS = { GET: listEndpoint('administrator', 'List permissions', listPermissions) }
+const TOPIC_PERMISSIONS = { GET: listEndpoint('administrator', 'List topic permissions', listTopicPermissions) }
 
 export const USER_ROUTES: Resources = {
-  '/users': {
-    GET: endpoint('administrator', 'List users', listUsers, { query: SORT_QUERY }),
-  },
+  '/users': { GET: listEndpoint('administrator', 'List users', listUsers) },
   '/auth/hash_password/:password': {
     GET: endpoint('administrator', 'Hash a password', (call) =>
       json({ ok: call.node.hashPassword(parameter(call, 'password')) }),
     ),
   },
   '/users/without-permissions': {
-    GET: endpoint('administrator', 'List the users without permissions', usersWithoutPermissions, {
-      query: SORT_QUERY,
-    }),
+    GET: listEndpoint('administrator', 'List the users without permissions', usersWithoutPermissions),
   },
   '/users/bulk-delete': {
     POST: endpoint('administrator', 'Delete several users', deleteUsers, { body: USERS_BODY, status: [204] }),
@@ -60,19 +58,14 @@ export const USER_ROUTES: Resources = {
     DELETE: actionEndpoint(deleteUser, (call) => ({ name: unprotected(call, userOf(call).name) })),
   },
   '/users/:user/permissions': {
-    GET: endpoint('administrator', 'List the permissions of a user', (call) => userRows(call, 'permissions'), {
-      query: SORT_QUERY,
-    }),
+    GET: listEndpoint('administrator', 'List the permissions of a user', (call) => userRows(call, 'permissions')),
   },
   '/users/:user/topic-permissions': {
-    GET: endpoint(
-      'administrator',
-      'List the topic permissions of a user',
-      (call) => userRows(call, 'topicPermissions'),
-      { query: SORT_QUERY },
+    GET: listEndpoint('administrator', 'List the topic permissions of a user', (call) =>
+      userRows(call, 'topicPermissions'),
     ),
   },
-  '/permissions': { GET: endpoint('administrator', 'List permissions', listPermissions, { query: SORT_QUERY }) },
+  '/permissions': PERMISSIONS,
   '/permissions/:vhost/:user': {
     GET: endpoint('administrator', "Get a user's permissions in a virtual host", showPermission),
     PUT: actionEndpoint(setPermissions, permissionInput, {
@@ -82,16 +75,10 @@ export const USER_ROUTES: Resources = {
     }),
     DELETE: actionEndpoint(clearPermissions, permissionOf),
   },
-  '/vhosts/:vhost/permissions': {
-    GET: endpoint('administrator', 'List the permissions in a virtual host', listPermissions, { query: SORT_QUERY }),
-  },
-  '/topic-permissions': {
-    GET: endpoint('administrator', 'List topic permissions', listTopicPermissions, { query: SORT_QUERY }),
-  },
+  '/vhosts/:vhost/permissions': PERMISSIONS,
+  '/topic-permissions': TOPIC_PERMISSIONS,
   '/topic-permissions/:vhost/:user': {
-    GET: endpoint('administrator', "List a user's topic permissions in a virtual host", listTopicPermissions, {
-      query: SORT_QUERY,
-    }),
+    GET: listEndpoint('administrator', "List a user's topic permissions in a virtual host", listTopicPermissions),
     PUT: actionEndpoint(setTopicPermissions, topicInput, {
       body: TOPIC_BODY,
       exists: (call, body) =>
@@ -105,11 +92,7 @@ export const USER_ROUTES: Resources = {
       summary: "Clear a user's topic permissions on an exchange",
     }),
   },
-  '/vhosts/:vhost/topic-permissions': {
-    GET: endpoint('administrator', 'List the topic permissions in a virtual host', listTopicPermissions, {
-      query: SORT_QUERY,
-    }),
-  },
+  '/vhosts/:vhost/topic-permissions': TOPIC_PERMISSIONS,
 }
 
 function byName(users: UserRecord[]): readonly UserRecord[] {
@@ -140,13 +123,10 @@ async function lastLogins(call: Call): Promise<(user: UserRecord) => JsonObject>
   return ({ name }) => ({ last_login: last.get(name) ?? null })
 }
 
-async function listUsers(call: Call): Promise<Answer> {
+async function listUsers(call: Call): Promise<Items> {
   const { metadata } = call.app
   const loginOf = await lastLogins(call)
-  return selected(
-    byName([...metadata.users()]).map((user) => ({ ...userJson(metadata, user), ...loginOf(user) })),
-    call.query,
-  )
+  return byName([...metadata.users()]).map((user) => ({ ...userJson(metadata, user), ...loginOf(user) }))
 }
 
 async function showUser(call: Call): Promise<Answer> {
@@ -154,37 +134,22 @@ async function showUser(call: Call): Promise<Answer> {
   return json({ ...userJson(call.app.metadata, user), ...(await lastLogins(call))(user) })
 }
 
-function userOf(call: Call): UserRecord {
-  const user = call.app.metadata.user(parameter(call, 'user') as UserName) // Looked up only.
-  if (user === undefined) throw notFound()
-  return user
-}
-
-function usersWithoutPermissions(call: Call): Answer {
+function usersWithoutPermissions(call: Call): Items {
   const { metadata } = call.app
   const known = new Set([...metadata.permissions()].map(({ user }) => user))
-  return selected(
-    [...metadata.users()].filter(({ name }) => !known.has(name)).map((user) => userJson(call.app.metadata, user)),
-    call.query,
-  )
+  return [...metadata.users()].filter(({ name }) => !known.has(name)).map((user) => userJson(call.app.metadata, user))
 }
 
 async function putUser(call: Call, body: JsonObject): Promise<Answer> {
   const name = unprotected(call, parameter(call, 'user') as UserName) // Checked by the metadata.
-  const user = { name, tags: tagsOf(body), ...credentialsOf(body) }
+  if (body['tags'] === undefined) throw badRequest('tags_not_present')
+  const user = { name, tags: [...new Set(tagList(body['tags']))], ...credentialsOf(body) }
   if (call.app.metadata.user(name) === undefined) {
     await perform(call, addUser, user)
     return CREATED
   }
   await perform(call, updateUser, user)
   return DONE
-}
-
-/** Accepts a list, or names separated by commas. */
-function tagsOf({ tags }: JsonObject): readonly string[] {
-  if (tags === undefined) throw badRequest('tags_not_present')
-  const given: readonly Json[] = Array.isArray(tags) ? (tags as readonly Json[]) : textOf(tags, 'tags').split(',')
-  return [...new Set(given.map((tag) => textOf(tag, 'tags').trim()).filter((tag) => tag !== ''))]
 }
 
 /** A user without a password cannot log in with one. */
@@ -205,9 +170,8 @@ function unprotected(call: Call, name: UserName): UserName {
 async function deleteUsers(call: Call, body: JsonObject): Promise<Answer> {
   const { users } = body
   for (const name of Array.isArray(users) ? (users as readonly Json[]) : []) {
-    if (call.app.metadata.user(textOf(name, 'users') as UserName) === undefined)
-      throw badRequest(['no_such_user', name]) // Looked up.
-    const user = textOf(name, 'users') as UserName
+    const user = textOf(name, 'users') as UserName // Looked up below.
+    if (call.app.metadata.user(user) === undefined) throw badRequest(['no_such_user', name])
     if (!isProtected(call, user)) await perform(call, deleteUser, { name: user })
   }
   return DONE
@@ -217,18 +181,15 @@ function permissionJson({ user, vhost, configure, write, read }: PermissionRecor
   return { user, vhost, configure, write, read }
 }
 
-function listPermissions(call: Call): Answer {
-  const { vhost, query, app } = call
+function listPermissions(call: Call): Items {
+  const { vhost, app } = call
   const permissions = [...app.metadata.permissions()].filter((one) => vhost === '' || one.vhost === vhost)
-  return selected(byUser(permissions).map(permissionJson), query)
+  return byUser(permissions).map(permissionJson)
 }
 
-function userRows(call: Call, table: 'permissions' | 'topicPermissions'): Answer {
+function userRows(call: Call, table: 'permissions' | 'topicPermissions'): Items {
   const { name } = userOf(call)
-  return selected(
-    [...call.app.metadata[table]()].filter(({ user }) => user === name).map((one) => ({ ...one })),
-    call.query,
-  )
+  return [...call.app.metadata[table]()].filter(({ user }) => user === name).map((one) => ({ ...one }))
 }
 
 function findPermission(call: Call): PermissionRecord | undefined {
@@ -236,9 +197,7 @@ function findPermission(call: Call): PermissionRecord | undefined {
 }
 
 function permissionOf(call: Call): PermissionRecord {
-  const permission = findPermission(call)
-  if (permission === undefined) throw notFound()
-  return permission
+  return existing(findPermission(call))
 }
 
 function showPermission(call: Call): Answer {
@@ -262,16 +221,13 @@ function permissionRefused(error: ActionError): HttpRefusal | undefined {
 }
 
 /** Filters by the vhost and the user in the path. A user without topic permissions gives 404. */
-function listTopicPermissions(call: Call): Answer {
+function listTopicPermissions(call: Call): Items {
   const { vhost, parameters, app } = call
   const isMeant = (one: { readonly vhost: VhostName; readonly user: UserName }): boolean =>
     (vhost === '' || one.vhost === vhost) && (parameters['user'] === undefined || one.user === parameters['user'])
   const rows = [...app.metadata.topicPermissions()].filter(isMeant)
   if (rows.length === 0 && parameters['user'] !== undefined) throw notFound()
-  return selected(
-    rows.map(({ user, vhost: of, exchange, write, read }) => ({ user, vhost: of, exchange, write, read })),
-    call.query,
-  )
+  return rows.map(({ user, vhost: of, exchange, write, read }) => ({ user, vhost: of, exchange, write, read }))
 }
 
 function topicInput(call: Call, body: JsonObject): ActionInput<typeof setTopicPermissions> {

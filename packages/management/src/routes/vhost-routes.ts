@@ -1,36 +1,32 @@
 /** Virtual hosts. */
-
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { VhostName } from '@warren/kernel'
-import type { Json, QueueType, VhostRecord } from '@warren/model'
+import type { QueueType, VhostRecord } from '@warren/model'
 import {
   type ActionInput,
   addVhost,
   clusterTotals,
   deleteVhost,
   gatherRows,
-  isQueueDown,
   isQueueType,
   membersOf,
-  messagesIn,
-  queueNumbers,
   setPermissions,
   updateVhost,
   vhostFacts,
 } from '@warren/operations'
 import { z } from 'zod'
 import { has } from '../access/visitor.ts'
-import { queueCounters } from '../answers/queue-json.ts'
-import type { Counters } from '../answers/rates.ts'
-import { isWanted, selected, withColumns } from '../answers/selection.ts'
+import { addTo } from '../answers/cluster-counters.ts'
+import { flag, tagList } from '../answers/properties-json.ts'
+import { hasActivity, queueCounters, queueLengths } from '../answers/queue-json.ts'
+import { isWanted } from '../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
-import { endpoint, RATES_QUERY, type Resources, SORT_QUERY, TAG_LIST } from '../http/endpoint.ts'
-import { badRequest, notFound } from '../http/refusal.ts'
+import { endpoint, type Items, listEndpoint, RATES_QUERY, type Resources, TAG_LIST } from '../http/endpoint.ts'
+import { badRequest, existing } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { actionEndpoint, perform } from './action-endpoint.ts'
-import { vhostsOf } from './queue-lookup.ts'
-import { flag } from './queue-routes.ts'
+import { memberNamed, statisticsOf, vhostsOf } from './queue-lookup.ts'
 
 const VHOST_BODY = z.object({
   description: z.string().optional(),
@@ -40,9 +36,7 @@ const VHOST_BODY = z.object({
 })
 
 export const VHOST_ROUTES: Resources = {
-  '/vhosts': {
-    GET: endpoint('management', 'List virtual hosts', listVhosts, { query: { ...SORT_QUERY, ...RATES_QUERY } }),
-  },
+  '/vhosts': { GET: listEndpoint('management', 'List virtual hosts', listVhosts, RATES_QUERY) },
   // Not `:vhost`, because that must exist before the route runs.
   '/vhosts/:name': {
     GET: endpoint('administrator', 'Get a virtual host', showVhost, { query: RATES_QUERY }),
@@ -64,22 +58,20 @@ export const VHOST_ROUTES: Resources = {
 }
 
 /** With the monitoring tag, all vhosts are listed, including those without permissions (RabbitMQ). */
-async function listVhosts(call: Call): Promise<Answer> {
+async function listVhosts(call: Call): Promise<Items> {
   const seen = has(call.visitor, 'monitoring')
     ? [...call.app.metadata.vhosts()].map(({ name }) => name)
     : vhostsOf(call)
-  return selected(await vhostsJson(call, seen), call.query)
+  return vhostsJson(call, seen)
 }
 
 async function showVhost(call: Call): Promise<Answer> {
   const [shown] = await vhostsJson(call, [vhostOf(call).name])
-  return json(withColumns(call.query)(shown ?? {}))
+  return json(shown ?? {})
 }
 
 function vhostOf(call: Call): VhostRecord {
-  const vhost = call.app.metadata.vhost(parameter(call, 'name') as VhostName) // Looked up only.
-  if (vhost === undefined) throw notFound()
-  return vhost
+  return existing(call.app.metadata.vhost(parameter(call, 'name') as VhostName)) // Looked up only.
 }
 
 async function vhostsJson(call: Call, names: readonly VhostName[]): Promise<JsonObject[]> {
@@ -115,18 +107,16 @@ const ADDED_AT_ONCE = 2_000
 
 async function messageCounts(call: Call, names: readonly VhostName[]): Promise<ReadonlyMap<VhostName, JsonObject>> {
   const { app, growthOf } = call
-  const members = membersOf(call)
-  const queues = names.flatMap((vhost) => [...app.metadata.queues(vhost)]).filter((one) => !isQueueDown(one, members))
-  const numbers = await queueNumbers(call, queues, { contents: false, warnings: [] })
+  const queues = names.flatMap((vhost) => [...app.metadata.queues(vhost)])
+  const numbers = await statisticsOf(call, queues)
   const sums = new Map<VhostName, { readonly lengths: Sum; readonly counters: Sum }>()
   for (const [index, { vhost, uid }] of queues.entries()) {
     if (index > 0 && index % ADDED_AT_ONCE === 0) await nextTurn()
     const statistics = numbers.get(uid)
     if (statistics === undefined) continue
     const sum = sums.get(vhost) ?? { lengths: {}, counters: {} }
-    const { messagesReady: messages_ready, messagesUnacknowledged: messages_unacknowledged } = statistics
-    add(sum.lengths, { messages: messagesIn(statistics), messages_ready, messages_unacknowledged })
-    add(sum.counters, queueCounters(statistics))
+    addTo(sum.lengths, queueLengths(statistics))
+    addTo(sum.counters, queueCounters(statistics))
     sums.set(vhost, sum)
   }
   if (isWanted(call.query, /message_stats/)) {
@@ -138,14 +128,13 @@ async function messageCounts(call: Call, names: readonly VhostName[]): Promise<R
         return_unroutable: count('returned'),
         drop_unroutable: count('dropped'),
       }
-      add(sums.get(row['vhost'] as VhostName)?.counters ?? {}, counters) // Looked up only.
+      addTo(sums.get(row['vhost'] as VhostName)?.counters ?? {}, counters) // Looked up only.
     }
   }
   return new Map(
     Array.from(sums, ([vhost, { lengths, counters }]) => {
       const growth = growthOf(`vhost ${vhost}`, { ...lengths, ...counters })
-      const isActive = Object.values(counters).some((count) => count > 0)
-      const stats = isActive ? { message_stats: growth.details(counters, 'msg_rates') } : {}
+      const stats = hasActivity(counters) ? { message_stats: growth.details(counters, 'msg_rates') } : {}
       return [vhost, { ...growth.details(lengths, 'lengths'), ...stats }]
     }),
   )
@@ -162,7 +151,7 @@ async function trafficOf(call: Call): Promise<ReadonlyMap<string, JsonObject>> {
   const sums = new Map<string, Sum>()
   for (const [vhost, recv_oct, send_oct] of [...closed, ...open]) {
     const sum = sums.get(vhost) ?? {}
-    add(sum, { recv_oct, send_oct })
+    addTo(sum, { recv_oct, send_oct })
     sums.set(vhost, sum)
   }
   return new Map(
@@ -174,10 +163,6 @@ async function trafficOf(call: Call): Promise<ReadonlyMap<string, JsonObject>> {
 }
 
 type Sum = Record<string, number>
-
-function add(sum: Sum, counters: Counters): void {
-  for (const name in counters) sum[name] = (sum[name] ?? 0) + (counters[name] ?? 0)
-}
 
 /** The user who creates a vhost gets full permissions in it, as in RabbitMQ. */
 async function putVhost(call: Call, body: JsonObject): Promise<Answer> {
@@ -226,14 +211,9 @@ function typeField(default_queue_type: string | undefined): JsonObject {
   return default_queue_type === undefined ? {} : { default_queue_type }
 }
 
-function tagList(tags: Json | undefined): readonly string[] {
-  const given: readonly Json[] = Array.isArray(tags) ? (tags as readonly Json[]) : textOf(tags, 'tags').split(',')
-  return given.map((tag) => textOf(tag, 'tags').trim()).filter((tag) => tag !== '')
-}
-
 /** A vhost runs on every running node, so there is nothing to start. */
 function startVhost(call: Call): Answer {
   const node = parameter(call, 'node')
-  if ([...call.app.metadata.members()].some(({ name, running }) => running && name === node)) return DONE
+  if (memberNamed(call, node)?.running === true) return DONE
   throw badRequest(`Request to node ${node} failed with nodedown`)
 }

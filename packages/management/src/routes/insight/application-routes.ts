@@ -1,5 +1,4 @@
 /** Connections grouped by application: the client-provided name without its instance suffix. */
-
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { APPLICATION_COLUMNS, type Application, applicationFacts, applicationsOf } from '@warren/operations'
 import { unknownRate } from '../../answers/rates.ts'

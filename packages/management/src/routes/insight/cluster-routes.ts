@@ -1,5 +1,4 @@
 /** Warren's routes for the state of the cluster and for previewing how a message is routed. */
-
 import { routingProperties } from '@warren/model'
 import { clusterFacts, followRoute } from '@warren/operations'
 import { z } from 'zod'

@@ -4,24 +4,15 @@
  */
 import type { QueueRecord } from '@warren/model'
 import { gatherRows } from '@warren/operations'
-import { selected } from '../../answers/selection.ts'
-import type { Answer } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'
-import { endpoint, type Resources, SORT_QUERY } from '../../http/endpoint.ts'
+import { type Items, listEndpoint, type Resources } from '../../http/endpoint.ts'
 import type { JsonObject } from '../../http/request-body.ts'
 
 export const DEPRECATED_FEATURE_ROUTES: Resources = {
   '/deprecated-features': {
-    GET: endpoint(
-      'management',
-      'List the features that RabbitMQ has deprecated',
-      ({ query }) => selected(FEATURES.map(featureJson), query),
-      { query: SORT_QUERY },
-    ),
+    GET: listEndpoint('management', 'List the features that RabbitMQ has deprecated', () => FEATURES.map(featureJson)),
   },
-  '/deprecated-features/used': {
-    GET: endpoint('management', 'List the deprecated features in use', listUsed, { query: SORT_QUERY }),
-  },
+  '/deprecated-features/used': { GET: listEndpoint('management', 'List the deprecated features in use', listUsed) },
 }
 
 interface DeprecatedFeature {
@@ -65,9 +56,9 @@ function anyQueue(matches: (queue: QueueRecord) => boolean): (call: Call) => boo
   return ({ app }) => [...app.metadata.queues()].some(matches)
 }
 
-async function listUsed(call: Call): Promise<Answer> {
+async function listUsed(call: Call): Promise<Items> {
   const used = await Promise.all(FEATURES.map(({ isUsed }) => isUsed(call)))
-  return selected(FEATURES.filter((_, at) => used[at]).map(featureJson), call.query)
+  return FEATURES.filter((_, at) => used[at]).map(featureJson)
 }
 
 function featureJson({ name, description }: DeprecatedFeature): JsonObject {

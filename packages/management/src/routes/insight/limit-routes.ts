@@ -1,14 +1,10 @@
 /** Limits of vhosts and users, with how much of each is used. */
-
-import type { UserName } from '@warren/kernel'
 import { limitUsages } from '@warren/operations'
-import { maySee } from '../../access/visitor.ts'
 import { selected } from '../../answers/selection.ts'
 import type { Answer } from '../../http/answer.ts'
-import { type Call, parameter } from '../../http/call.ts'
+import type { Call } from '../../http/call.ts'
 import { type Resources, SORT_QUERY, strictEndpoint } from '../../http/endpoint.ts'
-import { notFound } from '../../http/refusal.ts'
-import { vhostsOf } from '../queue-lookup.ts'
+import { usersOf, vhostsOf } from '../queue-lookup.ts'
 
 const OF_VHOSTS = {
   GET: strictEndpoint('management', 'List virtual host limits and their usage', vhostLimits, { query: SORT_QUERY }),
@@ -25,8 +21,7 @@ export const LIMIT_ROUTES: Resources = {
 }
 
 async function vhostLimits(call: Call): Promise<Answer> {
-  const seen = vhostsOf(call).filter((vhost) => maySee(call.app, call.visitor, vhost))
-  const { usages } = await limitUsages(call, 'vhost', seen)
+  const { usages } = await limitUsages(call, 'vhost', vhostsOf(call))
   return selected(
     usages.map(({ name: vhost, limits, used }) => ({ vhost, limits, used })),
     call.query,
@@ -34,17 +29,9 @@ async function vhostLimits(call: Call): Promise<Answer> {
 }
 
 async function userLimits(call: Call): Promise<Answer> {
-  const { usages } = await limitUsages(call, 'user', userNames(call))
+  const { usages } = await limitUsages(call, 'user', usersOf(call))
   return selected(
     usages.map(({ name: user, limits, used }) => ({ user, limits, used })),
     call.query,
   )
-}
-
-function userNames(call: Call): readonly string[] {
-  const { metadata } = call.app
-  if (call.parameters['user'] === undefined) return Array.from(metadata.users(), ({ name }) => name)
-  const user = metadata.user(parameter(call, 'user') as UserName) // Looked up only.
-  if (user === undefined) throw notFound()
-  return [user.name]
 }

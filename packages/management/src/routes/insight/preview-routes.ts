@@ -1,5 +1,4 @@
 /** Previews of changes to policies, permissions and definitions. */
-
 import type { VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { actionErrorText, checkPermission, compareDocument, previewPermission, previewPolicy } from '@warren/operations'

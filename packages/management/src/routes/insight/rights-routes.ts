@@ -2,7 +2,6 @@
  * The caller's own permissions, also from an authentication backend. The console hides the actions that they do not
  * allow.
  */
-
 import { mayAccess, mayEnter, type ResourceKind } from '@warren/broker'
 import type { VhostName } from '@warren/kernel'
 import type { Access } from '@warren/model'

@@ -1,5 +1,4 @@
 /** Search by name, and a queue's publishers, dead-letter sources and holders of unacknowledged messages. */
-
 import { deadLetterSources, findObjects, holdersOf, publishersOf } from '@warren/operations'
 import { has, maySee } from '../../access/visitor.ts'
 import { channelEnds, nodeOf } from '../../answers/live-json.ts'
@@ -12,7 +11,11 @@ import { badRequest } from '../../http/refusal.ts'
 import { queueOf } from '../queue-lookup.ts'
 
 export const SEARCH_ROUTES: Resources = {
-  '/search': { GET: strictEndpoint('management', 'Search for objects by name', search, { query: { q: QUERY_TEXT } }) },
+  '/search': {
+    GET: strictEndpoint('management', 'Search for objects by name', search, {
+      query: { q: QUERY_TEXT.describe('A part of a name') },
+    }),
+  },
   '/queues/:vhost/:name/publishers': {
     GET: strictEndpoint('management', 'List the channels that publish to a queue', listPublishers, {
       query: { ...SORT_QUERY, ...RATES_QUERY },
@@ -48,20 +51,19 @@ async function search(call: Call): Promise<Answer> {
 }
 
 async function listHolders(call: Call): Promise<Answer> {
-  const { visitor, query } = call
+  const isVisible = seesUser(call)
   const holders = await holdersOf(call, queueOf(call).uid)
   return selected(
-    holders.filter(({ user }) => has(visitor, 'monitoring') || user === visitor.user.name).map((one) => ({ ...one })),
-    query,
+    holders.filter(({ user }) => isVisible(user)).map((one) => ({ ...one })),
+    call.query,
   )
 }
 
 /** Other users' channels are shown only with the monitoring tag. */
 async function listPublishers(call: Call): Promise<Answer> {
-  const { growthOf, visitor } = call
-  const rows = (await publishersOf(call, queueOf(call))).filter(
-    ({ user }) => has(visitor, 'monitoring') || user === visitor.user.name,
-  )
+  const { growthOf } = call
+  const isVisible = seesUser(call)
+  const rows = (await publishersOf(call, queueOf(call))).filter(({ user }) => isVisible(user))
   const shown = rows.map((row) => {
     const publish = Number(row['published'])
     const growth = growthOf(`publisher ${String(row['pid'])}`, { publish })

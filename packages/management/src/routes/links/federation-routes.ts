@@ -1,21 +1,18 @@
 /** The status of federation links, as in RabbitMQ's plugin. Parameters and policies create the links. */
 import { type ListedLink, listFederationLinks, restartFederationLink, runOnAllNodes } from '@warren/operations'
-import { selected } from '../../answers/selection.ts'
 import { type Answer, DONE } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
-import { endpoint, type Resource, type Resources, SORT_QUERY } from '../../http/endpoint.ts'
+import { endpoint, type Items, listEndpoint, type Resource, type Resources } from '../../http/endpoint.ts'
 import { notFound } from '../../http/refusal.ts'
 import type { JsonObject } from '../../http/request-body.ts'
 import { vhostsOf } from '../queue-lookup.ts'
 import { linkTime } from './shovel-routes.ts'
 
-const LIST: Resource = {
-  GET: endpoint('monitoring', 'List federation links', (call) => list(call, () => true), { query: SORT_QUERY }),
-}
+const LIST: Resource = { GET: listEndpoint('monitoring', 'List federation links', (call) => list(call, () => true)) }
 const DOWN: Resource = {
-  GET: endpoint('monitoring', 'List failed federation links', (call) => list(call, ({ state }) => state === 'error'), {
-    query: SORT_QUERY,
-  }),
+  GET: listEndpoint('monitoring', 'List failed federation links', (call) =>
+    list(call, ({ state }) => state === 'error'),
+  ),
 }
 
 export const FEDERATION_ROUTES: Resources = {
@@ -28,10 +25,10 @@ export const FEDERATION_ROUTES: Resources = {
   },
 }
 
-async function list(call: Call, isShown: (link: ListedLink) => boolean): Promise<Answer> {
+async function list(call: Call, isShown: (link: ListedLink) => boolean): Promise<Items> {
   const vhosts = new Set<string>(vhostsOf(call))
   const links = (await listFederationLinks(call)).filter((link) => vhosts.has(link.vhost) && isShown(link))
-  return selected(links.map(linkJson), call.query)
+  return links.map(linkJson)
 }
 
 async function restart(call: Call): Promise<Answer> {

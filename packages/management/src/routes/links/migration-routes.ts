@@ -3,6 +3,7 @@
  * administrator.
  */
 
+import type { Result } from '@warren/kernel'
 import {
   finishMigration,
   type MigrationPlan,
@@ -66,7 +67,6 @@ export const MIGRATION_ROUTES: Resources = {
 }
 
 const CONFLICT = 409
-type Outcome<Value> = { readonly ok: true; readonly value: Value } | { readonly ok: false; readonly error: string }
 
 /** With `if-any=true`, responds with null instead of 404 if no migration is in progress, for clients that poll. */
 async function status(call: Call): Promise<Answer> {
@@ -106,7 +106,7 @@ async function finish(call: Call): Promise<Answer> {
   return json(outcome.value)
 }
 
-function known<Value>(call: Call, outcome: Outcome<Value>): Value {
+function known<Value>(call: Call, outcome: Result<Value, string>): Value {
   demandMigration(call)
   if (!outcome.ok) throw unavailable(outcome.error)
   return outcome.value

@@ -1,5 +1,4 @@
 /** The status of shovels, as in RabbitMQ's plugin. Runtime parameters create the shovels. */
-
 import {
   clearParameter,
   type ListedShovel,
@@ -8,20 +7,15 @@ import {
   runOnAllNodes,
   SHOVEL,
 } from '@warren/operations'
-import { selected } from '../../answers/selection.ts'
 import { type Answer, DONE, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
-import { endpoint, type Resource, type Resources, SORT_QUERY } from '../../http/endpoint.ts'
-import { notFound } from '../../http/refusal.ts'
+import { endpoint, listEndpoint, type Resource, type Resources } from '../../http/endpoint.ts'
+import { existing, notFound } from '../../http/refusal.ts'
 import type { JsonObject } from '../../http/request-body.ts'
 import { actionEndpoint } from '../action-endpoint.ts'
 import { vhostsOf } from '../queue-lookup.ts'
 
-const LIST: Resource = {
-  GET: endpoint('monitoring', 'List shovels', async (call) => selected(await shown(call), call.query), {
-    query: SORT_QUERY,
-  }),
-}
+const LIST: Resource = { GET: listEndpoint('monitoring', 'List shovels', shown) }
 const ONE: Resource = {
   GET: endpoint('monitoring', 'Get the status of a shovel', showShovel),
   DELETE: actionEndpoint(
@@ -50,9 +44,7 @@ async function shown(call: Call): Promise<JsonObject[]> {
 }
 
 async function showShovel(call: Call): Promise<Answer> {
-  const found = (await shown(call)).find(({ name }) => name === parameter(call, 'name'))
-  if (found === undefined) throw notFound()
-  return json(found)
+  return json(existing((await shown(call)).find(({ name }) => name === parameter(call, 'name'))))
 }
 
 async function restart(call: Call): Promise<Answer> {

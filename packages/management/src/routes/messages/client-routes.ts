@@ -1,5 +1,4 @@
 /** For clients without AMQP: publishing batches with confirms, and fetching and settling messages. */
-
 import type { ContentParts } from '@warren/codec'
 import type { ExchangeName, QueueName } from '@warren/kernel'
 import { deliverAtProblem, isDelayQueue, type QueueRecord, stripLineBreaks } from '@warren/model'

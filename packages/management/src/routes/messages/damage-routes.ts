@@ -1,12 +1,10 @@
 /** Messages that were damaged on disk. */
-
 import { forgetDamaged, listDamaged } from '@warren/operations'
-import { maySee } from '../../access/visitor.ts'
 import { type Answer, list } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'
 import { type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { strictActionEndpoint } from '../action-endpoint.ts'
-import { queueOf } from '../queue-lookup.ts'
+import { queueOf, vhostsOf } from '../queue-lookup.ts'
 
 export const DAMAGE_ROUTES: Resources = {
   '/damaged-messages': { GET: strictEndpoint('management', 'List messages damaged on disk', all) },
@@ -17,9 +15,9 @@ export const DAMAGE_ROUTES: Resources = {
 }
 
 async function all(call: Call): Promise<Answer> {
-  const { app, visitor } = call
+  const vhosts = new Set<unknown>(vhostsOf(call))
   const { rows } = await listDamaged(call)
-  return list(rows.filter(({ vhost }) => maySee(app, visitor, vhost as Parameters<typeof maySee>[2]))) // Of a queue.
+  return list(rows.filter(({ vhost }) => vhosts.has(vhost)))
 }
 
 async function ofQueue(call: Call): Promise<Answer> {

@@ -1,5 +1,4 @@
 /** Browsing the messages of a queue without consuming or changing them. */
-
 import { Readable } from 'node:stream'
 import type { QueueRecord } from '@warren/model'
 import { browseMessages, readMessageBody, runOnQueue, showMessage } from '@warren/operations'
@@ -7,7 +6,7 @@ import { z } from 'zod'
 import { type Answer, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
 import { QUERY_NUMBER, QUERY_TEXT, type QueryShape, type Resources, strictEndpoint } from '../../http/endpoint.ts'
-import { badRequest, notFound } from '../../http/refusal.ts'
+import { badRequest, existing, notFound } from '../../http/refusal.ts'
 import { accepted, permittedQueue } from '../action-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
 import { unpackedBody } from './unpacked-body.ts'
@@ -76,16 +75,15 @@ async function rawBody(call: Call, index: number): Promise<Answer> {
     const body = accepted(await runOnQueue(call, readMessageBody, record, { index, from }))
     return body === null ? undefined : { bodyBytes: body.bodyBytes, part: Buffer.from(body.base64, 'base64') }
   }
-  const first = await partFrom(0)
-  if (first === undefined) throw notFound()
+  const first = existing(await partFrom(0))
   async function* parts(): AsyncGenerator<Buffer> {
     let sent = 0
-    for (let found = first; found !== undefined && found.part.length > 0; found = await partFrom(sent)) {
+    for (let found: typeof first | undefined = first; found !== undefined && found.part.length > 0; found = await partFrom(sent)) {
       yield found.part
       sent += found.part.length
       if (sent === found.bodyBytes) return
     }
-    if (sent < (first?.bodyBytes ?? 0)) throw new Error('the message went while it was sent')
+    if (sent < first.bodyBytes) throw new Error('the message left the queue during the download')
   }
   const packing = call.query.get('unpack')
   const whole = packing === null ? undefined : await unpackedBody(parts(), packing)

@@ -1,5 +1,4 @@
 /** RabbitMQ's routes for publishing and getting single messages, meant for testing and debugging. */
-
 import type { ContentParts } from '@warren/codec'
 import { propertiesJson } from '@warren/operations'
 import { z } from 'zod'

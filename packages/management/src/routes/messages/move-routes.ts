@@ -1,14 +1,13 @@
 /** Jobs that move, copy or delete the messages of a queue. */
-
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import { type JobFacts, listJobs, type MoveDestination, moveMessages, runOnQueue, stopJob } from '@warren/operations'
-import { demandAccess, has, maySee } from '../../access/visitor.ts'
+import { has, maySee } from '../../access/visitor.ts'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, DONE, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
 import { PAGE_QUERY, type Resources, strictEndpoint } from '../../http/endpoint.ts'
-import { demandPublish, seesUser } from '../../http/permissions.ts'
-import { badRequest, notAuthorised, notFound } from '../../http/refusal.ts'
+import { demandAccess, demandPublish, seesUser } from '../../http/permissions.ts'
+import { badRequest, existing, notAuthorised } from '../../http/refusal.ts'
 import { accepted, contextOf, permittedQueue } from '../action-endpoint.ts'
 import { destinationOf, jobOptions, MOVE_BODY, type MoveBody } from './move-input.ts'
 
@@ -17,12 +16,9 @@ export const MOVE_ROUTES: Resources = {
     POST: strictEndpoint('management', 'Start a job that moves, copies or deletes messages', move, { body: MOVE_BODY }),
   },
   '/jobs': {
-    GET: strictEndpoint(
-      'management',
-      'List jobs',
-      async (call) => selected([...(await visibleJobs(call))], call.query),
-      { query: PAGE_QUERY },
-    ),
+    GET: strictEndpoint('management', 'List jobs', async (call) => selected(await visibleJobs(call), call.query), {
+      query: PAGE_QUERY,
+    }),
   },
   '/jobs/:id': {
     GET: strictEndpoint('management', 'Get a job', async (call) => json(await jobOf(call))),
@@ -44,7 +40,7 @@ export async function demandTarget(call: Call, to: MoveDestination): Promise<voi
   const { app, visitor, vhost } = call
   const exchange = (to.kind === 'exchange' ? to.name : '') as ExchangeName // Looked up only.
   await demandPublish(call, exchange, to.kind === 'exchange' && to.routingKey !== undefined ? [to.routingKey] : [])
-  if (to.kind === 'queue') await demandAccess(app, visitor, { vhost, name: to.name }, 'write')
+  if (to.kind === 'queue') await demandAccess(call, 'write', 'queue', to.name)
   const dependsOnMessage = to.kind === 'origin' || app.metadata.exchange(vhost, exchange)?.type === 'topic'
   // The job runs on the queue's leader, which cannot ask an authentication backend about this user.
   if (dependsOnMessage && visitor.user.rights !== undefined)
@@ -59,9 +55,7 @@ async function visibleJobs(call: Call): Promise<readonly JobFacts[]> {
 }
 
 async function jobOf(call: Call): Promise<JobFacts> {
-  const job = (await visibleJobs(call)).find(({ id }) => id === parameter(call, 'id'))
-  if (job === undefined) throw notFound()
-  return job
+  return existing((await visibleJobs(call)).find(({ id }) => id === parameter(call, 'id')))
 }
 
 async function stop(call: Call): Promise<Answer> {

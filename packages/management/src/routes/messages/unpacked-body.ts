@@ -1,6 +1,7 @@
 /** Decompresses a payload for `?raw&unpack=zstd`, because browsers do not support every encoding. */
 import { pipeline, Readable, type Transform } from 'node:stream'
 import * as zlib from 'node:zlib'
+import { errorMessage } from '@warren/kernel'
 import { badRequest } from '../../http/refusal.ts'
 
 /** A small payload can expand to gigabytes, so the result is truncated. */
@@ -16,7 +17,7 @@ const UNPACKERS: Readonly<Record<string, (() => Transform) | undefined>> = {
 /** Returns at most `UNPACKED_BYTES_MAX` bytes. Throws HttpRefusal. */
 export async function unpackedBody(parts: AsyncIterable<Buffer>, packing: string): Promise<Buffer> {
   const unpacker = Object.hasOwn(UNPACKERS, packing) ? UNPACKERS[packing]?.() : undefined
-  if (unpacker === undefined) throw badRequest(`unpack has to be one of ${known().join(', ')}`)
+  if (unpacker === undefined) throw badRequest(`unpack must be one of: ${known().join(', ')}`)
   pipeline(Readable.from(parts), unpacker, () => undefined) // A failure ends the loop below.
   const found: Buffer[] = []
   let length = 0
@@ -27,7 +28,7 @@ export async function unpackedBody(parts: AsyncIterable<Buffer>, packing: string
       if (length >= UNPACKED_BYTES_MAX) break
     }
   } catch (error) {
-    throw badRequest(`it is not packed with ${packing}: ${error instanceof Error ? error.message : String(error)}`)
+    throw badRequest(`the payload is not compressed with ${packing}: ${errorMessage(error)}`)
   }
   return Buffer.concat(found).subarray(0, UNPACKED_BYTES_MAX)
 }

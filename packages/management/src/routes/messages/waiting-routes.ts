@@ -1,27 +1,22 @@
 /** Messages that are not available to consumers: retained dropped messages, scheduled messages and retry delays. */
-
 import type { QueueRecord } from '@warren/model'
 import { endPauses, listRetained, moveMessages, restoreDropped, runOnQueue, scheduleQueue } from '@warren/operations'
-import { demandAccess } from '../../access/visitor.ts'
 import { selected } from '../../answers/selection.ts'
 import { type Answer, json } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'
 import { PAGE_QUERY, type Resources, strictEndpoint } from '../../http/endpoint.ts'
+import { demandAccess } from '../../http/permissions.ts'
 import { accepted, contextOf, permittedQueue, strictActionEndpoint } from '../action-endpoint.ts'
 import { exchangeOf, queuesOf } from '../queue-lookup.ts'
 import { MESSAGES_QUERY, messagesPage } from './look-routes.ts'
 import { JOB_BODY, type JobBody, jobOptions, RESTORE_BODY } from './move-input.ts'
 import { demandTarget } from './move-routes.ts'
 
+const DROPPED = { GET: strictEndpoint('management', 'List retained dropped messages', list, { query: PAGE_QUERY }) }
+
 export const WAITING_ROUTES: Resources = {
-  '/dropped': {
-    GET: strictEndpoint('management', 'List the queues with retained dropped messages', list, { query: PAGE_QUERY }),
-  },
-  '/dropped/:vhost': {
-    GET: strictEndpoint('management', 'List the queues of a virtual host with retained dropped messages', list, {
-      query: PAGE_QUERY,
-    }),
-  },
+  '/dropped': DROPPED,
+  '/dropped/:vhost': DROPPED,
   '/queues/:vhost/:name/dropped/restore': {
     POST: strictEndpoint('management', 'Restore retained dropped messages to their queue', restore, {
       body: RESTORE_BODY,
@@ -45,7 +40,7 @@ export const WAITING_ROUTES: Resources = {
 
 async function list(call: Call): Promise<Answer> {
   const { rows } = await listRetained(call, queuesOf(call))
-  return selected([...rows], call.query)
+  return selected(rows, call.query)
 }
 
 async function restore(call: Call, body: JobBody): Promise<Answer> {
@@ -62,6 +57,6 @@ async function cancel(call: Call, body: JobBody): Promise<Answer> {
 /** Listing and cancelling need the read permission on the exchange, as getting and purging do on a queue. */
 async function readableSchedule(call: Call): Promise<QueueRecord> {
   const exchange = exchangeOf(call)
-  await demandAccess(call.app, call.visitor, { vhost: exchange.vhost, kind: 'exchange', name: exchange.name }, 'read')
+  await demandAccess(call, 'read', 'exchange', exchange.name)
   return accepted(scheduleQueue(call.app.metadata, exchange))
 }

@@ -1,5 +1,4 @@
 /** Changing the name, type and arguments of a queue in place, and spreading it. */
-
 import { permissionsToChangeQueue } from '@warren/broker'
 import type { Json } from '@warren/model'
 import { changeQueue, isSpread, joinQueue, previewQueueChange, runOnQueue, spreadQueue } from '@warren/operations'

@@ -1,6 +1,5 @@
 /** Runtime parameters, and the limits that are stored as parameters. */
-
-import { parseTrustedJson, type UserName } from '@warren/kernel'
+import { parseTrustedJson } from '@warren/kernel'
 import { type Json, type ParameterRecord, VHOST_LIMITS } from '@warren/model'
 import {
   type ActionError,
@@ -18,31 +17,34 @@ import {
   shownParameterValue,
 } from '@warren/operations'
 import { z } from 'zod'
-import { maySee } from '../../access/visitor.ts'
-import { selected } from '../../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
-import { endpoint, type Resource, type Resources, type Run, SORT_QUERY, withRequiredKeys } from '../../http/endpoint.ts'
-import { badRequest, type HttpRefusal, notFound } from '../../http/refusal.ts'
+import {
+  endpoint,
+  type Items,
+  listEndpoint,
+  type Resource,
+  type Resources,
+  type Run,
+  withRequiredKeys,
+} from '../../http/endpoint.ts'
+import { badRequest, existing, type HttpRefusal, notFound } from '../../http/refusal.ts'
 import { isObject, type JsonObject } from '../../http/request-body.ts'
 import { actionEndpoint, perform } from '../action-endpoint.ts'
-import { vhostsOf } from '../queue-lookup.ts'
+import { userOf, usersOf, vhostsOf } from '../queue-lookup.ts'
 import { escapedRefusal, POLICY_BODY, policyJson, policyOf, putPolicy } from './policy-routes.ts'
 
 const OPERATOR_POLICY = 'operator_policy'
 const VALUE_BODY = z.object({ value: z.unknown() })
 const LIMIT_BODY = z.object({ value: z.int() })
+const PARAMETERS = { GET: listEndpoint('policymaker', 'List runtime parameters', parametersOf) }
+const OF_VHOSTS = { GET: listEndpoint('management', 'List virtual host limits', listVhostLimits) }
+const OF_USERS = { GET: listEndpoint('administrator', 'List user limits', listUserLimits) }
 
 export const PARAMETER_ROUTES: Resources = {
-  '/parameters': { GET: endpoint('policymaker', 'List runtime parameters', listParameters, { query: SORT_QUERY }) },
-  '/parameters/:component': {
-    GET: endpoint('policymaker', 'List the parameters of a component', listParameters, { query: SORT_QUERY }),
-  },
-  '/parameters/:component/:vhost': {
-    GET: endpoint('policymaker', 'List the parameters of a component in a virtual host', listParameters, {
-      query: SORT_QUERY,
-    }),
-  },
+  '/parameters': PARAMETERS,
+  '/parameters/:component': PARAMETERS,
+  '/parameters/:component/:vhost': PARAMETERS,
   '/parameters/:component/:vhost/:name': {
     GET: endpoint('policymaker', 'Get a runtime parameter', showParameter),
     PUT: actionEndpoint(setParameter, (call, { value = null }) => ({ ...parameterKey(call), value }), {
@@ -62,26 +64,22 @@ export const PARAMETER_ROUTES: Resources = {
       return DONE
     },
   ),
-  '/global-parameters': { GET: endpoint('policymaker', 'List global parameters', listGlobal, { query: SORT_QUERY }) },
+  '/global-parameters': { GET: listEndpoint('policymaker', 'List global parameters', listGlobal) },
   '/global-parameters/:name': {
-    GET: endpoint('policymaker', 'Get a global parameter', (call) => json(globalJson(globalOf(call) ?? missing()))),
+    GET: endpoint('policymaker', 'Get a global parameter', (call) => json(globalJson(existing(globalOf(call))))),
     PUT: actionEndpoint(setGlobalParameter, (call, { value = null }) => ({ name: parameter(call, 'name'), value }), {
       body: VALUE_BODY,
       exists: (call) => globalOf(call) !== undefined,
     }),
-    DELETE: actionEndpoint(clearParameter, (call) => globalOf(call) ?? missing(), {
+    DELETE: actionEndpoint(clearParameter, (call) => existing(globalOf(call)), {
       summary: 'Delete a global parameter',
     }),
   },
-  '/vhost-limits': { GET: endpoint('management', 'List virtual host limits', listVhostLimits, { query: SORT_QUERY }) },
-  '/vhost-limits/:vhost': {
-    GET: endpoint('management', 'List the limits of a virtual host', listVhostLimits, { query: SORT_QUERY }),
-  },
+  '/vhost-limits': OF_VHOSTS,
+  '/vhost-limits/:vhost': OF_VHOSTS,
   '/vhost-limits/:vhost/:limit': limitResource('virtual host', (call) => ({ kind: 'vhost', name: call.vhost })),
-  '/user-limits': { GET: endpoint('administrator', 'List user limits', listUserLimits, { query: SORT_QUERY }) },
-  '/user-limits/:user': {
-    GET: endpoint('administrator', 'List the limits of a user', listUserLimits, { query: SORT_QUERY }),
-  },
+  '/user-limits': OF_USERS,
+  '/user-limits/:user': OF_USERS,
   '/user-limits/:user/:limit': limitResource('user', (call) => ({ kind: 'user', name: parameter(call, 'user') })),
 }
 
@@ -114,10 +112,6 @@ async function putLimitsParameter(call: Call, body: JsonObject): Promise<Answer>
   return exists ? DONE : CREATED
 }
 
-function missing(): never {
-  throw notFound()
-}
-
 /** The parameters of vhosts. As in RabbitMQ, they include limits and operator policies. */
 function parametersOf(call: Call): readonly JsonObject[] {
   const vhosts = new Set<string>(vhostsOf(call))
@@ -138,16 +132,12 @@ function parametersOf(call: Call): readonly JsonObject[] {
   return [...limits, ...operators].filter((one) => component === undefined || one.component === component)
 }
 
-function listParameters(call: Call): Answer {
-  return selected([...parametersOf(call)], call.query)
-}
-
 function findParameter(call: Call): JsonObject | undefined {
   return parametersOf(call).find(({ name }) => name === parameter(call, 'name'))
 }
 
 function showParameter(call: Call): Answer {
-  return json(findParameter(call) ?? missing())
+  return json(existing(findParameter(call)))
 }
 
 function parameterKey(call: Call): ActionInput<typeof clearParameter> {
@@ -168,37 +158,28 @@ function globalJson({ name, value }: ParameterRecord): JsonObject {
   return { name, value: parseTrustedJson(value) as Json }
 }
 
-function listGlobal(call: Call): Answer {
-  return selected(globals(call).map(globalJson), call.query)
+function listGlobal(call: Call): Items {
+  return globals(call).map(globalJson)
 }
 
 function globalOf(call: Call): ParameterRecord | undefined {
   return globals(call).find(({ name }) => name === parameter(call, 'name'))
 }
 
-function listVhostLimits(call: Call): Answer {
-  const { app, visitor } = call
-  const seen = vhostsOf(call).filter((vhost) => maySee(app, visitor, vhost))
-  const all = seen.map((vhost) => ({ vhost, value: limitsOf(app.metadata, { kind: 'vhost', name: vhost }) }))
-  return selected(all.filter(hasSome), call.query)
+function listVhostLimits(call: Call): Items {
+  const { metadata } = call.app
+  const all = vhostsOf(call).map((vhost) => ({ vhost, value: limitsOf(metadata, { kind: 'vhost', name: vhost }) }))
+  return all.filter(hasSome)
 }
 
-function listUserLimits(call: Call): Answer {
+function listUserLimits(call: Call): Items {
   const { metadata } = call.app
-  const names =
-    call.parameters['user'] === undefined ? [...metadata.users()].map(({ name }) => name) : [userOf(call).name]
-  const all = names.map((user) => ({ user, value: limitsOf(metadata, { kind: 'user', name: user }) }))
-  return selected(all.filter(hasSome), call.query)
+  const all = usersOf(call).map((user) => ({ user, value: limitsOf(metadata, { kind: 'user', name: user }) }))
+  return all.filter(hasSome)
 }
 
 function hasSome({ value }: { readonly value: JsonObject }): boolean {
   return Object.keys(value).length > 0
-}
-
-function userOf(call: Call): LimitOwner {
-  const name = parameter(call, 'user')
-  if (call.app.metadata.user(name as UserName) === undefined) throw notFound() // Looked up only.
-  return { kind: 'user', name }
 }
 
 function limitResource(noun: 'virtual host' | 'user', ownerOf: (call: Call) => LimitOwner): Resource {
@@ -216,7 +197,10 @@ function limitResource(noun: 'virtual host' | 'user', ownerOf: (call: Call) => L
     }),
     DELETE: actionEndpoint(
       clearLimits,
-      (call) => ({ owner: isUser ? userOf(call) : ownerOf(call), limit: parameter(call, 'limit') }),
+      (call) => ({
+        owner: isUser ? { ...ownerOf(call), name: userOf(call).name } : ownerOf(call),
+        limit: parameter(call, 'limit'),
+      }),
       { summary: `Clear a ${noun} limit` },
     ),
   }

@@ -1,5 +1,4 @@
 /** Policies and operator policies. */
-
 import { stringifyJson } from '@warren/kernel'
 import type { Json, PolicyRecord } from '@warren/model'
 import {
@@ -11,11 +10,10 @@ import {
   setPolicy,
 } from '@warren/operations'
 import { z } from 'zod'
-import { selected } from '../../answers/selection.ts'
 import { type Answer, CREATED, DONE, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
-import { endpoint, FREE_OBJECT, type Resource, type Resources, SORT_QUERY } from '../../http/endpoint.ts'
-import { badRequest, escaped, type HttpRefusal, notFound } from '../../http/refusal.ts'
+import { endpoint, FREE_OBJECT, type Items, listEndpoint, type Resource, type Resources } from '../../http/endpoint.ts'
+import { badRequest, escaped, existing, type HttpRefusal } from '../../http/refusal.ts'
 import { type JsonObject, textOf } from '../../http/request-body.ts'
 import { withWarnings } from '../../http/warnings.ts'
 import { actionEndpoint, perform } from '../action-endpoint.ts'
@@ -35,29 +33,17 @@ export const POLICY_BODY = z.object({
   'apply-to': z.string().optional().describe('all, queues, classic_queues, quorum_queues, streams or exchanges'),
 })
 
+const POLICIES = { GET: listEndpoint('management', 'List policies', (call) => listPolicies(call, 'policies')) }
+const OPERATOR_POLICIES = {
+  GET: listEndpoint('management', 'List operator policies', (call) => listPolicies(call, 'operatorPolicies')),
+}
+
 export const POLICY_ROUTES: Resources = {
-  '/policies': {
-    GET: endpoint('management', 'List policies', (call) => listPolicies(call, 'policies'), { query: SORT_QUERY }),
-  },
-  '/policies/:vhost': {
-    GET: endpoint('management', 'List the policies of a virtual host', (call) => listPolicies(call, 'policies'), {
-      query: SORT_QUERY,
-    }),
-  },
+  '/policies': POLICIES,
+  '/policies/:vhost': POLICIES,
   '/policies/:vhost/:name': policyResource('policies'),
-  '/operator-policies': {
-    GET: endpoint('management', 'List operator policies', (call) => listPolicies(call, 'operatorPolicies'), {
-      query: SORT_QUERY,
-    }),
-  },
-  '/operator-policies/:vhost': {
-    GET: endpoint(
-      'management',
-      'List the operator policies of a virtual host',
-      (call) => listPolicies(call, 'operatorPolicies'),
-      { query: SORT_QUERY },
-    ),
-  },
+  '/operator-policies': OPERATOR_POLICIES,
+  '/operator-policies/:vhost': OPERATOR_POLICIES,
   '/operator-policies/:vhost/:name': policyResource('operatorPolicies'),
 }
 
@@ -76,11 +62,8 @@ export function policyJson({ vhost, name, pattern, applyTo, definition, priority
   return { vhost, name, pattern, 'apply-to': applyTo, definition: definition as Json, priority }
 }
 
-function listPolicies(call: Call, table: Table): Answer {
-  return selected(
-    vhostsOf(call).flatMap((vhost) => [...call.app.metadata[table](vhost)].map(policyJson)),
-    call.query,
-  )
+function listPolicies(call: Call, table: Table): Items {
+  return vhostsOf(call).flatMap((vhost) => [...call.app.metadata[table](vhost)].map(policyJson))
 }
 
 function find(call: Call, table: Table): PolicyRecord | undefined {
@@ -88,9 +71,7 @@ function find(call: Call, table: Table): PolicyRecord | undefined {
 }
 
 export function policyOf(call: Call, table: Table): PolicyRecord {
-  const policy = find(call, table)
-  if (policy === undefined) throw notFound()
-  return policy
+  return existing(find(call, table))
 }
 
 export async function putPolicy(call: Call, body: JsonObject, table: Table): Promise<Answer> {
