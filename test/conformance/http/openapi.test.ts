@@ -104,6 +104,7 @@ test('the documented tags and permissions are those that the permission test ver
     expect(operation['x-user-tag'] ?? 'nobody', route).toBe(row.tag)
     expect(operation.security !== undefined, route).toBe(row.tag === 'nobody')
     expect(operation.description.includes('Specific to Warren'), route).toBe(row.isOwn)
+    expect(operation.description.includes('permission to'), route).toBe(row.permissions.length > 0)
   }
 })
 

@@ -50,6 +50,9 @@ const ERRORS = {
 /** Other path parameters are explained by their name. */
 const PATH_PARAMETERS: Readonly<Record<string, string>> = {
   vhost: 'The virtual host',
+  name: 'The name of the object',
+  node: 'The name of a node',
+  user: 'The username',
   kind: 'q if the destination is a queue, e if it is an exchange',
   props: 'The properties_key of the binding',
   index: 'The index of the message, from the list of messages',

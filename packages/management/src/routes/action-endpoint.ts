@@ -52,7 +52,7 @@ export function actionEndpoint<Schema extends z.ZodObject, Output>(
     const value = await perform(call, action, given, refused)
     return answer?.(value, call) ?? status
   }
-  return endpoint(action.permission.tag, summary, run, spec)
+  return endpoint(action.permission.tag, summary, run, { ...spec, ...queuePermission(action) })
 }
 
 /** One of Warren's own routes, whose body is the input of the action. */
@@ -63,8 +63,12 @@ export function strictActionEndpoint<Schema extends z.ZodObject, Output>(
   const { summary = action.summary, answer = () => DONE, refused, ...spec } = mapping
   const run = async (call: Call, body: unknown) =>
     answer(await perform(call, action, body as z.input<Schema>, refused), call) // Parsed by the same schema.
-  const hasBody = Object.keys(action.input.shape).length > 0
-  return strictEndpoint(action.permission.tag, summary, run, hasBody ? { ...spec, body: action.input.strict() } : spec)
+  const body = Object.keys(action.input.shape).length > 0 ? { body: action.input.strict() } : {}
+  return strictEndpoint(action.permission.tag, summary, run, { ...spec, ...body, ...queuePermission(action) })
+}
+
+function queuePermission({ permission }: { readonly permission: object }): Pick<EndpointSpec, 'permissions'> {
+  return 'queue' in permission ? { permissions: `${permission.queue} the queue` } : {}
 }
 
 /** Checks the permission of the action and runs it. Throws HttpRefusal. */

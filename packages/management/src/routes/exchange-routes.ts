@@ -39,11 +39,11 @@ const LIST = { GET: endpoint('management', 'List exchanges', listExchanges, { qu
 const LIST_BINDINGS = { GET: endpoint('management', 'List bindings', listBindings, { query: SORT_QUERY }) }
 const OF_BINDINGS = {
   GET: listEndpoint('management', 'List the bindings between a source and a destination', bindingsBetween),
-  POST: endpoint('management', 'Create a binding', bind, { body: BINDING_BODY, status: [201] }),
+  POST: endpoint('management', 'Create a binding', bind, { body: BINDING_BODY, status: [201], permissions: 'read the source and write to the destination' }),
 }
 const OF_BINDING = {
   GET: endpoint('management', 'Get a binding', showBinding),
-  DELETE: endpoint('management', 'Delete a binding', unbind),
+  DELETE: endpoint('management', 'Delete a binding', unbind, { permissions: 'read the source and write to the destination' }),
 }
 
 export const EXCHANGE_ROUTES: Resources = {
@@ -51,8 +51,8 @@ export const EXCHANGE_ROUTES: Resources = {
   '/exchanges/:vhost': LIST,
   '/exchanges/:vhost/:name': {
     GET: endpoint('management', 'Get an exchange', showExchange, { query: RATES_QUERY }),
-    PUT: endpoint('management', 'Declare an exchange', declareExchange, { body: EXCHANGE_BODY }),
-    DELETE: endpoint('management', 'Delete an exchange', deleteExchange, { query: { 'if-unused': IF_UNUSED } }),
+    PUT: endpoint('management', 'Declare an exchange', declareExchange, { body: EXCHANGE_BODY, permissions: 'configure the exchange' }),
+    DELETE: endpoint('management', 'Delete an exchange', deleteExchange, { query: { 'if-unused': IF_UNUSED }, permissions: 'configure the exchange' }),
   },
   '/exchanges/:vhost/:name/bindings/source': {
     GET: listEndpoint('management', 'List the bindings from an exchange', (call) => exchangeBindings(call, 'source')),

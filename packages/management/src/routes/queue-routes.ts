@@ -63,11 +63,11 @@ export const QUEUE_ROUTES: Resources = {
   '/queues/:vhost': LIST,
   '/queues/:vhost/:name': {
     GET: endpoint('management', 'Get a queue', showQueue, { query: RATES_QUERY }),
-    PUT: endpoint('management', 'Declare a queue', declareQueue, { body: QUEUE_BODY }),
-    DELETE: endpoint('management', 'Delete a queue', deleteQueue, { query: DELETE_QUERY }),
+    PUT: endpoint('management', 'Declare a queue', declareQueue, { body: QUEUE_BODY, permissions: 'configure the queue' }),
+    DELETE: endpoint('management', 'Delete a queue', deleteQueue, { query: DELETE_QUERY, permissions: 'configure the queue' }),
   },
   '/queues/:vhost/:name/bindings': { GET: listEndpoint('management', 'List the bindings of a queue', queueBindings) },
-  '/queues/:vhost/:name/contents': { DELETE: endpoint('management', 'Purge a queue', purgeQueue) },
+  '/queues/:vhost/:name/contents': { DELETE: endpoint('management', 'Purge a queue', purgeQueue, { permissions: 'read the queue' }) },
   '/queues/:vhost/:name/actions': {
     POST: actionEndpoint(syncMirrors, syncInput, { body: ACTION_BODY, status: [204] }),
   },

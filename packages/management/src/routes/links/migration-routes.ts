@@ -25,12 +25,12 @@ import { importRefusals } from '../protected-definitions.ts'
 
 const BODY = z
   .strictObject({
-    address: z.string().optional(),
+    address: z.string().optional().describe('The HTTP API of RabbitMQ: http://USER:PASSWORD@HOST:15672'),
     amqp: z.union([z.string(), z.array(z.string())], 'expected an address or an array of addresses').optional(),
     exclude: z.string().optional(),
     include: z.string().optional(),
     restart_ttl: z.boolean().optional(),
-    goal: z.enum(['here', 'there']).optional(),
+    goal: z.enum(['here', 'there']).optional().describe('here: migrate to Warren; there: back to RabbitMQ'),
     definitions: FREE_OBJECT.optional(),
     vhost: z.string().optional(),
   })

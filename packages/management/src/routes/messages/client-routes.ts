@@ -41,25 +41,23 @@ const PUBLISH_BODY = z.strictObject({
 })
 const TAKE_BODY = z.strictObject({
   count: z.int().min(1).max(TAKEN_MAX).default(1),
-  wait_ms: z.int().min(0).max(WAIT_MS_MAX).default(0),
-  return_ms: z.int().min(1_000).max(RETURN_MS_MAX).default(RETURN_MS),
+  wait_ms: z.int().min(0).max(WAIT_MS_MAX).default(0).describe('How long to wait for the first message'),
+  return_ms: z.int().min(1_000).max(RETURN_MS_MAX).default(RETURN_MS).describe('When to requeue unsettled messages'),
 })
 const TAGS = z.custom<TakenTags>(
   (tags) => tags === 'all' || (Array.isArray(tags) && tags.length <= TAKEN_MAX && tags.every(Number.isSafeInteger)),
   `expected "all" or an array of up to ${TAKEN_MAX} tags`,
-)
+).meta({ anyOf: [{ const: 'all' }, { type: 'array', items: { type: 'integer' } }] })
 const ANSWER_BODY = z
   .strictObject({ ack: TAGS.optional(), requeue: TAGS.optional(), reject: TAGS.optional() })
   .refine((body) => Object.values(body).filter((tags) => tags === 'all').length <= 1, 'only one field may be "all"')
 
 export const CLIENT_MESSAGE_ROUTES: Resources = {
   '/exchanges/:vhost/:name/messages': {
-    POST: strictEndpoint('management', 'Publish a batch of messages with confirms', publishMessages, {
-      body: PUBLISH_BODY,
-    }),
+    POST: strictEndpoint('management', 'Publish a batch of messages with confirms', publishMessages, { body: PUBLISH_BODY, permissions: 'write to the exchange' }),
   },
   '/queues/:vhost/:name/messages/take': {
-    POST: strictEndpoint('management', 'Fetch a batch of messages to settle later', take, { body: TAKE_BODY }),
+    POST: strictEndpoint('management', 'Fetch a batch of messages to settle later', take, { body: TAKE_BODY, permissions: 'read the queue' }),
   },
   '/taken/:token': {
     POST: strictEndpoint('management', 'Settle fetched messages; an empty body acknowledges all', answer, {

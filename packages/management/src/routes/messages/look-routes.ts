@@ -11,30 +11,23 @@ import { accepted, permittedQueue } from '../action-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
 import { unpackedBody } from './unpacked-body.ts'
 
-const PAYLOAD_QUERY: QueryShape = { truncate: QUERY_NUMBER, encoding: z.enum(['auto', 'base64']) }
+const PAYLOAD_QUERY: QueryShape = { truncate: QUERY_NUMBER.describe('The maximum number of bytes shown of a payload'), encoding: z.enum(['auto', 'base64']) }
 export const MESSAGES_QUERY: QueryShape = {
   ...PAYLOAD_QUERY,
-  from: QUERY_TEXT,
-  order: QUERY_TEXT,
-  count: QUERY_TEXT,
-  contains: QUERY_TEXT,
-  routing_key: QUERY_TEXT,
-  'header.*': QUERY_TEXT,
+  from: QUERY_TEXT.describe('A message index or an ISO 8601 time'),
+  order: QUERY_TEXT.describe('asc or desc'),
+  count: QUERY_TEXT.describe('The maximum number of messages'),
+  contains: QUERY_TEXT.describe('Only messages that contain this text'),
+  routing_key: QUERY_TEXT.describe('Only messages with this routing key'),
+  'header.*': QUERY_TEXT.describe('header.NAME=VALUE: only messages with this header'),
 }
 
 export const LOOK_ROUTES: Resources = {
   '/queues/:vhost/:name/messages': {
-    GET: strictEndpoint(
-      'management',
-      'Browse the messages of a queue without consuming them',
-      async (call) => messagesPage(call, await permittedQueue(call, 'read')),
-      { query: MESSAGES_QUERY },
-    ),
+    GET: strictEndpoint('management', 'Browse the messages of a queue without consuming them', async (call) => messagesPage(call, await permittedQueue(call, 'read')), { query: MESSAGES_QUERY, permissions: 'read the queue' }),
   },
   '/queues/:vhost/:name/messages/:index': {
-    GET: strictEndpoint('management', 'Get one message without consuming it', getMessage, {
-      query: { ...PAYLOAD_QUERY, raw: QUERY_TEXT, unpack: QUERY_TEXT },
-    }),
+    GET: strictEndpoint('management', 'Get one message without consuming it', getMessage, { query: { ...PAYLOAD_QUERY, raw: QUERY_TEXT.describe('Download the payload'), unpack: QUERY_TEXT.describe('With raw: decompress gzip, deflate, br or zstd') }, permissions: 'read the queue' }),
   },
 }
 

@@ -30,12 +30,12 @@ const GET_BODY = z.object({
 
 export const MESSAGE_ROUTES: Resources = {
   '/exchanges/:vhost/:name/publish': {
-    POST: endpoint('management', 'Publish a message', publish, { body: PUBLISH_BODY }),
+    POST: endpoint('management', 'Publish a message', publish, { body: PUBLISH_BODY, permissions: 'write to the exchange' }),
   },
   '/queues/:vhost/:name/get': {
-    POST: endpoint('management', 'Get messages from a queue', getMessages, { body: GET_BODY }),
+    POST: endpoint('management', 'Get messages from a queue', getMessages, { body: GET_BODY, permissions: 'read the queue' }),
   },
-  '/aliveness-test/:vhost': { GET: endpoint('management', 'Publish and consume a test message', testAliveness) },
+  '/aliveness-test/:vhost': { GET: endpoint('management', 'Publish and consume a test message', testAliveness, { permissions: 'configure, read and publish to the queue aliveness-test' }) },
 }
 
 /** The limit of the payloads in one response. Further messages stay in the queue. */

@@ -19,9 +19,9 @@ const SELECT = withShorthand(
   'all',
   z.strictObject({
     all: z.literal(true).optional(),
-    first: z.number().optional(),
-    indexes: z.array(z.number()).optional(),
-    found: FILTER.optional(),
+    first: z.number().optional().describe('This many messages from the head of the queue'),
+    indexes: z.array(z.number()).optional().describe('The messages with these indexes'),
+    found: FILTER.optional().describe('The messages that match this filter'),
   }),
 )
 const TO = withShorthand(
@@ -30,18 +30,18 @@ const TO = withShorthand(
     queue: z.string().optional(),
     exchange: z.string().optional(),
     routing_key: z.string().optional(),
-    origin: z.literal(true).optional(),
-    nowhere: z.literal(true).optional(),
+    origin: z.literal(true).optional().describe('The queue that each message was dead-lettered from'),
+    nowhere: z.literal(true).optional().describe('Delete the messages'),
   }),
 )
 
 export const JOB_BODY = z.strictObject({
   select: SELECT,
-  rate: z.number().positive().nullish(),
-  dry_run: z.boolean().optional(),
+  rate: z.number().positive().nullish().describe('The maximum number of messages per second'),
+  dry_run: z.boolean().optional().describe('Only count the messages'),
 })
 export const RESTORE_BODY = JOB_BODY.extend({ select: SELECT.default({ all: true }) })
-export const MOVE_BODY = JOB_BODY.extend({ to: TO, copy: z.boolean().optional() })
+export const MOVE_BODY = JOB_BODY.extend({ to: TO, copy: z.boolean().optional().describe('Keep the messages in the source queue') })
 
 export type JobBody = z.infer<typeof JOB_BODY>
 export type MoveBody = z.infer<typeof MOVE_BODY>

@@ -13,7 +13,7 @@ import { destinationOf, jobOptions, MOVE_BODY, type MoveBody } from './move-inpu
 
 export const MOVE_ROUTES: Resources = {
   '/queues/:vhost/:name/messages/move': {
-    POST: strictEndpoint('management', 'Start a job that moves, copies or deletes messages', move, { body: MOVE_BODY }),
+    POST: strictEndpoint('management', 'Start a job that moves, copies or deletes messages', move, { body: MOVE_BODY, permissions: 'read the queue and publish to the destination' }),
   },
   '/jobs': {
     GET: strictEndpoint('management', 'List jobs', async (call) => selected(await visibleJobs(call), call.query), {

@@ -18,23 +18,16 @@ export const WAITING_ROUTES: Resources = {
   '/dropped': DROPPED,
   '/dropped/:vhost': DROPPED,
   '/queues/:vhost/:name/dropped/restore': {
-    POST: strictEndpoint('management', 'Restore retained dropped messages to their queue', restore, {
-      body: RESTORE_BODY,
-    }),
+    POST: strictEndpoint('management', 'Restore retained dropped messages to their queue', restore, { body: RESTORE_BODY, permissions: 'read and publish to the queue' }),
   },
   '/queues/:vhost/:name/pauses': {
     DELETE: strictActionEndpoint(endPauses, { answer: (messages) => json({ messages }), status: [200] }),
   },
   '/exchanges/:vhost/:name/scheduled': {
-    GET: strictEndpoint(
-      'management',
-      'Browse the scheduled messages of a delayed exchange',
-      async (call) => messagesPage(call, await readableSchedule(call)),
-      { query: MESSAGES_QUERY },
-    ),
+    GET: strictEndpoint('management', 'Browse the scheduled messages of a delayed exchange', async (call) => messagesPage(call, await readableSchedule(call)), { query: MESSAGES_QUERY, permissions: 'read the exchange' }),
   },
   '/exchanges/:vhost/:name/scheduled/cancel': {
-    POST: strictEndpoint('management', 'Cancel scheduled messages', cancel, { body: JOB_BODY }),
+    POST: strictEndpoint('management', 'Cancel scheduled messages', cancel, { body: JOB_BODY, permissions: 'read the exchange' }),
   },
 }
 

@@ -15,7 +15,7 @@ const CHANGE_BODY = changeQueue.input.extend({ dry_run: z.boolean().default(fals
 
 export const CHANGE_ROUTES: Resources = {
   '/queues/:vhost/:name/change': {
-    POST: strictEndpoint(changeQueue.permission.tag, changeQueue.summary, change, { body: CHANGE_BODY }),
+    POST: strictEndpoint(changeQueue.permission.tag, changeQueue.summary, change, { body: CHANGE_BODY, permissions: 'configure the queue; a new name also needs read and write on both names' }),
   },
   '/queues/:vhost/:name/spread': {
     GET: strictEndpoint('management', 'Check whether a queue is spread', (call) =>
