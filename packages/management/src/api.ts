@@ -5,19 +5,19 @@ import type { Log, VhostName } from '@warren/kernel'
 import type { AppControl, NodeControl } from '@warren/operations'
 import findMyWay from 'find-my-way'
 import { CookieCipher } from './access/cookie-cipher.ts'
-import { demandPasswordsEnabled, demandRouteEnabled } from './access/restrictions.ts'
+import { requirePasswordsEnabled, requireRouteEnabled } from './access/restrictions.ts'
 import { CONSOLE_HEADER, type SessionOptions, Sessions } from './access/sessions.ts'
 import { SETUP_PATH, type SetupLink } from './access/setup-link.ts'
 import { SIGN_IN_ROUTES, SignIn } from './access/sign-in.ts'
-import { demand, demandVhost, splitCredentials, visitorOf } from './access/visitor.ts'
+import { requireTag, requireVhost, splitCredentials, authenticate } from './access/visitor.ts'
 import type { Counters, Rates } from './answers/rates.ts'
 import { withColumns } from './answers/selection.ts'
-import { type Answer, send, withSecurityHeaders } from './http/answer.ts'
+import { type Reply, send, withSecurityHeaders } from './http/answer.ts'
 import type { Call } from './http/call.ts'
 import { type CorsOptions, corsHeaders } from './http/cors.ts'
 import type { Endpoint, HttpMethod, Resource } from './http/endpoint.ts'
 import { loggedTarget } from './http/logged-target.ts'
-import { badRequest, HttpRefusal, missing, notFound, unavailable } from './http/refusal.ts'
+import { badRequest, HttpError, missing, notFound, unavailable } from './http/refusal.ts'
 import { isObject, readBody } from './http/request-body.ts'
 import { type RequestFact, requestFact } from './http/request-fact.ts'
 import { ResponseCache } from './http/response-cache.ts'
@@ -67,7 +67,7 @@ export class Api {
   /** The authenticated user of each request, for the audit log. */
   readonly #users = new WeakMap<IncomingMessage, string>()
   /** The reference page and the OpenAPI document by path, generated on the first request. */
-  readonly #references = new Map<string, Answer>()
+  readonly #references = new Map<string, Reply>()
 
   constructor(options: ApiOptions) {
     this.#node = options.node
@@ -85,7 +85,7 @@ export class Api {
   /** Never rejects. */
   async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     try {
-      await this.#send(await this.#answer(request), request, response)
+      await this.#send(await this.#reply(request), request, response)
     } catch (error) {
       if (response.headersSent) {
         this.#log.warn('HTTP response aborted', { url: loggedTarget(request.url), error })
@@ -99,18 +99,18 @@ export class Api {
     }
   }
 
-  async #send(answer: Answer, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #send(reply: Reply, request: IncomingMessage, response: ServerResponse): Promise<void> {
     if (request.headers[CONSOLE_HEADER] !== undefined) response.setHeader(CONSOLE_HEADER, await siteVersion())
-    const allow = answer.kind === 'empty' ? answer.headers?.['allow'] : undefined
+    const allow = reply.kind === 'empty' ? reply.headers?.['allow'] : undefined
     for (const [name, value] of Object.entries(corsHeaders(request, this.#options.cors, allow)))
       response.setHeader(name, value)
     const cookie = this.#sessions.renewedCookie(request)
     if (cookie !== undefined) response.setHeader('set-cookie', cookie)
-    return send(withSecurityHeaders(answer, this.#options.securityHeaders), request, response)
+    return send(withSecurityHeaders(reply, this.#options.securityHeaders), request, response)
   }
 
-  #failure(error: unknown, { method, url, headers: asked }: IncomingMessage): Answer {
-    if (!(error instanceof HttpRefusal)) {
+  #failure(error: unknown, { method, url, headers: asked }: IncomingMessage): Reply {
+    if (!(error instanceof HttpError)) {
       this.#log.error('HTTP request failed', { method, url: loggedTarget(url), error })
       return { kind: 'json', status: 500, value: { error: 'internal_error', reason: 'see the log of the node' } }
     }
@@ -121,9 +121,9 @@ export class Api {
     return value === undefined ? { kind: 'empty', status, headers } : { kind: 'json', status, value, headers }
   }
 
-  async #answer(request: IncomingMessage): Promise<Answer> {
+  async #reply(request: IncomingMessage): Promise<Reply> {
     const url = URL.parse(request.url ?? '/', 'http://node')
-    if (url === null) throw new HttpRefusal(400)
+    if (url === null) throw new HttpError(400)
     const { pathPrefix, presets } = this.#options
     if (pathPrefix !== '' && url.pathname === '/') return movedTo(`${pathPrefix}/`)
     if (!`${url.pathname}/`.startsWith(`${pathPrefix}/`)) throw notFound()
@@ -152,8 +152,8 @@ export class Api {
     if (request.method === 'OPTIONS') return { kind: 'empty', status: 200, headers: { allow } }
     const method = (request.method === 'HEAD' ? 'GET' : request.method) as HttpMethod // Looked up.
     const declared = Object.hasOwn(resource, method) ? resource[method] : undefined
-    if (declared === undefined) throw new HttpRefusal(405, undefined, { allow })
-    demandRouteEnabled(this.#options.restrictions, method, route)
+    if (declared === undefined) throw new HttpError(405, undefined, { allow })
+    requireRouteEnabled(this.#options.restrictions, method, route)
     if (declared.needs === 'nobody') return declared.run({ node: this.#node })
     return this.#run(
       declared,
@@ -168,54 +168,54 @@ export class Api {
     request: IncomingMessage,
     url: URL,
     parameters: Readonly<Record<string, string>>,
-  ): Promise<Answer> {
+  ): Promise<Reply> {
     const { searchParams: query } = url
     const app = this.#app()
     // A browser that downloads definitions cannot send a header (RabbitMQ).
     const auth = url.pathname.includes(`${PREFIX}/definitions`) ? query.get('auth') : null
     const isBasic = auth !== null || request.headers.authorization !== undefined
-    const signedIn = isBasic ? undefined : await this.#sessions.visitorOf(app, request)
+    const signedIn = isBasic ? undefined : await this.#sessions.authenticate(app, request)
     const hasToken = auth === null && /^bearer /i.test(request.headers.authorization ?? '')
-    if (signedIn === undefined && !hasToken) demandPasswordsEnabled(this.#options.restrictions)
-    const visitor = signedIn ?? (await visitorOf(app, request, auth === null ? undefined : splitCredentials(auth)))
-    this.#users.set(request, visitor.user.name)
-    demand(visitor, 'management')
+    if (signedIn === undefined && !hasToken) requirePasswordsEnabled(this.#options.restrictions)
+    const caller = signedIn ?? (await authenticate(app, request, auth === null ? undefined : splitCredentials(auth)))
+    this.#users.set(request, caller.user.name)
+    requireTag(caller, 'management')
     // The read barrier makes every node reflect all changes that were committed before the request.
     await app.barrier()
     const vhost = (parameters['vhost'] ?? '') as VhostName // Looked up.
     if (parameters['vhost'] !== undefined) {
       if (app.metadata.vhost(vhost) === undefined) throw vhostMissing(request.method, url.pathname)
-      if (endpoint.needs !== 'administrator') demandVhost(app, visitor, vhost)
+      if (endpoint.needs !== 'administrator') requireVhost(app, caller, vhost)
     }
-    demand(visitor, endpoint.needs)
+    requireTag(caller, endpoint.needs)
     const raw = await readBody(request, this.#options.bodyBytesMax)
     const call: Call = {
       node: this.#node,
       app,
       growthOf: (key: string, counters: Counters) => this.#rates.of(key, counters, query),
       log: this.#log,
-      visitor,
+      caller,
       restrictions: this.#options.restrictions,
       parameters,
       vhost,
       query,
       request,
       raw,
-      forgetGrowth: () => this.#rates.clear(),
+      clearRates: () => this.#rates.clear(),
     }
-    const run = async (): Promise<Answer> => {
-      const answer = await endpoint.run(call)
+    const run = async (): Promise<Reply> => {
+      const reply = await endpoint.run(call)
       const isRead = request.method === 'GET' || request.method === 'HEAD'
-      if (!isRead || answer.kind !== 'json' || !isObject(answer.value)) return answer
-      return { ...answer, value: withColumns(query)(answer.value) }
+      if (!isRead || reply.kind !== 'json' || !isObject(reply.value)) return reply
+      return { ...reply, value: withColumns(query)(reply.value) }
     }
     const ageMs = ageMsOf(request)
-    if (ageMs === 0 || visitor.user.rights !== undefined) return run()
+    if (ageMs === 0 || caller.user.rights !== undefined) return run()
     // The key includes the metadata generation, so that a change of permissions invalidates the cached response.
-    return this.#shared.get(`${app.metadata.generation} ${visitor.user.name} ${request.url}`, ageMs, run)
+    return this.#shared.get(`${app.metadata.generation} ${caller.user.name} ${request.url}`, ageMs, run)
   }
 
-  #reference(path: string): Answer {
+  #reference(path: string): Reply {
     let reference = this.#references.get(path)
     if (reference === undefined) {
       const routes = { ...ROUTES_BY_TAG, Authentication: SIGN_IN_ROUTES }
@@ -229,7 +229,7 @@ export class Api {
     return reference
   }
 
-  /** Throws HttpRefusal while the application is stopped. */
+  /** Throws HttpError while the application is stopped. */
   #app(): AppControl {
     const app = this.#node.app()
     if (app === undefined) throw unavailable('the application is not running on this node')
@@ -244,7 +244,7 @@ function ageMsOf({ method, headers }: IncomingMessage): number {
 }
 
 /** RabbitMQ's error for a missing vhost depends on the method and the route. */
-function vhostMissing(method: string | undefined, path: string): HttpRefusal {
+function vhostMissing(method: string | undefined, path: string): HttpError {
   if (method !== 'PUT') return notFound()
   return path.includes('permissions/') ? badRequest('vhost_or_user_not_found') : missing('vhost_not_found')
 }

@@ -51,7 +51,7 @@ export class HttpServer {
     const limits = { headersTimeout: HEADERS_MS, requestTimeout: REQUEST_MS, keepAliveTimeout: idleMs }
     /** The pending responses of each socket, in order: a client may pipeline requests. */
     const pending = new WeakMap<Socket, Set<ServerResponse>>()
-    const answer = (request: IncomingMessage, response: ServerResponse): void => {
+    const reply = (request: IncomingMessage, response: ServerResponse): void => {
       cap.requested(request, response)
       const responses = pending.get(request.socket) ?? new Set()
       pending.set(request.socket, responses.add(response))
@@ -69,7 +69,7 @@ export class HttpServer {
         })
     }
     this.#server =
-      tls === undefined ? createServer(limits, answer) : createTlsServer({ ...limits, ...tls.options }, answer)
+      tls === undefined ? createServer(limits, reply) : createTlsServer({ ...limits, ...tls.options }, reply)
     if (this.#server instanceof TlsServer) tls?.guard(this.#server)
     this.#server.on('connection', (socket: Socket) => cap.accepted(socket))
     this.#server.setTimeout(idleMs, (socket: Socket) => {

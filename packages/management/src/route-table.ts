@@ -11,14 +11,14 @@ import { FINDING_ROUTES } from './routes/insight/finding-routes.ts'
 import { LIMIT_ROUTES } from './routes/insight/limit-routes.ts'
 import { PREVIEW_ROUTES } from './routes/insight/preview-routes.ts'
 import { PROBE_ROUTES } from './routes/insight/probe-routes.ts'
-import { RIGHTS_ROUTES } from './routes/insight/rights-routes.ts'
+import { OWN_PERMISSION_ROUTES } from './routes/insight/rights-routes.ts'
 import { SEARCH_ROUTES } from './routes/insight/search-routes.ts'
 import { FEDERATION_ROUTES } from './routes/links/federation-routes.ts'
 import { MIGRATION_ROUTES } from './routes/links/migration-routes.ts'
 import { SHOVEL_ROUTES } from './routes/links/shovel-routes.ts'
 import { CLIENT_MESSAGE_ROUTES } from './routes/messages/client-routes.ts'
 import { DAMAGE_ROUTES } from './routes/messages/damage-routes.ts'
-import { LOOK_ROUTES } from './routes/messages/look-routes.ts'
+import { BROWSE_ROUTES } from './routes/messages/look-routes.ts'
 import { MESSAGE_ROUTES } from './routes/messages/message-routes.ts'
 import { MOVE_ROUTES } from './routes/messages/move-routes.ts'
 import { WAITING_ROUTES } from './routes/messages/waiting-routes.ts'
@@ -40,14 +40,14 @@ export const ROUTES_BY_TAG: Readonly<Record<string, Resources>> = {
   Messages: {
     ...MESSAGE_ROUTES,
     ...CLIENT_MESSAGE_ROUTES,
-    ...LOOK_ROUTES,
+    ...BROWSE_ROUTES,
     ...MOVE_ROUTES,
     ...WAITING_ROUTES,
     ...DAMAGE_ROUTES,
   },
   'Connections, channels and consumers': { ...CLIENT_ROUTES, ...APPLICATION_ROUTES },
   'Virtual hosts': VHOST_ROUTES,
-  'Users and permissions': { ...USER_ROUTES, ...RIGHTS_ROUTES },
+  'Users and permissions': { ...USER_ROUTES, ...OWN_PERMISSION_ROUTES },
   Policies: POLICY_ROUTES,
   'Parameters and limits': { ...PARAMETER_ROUTES, ...LIMIT_ROUTES },
   Definitions: DEFINITION_ROUTES,

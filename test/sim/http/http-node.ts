@@ -9,7 +9,7 @@ import { type ActionInput, type AppControl, type settleTakenBatch, TakenMessages
 import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/session'
 import type { MirrorNode, QueueParts } from '@warren/sim'
 import type { Call } from '../../../packages/management/src/http/call.ts'
-import { HttpRefusal } from '../../../packages/management/src/http/refusal.ts'
+import { HttpError } from '../../../packages/management/src/http/refusal.ts'
 import { CLIENT_MESSAGE_ROUTES } from '../../../packages/management/src/routes/messages/client-routes.ts'
 
 export interface Request {
@@ -96,7 +96,7 @@ export class HttpNode {
       vhost: '/',
       request: { socket, method },
       query: new URLSearchParams(),
-      visitor: { user: { name: user, tags: [] }, peerHost: '127.0.0.1' },
+      caller: { user: { name: user, tags: [] }, peerHost: '127.0.0.1' },
       raw: Buffer.from(JSON.stringify(body)),
     } as unknown as Call // All that these endpoints ask of it.
     const respond = async (): Promise<Response> => {
@@ -105,7 +105,7 @@ export class HttpNode {
         const answer = await CLIENT_MESSAGE_ROUTES[path]?.[method]?.run(call)
         return { status: 200, value: answer?.kind === 'json' ? answer.value : undefined }
       } catch (error) {
-        return error instanceof HttpRefusal
+        return error instanceof HttpError
           ? { status: error.status, value: error.body }
           : { status: 500, value: String(error) }
       } finally {

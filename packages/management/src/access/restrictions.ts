@@ -1,5 +1,5 @@
 /** Parts of the HTTP API that the configuration turns off, whatever the user's tags. The texts are RabbitMQ's. */
-import { HttpRefusal, notAuthorised } from '../http/refusal.ts'
+import { HttpError, notAuthorised } from '../http/refusal.ts'
 
 export interface Restrictions {
   /** `management.disable_basic_auth`: only tokens are accepted, never a username and password. */
@@ -9,12 +9,12 @@ export interface Restrictions {
   readonly apiReferenceRequiresLogin: boolean
 }
 
-export function demandPasswordsEnabled({ refusesPasswords }: Restrictions): void {
+export function requirePasswordsEnabled({ refusesPasswords }: Restrictions): void {
   if (refusesPasswords) throw notAuthorised('HTTP access denied: basic auth disabled')
 }
 
 /** `route` is the pattern under which the resource is registered, not the path that the client sent. */
-export function demandRouteEnabled(restrictions: Restrictions, method: string, route: string): void {
+export function requireRouteEnabled(restrictions: Restrictions, method: string, route: string): void {
   if (method === 'GET') return
   if (
     restrictions.refusesOperatorPolicyChanges &&
@@ -27,6 +27,6 @@ export function demandRouteEnabled(restrictions: Restrictions, method: string, r
   }
 }
 
-function disallowed(what: string): HttpRefusal {
-  return new HttpRefusal(405, { error: 'method_not_allowed', reason: `Broker settings disallow ${what}.` })
+function disallowed(what: string): HttpError {
+  return new HttpError(405, { error: 'method_not_allowed', reason: `Broker settings disallow ${what}.` })
 }

@@ -10,11 +10,11 @@ import type { Credentials } from '@warren/broker'
 import type { UserName } from '@warren/kernel'
 import type { UserRecord } from '@warren/model'
 import type { AppControl } from '@warren/operations'
-import { badRequest, HttpRefusal } from '../http/refusal.ts'
+import { badRequest, HttpError } from '../http/refusal.ts'
 import { COOKIE_LENGTH_MAX, type CookieCipher } from './cookie-cipher.ts'
 import type { Grant, IdentityProvider } from './identity-provider.ts'
 import type { Restrictions } from './restrictions.ts'
-import { type Visitor, visitorOf } from './visitor.ts'
+import { type Caller, authenticate } from './visitor.ts'
 
 export interface SessionOptions {
   /** Shared by the nodes of the cluster. */
@@ -75,8 +75,8 @@ export class Sessions {
     return name === ENCRYPTED && (await this.#login(endsAt, encrypted))?.[2] !== undefined
   }
 
-  /** Returns undefined without a valid session. Throws HttpRefusal for a possible cross-site request. */
-  async visitorOf(app: AppControl, request: IncomingMessage): Promise<Visitor | undefined> {
+  /** Returns undefined without a valid session. Throws HttpError for a possible cross-site request. */
+  async authenticate(app: AppControl, request: IncomingMessage): Promise<Caller | undefined> {
     const [name, endsAt, signature] = cookieOf(request, cookieName(app))?.split('.') ?? []
     if (name === undefined || endsAt === undefined || signature === undefined) return undefined
     if (!(Number(endsAt) > Date.now())) return undefined
@@ -85,14 +85,14 @@ export class Sessions {
     if (name === ENCRYPTED) {
       const login = await this.#login(endsAt, signature)
       if (login === undefined) return undefined
-      demandConsole(request)
+      requireConsoleHeader(request)
       return this.#backendCaller(app, request, await this.#refreshed(app, request, login, endsAt))
     }
     const user = app.metadata.user(Buffer.from(name, 'base64url').toString() as UserName) // Looked up.
     if (user === undefined) return undefined
     const [given, expected] = [Buffer.from(signature), Buffer.from(await this.#sign(user, endsAt))]
     if (given.length !== expected.length || !timingSafeEqual(given, expected)) return undefined
-    demandConsole(request)
+    requireConsoleHeader(request)
     const peerHost = request.socket.remoteAddress ?? ''
     const admitted = app.admit(user.name, peerHost)
     return admitted.ok ? { user: admitted.value, peerHost } : undefined
@@ -108,9 +108,9 @@ export class Sessions {
     app: AppControl,
     request: IncomingMessage,
     [user, password]: BackendLogin,
-  ): Promise<Visitor | undefined> {
-    return visitorOf(app, request, { user, password }).catch((error: unknown) => {
-      if (error instanceof HttpRefusal && error.status === 401) return undefined
+  ): Promise<Caller | undefined> {
+    return authenticate(app, request, { user, password }).catch((error: unknown) => {
+      if (error instanceof HttpError && error.status === 401) return undefined
       throw error
     })
   }
@@ -180,9 +180,9 @@ export function secureAttribute({ socket }: IncomingMessage): string {
 }
 
 /** Prevents cross-site request forgery: another site can make the browser send the cookie, but not this header. */
-export function demandConsole({ method = '', headers }: IncomingMessage): void {
+export function requireConsoleHeader({ method = '', headers }: IncomingMessage): void {
   if (READING.has(method) || headers[CONSOLE_HEADER] !== undefined) return
-  throw new HttpRefusal(403, {
+  throw new HttpError(403, {
     error: 'forbidden',
     reason: `a request with a session cookie requires the header ${CONSOLE_HEADER}`,
   })

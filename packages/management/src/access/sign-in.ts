@@ -3,14 +3,14 @@ import type { IncomingMessage } from 'node:http'
 import type { Log } from '@warren/kernel'
 import type { AppControl } from '@warren/operations'
 import { z } from 'zod'
-import { type Answer, json } from '../http/answer.ts'
-import { HttpRefusal } from '../http/refusal.ts'
+import { type Reply, json } from '../http/answer.ts'
+import { HttpError } from '../http/refusal.ts'
 import { jsonObject, readBody, textOf } from '../http/request-body.ts'
 import type { CookieCipher } from './cookie-cipher.ts'
-import { demandPasswordsEnabled } from './restrictions.ts'
-import { demandConsole, type SessionOptions, type Sessions } from './sessions.ts'
+import { requirePasswordsEnabled } from './restrictions.ts'
+import { requireConsoleHeader, type SessionOptions, type Sessions } from './sessions.ts'
 import { redirect, SIGNED_IN_PATH, SIGNED_OUT_PATH, SingleSignOn } from './single-sign-on.ts'
-import { demand, visitorOf } from './visitor.ts'
+import { requireTag, authenticate } from './visitor.ts'
 
 /** Large enough for an access token as the password. */
 const BODY_BYTES_MAX = 64 * 1024
@@ -51,10 +51,10 @@ export class SignIn {
     request: IncomingMessage,
     query: URLSearchParams,
     app: () => AppControl,
-  ): Promise<Answer | undefined> {
+  ): Promise<Reply | undefined> {
     if (/^\/api\/auth\/?$/.test(path)) return json({ ...WITHOUT_OAUTH, ...this.#options.provider?.facts })
     if (/^\/api\/login\/?$/.test(path)) {
-      if (request.method !== 'POST') throw new HttpRefusal(405, undefined, { allow: 'POST, OPTIONS' })
+      if (request.method !== 'POST') throw new HttpError(405, undefined, { allow: 'POST, OPTIONS' })
       return this.#login(app(), request)
     }
     if (path === '/api/session') return this.#session(app(), request)
@@ -64,31 +64,31 @@ export class SignIn {
   }
 
   /** RabbitMQ's form login. */
-  async #login(app: AppControl, request: IncomingMessage): Promise<Answer> {
-    demandPasswordsEnabled(this.#options.restrictions)
+  async #login(app: AppControl, request: IncomingMessage): Promise<Reply> {
+    requirePasswordsEnabled(this.#options.restrictions)
     const form = new URLSearchParams((await readBody(request, BODY_BYTES_MAX)).toString())
     const credentials = { user: form.get('username') ?? '', password: form.get('password') ?? '' }
-    demand(await visitorOf(app, request, credentials), 'management')
+    requireTag(await authenticate(app, request, credentials), 'management')
     const cookie = Buffer.from(`${credentials.user}:${credentials.password}`).toString('base64')
     return { kind: 'json', value: 'ok', headers: { 'set-cookie': `auth=${cookie}; Version=1` } }
   }
 
-  async #session(app: AppControl, request: IncomingMessage): Promise<Answer> {
+  async #session(app: AppControl, request: IncomingMessage): Promise<Reply> {
     if (request.method === 'POST') return this.#signIn(app, request)
     if (request.method === 'DELETE') return this.#signOut(app, request)
-    if (request.method !== 'GET') throw new HttpRefusal(405, undefined, { allow: 'GET, POST, DELETE, OPTIONS' })
-    const user = (await this.#sessions.visitorOf(app, request))?.user
+    if (request.method !== 'GET') throw new HttpError(405, undefined, { allow: 'GET, POST, DELETE, OPTIONS' })
+    const user = (await this.#sessions.authenticate(app, request))?.user
     return json(user === undefined ? null : { name: user.name, tags: user.tags })
   }
 
-  async #signIn(app: AppControl, request: IncomingMessage): Promise<Answer> {
-    demandPasswordsEnabled(this.#options.restrictions)
+  async #signIn(app: AppControl, request: IncomingMessage): Promise<Reply> {
+    requirePasswordsEnabled(this.#options.restrictions)
     const { username, password } = jsonObject(await readBody(request, BODY_BYTES_MAX))
     const credentials = { user: textOf(username, 'username'), password: textOf(password, 'password') }
-    const visitor = await visitorOf(app, request, credentials)
-    demand(visitor, 'management')
-    const { name, tags } = visitor.user
-    const record = visitor.user.rights === undefined ? app.metadata.user(name) : undefined
+    const caller = await authenticate(app, request, credentials)
+    requireTag(caller, 'management')
+    const { name, tags } = caller.user
+    const record = caller.user.rights === undefined ? app.metadata.user(name) : undefined
     const cookie =
       record === undefined
         ? await this.#sessions.beginForBackend(app, request, credentials)
@@ -97,7 +97,7 @@ export class SignIn {
   }
 
   /** A user of single sign-on is also signed out at the provider, so that the browser's next user has to sign in. */
-  async #signOut(app: AppControl, request: IncomingMessage): Promise<Answer> {
+  async #signOut(app: AppControl, request: IncomingMessage): Promise<Reply> {
     const headers = { 'set-cookie': this.#sessions.end(app, request) }
     const isSingleSignOn = this.#singleSignOn !== undefined && (await this.#sessions.isSingleSignOn(app, request))
     const address = isSingleSignOn ? await this.#singleSignOn?.signOutUrl(await consoleUrl(request)) : undefined
@@ -110,7 +110,7 @@ export class SignIn {
 /** The console sends its own URL, because a proxy may have changed the one that the node sees. */
 async function consoleUrl(request: IncomingMessage): Promise<string> {
   if (request.method !== 'POST' && request.method !== 'DELETE')
-    throw new HttpRefusal(405, undefined, { allow: 'POST, OPTIONS' })
-  demandConsole(request)
+    throw new HttpError(405, undefined, { allow: 'POST, OPTIONS' })
+  requireConsoleHeader(request)
   return textOf(jsonObject(await readBody(request, BODY_BYTES_MAX))['page'], 'page')
 }

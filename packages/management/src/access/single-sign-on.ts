@@ -6,12 +6,12 @@ import { randomBytes } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { errorMessage, type Log } from '@warren/kernel'
 import type { AppControl } from '@warren/operations'
-import type { Answer } from '../http/answer.ts'
-import { badRequest, HttpRefusal, unavailable } from '../http/refusal.ts'
+import type { Reply } from '../http/answer.ts'
+import { badRequest, HttpError, unavailable } from '../http/refusal.ts'
 import type { CookieCipher } from './cookie-cipher.ts'
 import type { Grant, IdentityProvider } from './identity-provider.ts'
 import { cookieName, cookieOf, type Sessions, secureAttribute } from './sessions.ts'
-import { has, visitorOf } from './visitor.ts'
+import { hasTag, authenticate } from './visitor.ts'
 
 /** RabbitMQ's callback paths, which are already registered with the identity providers of existing clusters. */
 export const SIGNED_IN_PATH = '/js/oidc-oauth/login-callback.html'
@@ -48,7 +48,7 @@ export class SingleSignOn {
   }
 
   /** Responds with the provider's sign-in URL. `page` is the console's URL as the browser sees it. */
-  async begin(app: AppControl, request: IncomingMessage, page: string): Promise<Answer> {
+  async begin(app: AppControl, request: IncomingMessage, page: string): Promise<Reply> {
     const { provider, cipher, log } = this.#options
     const { hash: place } = pageAddress(page)
     const returnTo = beside(page, SIGNED_IN_PATH)
@@ -69,10 +69,10 @@ export class SingleSignOn {
   }
 
   /** Handles the callback from the identity provider. */
-  async finish(app: AppControl, request: IncomingMessage, query: URLSearchParams): Promise<Answer> {
+  async finish(app: AppControl, request: IncomingMessage, query: URLSearchParams): Promise<Reply> {
     const { provider, sessions, log } = this.#options
     const pending = await this.#pending(app, request)
-    const failed = (problem: Problem, reason: string): Answer => {
+    const failed = (problem: Problem, reason: string): Reply => {
       log.warn('single sign-on failed', { peer: request.socket.remoteAddress, reason })
       return redirect(`${HOME}?sign-in=${problem}${pending?.place ?? ''}`)
     }
@@ -88,9 +88,9 @@ export class SingleSignOn {
     } catch (error) {
       return failed('provider', errorMessage(error))
     }
-    const visitor = await visitorOf(app, request, { user: '', password: grant.token }).catch(refused)
-    if (visitor === undefined) return failed('refused', 'no authentication backend accepted the token')
-    if (!has(visitor, 'management')) return failed('rights', 'the token has no scope that grants a management tag')
+    const caller = await authenticate(app, request, { user: '', password: grant.token }).catch(refused)
+    if (caller === undefined) return failed('refused', 'no authentication backend accepted the token')
+    if (!hasTag(caller, 'management')) return failed('rights', 'the token has no scope that grants a management tag')
     const cookie = await sessions.beginWithToken(app, request, grant).catch(refused)
     if (cookie === undefined) return failed('provider', 'the token is too large for a session cookie')
     return redirect(`${HOME}${pending.place}`, { 'set-cookie': cookie })
@@ -120,12 +120,12 @@ export class SingleSignOn {
   }
 }
 
-export function redirect(location: string, headers: Readonly<Record<string, string>> = {}): Answer {
+export function redirect(location: string, headers: Readonly<Record<string, string>> = {}): Reply {
   return { kind: 'empty', status: 302, headers: { location, 'cache-control': 'no-store', ...headers } }
 }
 
 function refused(error: unknown): undefined {
-  if (!(error instanceof HttpRefusal)) throw error
+  if (!(error instanceof HttpError)) throw error
 }
 
 function beside(page: string, path: string): string {

@@ -3,38 +3,38 @@ import type { IncomingMessage } from 'node:http'
 import { mayEnter, type OutsideRights, type Principal } from '@warren/broker'
 import type { VhostName } from '@warren/kernel'
 import type { AppControl } from '@warren/operations'
-import { HttpRefusal, notAuthorised } from '../http/refusal.ts'
+import { HttpError, notAuthorised } from '../http/refusal.ts'
 
-export interface Visitor {
+export interface Caller {
   readonly user: Principal
   readonly peerHost: string
 }
 
 /** The user tag that a route requires. */
-export type Need = 'management' | 'monitoring' | 'policymaker' | 'administrator'
+export type UserTag = 'management' | 'monitoring' | 'policymaker' | 'administrator'
 
 const CHALLENGE = { 'www-authenticate': 'Basic realm="RabbitMQ Management"' }
-const REFUSED_TEXTS: { readonly [need in Need]: string } = {
+const REFUSED_TEXTS: { readonly [need in UserTag]: string } = {
   management: 'Not management user',
   monitoring: 'Not monitor user',
   policymaker: 'User not authorised to access object',
   administrator: 'Not administrator user',
 }
 /** The user tags that satisfy each requirement. */
-const TAGS: { readonly [need in Need]: readonly string[] } = {
+const TAGS: { readonly [need in UserTag]: readonly string[] } = {
   management: ['management', 'policymaker', 'monitoring', 'administrator'],
   monitoring: ['monitoring', 'administrator'],
   policymaker: ['policymaker', 'administrator'],
   administrator: ['administrator'],
 }
 
-/** Throws HttpRefusal if authentication fails. */
-export async function visitorOf(
+/** Throws HttpError if authentication fails. */
+export async function authenticate(
   app: AppControl,
   request: IncomingMessage,
   credentials = credentialsOf(request),
-): Promise<Visitor> {
-  if (credentials === undefined) throw new HttpRefusal(401, undefined, CHALLENGE)
+): Promise<Caller> {
+  if (credentials === undefined) throw new HttpError(401, undefined, CHALLENGE)
   const peerHost = request.socket.remoteAddress ?? ''
   const login = await app.login(credentials, peerHost)
   if (login.ok) {
@@ -43,7 +43,7 @@ export async function visitorOf(
     return { user, peerHost }
   }
   if (login.error.kind === 'loopbackOnly') throw notAuthorised('User can only log in via localhost')
-  throw new HttpRefusal(401, { error: 'not_authorized', reason: 'Login failed' }, CHALLENGE)
+  throw new HttpError(401, { error: 'not_authorized', reason: 'Login failed' }, CHALLENGE)
 }
 
 /** An authentication backend refuses a vhost that it has not looked up, so all vhosts are looked up in advance. */
@@ -59,7 +59,7 @@ function credentialsOf(request: IncomingMessage): { user: string; password: stri
   const token = /^bearer +(\S+) *$/i.exec(header)?.[1]
   if (token !== undefined) return { user: '', password: token }
   const encoded = /^basic +([A-Za-z0-9+/=_-]+) *$/i.exec(header)?.[1]
-  if (encoded === undefined) throw new HttpRefusal(400)
+  if (encoded === undefined) throw new HttpError(400)
   return splitCredentials(encoded)
 }
 
@@ -67,24 +67,24 @@ function credentialsOf(request: IncomingMessage): { user: string; password: stri
 export function splitCredentials(encoded: string): { user: string; password: string } {
   const text = Buffer.from(encoded, 'base64').toString()
   const colon = text.indexOf(':')
-  if (colon < 0) throw new HttpRefusal(400)
+  if (colon < 0) throw new HttpError(400)
   return { user: text.slice(0, colon), password: text.slice(colon + 1) }
 }
 
-export function has({ user }: Visitor, need: Need): boolean {
+export function hasTag({ user }: Caller, need: UserTag): boolean {
   return user.tags.some((tag) => TAGS[need].includes(tag))
 }
 
-export function demand(visitor: Visitor, need: Need): void {
-  if (!has(visitor, 'management')) throw notAuthorised(REFUSED_TEXTS.management)
-  if (!has(visitor, need)) throw notAuthorised(REFUSED_TEXTS[need])
+export function requireTag(caller: Caller, need: UserTag): void {
+  if (!hasTag(caller, 'management')) throw notAuthorised(REFUSED_TEXTS.management)
+  if (!hasTag(caller, need)) throw notAuthorised(REFUSED_TEXTS[need])
 }
 
 /** An administrator sees every vhost. Other users see those in which they have permissions. */
-export function maySee(app: AppControl, visitor: Visitor, vhost: VhostName): boolean {
-  return has(visitor, 'administrator') || mayEnter(app.metadata, visitor.user, vhost)
+export function maySee(app: AppControl, caller: Caller, vhost: VhostName): boolean {
+  return hasTag(caller, 'administrator') || mayEnter(app.metadata, caller.user, vhost)
 }
 
-export function demandVhost(app: AppControl, visitor: Visitor, vhost: VhostName): void {
-  if (!maySee(app, visitor, vhost)) throw notAuthorised('User not authorised to access virtual host')
+export function requireVhost(app: AppControl, caller: Caller, vhost: VhostName): void {
+  if (!maySee(app, caller, vhost)) throw notAuthorised('User not authorised to access virtual host')
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { HttpRefusal } from '../http/refusal.ts'
+import { HttpError } from '../http/refusal.ts'
 import { DAY_MS, HOUR_MS, Rates } from './rates.ts'
 
 const rate = (rates: Rates, publish: number) =>
@@ -86,7 +86,7 @@ test('what is kept of a counter that is asked for all day does not grow', () => 
 
 test.each(['age=60&msg_rates_incr=0', 'age=999999&msg_rates_incr=1'])('a range of %s is refused', (text) => {
   const query = new URLSearchParams(`msg_rates_${text}`)
-  expect(() => new Rates(() => 0).of('q', {}, query).details({}, 'msg_rates')).toThrow(HttpRefusal)
+  expect(() => new Rates(() => 0).of('q', {}, query).details({}, 'msg_rates')).toThrow(HttpError)
 })
 
 test('what is no number asks for no history (RabbitMQ)', () => {

@@ -61,7 +61,7 @@ export class Rates {
     this.#record(key, counters, this.#now(), retentionMs)
   }
 
-  has(key: string): boolean {
+  hasTag(key: string): boolean {
     return this.#subjects.has(key)
   }
 
@@ -158,7 +158,7 @@ export class Growth {
     return unknownRate(this.#facts.query)
   }
 
-  /** Each counter `X` with its `X_details`. `first` supplies rates until there are two samples. Throws HttpRefusal for an invalid range. */
+  /** Each counter `X` with its `X_details`. `first` supplies rates until there are two samples. Throws HttpError for an invalid range. */
   details(counters: Counters, group: HistoryGroup, first: Counters = {}): Record<string, Json> {
     const range = rangeOf(this.#facts.query, group)
     const fields: Record<string, Json> = {}

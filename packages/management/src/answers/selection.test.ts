@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Answer } from '../http/answer.ts'
-import { HttpRefusal } from '../http/refusal.ts'
+import type { Reply } from '../http/answer.ts'
+import { HttpError } from '../http/refusal.ts'
 import { selected } from './selection.ts'
 
 const ITEMS = [
@@ -10,7 +10,7 @@ const ITEMS = [
 ]
 
 function shown(query: string): unknown {
-  const answer: Answer = selected([...ITEMS], new URLSearchParams(query), true)
+  const answer: Reply = selected([...ITEMS], new URLSearchParams(query), true)
   if (answer.kind !== 'list') throw new Error(answer.kind)
   return JSON.parse(`${answer.before ?? ''}${JSON.stringify([...answer.items])}${answer.after ?? ''}`)
 }
@@ -51,6 +51,6 @@ test('a page has its counts, and its filter knows no case', () => {
 test.each(['page=0', 'page=x', 'page=4', 'page=1&page_size=501', 'page=1&use_regex=true&name=('])(
   '%s is refused',
   (query) => {
-    expect(() => shown(query)).toThrow(HttpRefusal)
+    expect(() => shown(query)).toThrow(HttpError)
   },
 )

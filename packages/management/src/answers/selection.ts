@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { grouped, stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
-import { type Answer, list } from '../http/answer.ts'
+import { type Reply, list } from '../http/answer.ts'
 import { badRequest } from '../http/refusal.ts'
 import { isObject, type JsonObject } from '../http/request-body.ts'
 import { nameMatcher } from './name-matcher.ts'
@@ -139,11 +139,11 @@ export function sorted<Item extends JsonObject>(items: Item[], query: URLSearchP
 }
 
 /** The response for one page. `filtered` and `total` count the items after and before the name filter. */
-export function pageAnswer(
+export function pageReply(
   page: Page,
   items: readonly Json[],
   { filtered, total }: { readonly filtered: number; readonly total: number },
-): Answer {
+): Reply {
   const before = `{"filtered_count":${filtered},"item_count":${items.length},"items":`
   const after = `,"page":${page.number},"page_count":${pageCount(page, filtered)},"page_size":${page.size},"total_count":${total}}`
   return { kind: 'list', items, before, after }
@@ -153,7 +153,7 @@ function pageCount({ size }: Page, items: number): number {
   return Math.ceil(items / size)
 }
 
-/** Returns the items of the page. Throws HttpRefusal if the page is beyond the last one. */
+/** Returns the items of the page. Throws HttpError if the page is beyond the last one. */
 export function slicePage<Item>(page: Page, items: readonly Item[]): readonly Item[] {
   if (page.number > Math.max(1, pageCount(page, items.length))) {
     const reason = `Page out of range, page: ${page.number} page size: ${page.size}, len: ${items.length}`
@@ -163,7 +163,7 @@ export function slicePage<Item>(page: Page, items: readonly Item[]): readonly It
 }
 
 /** The response for a list, with the query applied. `isPaged` is whether the route supports paging. */
-export function selected(items: readonly JsonObject[], query: URLSearchParams, isPaged = false): Answer {
+export function selected(items: readonly JsonObject[], query: URLSearchParams, isPaged = false): Reply {
   const columns = withColumns(query)
   const page = isPaged ? pageOf(query) : undefined
   if (page === undefined) return list(mapped(sorted([...items], query), columns))
@@ -173,7 +173,7 @@ export function selected(items: readonly JsonObject[], query: URLSearchParams, i
     query,
   )
   const shown = slicePage(page, filtered).map(columns)
-  return pageAnswer(page, shown, { filtered: filtered.length, total: items.length })
+  return pageReply(page, shown, { filtered: filtered.length, total: items.length })
 }
 
 export function* mapped<From, To>(items: Iterable<From>, change: (item: From) => To): Iterable<To> {

@@ -8,7 +8,7 @@ import { stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { acceptsGzip } from './accept-encoding.ts'
 
-export type Answer =
+export type Reply =
   | { readonly kind: 'empty'; readonly status: number; readonly headers?: Headers }
   | { readonly kind: 'json'; readonly status?: number; readonly value: Json; readonly headers?: Headers }
   /** `before` and `after` are the JSON around the list. */
@@ -21,7 +21,7 @@ export type Answer =
     }
   /** `bytes` is the total length. The response is aborted if `parts` throws. */
   | {
-      readonly kind: 'octets'
+      readonly kind: 'binary'
       readonly bytes: number
       readonly parts: AsyncIterable<Buffer>
       readonly headers?: Headers
@@ -31,14 +31,14 @@ export type Answer =
   | { readonly kind: 'gzipped'; readonly type: string; readonly bytes: Buffer; readonly headers: Headers }
 type Headers = Readonly<Record<string, string>>
 
-export const DONE: Answer = { kind: 'empty', status: 204 }
-export const CREATED: Answer = { kind: 'empty', status: 201 }
+export const NO_CONTENT: Reply = { kind: 'empty', status: 204 }
+export const CREATED: Reply = { kind: 'empty', status: 201 }
 
-export function json(value: Json): Answer {
+export function json(value: Json): Reply {
   return { kind: 'json', value }
 }
 
-export function list(items: Iterable<Json>): Answer {
+export function list(items: Iterable<Json>): Reply {
   return { kind: 'list', items }
 }
 
@@ -52,38 +52,38 @@ const CHUNK_LENGTH = 65_536
 const GZIP_LENGTH_MIN = 1_024
 
 /** Never weakens a page: its own headers win, and browsers enforce each policy of a comma-separated list. */
-export function withSecurityHeaders(answer: Answer, configured: Headers): Answer {
+export function withSecurityHeaders(reply: Reply, configured: Headers): Reply {
   const name = 'content-security-policy'
-  const policies = [answer.headers?.[name], configured[name]].filter((policy) => policy !== undefined)
+  const policies = [reply.headers?.[name], configured[name]].filter((policy) => policy !== undefined)
   const both = policies.length > 1 ? { [name]: policies.join(', ') } : {}
-  return { ...answer, headers: { ...configured, ...answer.headers, ...both } }
+  return { ...reply, headers: { ...configured, ...reply.headers, ...both } }
 }
 
-export async function send(answer: Answer, request: IncomingMessage, response: ServerResponse): Promise<void> {
+export async function send(reply: Reply, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const hasBody = request.method !== 'HEAD'
   for (const [name, value] of Object.entries(COMMON_HEADERS)) response.setHeader(name, value)
-  for (const [name, value] of Object.entries(answer.headers ?? {})) response.setHeader(name, value)
-  if (answer.kind === 'empty') {
-    response.statusCode = answer.status
-    if (answer.status !== 204) response.setHeader('content-length', 0)
+  for (const [name, value] of Object.entries(reply.headers ?? {})) response.setHeader(name, value)
+  if (reply.kind === 'empty') {
+    response.statusCode = reply.status
+    if (reply.status !== 204) response.setHeader('content-length', 0)
     response.end()
     return
   }
-  if (answer.kind === 'gzipped') {
-    sendGzipped(answer, request, response)
+  if (reply.kind === 'gzipped') {
+    sendGzipped(reply, request, response)
     return
   }
-  response.statusCode = answer.kind === 'json' ? (answer.status ?? 200) : 200
+  response.statusCode = reply.kind === 'json' ? (reply.status ?? 200) : 200
   response.setHeader('cache-control', 'no-cache')
-  if (answer.kind === 'octets') {
+  if (reply.kind === 'binary') {
     response.setHeader('content-type', 'application/octet-stream')
-    response.setHeader('content-length', answer.bytes)
-    if (hasBody) for await (const part of answer.parts) if (!response.write(part)) await drained(response, response)
+    response.setHeader('content-length', reply.bytes)
+    if (hasBody) for await (const part of reply.parts) if (!response.write(part)) await drained(response, response)
     response.end()
     return
   }
-  response.setHeader('content-type', answer.kind === 'text' ? answer.type : 'application/json')
-  const chunks = chunksOf(answer)
+  response.setHeader('content-type', reply.kind === 'text' ? reply.type : 'application/json')
+  const chunks = chunksOf(reply)
   const first = chunks.next().value ?? ''
   const second = chunks.next().value
   const isCompressed = first.length >= GZIP_LENGTH_MIN && acceptsGzip(request.headers['accept-encoding'])
@@ -112,14 +112,14 @@ export async function send(answer: Answer, request: IncomingMessage, response: S
 }
 
 function sendGzipped(
-  answer: Extract<Answer, { kind: 'gzipped' }>,
+  reply: Extract<Reply, { kind: 'gzipped' }>,
   request: IncomingMessage,
   response: ServerResponse,
 ): void {
   const takesGzip = acceptsGzip(request.headers['accept-encoding'])
-  const body = takesGzip ? answer.bytes : gunzipSync(answer.bytes)
+  const body = takesGzip ? reply.bytes : gunzipSync(reply.bytes)
   if (takesGzip) response.setHeader('content-encoding', 'gzip')
-  response.setHeader('content-type', answer.type)
+  response.setHeader('content-type', reply.type)
   response.setHeader('content-length', body.length)
   response.end(request.method === 'HEAD' ? undefined : body)
 }
@@ -139,14 +139,14 @@ function drained(output: NodeJS.WritableStream, response: ServerResponse): Promi
 
 /** Yields the body in chunks. */
 export function* chunksOf(
-  answer: Exclude<Answer, { kind: 'empty' | 'octets' | 'gzipped' }>,
+  reply: Exclude<Reply, { kind: 'empty' | 'binary' | 'gzipped' }>,
 ): Generator<string, undefined> {
-  if (answer.kind === 'json') {
-    yield stringifyJson(answer.value)
+  if (reply.kind === 'json') {
+    yield stringifyJson(reply.value)
     return
   }
   let chunk = ''
-  for (const part of partsOf(answer)) {
+  for (const part of partsOf(reply)) {
     chunk += part
     if (chunk.length < CHUNK_LENGTH) continue
     yield chunk
@@ -155,15 +155,15 @@ export function* chunksOf(
   if (chunk !== '') yield chunk
 }
 
-function* partsOf(answer: Extract<Answer, { kind: 'list' | 'text' }>): Generator<string> {
-  if (answer.kind === 'text') {
-    yield* answer.parts
+function* partsOf(reply: Extract<Reply, { kind: 'list' | 'text' }>): Generator<string> {
+  if (reply.kind === 'text') {
+    yield* reply.parts
     return
   }
-  let separator = `${answer.before ?? ''}[`
-  for (const item of answer.items) {
+  let separator = `${reply.before ?? ''}[`
+  for (const item of reply.items) {
     yield separator + stringifyJson(item)
     separator = ','
   }
-  yield `${separator === ',' ? '' : separator}]${answer.after ?? ''}`
+  yield `${separator === ',' ? '' : separator}]${reply.after ?? ''}`
 }

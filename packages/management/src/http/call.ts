@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import type { Log, VhostName } from '@warren/kernel'
 import type { AppControl, NodeControl } from '@warren/operations'
 import type { Restrictions } from '../access/restrictions.ts'
-import type { Visitor } from '../access/visitor.ts'
+import type { Caller } from '../access/visitor.ts'
 import type { GrowthOf } from '../answers/rates.ts'
 
 export interface Call {
@@ -11,9 +11,9 @@ export interface Call {
   readonly app: AppControl
   readonly growthOf: GrowthOf
   /** Clears all rates and their history on this node. */
-  forgetGrowth(): void
+  clearRates(): void
   readonly log: Log
-  readonly visitor: Visitor
+  readonly caller: Caller
   readonly restrictions: Restrictions
   /** The decoded path parameters. */
   readonly parameters: Readonly<Record<string, string>>

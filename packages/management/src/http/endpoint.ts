@@ -3,9 +3,9 @@
  * all derived. RabbitMQ's routes use `endpoint`; Warren's own use `strictEndpoint`.
  */
 import { z } from 'zod'
-import type { Need } from '../access/visitor.ts'
+import type { UserTag } from '../access/visitor.ts'
 import { selected } from '../answers/selection.ts'
-import type { Answer } from './answer.ts'
+import type { Reply } from './answer.ts'
 import type { Call } from './call.ts'
 import { badRequest } from './refusal.ts'
 import { type JsonObject, jsonObject } from './request-body.ts'
@@ -33,7 +33,7 @@ export interface EndpointSpec<Schema = z.ZodType> {
 
 /** The part of a declaration that the OpenAPI document shows. */
 export interface EndpointInfo extends EndpointSpec {
-  readonly needs: Need | 'nobody'
+  readonly needs: UserTag | 'nobody'
   readonly summary: string
   /** Whether unknown fields and query parameters are refused. */
   readonly isStrict?: boolean
@@ -42,18 +42,18 @@ export interface EndpointInfo extends EndpointSpec {
 }
 
 export interface Endpoint extends EndpointInfo {
-  readonly needs: Need
-  readonly run: (call: Call) => Answer | Promise<Answer>
+  readonly needs: UserTag
+  readonly run: (call: Call) => Reply | Promise<Reply>
 }
 
 /** Needs no authentication, and also responds while the application is stopped. */
 export interface PublicEndpoint extends EndpointInfo {
   readonly needs: 'nobody'
-  readonly run: (call: Pick<Call, 'node'>) => Answer
+  readonly run: (call: Pick<Call, 'node'>) => Reply
 }
 
 export type Items = readonly JsonObject[]
-export type Run<Body = JsonObject> = (call: Call, body: Body) => Answer | Promise<Answer>
+export type Run<Body = JsonObject> = (call: Call, body: Body) => Reply | Promise<Reply>
 
 export const QUERY_TEXT = z.string()
 export const QUERY_FLAG = z.enum(['true', 'false'])
@@ -105,7 +105,7 @@ const QUOTED_LENGTH_MAX = 100
  * One of RabbitMQ's routes, whose clients send unknown fields and loosely typed values (`"true"`). Only the presence of
  * required fields is checked here: `run` converts the values, and reports errors with RabbitMQ's texts.
  */
-export function endpoint(needs: Need, summary: string, run: Run, spec: EndpointSpec<z.ZodObject> = {}): Endpoint {
+export function endpoint(needs: UserTag, summary: string, run: Run, spec: EndpointSpec<z.ZodObject> = {}): Endpoint {
   const { body } = spec
   return {
     ...spec,
@@ -117,7 +117,7 @@ export function endpoint(needs: Need, summary: string, run: Run, spec: EndpointS
 
 /** One of RabbitMQ's lists without paging. The response is sorted and projected as the query asks. */
 export function listEndpoint(
-  needs: Need,
+  needs: UserTag,
   summary: string,
   items: (call: Call) => Items | Promise<Items>,
   query: QueryShape = {},
@@ -128,7 +128,7 @@ export function listEndpoint(
 
 /** One of Warren's own routes: an unknown, mistyped or repeated field is refused. Use `z.strictObject` at every level. */
 export function strictEndpoint<Body = unknown>(
-  needs: Need,
+  needs: UserTag,
   summary: string,
   run: Run<Body>,
   spec: EndpointSpec<z.ZodType<Body>> = {},
@@ -167,7 +167,7 @@ function isOmissible(field: z.ZodType): boolean {
   return field instanceof z.ZodOptional || field instanceof z.ZodDefault || field.meta()?.['x-own-error'] === true
 }
 
-/** Throws HttpRefusal naming the first field that does not fit. `path` is the position of `value` in the body. */
+/** Throws HttpError naming the first field that does not fit. `path` is the position of `value` in the body. */
 export function parseInput<Value>(schema: z.ZodType<Value>, value: unknown, path: readonly PropertyKey[] = []): Value {
   const parsed = schema.safeParse(value)
   if (parsed.success) return parsed.data

@@ -8,33 +8,33 @@ import {
 } from '@warren/broker'
 import type { ExchangeName } from '@warren/kernel'
 import type { Access } from '@warren/model'
-import { has } from '../access/visitor.ts'
+import { hasTag } from '../access/visitor.ts'
 import type { Call } from './call.ts'
 import { missing, notAuthorised } from './refusal.ts'
 
 /** A backend is asked about the exchange first, and then about the routing keys. */
 const BACKEND_ROUNDS_MAX = 2
 
-export async function demandPermissions(call: Call, required: readonly RequiredPermission[]): Promise<void> {
+export async function requirePermissions(call: Call, required: readonly RequiredPermission[]): Promise<void> {
   const lacking = await settled(call, () =>
-    missingPermission(call.app.metadata, call.visitor.user, call.vhost, required),
+    missingPermission(call.app.metadata, call.caller.user, call.vhost, required),
   )
   if (lacking !== undefined) throw notAuthorised('Access refused.')
 }
 
 /** Checks a permission on a queue or exchange. Administrators need it too. */
-export async function demandAccess(call: Call, access: Access, kind: ResourceKind, name: string): Promise<void> {
-  const { app, visitor, vhost } = call
-  const isRefused = () => !mayAccess(app.metadata, visitor.user, { vhost, kind, name }, access) || undefined
+export async function requireAccess(call: Call, access: Access, kind: ResourceKind, name: string): Promise<void> {
+  const { app, caller, vhost } = call
+  const isRefused = () => !mayAccess(app.metadata, caller.user, { vhost, kind, name }, access) || undefined
   if (await settled(call, isRefused)) throw notAuthorised('Access refused.')
 }
 
-/** Throws HttpRefusal unless the user may publish to the exchange with each of the routing keys. */
-export async function demandPublish(call: Call, name: ExchangeName, routingKeys: Iterable<string>): Promise<void> {
-  const { app, visitor, vhost } = call
+/** Throws HttpError unless the user may publish to the exchange with each of the routing keys. */
+export async function requirePublish(call: Call, name: ExchangeName, routingKeys: Iterable<string>): Promise<void> {
+  const { app, caller, vhost } = call
   const keys = [undefined, ...new Set(routingKeys)]
   const refusal = await settled(call, () =>
-    keys.map((key) => publishRefusal(app.metadata, visitor.user, { vhost, name }, key)).find(Boolean),
+    keys.map((key) => publishRefusal(app.metadata, caller.user, { vhost, name }, key)).find(Boolean),
   )
   if (refusal === 'noExchange') throw missing(`no exchange '${name}' in vhost '${vhost}'`)
   if (refusal === 'internal') throw notAuthorised(`cannot publish to internal exchange '${name}' in vhost '${vhost}'`)
@@ -42,8 +42,8 @@ export async function demandPublish(call: Call, name: ExchangeName, routingKeys:
 }
 
 /** An authentication backend refuses what it has not looked up yet, so `check` is repeated after the lookup. */
-async function settled<Refusal>({ visitor }: Call, check: () => Refusal | undefined): Promise<Refusal | undefined> {
-  const { rights } = visitor.user
+async function settled<Refusal>({ caller }: Call, check: () => Refusal | undefined): Promise<Refusal | undefined> {
+  const { rights } = caller.user
   let refusal = check()
   for (let round = 0; round < BACKEND_ROUNDS_MAX && refusal !== undefined && rights !== undefined; round += 1) {
     await new Promise<void>((done) => rights.settle(done))
@@ -53,7 +53,7 @@ async function settled<Refusal>({ visitor }: Call, check: () => Refusal | undefi
 }
 
 /** A user sees their own connections, channels and consumers; the `monitoring` tag shows those of all users. */
-export function seesUser({ visitor }: Pick<Call, 'visitor'>): (user: unknown) => boolean {
-  const seesAll = has(visitor, 'monitoring')
-  return (user) => seesAll || user === visitor.user.name
+export function seesUser({ caller }: Pick<Call, 'caller'>): (user: unknown) => boolean {
+  const seesAll = hasTag(caller, 'monitoring')
+  return (user) => seesAll || user === caller.user.name
 }

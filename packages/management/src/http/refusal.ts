@@ -1,8 +1,8 @@
 /** Error responses. A route throws them, and the API sends them. */
 import type { Json } from '@warren/model'
 
-export class HttpRefusal extends Error {
-  override readonly name = 'HttpRefusal'
+export class HttpError extends Error {
+  override readonly name = 'HttpError'
   readonly status: number
   /** Undefined for a response without a body. */
   readonly body: Json | undefined
@@ -16,8 +16,8 @@ export class HttpRefusal extends Error {
   }
 }
 
-export function badRequest(reason: Json, error = 'bad_request'): HttpRefusal {
-  return new HttpRefusal(400, { error, reason })
+export function badRequest(reason: Json, error = 'bad_request'): HttpError {
+  return new HttpError(400, { error, reason })
 }
 
 /** RabbitMQ escapes some error texts as HTML. */
@@ -26,8 +26,8 @@ export function escaped(text: string): string {
 }
 
 /** The route, or an object in the path, does not exist. */
-export function notFound(): HttpRefusal {
-  return new HttpRefusal(404, { error: 'Object Not Found', reason: 'Not Found' })
+export function notFound(): HttpError {
+  return new HttpError(404, { error: 'Object Not Found', reason: 'Not Found' })
 }
 
 /** Returns an object that the path names, or throws 404. */
@@ -37,15 +37,15 @@ export function existing<Value>(value: Value | undefined): Value {
 }
 
 /** A 404 with a specific reason. */
-export function missing(reason: string): HttpRefusal {
-  return new HttpRefusal(404, { error: 'not_found', reason })
+export function missing(reason: string): HttpError {
+  return new HttpError(404, { error: 'not_found', reason })
 }
 
 /** RabbitMQ responds with 401, not 403, to an authenticated user who lacks a permission. */
-export function notAuthorised(reason: string): HttpRefusal {
-  return new HttpRefusal(401, { error: 'not_authorised', reason })
+export function notAuthorised(reason: string): HttpError {
+  return new HttpError(401, { error: 'not_authorised', reason })
 }
 
-export function unavailable(reason: string): HttpRefusal {
-  return new HttpRefusal(503, { error: 'unavailable', reason })
+export function unavailable(reason: string): HttpError {
+  return new HttpError(503, { error: 'unavailable', reason })
 }

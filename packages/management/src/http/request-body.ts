@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http'
 import { decodeText, type ExactJson, type JsonProblem, parseJson, type Result } from '@warren/kernel'
 import type { Json } from '@warren/model'
-import { badRequest, HttpRefusal } from './refusal.ts'
+import { badRequest, HttpError } from './refusal.ts'
 
 export type JsonObject = { readonly [name: string]: Json }
 
@@ -33,7 +33,7 @@ export async function readBody(request: IncomingMessage, bytesMax: number): Prom
   // The rest is discarded. Closing the socket instead would reset it before many clients have read the response.
   request.resume()
   const reason = `the request body exceeds the limit of ${bytesMax} bytes`
-  throw new HttpRefusal(413, { error: 'payload_too_large', reason })
+  throw new HttpError(413, { error: 'payload_too_large', reason })
 }
 
 /** Parses the text of a body within the limits on nesting and on the number of values. */
@@ -53,7 +53,7 @@ export function jsonObject(body: Buffer): JsonObject {
   if (!parsed.ok) {
     const { kind, message } = parsed.error
     // Clients compare the reason with RabbitMQ's, so the position of a syntax error has a field of its own.
-    if (kind === 'syntax') throw new HttpRefusal(400, { error: 'bad_request', reason: 'not_json', detail: message })
+    if (kind === 'syntax') throw new HttpError(400, { error: 'bad_request', reason: 'not_json', detail: message })
     throw badRequest(message)
   }
   const value = parsed.value as Json

@@ -1,16 +1,16 @@
 import { gunzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
-import { type Answer, json } from './answer.ts'
+import { type Reply, json } from './answer.ts'
 import { ResponseCache } from './response-cache.ts'
 
-function textOf(answer: Answer): string {
-  return answer.kind === 'gzipped' ? gunzipSync(answer.bytes).toString() : answer.kind
+function textOf(reply: Reply): string {
+  return reply.kind === 'gzipped' ? gunzipSync(reply.bytes).toString() : reply.kind
 }
 
 test('who asks for the same in time gets the same answer, made once', async () => {
   const shared = new ResponseCache()
   let made = 0
-  const make = async (): Promise<Answer> => {
+  const make = async (): Promise<Reply> => {
     made += 1
     return json({ made })
   }

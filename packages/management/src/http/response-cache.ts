@@ -2,44 +2,44 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
-import { type Answer, chunksOf } from './answer.ts'
+import { type Reply, chunksOf } from './answer.ts'
 
 const compress = promisify(gzip)
 const ANSWERS_MAX = 200
 
 interface Shared {
   readonly requestedAtMs: number
-  readonly answer: Promise<Answer>
+  readonly reply: Promise<Reply>
 }
 
 export class ResponseCache {
   readonly #answers = new Map<string, Shared>()
 
   /** Returns the response that was requested less than `ageMs` ago, or a new one. Rejects if `make` does. */
-  get(key: string, ageMs: number, make: () => Promise<Answer>): Promise<Answer> {
+  get(key: string, ageMs: number, make: () => Promise<Reply>): Promise<Reply> {
     const nowMs = performance.now()
     const known = this.#answers.get(key)
-    if (known !== undefined && nowMs - known.requestedAtMs < ageMs) return known.answer
-    const answer = make().then(compressed)
+    if (known !== undefined && nowMs - known.requestedAtMs < ageMs) return known.reply
+    const reply = make().then(compressed)
     this.#answers.delete(key) // Keeps the map ordered by age.
-    this.#answers.set(key, { requestedAtMs: nowMs, answer })
+    this.#answers.set(key, { requestedAtMs: nowMs, reply })
     for (const oldest of this.#answers.keys()) {
       if (this.#answers.size <= ANSWERS_MAX) break
       this.#answers.delete(oldest)
     }
-    answer.catch(() => this.#answers.delete(key))
-    return answer
+    reply.catch(() => this.#answers.delete(key))
+    return reply
   }
 }
 
 /** Serialises and compresses the response once for all clients. */
-async function compressed(answer: Answer): Promise<Answer> {
-  if (answer.kind !== 'list' && (answer.kind !== 'json' || answer.status !== undefined)) return answer
+async function compressed(reply: Reply): Promise<Reply> {
+  if (reply.kind !== 'list' && (reply.kind !== 'json' || reply.status !== undefined)) return reply
   let text = ''
-  for (const chunk of chunksOf(answer)) {
+  for (const chunk of chunksOf(reply)) {
     if (text !== '') await nextTurn()
     text += chunk
   }
-  const headers = { ...answer.headers, 'cache-control': 'no-cache' }
+  const headers = { ...reply.headers, 'cache-control': 'no-cache' }
   return { kind: 'gzipped', type: 'application/json', bytes: await compress(text), headers }
 }

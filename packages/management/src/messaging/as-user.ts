@@ -2,14 +2,14 @@
 import { ReplyCode } from '@warren/codec'
 import type { SessionChannel } from '@warren/session'
 import type { Call } from '../http/call.ts'
-import { badRequest, type HttpRefusal, missing, notAuthorised, unavailable } from '../http/refusal.ts'
+import { badRequest, type HttpError, missing, notAuthorised, unavailable } from '../http/refusal.ts'
 import { BrokerRefusal, HttpSession } from './http-session.ts'
 
 /** `refuse` turns the broker's error into the response. */
 export async function asUser<Value>(
   call: Call,
   work: (session: HttpSession) => Promise<Value>,
-  refuse: (refusal: BrokerRefusal) => HttpRefusal = definitionRefused,
+  refuse: (refusal: BrokerRefusal) => HttpError = definitionRefused,
 ): Promise<Value> {
   let session: HttpSession | undefined
   try {
@@ -33,12 +33,12 @@ export async function requestAsUser(
 }
 
 /** For a session that outlives the request. The caller closes it. */
-export function openSession({ app, visitor: { user, peerHost }, vhost }: Call): Promise<HttpSession> {
+export function openSession({ app, caller: { user, peerHost }, vhost }: Call): Promise<HttpSession> {
   return HttpSession.open(app, { user, vhost, peerHost })
 }
 
 /** For declarations, deletions and bindings, whose responses omit the name of the reply code. */
-export function definitionRefused({ code, message }: BrokerRefusal): HttpRefusal {
+export function definitionRefused({ code, message }: BrokerRefusal): HttpError {
   const reason = message.replace(/^[A-Z_]+ - /, '')
   if (code === ReplyCode.connectionForced) return unavailable(message)
   if (code === ReplyCode.accessRefused) return notAuthorised('Access refused.')

@@ -13,10 +13,10 @@ import {
   type Row,
   type StatisticsJson,
 } from '@warren/operations'
-import { demand, visitorOf } from '../access/visitor.ts'
-import { type Answer, send } from '../http/answer.ts'
+import { requireTag, authenticate } from '../access/visitor.ts'
+import { type Reply, send } from '../http/answer.ts'
 import { loggedTarget } from '../http/logged-target.ts'
-import { HttpRefusal } from '../http/refusal.ts'
+import { HttpError } from '../http/refusal.ts'
 import { channelSum, connectionSum } from './client-sums.ts'
 import { clusterLines, deadLetterLines, loginLines, queueInfoLines, queueTypeLabel } from './cluster-metrics.ts'
 import {
@@ -85,14 +85,14 @@ export class Metrics {
   /** Never rejects. */
   async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     try {
-      await send(await this.#answer(request), request, response)
+      await send(await this.#reply(request), request, response)
     } catch (error) {
       this.#options.log.warn('metrics scrape failed', { url: loggedTarget(request.url), error })
       response.destroy()
     }
   }
 
-  async #answer(request: IncomingMessage): Promise<Answer> {
+  async #reply(request: IncomingMessage): Promise<Reply> {
     const { node, isPerObject } = this.#options
     const url = URL.parse(request.url ?? '/', 'http://node')
     if (url === null) return { kind: 'empty', status: 400 }
@@ -112,12 +112,12 @@ export class Metrics {
 }
 
 /** Returns undefined if the client may read the metrics. */
-async function loginRefusal(app: AppControl, request: IncomingMessage): Promise<Answer | undefined> {
+async function loginRefusal(app: AppControl, request: IncomingMessage): Promise<Reply | undefined> {
   try {
-    demand(await visitorOf(app, request), 'monitoring')
+    requireTag(await authenticate(app, request), 'monitoring')
     return undefined
   } catch (error) {
-    if (!(error instanceof HttpRefusal)) throw error
+    if (!(error instanceof HttpError)) throw error
     const { status, body: value } = error
     const headers = { 'www-authenticate': 'Basic realm="RabbitMQ Prometheus"' }
     return value === undefined ? { kind: 'empty', status, headers } : { kind: 'json', status, value, headers }

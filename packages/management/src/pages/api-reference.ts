@@ -1,12 +1,12 @@
 /** Renders the OpenAPI document as a page. */
-import type { Answer } from '../http/answer.ts'
+import type { Reply } from '../http/answer.ts'
 import type { OpenApiDocument, Operation, Parameter, Schema } from '../openapi/document.ts'
 import { escapeHtml, htmlPage } from './html.ts'
 
 /** The first cell is a name. */
 type Row = readonly string[]
 
-export function apiReferencePage({ info, servers, tags, paths, components }: OpenApiDocument): Answer {
+export function apiReferencePage({ info, servers, tags, paths, components }: OpenApiDocument): Reply {
   const operations = Object.entries(paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]) => ({
       tag: operation.tags[0],

@@ -1,6 +1,6 @@
 /** Serves the console's files. The page is never cached; the other files have content hashes in their names. */
 import { siteFile } from '@warren/console'
-import type { Answer } from '../http/answer.ts'
+import type { Reply } from '../http/answer.ts'
 
 /** The console renders user input only as text. If it ever failed to, this policy would block scripts and requests. */
 const POLICY = [
@@ -10,7 +10,7 @@ const POLICY = [
 ].join('; ')
 
 /** Returns undefined if the console has no such file. */
-export async function consoleFile(path: string): Promise<Answer | undefined> {
+export async function consoleFile(path: string): Promise<Reply | undefined> {
   const file = await siteFile(path === '/' ? 'index.html' : path.slice(1))
   if (file === undefined) return undefined
   const { type, bytes, isPage } = file

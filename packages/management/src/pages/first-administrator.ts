@@ -4,8 +4,8 @@ import type { UserName } from '@warren/kernel'
 import { type AppControl, addUser, type NodeControl, runAction, setPermissions } from '@warren/operations'
 import type { Sessions } from '../access/sessions.ts'
 import type { SetupLink } from '../access/setup-link.ts'
-import type { Answer } from '../http/answer.ts'
-import { HttpRefusal } from '../http/refusal.ts'
+import type { Reply } from '../http/answer.ts'
+import { HttpError } from '../http/refusal.ts'
 import { readBody } from '../http/request-body.ts'
 import { accepted } from '../routes/action-endpoint.ts'
 import { escapeHtml, htmlPage } from './html.ts'
@@ -24,7 +24,7 @@ export async function firstAdministrator(
   { node, app, setupLink, sessions }: SetupDependencies,
   request: IncomingMessage,
   query: URLSearchParams,
-): Promise<Answer> {
+): Promise<Reply> {
   const form = request.method === 'POST' ? new URLSearchParams(String(await readBody(request, FORM_BYTES_MAX))) : query
   const key = form.get('key') ?? ''
   if (setupLink?.isValid(app, key) !== true)
@@ -47,7 +47,7 @@ export async function firstAdministrator(
     }
   } catch (error) {
     setupLink.release()
-    if (!(error instanceof HttpRefusal)) throw error
+    if (!(error instanceof HttpError)) throw error
     return page(formText(key, 'The user could not be created: the name is invalid, or the cluster is unavailable.'))
   }
   const record = app.metadata.user(user)
@@ -66,6 +66,6 @@ ${detail}<form method="post" action="first-administrator">
 </form>`
 }
 
-function page(text: string): Answer {
+function page(text: string): Reply {
   return htmlPage('Create the first administrator', text, '.')
 }

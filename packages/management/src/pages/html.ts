@@ -1,5 +1,5 @@
 /** The frame of the pages that the server renders. They have no scripts. */
-import type { Answer } from '../http/answer.ts'
+import type { Reply } from '../http/answer.ts'
 
 export const STYLESHEET_PATH = '/page.css'
 export const STYLESHEET = `:root{color-scheme:light dark;font:15px/1.5 system-ui,sans-serif;--line:#8884;--link:#0b5cad}
@@ -25,7 +25,7 @@ export function escapeHtml(text: string): string {
 }
 
 /** `body` is HTML. `root` leads from the page to the console's path; it is relative, so that it works behind a proxy. */
-export function htmlPage(title: string, body: string, root: '.' | '..'): Answer {
+export function htmlPage(title: string, body: string, root: '.' | '..'): Reply {
   const html = `<!doctype html>
 <html lang="en">
 <head><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>${escapeHtml(title)}</title>

@@ -1,7 +1,7 @@
 /** The fixed pages and downloads. None of them needs authentication. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Answer } from '../http/answer.ts'
+import type { Reply } from '../http/answer.ts'
 import { htmlPage, STYLESHEET, STYLESHEET_PATH } from './html.ts'
 
 const PROGRAM = join(import.meta.dirname, 'rabbitmqadmin')
@@ -10,7 +10,7 @@ const CLI_TEXT = `<p>A command-line tool for the HTTP API. It needs only Python 
 <code>rabbitmqadmin --help</code>.</p>`
 
 /** Returns undefined if there is no such page. `prefix` is `management.path_prefix`. */
-export async function pageAt(path: string, prefix: string): Promise<Answer | undefined> {
+export async function pageAt(path: string, prefix: string): Promise<Reply | undefined> {
   if (/^\/(?:api|cli)\/?$/.test(path)) return movedTo(`${prefix}${path.replace(/\/$/, '')}/index.html`)
   if (path === STYLESHEET_PATH) return { kind: 'text', type: 'text/css; charset=utf-8', parts: [STYLESHEET] }
   if (path === '/cli/index.html') return htmlPage('rabbitmqadmin', CLI_TEXT, '..')
@@ -18,6 +18,6 @@ export async function pageAt(path: string, prefix: string): Promise<Answer | und
   return { kind: 'text', type: 'application/octet-stream', parts: [await readFile(PROGRAM, 'utf8')] }
 }
 
-export function movedTo(location: string): Answer {
+export function movedTo(location: string): Reply {
   return { kind: 'empty', status: 301, headers: { location } }
 }

@@ -12,12 +12,12 @@ import {
   runOnQueue,
 } from '@warren/operations'
 import type { z } from 'zod'
-import { demand, has, maySee } from '../access/visitor.ts'
-import { type Answer, CREATED, DONE } from '../http/answer.ts'
+import { requireTag, hasTag, maySee } from '../access/visitor.ts'
+import { type Reply, CREATED, NO_CONTENT } from '../http/answer.ts'
 import type { Call } from '../http/call.ts'
 import { type Endpoint, type EndpointSpec, endpoint, strictEndpoint } from '../http/endpoint.ts'
-import { demandAccess } from '../http/permissions.ts'
-import { badRequest, HttpRefusal, missing, unavailable } from '../http/refusal.ts'
+import { requireAccess } from '../http/permissions.ts'
+import { badRequest, HttpError, missing, unavailable } from '../http/refusal.ts'
 import type { JsonObject } from '../http/request-body.ts'
 import { importRefusals } from './protected-definitions.ts'
 import { queueOf } from './queue-lookup.ts'
@@ -25,13 +25,13 @@ import { queueOf } from './queue-lookup.ts'
 type RoutedAction<Schema extends z.ZodObject, Output> = Action<Schema, Output> | QueueAction<Schema, Output>
 
 /** Returns RabbitMQ's response where a route has its own, and undefined for the usual one. */
-export type Wording = (error: ActionError) => HttpRefusal | undefined
+export type Wording = (error: ActionError) => HttpError | undefined
 
 interface Mapping<Output> extends Omit<EndpointSpec, 'body'> {
   /** Default: the action's. */
   readonly summary?: string
   /** Default: 204. */
-  readonly answer?: (value: Output, call: Call) => Answer
+  readonly reply?: (value: Output, call: Call) => Reply
   readonly refused?: Wording
 }
 
@@ -45,12 +45,12 @@ export function actionEndpoint<Schema extends z.ZodObject, Output>(
     readonly exists?: (call: Call, body: JsonObject) => boolean
   } = {},
 ): Endpoint {
-  const { summary = action.summary, answer, exists, refused, ...spec } = mapping
-  const run = async (call: Call, body: JsonObject): Promise<Answer> => {
+  const { summary = action.summary, reply, exists, refused, ...spec } = mapping
+  const run = async (call: Call, body: JsonObject): Promise<Reply> => {
     const given = input(call, body)
-    const status = exists?.(call, body) === false ? CREATED : DONE
+    const status = exists?.(call, body) === false ? CREATED : NO_CONTENT
     const value = await perform(call, action, given, refused)
-    return answer?.(value, call) ?? status
+    return reply?.(value, call) ?? status
   }
   return endpoint(action.permission.tag, summary, run, { ...spec, ...queuePermission(action) })
 }
@@ -60,9 +60,9 @@ export function strictActionEndpoint<Schema extends z.ZodObject, Output>(
   action: RoutedAction<Schema, Output>,
   mapping: Mapping<NoInfer<Output>> = {},
 ): Endpoint {
-  const { summary = action.summary, answer = () => DONE, refused, ...spec } = mapping
+  const { summary = action.summary, reply = () => NO_CONTENT, refused, ...spec } = mapping
   const run = async (call: Call, body: unknown) =>
-    answer(await perform(call, action, body as z.input<Schema>, refused), call) // Parsed by the same schema.
+    reply(await perform(call, action, body as z.input<Schema>, refused), call) // Parsed by the same schema.
   const body = Object.keys(action.input.shape).length > 0 ? { body: action.input.strict() } : {}
   return strictEndpoint(action.permission.tag, summary, run, { ...spec, ...body, ...queuePermission(action) })
 }
@@ -71,14 +71,14 @@ function queuePermission({ permission }: { readonly permission: object }): Pick<
   return 'queue' in permission ? { permissions: `${permission.queue} the queue` } : {}
 }
 
-/** Checks the permission of the action and runs it. Throws HttpRefusal. */
+/** Checks the permission of the action and runs it. Throws HttpError. */
 export async function perform<Schema extends z.ZodObject, Output>(
   call: Call,
   action: RoutedAction<Schema, Output>,
   input: NoInfer<z.input<Schema>>,
   refused?: Wording,
 ): Promise<Output> {
-  demand(call.visitor, action.permission.tag)
+  requireTag(call.caller, action.permission.tag)
   const outcome = await ('takesQueue' in action
     ? runOnQueue(contextOf(call), action, await permittedQueue(call, action.permission.queue), input)
     : runAction(contextOf(call), action, input))
@@ -86,34 +86,34 @@ export async function perform<Schema extends z.ZodObject, Output>(
 }
 
 export function contextOf(call: Call): ActionContext {
-  const { node, app, log, visitor } = call
+  const { node, app, log, caller } = call
   const user = {
-    principal: visitor.user,
-    isMonitor: has(visitor, 'monitoring'),
-    seesVhost: (vhost: VhostName) => maySee(app, visitor, vhost),
+    principal: caller.user,
+    isMonitor: hasTag(caller, 'monitoring'),
+    seesVhost: (vhost: VhostName) => maySee(app, caller, vhost),
     refusalOf: importRefusals(call),
   }
   return { node, app, log, user }
 }
 
-/** Throws HttpRefusal for an error. */
+/** Throws HttpError for an error. */
 export function accepted<Value>(outcome: Outcome<Value>, refused?: Wording): Value {
   if (outcome.ok) return outcome.value
   throw refused?.(outcome.error) ?? refusalOf(outcome.error)
 }
 
-function refusalOf(error: ActionError): HttpRefusal {
+function refusalOf(error: ActionError): HttpError {
   const reason = actionErrorText(error)
   if (error.kind === 'unavailable') return unavailable(reason)
-  if (error.kind === 'protected') return new HttpRefusal(412, { error: 'precondition_failed', reason })
+  if (error.kind === 'protected') return new HttpError(412, { error: 'precondition_failed', reason })
   return error.kind === 'missing' ? missing(reason) : badRequest(reason)
 }
 
 /** Administrators need the permission too, but only they may read another connection's exclusive queue. */
 export async function permittedQueue(call: Call, access: Access | undefined): Promise<QueueRecord> {
   const queue = queueOf(call)
-  if (access !== undefined) await demandAccess(call, access, 'queue', queue.name)
-  if (access === 'read' && queue.exclusiveOwner !== undefined && !has(call.visitor, 'administrator')) {
+  if (access !== undefined) await requireAccess(call, access, 'queue', queue.name)
+  if (access === 'read' && queue.exclusiveOwner !== undefined && !hasTag(call.caller, 'administrator')) {
     throw badRequest(
       `RESOURCE_LOCKED - cannot obtain exclusive access to locked queue '${queue.name}' in vhost '${queue.vhost}'`,
     )

@@ -13,13 +13,13 @@ import {
   parseProcessId,
   type Row,
 } from '@warren/operations'
-import { has } from '../access/visitor.ts'
+import { hasTag } from '../access/visitor.ts'
 import { channelJson, connectionJson, consumerJson } from '../answers/live-json.ts'
 import {
   isNamed,
   mapInBatches,
   nameFilter,
-  pageAnswer,
+  pageReply,
   pageOf,
   selected,
   slicePage,
@@ -27,7 +27,7 @@ import {
   sortPath,
   withColumns,
 } from '../answers/selection.ts'
-import { type Answer, DONE, json } from '../http/answer.ts'
+import { type Reply, NO_CONTENT, json } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
 import {
   endpoint,
@@ -103,7 +103,7 @@ const PLAIN_KEYS: { readonly [what in What]: ReadonlySet<string> } = {
   ]),
 }
 
-async function listClients(call: Call, what: What, show: typeof connectionJson): Promise<Answer> {
+async function listClients(call: Call, what: What, show: typeof connectionJson): Promise<Reply> {
   const { query, growthOf } = call
   const page = pageOf(query)
   const [key, ...inner] = sortPath(query)
@@ -122,7 +122,7 @@ async function listClients(call: Call, what: What, show: typeof connectionJson):
     const row = rows.get(pid) // It may have closed in the meantime.
     return row === undefined ? [] : [withColumns(query)(show(row, growthOf))]
   })
-  return pageAnswer(page, items, { filtered: wanted.length, total: all.length })
+  return pageReply(page, items, { filtered: wanted.length, total: all.length })
 }
 
 /** Returns the caller's own rows, or all rows with the monitoring tag. */
@@ -147,11 +147,11 @@ function applicationFilter(query: URLSearchParams): (row: Row) => boolean {
     (application === null || applicationOf(String(row['user_provided_name'])) === application)
 }
 
-function listConnections(call: Call): Promise<Answer> {
+function listConnections(call: Call): Promise<Reply> {
   return listClients(call, 'connections', connectionJson)
 }
 
-function listChannels(call: Call): Promise<Answer> {
+function listChannels(call: Call): Promise<Reply> {
   return listClients(call, 'channels', channelJson)
 }
 
@@ -165,10 +165,10 @@ async function listConsumers(call: Call): Promise<Items> {
   const isShown = (row: Row): boolean => isVisible(users.get(String(row['channel_name']))) && vhosts.has(row['vhost'])
   const queue = call.query.get('queue')
   const rows = consumers.rows.filter((row) => (queue === null || row['queue_name'] === queue) && isShown(row))
-  return mapInBatches(rows, consumerShower(call, users))
+  return mapInBatches(rows, consumerFormatter(call, users))
 }
 
-function consumerShower(call: Call, users: ReadonlyMap<string, Json>): (row: Row) => JsonObject {
+function consumerFormatter(call: Call, users: ReadonlyMap<string, Json>): (row: Row) => JsonObject {
   const timeoutOf = consumerTimeouts(call)
   return (row) => {
     const queue = call.app.metadata.queue(row['vhost'] as VhostName, row['queue_name'] as QueueName) // Looked up only.
@@ -180,19 +180,19 @@ function consumerShower(call: Call, users: ReadonlyMap<string, Json>): (row: Row
 async function named(call: Call, what: What, seeing: 'monitoring' | 'administrator'): Promise<Row> {
   const { rows } = await gatherRows(call, { what, columns: COLUMNS[what] })
   const row = existing(rows.find((one) => one['name'] === parameter(call, 'name')))
-  if (row['user'] === call.visitor.user.name || has(call.visitor, seeing)) return row
+  if (row['user'] === call.caller.user.name || hasTag(call.caller, seeing)) return row
   throw notAuthorised('User not authorised to access object')
 }
 
-async function showConnection(call: Call): Promise<Answer> {
+async function showConnection(call: Call): Promise<Reply> {
   return json(connectionJson(await named(call, 'connections', 'monitoring'), call.growthOf))
 }
 
-async function showChannel(call: Call): Promise<Answer> {
+async function showChannel(call: Call): Promise<Reply> {
   const row = await named(call, 'channels', 'monitoring')
   const { rows } = await gatherRows(call, { what: 'consumers', columns: COLUMNS.consumers })
   const users = new Map([[String(row['name']), row['user'] ?? '']])
-  const own = rows.filter((one) => one['channel_name'] === row['name']).map(consumerShower(call, users))
+  const own = rows.filter((one) => one['channel_name'] === row['name']).map(consumerFormatter(call, users))
   const details = { consumer_details: own, deliveries: [], publishes: [] }
   return json({ ...channelJson(row, call.growthOf), ...details })
 }
@@ -204,7 +204,7 @@ async function connectionChannels(call: Call): Promise<Items> {
 }
 
 /** Only AMQP 1.0 has sessions. */
-async function connectionSessions(call: Call): Promise<Answer> {
+async function connectionSessions(call: Call): Promise<Reply> {
   await named(call, 'connections', 'monitoring')
   throw badRequest('connection does not use AMQP 1.0')
 }
@@ -214,18 +214,18 @@ async function userConnections(call: Call): Promise<Items> {
   return rows.map((row) => connectionJson(row, call.growthOf))
 }
 
-async function closeOne(call: Call): Promise<Answer> {
+async function closeOne(call: Call): Promise<Reply> {
   await close(call, await named(call, 'connections', 'administrator'))
-  return DONE
+  return NO_CONTENT
 }
 
-async function closeOfUser(call: Call): Promise<Answer> {
+async function closeOfUser(call: Call): Promise<Reply> {
   const user = parameter(call, 'user')
-  if (user !== call.visitor.user.name && !has(call.visitor, 'administrator'))
+  if (user !== call.caller.user.name && !hasTag(call.caller, 'administrator'))
     throw notAuthorised('User not authorised to access object')
   const rows = (await rowsOf(call, 'connections')).filter((row) => row['user'] === user)
   for (const row of rows) await close(call, row)
-  return DONE
+  return NO_CONTENT
 }
 
 async function close(call: Call, row: Row): Promise<void> {

@@ -8,10 +8,10 @@ import {
   importDocument,
   parseDefinitions,
 } from '@warren/operations'
-import { type Answer, DONE } from '../http/answer.ts'
+import { type Reply, NO_CONTENT } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
 import { endpoint, QUERY_TEXT, type Resource, type Resources } from '../http/endpoint.ts'
-import { badRequest, HttpRefusal, missing } from '../http/refusal.ts'
+import { badRequest, HttpError, missing } from '../http/refusal.ts'
 import { type JsonObject, parseBodyText } from '../http/request-body.ts'
 import { withWarnings } from '../http/warnings.ts'
 import { actionEndpoint } from './action-endpoint.ts'
@@ -22,7 +22,7 @@ const OF_CLUSTER: Resource = {
   POST: actionEndpoint(importDocument, definitionsInput, {
     body: 'definitions',
     status: [204],
-    answer: (warnings, call) => withWarnings(call, DONE, warnings),
+    reply: (warnings, call) => withWarnings(call, NO_CONTENT, warnings),
     refused: importRefused,
   }),
 }
@@ -39,7 +39,7 @@ function vhostOf(call: Call): VhostName | undefined {
   return name === undefined ? undefined : (parameter(call, 'of') as VhostName) // Looked up.
 }
 
-function exportDefinitions(call: Call): Answer {
+function exportDefinitions(call: Call): Reply {
   const { app, node, query } = call
   const vhost = vhostOf(call)
   if (vhost !== undefined && app.metadata.vhost(vhost) === undefined) throw badRequest('vhost_not_found')
@@ -61,7 +61,7 @@ export function definitionsInput(call: Call): ActionInput<typeof importDocument>
   return { document, vhost }
 }
 
-function importRefused(error: ActionError): HttpRefusal | undefined {
+function importRefused(error: ActionError): HttpError | undefined {
   if (error.kind !== 'rejected' || error.cause?.kind !== 'noSuchVhost') return undefined
   return detailed(['no_such_vhost', error.cause.vhost], error.text)
 }
@@ -89,6 +89,6 @@ function fileOf(form: Buffer, boundary: string): Buffer {
 }
 
 /** Clients compare `reason` with RabbitMQ's, so the explanation has a field of its own. */
-function detailed(reason: Json, detail: string): HttpRefusal {
-  return new HttpRefusal(400, { error: 'bad_request', reason, detail })
+function detailed(reason: Json, detail: string): HttpError {
+  return new HttpError(400, { error: 'bad_request', reason, detail })
 }

@@ -7,7 +7,7 @@ import { z } from 'zod'
 import { bindingJson, defaultBindingJson, isKeyOf, propertiesKey, quoted, quotedKey } from '../answers/binding-json.ts'
 import { flag, tableOf } from '../answers/properties-json.ts'
 import { isWanted, mapped, selected, withColumns } from '../answers/selection.ts'
-import { type Answer, CREATED, DONE, json, list } from '../http/answer.ts'
+import { type Reply, CREATED, NO_CONTENT, json, list } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
 import {
   endpoint,
@@ -101,7 +101,7 @@ async function exchangeCounts(call: Call): Promise<(exchange: ExchangeRecord) =>
   }
 }
 
-async function listExchanges(call: Call): Promise<Answer> {
+async function listExchanges(call: Call): Promise<Reply> {
   const exchanges = vhostsOf(call).flatMap((vhost) => [...call.app.metadata.exchanges(vhost)])
   exchanges.sort(byVhostAndName)
   const countsOf = await exchangeCounts(call)
@@ -112,14 +112,14 @@ async function listExchanges(call: Call): Promise<Answer> {
   )
 }
 
-async function showExchange(call: Call): Promise<Answer> {
+async function showExchange(call: Call): Promise<Reply> {
   const exchange = exchangeOf(call)
   const shown = { ...exchangeJson(exchange), ...(await exchangeCounts(call))(exchange) }
   const isPlain = call.query.get('disable_stats') === 'true'
   return json(isPlain ? shown : { ...shown, incoming: [], outgoing: [] })
 }
 
-async function declareExchange(call: Call, body: JsonObject): Promise<Answer> {
+async function declareExchange(call: Call, body: JsonObject): Promise<Reply> {
   const name = exchangeName(parameter(call, 'name'))
   const exists = call.app.metadata.exchange(call.vhost, name) !== undefined
   const spec = {
@@ -131,18 +131,18 @@ async function declareExchange(call: Call, body: JsonObject): Promise<Answer> {
     type: textOf(body['type'] ?? 'direct', 'type'),
   }
   await requestAsUser(call, spec, (channel, done) => channel.declareExchange(spec, done))
-  return exists ? DONE : CREATED
+  return exists ? NO_CONTENT : CREATED
 }
 
-async function deleteExchange(call: Call): Promise<Answer> {
+async function deleteExchange(call: Call): Promise<Reply> {
   const { name } = exchangeOf(call)
   const ifUnused = call.query.get('if-unused') === 'true'
   await requestAsUser(call, {}, (channel, done) => channel.deleteExchange({ exchange: name, ifUnused }, done))
-  return DONE
+  return NO_CONTENT
 }
 
 /** Every queue's binding to the default exchange comes first. */
-function listBindings(call: Call): Answer {
+function listBindings(call: Call): Reply {
   const { metadata } = call.app
   const items = function* (): Iterable<JsonObject> {
     for (const { queues, bindings } of parts) {
@@ -177,7 +177,7 @@ function destinationKind(call: Call): 'queue' | 'exchange' {
   throw notFound()
 }
 
-/** The bindings between the source and the destination in the path. Throws HttpRefusal if either does not exist. */
+/** The bindings between the source and the destination in the path. Throws HttpError if either does not exist. */
 function bindingsOf(call: Call): readonly BindingRecord[] {
   const { metadata } = call.app
   const kind = destinationKind(call)
@@ -201,7 +201,7 @@ function bindingsBetween(call: Call): Items {
 }
 
 /** As in RabbitMQ, the location of the new binding is relative, and its properties key is encoded twice. */
-async function bind(call: Call, body: JsonObject): Promise<Answer> {
+async function bind(call: Call, body: JsonObject): Promise<Reply> {
   const kind = destinationKind(call)
   const source = exchangeName(parameter(call, 'source'))
   const destination = parameter(call, 'destination')
@@ -219,7 +219,7 @@ function bindingOf(call: Call): BindingRecord {
   return existing(bindingsOf(call).find((one) => isKeyOf(one, key)))
 }
 
-function showBinding(call: Call): Answer {
+function showBinding(call: Call): Reply {
   const name = parameter(call, 'destination')
   const isDefault = exchangeName(parameter(call, 'source')) === ''
   const queue = isDefault ? call.app.metadata.queue(call.vhost, name as QueueName) : undefined // Looked up only.
@@ -227,8 +227,8 @@ function showBinding(call: Call): Answer {
   return json(bindingJson(bindingOf(call)))
 }
 
-async function unbind(call: Call): Promise<Answer> {
+async function unbind(call: Call): Promise<Reply> {
   const binding = bindingOf(call)
   await requestAsUser(call, {}, (channel, done) => channel.changeBinding('unbind', binding, done))
-  return DONE
+  return NO_CONTENT
 }

@@ -14,21 +14,21 @@ import {
   quorumCriticalQueues,
 } from '@warren/operations'
 import { nameMatcher } from '../answers/name-matcher.ts'
-import { type Answer, json } from '../http/answer.ts'
+import { type Reply, json } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
 import { endpoint, type Resources, type Run } from '../http/endpoint.ts'
-import { badRequest, existing, HttpRefusal } from '../http/refusal.ts'
+import { badRequest, existing, HttpError } from '../http/refusal.ts'
 import { memberNamed, queuesOf } from './queue-lookup.ts'
 
 const check = (summary: string, run: Run) => ({ GET: endpoint('management', summary, run) })
-const OK: Answer = json({ status: 'ok' })
+const OK: Reply = json({ status: 'ok' })
 const LEADERLESS = '/health/checks/quorum-queues-without-elected-leaders'
 const LEADERS = check('Check that quorum queues have a leader', checkLeaders)
 
 export const HEALTH_ROUTES: Resources = {
   '/health/checks/alarms': check('Check for alarms in the cluster', checkAlarms),
   '/health/checks/local-alarms': check('Check for alarms on this node', ({ node }) =>
-    alarmAnswer(alarmsOf([node.snapshot()]), 'on this node'),
+    alarmReply(alarmsOf([node.snapshot()]), 'on this node'),
   ),
   '/health/checks/port-listener/:port': check('Check for a listener on a port', checkPort),
   '/health/checks/protocol-listener/:protocol': check('Check for listeners of protocols', checkProtocol),
@@ -48,24 +48,24 @@ export const HEALTH_ROUTES: Resources = {
   '/healthchecks/node/:node': check('Check that a node is running (deprecated)', checkNode),
 }
 
-function failed(facts: { readonly [name: string]: Json }): HttpRefusal {
-  return new HttpRefusal(503, { status: 'failed', ...facts })
+function failed(facts: { readonly [name: string]: Json }): HttpError {
+  return new HttpError(503, { status: 'failed', ...facts })
 }
 
-async function checkAlarms(call: Call): Promise<Answer> {
+async function checkAlarms(call: Call): Promise<Reply> {
   const { alarms, warnings } = await clusterAlarms(call)
-  if (alarms.length > 0 || warnings.length === 0) return alarmAnswer(alarms, 'in the cluster')
+  if (alarms.length > 0 || warnings.length === 0) return alarmReply(alarms, 'in the cluster')
   // A node that does not respond may have an alarm.
   throw failed({ reason: warnings.join('; '), alarms: [] })
 }
 
-function alarmAnswer(alarms: readonly NodeAlarm[], where: string): Answer {
+function alarmReply(alarms: readonly NodeAlarm[], where: string): Reply {
   if (alarms.length === 0) return OK
   const shown = alarms.map(({ resource, node }) => ({ resource, node }))
   throw failed({ reason: `There are alarms in effect ${where}`, alarms: shown })
 }
 
-function checkPort(call: Call): Answer {
+function checkPort(call: Call): Reply {
   const port = Number(parameter(call, 'port'))
   if (!Number.isSafeInteger(port)) throw badRequest('Invalid port')
   const ports = call.node.snapshot().listeners.map((listener) => listener.port)
@@ -74,7 +74,7 @@ function checkPort(call: Call): Answer {
 }
 
 /** Accepts several protocols, separated by commas. `missing` is then a list, as in RabbitMQ 4.1. */
-function checkProtocol(call: Call): Answer {
+function checkProtocol(call: Call): Reply {
   const given = parameter(call, 'protocol')
   const wanted = given.split(',').map(protocolName)
   const protocols = [...new Set(call.node.snapshot().listeners.map((listener) => listener.protocol))].sort()
@@ -86,7 +86,7 @@ function checkProtocol(call: Call): Answer {
 }
 
 /** Checks the certificates of this node's client listeners. */
-function checkCertificates(call: Call): Answer {
+function checkCertificates(call: Call): Reply {
   const unit = parameter(call, 'unit')
   const count = Number(parameter(call, 'within'))
   if (!isPeriodUnit(unit)) {
@@ -105,7 +105,7 @@ function checkCertificates(call: Call): Answer {
 }
 
 /** Fails if stopping this node would leave a queue without a synchronised mirror. */
-function checkMirrors(call: Call): Answer {
+function checkMirrors(call: Call): Reply {
   if ([...call.app.metadata.members()].length === 1) return json({ status: 'ok', reason: 'single node cluster' })
   const critical = mirrorCriticalQueues(call)
   if (critical.length === 0) return OK
@@ -114,7 +114,7 @@ function checkMirrors(call: Call): Answer {
 }
 
 /** Fails if stopping this node would leave a quorum queue without a majority. */
-function checkQuorum({ app, node }: Call): Answer {
+function checkQuorum({ app, node }: Call): Reply {
   if ([...app.metadata.members()].length === 1) return json({ status: 'ok', reason: 'single node cluster' })
   const critical = quorumCriticalQueues(app.metadata.queues(), node.id)
   if (critical.length === 0) return OK
@@ -126,7 +126,7 @@ function checkQuorum({ app, node }: Call): Answer {
 }
 
 /** Covers only the vhosts that the user has access to. */
-function checkLeaders(call: Call): Answer {
+function checkLeaders(call: Call): Reply {
   const matches = nameMatcher(call.parameters['pattern'] ?? '.*', (reason) => badRequest(`invalid pattern: ${reason}`))
   const members = membersOf(call)
   const queues = queuesOf(call)
@@ -140,12 +140,12 @@ function quorumQueueJson({ name, vhost }: { readonly name: string; readonly vhos
   return { name, readable_name: `queue '${name}' in vhost '${vhost}'`, type: 'quorum', virtual_host: vhost }
 }
 
-function checkMetadata({ app }: Call): Answer {
+function checkMetadata({ app }: Call): Reply {
   if ([...app.metadata.vhosts()].length > 0) return OK
   throw failed({ reason: 'Metadata store has not yet been initialized: it reports to have no virtual hosts' })
 }
 
-function checkNode(call: Call): Answer {
+function checkNode(call: Call): Reply {
   const name = parameter(call, 'node')
   const member = existing(memberNamed(call, name))
   if (member.running) return OK

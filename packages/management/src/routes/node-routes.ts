@@ -16,7 +16,7 @@ import {
   setClusterName,
 } from '@warren/operations'
 import { z } from 'zod'
-import { has } from '../access/visitor.ts'
+import { hasTag } from '../access/visitor.ts'
 import { lengthsOf, messageCounters, nodeFacts, OVERVIEW, snapshotsByName, sumOf } from '../answers/cluster-counters.ts'
 import {
   churn,
@@ -30,7 +30,7 @@ import {
 } from '../answers/node-json.ts'
 import { hasActivity, queueCounters, queueLengths } from '../answers/queue-json.ts'
 import type { Counters } from '../answers/rates.ts'
-import { type Answer, DONE, json } from '../http/answer.ts'
+import { type Reply, NO_CONTENT, json } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
 import {
   endpoint,
@@ -82,15 +82,15 @@ export const NODE_ROUTES: Resources = {
   },
   '/auth/attempts/:node': {
     GET: listEndpoint('monitoring', "List a node's authentication attempts", listLogins),
-    DELETE: endpoint('monitoring', "Reset a node's authentication counters", forgetLogins),
+    DELETE: endpoint('monitoring', "Reset a node's authentication counters", resetLogins),
   },
   // Counted by protocol only, which is RabbitMQ's default.
   '/auth/attempts/:node/source': {
     GET: endpoint('monitoring', 'List authentication attempts by source (always empty)', () => json([])),
-    DELETE: endpoint('monitoring', 'Reset authentication attempts by source (no effect)', () => DONE),
+    DELETE: endpoint('monitoring', 'Reset authentication attempts by source (no effect)', () => NO_CONTENT),
   },
-  '/reset': { DELETE: endpoint('administrator', 'Reset rates and their history', forgetStatistics) },
-  '/reset/:node': { DELETE: endpoint('administrator', 'Reset rates and their history', forgetStatistics) },
+  '/reset': { DELETE: endpoint('administrator', 'Reset rates and their history', resetStatistics) },
+  '/reset/:node': { DELETE: endpoint('administrator', 'Reset rates and their history', resetStatistics) },
   '/feature-flags': { GET: listEndpoint('administrator', 'List feature flags', listFeatureFlags) },
   '/feature-flags/:name/enable': {
     PUT: actionEndpoint(enableFeatureFlag, (call) => ({ name: parameter(call, 'name') }), { status: [204] }),
@@ -100,16 +100,16 @@ export const NODE_ROUTES: Resources = {
   },
   '/extensions': { GET: endpoint('management', 'List management UI extensions (always empty)', () => json([])) },
   '/whoami': {
-    GET: endpoint('management', 'Get the authenticated user', ({ visitor }) =>
-      json({ name: visitor.user.name, tags: visitor.user.tags }),
+    GET: endpoint('management', 'Get the authenticated user', ({ caller }) =>
+      json({ name: caller.user.name, tags: caller.user.tags }),
     ),
   },
 }
 
 /** Covers one vhost if the path names one. Churn and listeners are always those of the cluster. */
-async function overview(call: Call): Promise<Answer> {
-  const { app, node, growthOf, visitor } = call
-  const isMonitor = has(visitor, 'monitoring')
+async function overview(call: Call): Promise<Reply> {
+  const { app, node, growthOf, caller } = call
+  const isMonitor = hasTag(caller, 'monitoring')
   const isWhole = isMonitor && call.vhost === ''
   const snapshot = node.snapshot()
   const vhosts = vhostsOf(call)
@@ -121,7 +121,7 @@ async function overview(call: Call): Promise<Answer> {
     ? { lengths: lengthsOf(sum), messages: messageCounters(sum), consumers: sum((one) => one.consumers) }
     : await visibleNumbers(call)
   const churned = sumOf(totals.map(churn))
-  const part = call.vhost === '' ? `of ${visitor.user.name}` : `in ${call.vhost}`
+  const part = call.vhost === '' ? `of ${caller.user.name}` : `in ${call.vhost}`
   const growth = growthOf(isWhole ? OVERVIEW : `${OVERVIEW} ${part}`, { ...lengths, ...messages, ...churned })
   const clients = isWhole
     ? { channels: sum((one) => one.channels), connections: sum((one) => one.connections) }
@@ -179,32 +179,32 @@ async function listNodes(call: Call): Promise<Items> {
   return (await nodeFacts(call)).map((facts) => nodeJson(facts, call.growthOf))
 }
 
-async function showNode(call: Call): Promise<Answer> {
+async function showNode(call: Call): Promise<Reply> {
   const facts = existing((await nodeFacts(call)).find(({ member }) => member.name === parameter(call, 'node')))
   const memory =
     call.query.get('memory') === 'true' && facts.snapshot !== undefined ? memoryJson(facts.snapshot) : undefined
   return json({ ...nodeJson(facts, call.growthOf), ...(memory === undefined ? {} : { memory }) })
 }
 
-async function showMemory(call: Call): Promise<Answer> {
+async function showMemory(call: Call): Promise<Reply> {
   const snapshot = existing((await snapshotsByName(call)).get(parameter(call, 'node')))
   return json({ memory: { ...memoryCategoriesJson(snapshot), ...memoryJson(snapshot) } })
 }
 
 /** ETS tables are part of the Erlang runtime; this is RabbitMQ's response when a node has none that match. */
-function showEtsTables(call: Call): Answer {
+function showEtsTables(call: Call): Reply {
   existing(memberNamed(call, parameter(call, 'node')))
   return json({ ets_tables_memory: 'no_tables' })
 }
 
 /** One `key = value` per line, without secrets. */
-function showConfiguration({ node }: Call): Answer {
+function showConfiguration({ node }: Call): Reply {
   const parts = Object.entries(node.environment()).map(([key, value]) => `${key} = ${JSON.stringify(value)}\n`)
   return { kind: 'text', type: 'text/plain; charset=utf-8', parts }
 }
 
 /** Percentages of the process's memory. */
-async function showMemoryShares(call: Call): Promise<Answer> {
+async function showMemoryShares(call: Call): Promise<Reply> {
   const memory = existing((await snapshotsByName(call)).get(parameter(call, 'node'))?.memory)
   const shares = memory.parts.map(([name, bytes]) => [name, Math.round((bytes / memory.totalBytes) * 100)] as const)
   return json({ memory: { ...Object.fromEntries(shares), total: 100 } })
@@ -215,18 +215,18 @@ async function listLogins(call: Call): Promise<Items> {
   return [...loginRows(totals)]
 }
 
-async function forgetLogins(call: Call): Promise<Answer> {
+async function resetLogins(call: Call): Promise<Reply> {
   const node = existing(runningNodeNamed(call, parameter(call, 'node')))
   accepted(await runOnNode(call, resetLoginCounts, node, {}))
-  return DONE
+  return NO_CONTENT
 }
 
 /** Clears rates and their history. The broker's counters are not reset. */
-function forgetStatistics(call: Call): Answer {
+function resetStatistics(call: Call): Reply {
   const { node } = call.parameters
   if (node !== undefined) existing(memberNamed(call, node))
-  call.forgetGrowth()
-  return DONE
+  call.clearRates()
+  return NO_CONTENT
 }
 
 function listFeatureFlags({ app }: Call): Items {
@@ -242,14 +242,14 @@ function listFeatureFlags({ app }: Call): Items {
 }
 
 /** Responds immediately, as RabbitMQ does, because rebalancing can take long. */
-function rebalance({ node, app, log }: Call): Answer {
+function rebalance({ node, app, log }: Call): Reply {
   runAction({ node, app, log }, rebalanceQueues, { type: 'all' }).then(
     (outcome) => {
       if (!outcome.ok) log.warn('queues not rebalanced', { reason: actionErrorText(outcome.error) })
     },
     (error: unknown) => log.error('queues not rebalanced', { error }),
   )
-  return DONE
+  return NO_CONTENT
 }
 
 /** The console's colour comes from the global parameter `console_colour`, and every user may read it. */

@@ -7,9 +7,9 @@ import { type Call, parameter } from '../http/call.ts'
 import { existing } from '../http/refusal.ts'
 
 /** The vhost in the path, or all vhosts that the caller may see. */
-export function vhostsOf({ app, visitor, vhost }: Call): readonly VhostName[] {
+export function vhostsOf({ app, caller, vhost }: Call): readonly VhostName[] {
   if (vhost !== '') return [vhost]
-  return [...app.metadata.vhosts()].map(({ name }) => name).filter((name) => maySee(app, visitor, name))
+  return [...app.metadata.vhosts()].map(({ name }) => name).filter((name) => maySee(app, caller, name))
 }
 
 interface Ordered {

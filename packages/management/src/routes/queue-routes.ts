@@ -15,7 +15,7 @@ import {
   mapInBatches,
   mapped,
   nameFilter,
-  pageAnswer,
+  pageReply,
   pageOf,
   selected,
   slicePage,
@@ -23,7 +23,7 @@ import {
   sortPath,
   withColumns,
 } from '../answers/selection.ts'
-import { type Answer, CREATED, DONE, json, list } from '../http/answer.ts'
+import { type Reply, CREATED, NO_CONTENT, json, list } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
 import {
   endpoint,
@@ -35,7 +35,7 @@ import {
   RATES_QUERY,
   type Resources,
 } from '../http/endpoint.ts'
-import { demandPermissions } from '../http/permissions.ts'
+import { requirePermissions } from '../http/permissions.ts'
 import { badRequest } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { requestAsUser } from '../messaging/as-user.ts'
@@ -73,7 +73,7 @@ export const QUEUE_ROUTES: Resources = {
   },
 }
 
-async function listQueues(call: Call): Promise<Answer> {
+async function listQueues(call: Call): Promise<Reply> {
   const { query, growthOf } = call
   const records = queuesOf(call)
   const isPlain = query.get('disable_stats') === 'true'
@@ -101,7 +101,7 @@ async function listQueues(call: Call): Promise<Answer> {
     const items = shown.map((record) => show(viewOf(record)))
     // The leaders' rates cover a minute. The rates in the response may be newer, so the page is sorted again.
     const placed = field.endsWith('.rate') ? sorted(items, query) : items
-    return pageAnswer(page, placed.map(withColumns(query)), { filtered: matching.length, total: records.length })
+    return pageReply(page, placed.map(withColumns(query)), { filtered: matching.length, total: records.length })
   }
   const viewOf = await queueViews(call, records, options)
   if (page !== undefined || field !== '')
@@ -148,7 +148,7 @@ function withTotals(view: QueueView): JsonObject {
   return view.statistics === undefined ? basics : { ...basics, ...queueLengths(view.statistics), state: 'running' }
 }
 
-async function showQueue(call: Call): Promise<Answer> {
+async function showQueue(call: Call): Promise<Reply> {
   const record = queueOf(call)
   if (call.query.get('disable_stats') === 'true') {
     const viewOf = await queueViews(call, [record], { statistics: false })
@@ -176,7 +176,7 @@ async function showQueue(call: Call): Promise<Answer> {
   })
 }
 
-async function declareQueue(call: Call, body: JsonObject): Promise<Answer> {
+async function declareQueue(call: Call, body: JsonObject): Promise<Reply> {
   const name = parameter(call, 'name')
   const exists = call.app.metadata.queue(call.vhost, name as QueueName) !== undefined // Looked up only.
   const queue = { durable: flag(body, 'durable'), autoDelete: flag(body, 'auto_delete'), arguments: tableOf(body) }
@@ -185,7 +185,7 @@ async function declareQueue(call: Call, body: JsonObject): Promise<Answer> {
     const spec = { queue: name, exclusive: false, ...queue }
     await requestAsUser(call, spec, (channel, done) => channel.declareQueue(spec, done))
   } else await declareOn(call, textOf(node, 'node'), queue)
-  return exists ? DONE : CREATED
+  return exists ? NO_CONTENT : CREATED
 }
 
 async function declareOn(
@@ -193,12 +193,12 @@ async function declareOn(
   node: string,
   queue: { durable: boolean; autoDelete: boolean; arguments: FieldTable },
 ): Promise<void> {
-  const { app, visitor, vhost } = call
+  const { app, caller, vhost } = call
   const name = parameter(call, 'name') as QueueName // Checked by the metadata.
   const member = memberNamed(call, node)
   if (member?.running !== true) throw badRequest(`Node ${node} could not be contacted`)
   const isNew = app.metadata.queue(vhost, name) === undefined
-  await demandPermissions(call, permissionsToDeclareQueue(name, queue.arguments, isNew))
+  await requirePermissions(call, permissionsToDeclareQueue(name, queue.arguments, isNew))
   const type = app.metadata.defaultQueueType(vhost) ?? call.node.settings.defaultQueueType
   const typed = withDefaultType(queue.arguments, type, { ...queue, exclusive: false })
   const outcome = await app.propose({
@@ -211,23 +211,23 @@ async function declareOn(
     serverNamed: false,
     leader: member.id,
     mirrors: [],
-    ...declarer(app.metadata.featureFlags, visitor.user.name),
+    ...declarer(app.metadata.featureFlags, caller.user.name),
   })
   accepted(outcome)
 }
 
-async function deleteQueue(call: Call): Promise<Answer> {
+async function deleteQueue(call: Call): Promise<Reply> {
   const { name } = queueOf(call)
   const ifUnused = call.query.get('if-unused') === 'true'
   const ifEmpty = call.query.get('if-empty') === 'true'
   await requestAsUser(call, {}, (channel, done) => channel.deleteQueue({ queue: name, ifUnused, ifEmpty }, done))
-  return DONE
+  return NO_CONTENT
 }
 
-async function purgeQueue(call: Call): Promise<Answer> {
+async function purgeQueue(call: Call): Promise<Reply> {
   const { name } = queueOf(call)
   await requestAsUser(call, {}, (channel, done) => channel.purgeQueue(name, done))
-  return DONE
+  return NO_CONTENT
 }
 
 function queueBindings(call: Call): Items {

@@ -11,10 +11,10 @@ import {
   shrinkQueues,
 } from '@warren/operations'
 import { z } from 'zod'
-import { type Answer, json } from '../http/answer.ts'
+import { type Reply, json } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
 import { type Resources, required } from '../http/endpoint.ts'
-import { badRequest, HttpRefusal, notFound } from '../http/refusal.ts'
+import { badRequest, HttpError, notFound } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { actionEndpoint } from './action-endpoint.ts'
 
@@ -26,7 +26,7 @@ const GROW_BODY = z.object({
 })
 
 export const REPLICA_ROUTES: Resources = {
-  '/queues/quorum/:vhost/:name/status': { GET: actionEndpoint(listReplicas, () => ({}), { answer: statusJson }) },
+  '/queues/quorum/:vhost/:name/status': { GET: actionEndpoint(listReplicas, () => ({}), { reply: statusJson }) },
   '/queues/quorum/:vhost/:name/replicas/add': {
     POST: actionEndpoint(addReplica, nodeOf, { body: REPLICA_BODY, status: [204], refused: replicaRefused }),
   },
@@ -41,7 +41,7 @@ export const REPLICA_ROUTES: Resources = {
   },
 }
 
-function statusJson({ replicas }: ActionOutput<typeof listReplicas>): Answer {
+function statusJson({ replicas }: ActionOutput<typeof listReplicas>): Reply {
   return json(
     replicas.map(({ node, state, logIndex, commitIndex, epoch }) => ({
       'Node Name': node,
@@ -58,10 +58,10 @@ function nodeOf(_: Call, { node }: JsonObject): ActionInput<typeof addReplica> {
 }
 
 /** RabbitMQ responds with 503 to every failure except a classic queue. */
-function replicaRefused(error: ActionError): HttpRefusal | undefined {
+function replicaRefused(error: ActionError): HttpError | undefined {
   if (error.kind === 'rejected' || error.kind === 'unavailable') return undefined
   const reason = error.kind === 'lastReplica' ? 'last_node' : actionErrorText(error)
-  return new HttpRefusal(503, { error: 'service_unavailable', reason })
+  return new HttpError(503, { error: 'service_unavailable', reason })
 }
 
 function growInput(
@@ -76,7 +76,7 @@ function growInput(
   }
 }
 
-function nodeRefused(error: ActionError): HttpRefusal | undefined {
+function nodeRefused(error: ActionError): HttpError | undefined {
   if (error.kind === 'invalidRegex') return badRequest(`invalid pattern: ${error.reason}`)
   return error.kind === 'missing' ? notFound() : undefined
 }

@@ -18,10 +18,10 @@ import {
 } from '@warren/operations'
 import { z } from 'zod'
 import { tagList } from '../answers/properties-json.ts'
-import { type Answer, CREATED, DONE, json } from '../http/answer.ts'
+import { type Reply, CREATED, NO_CONTENT, json } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
 import { endpoint, type Items, listEndpoint, type Resources, required, TAG_LIST } from '../http/endpoint.ts'
-import { badRequest, existing, type HttpRefusal, notFound } from '../http/refusal.ts'
+import { badRequest, existing, type HttpError, notFound } from '../http/refusal.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { actionEndpoint, perform } from './action-endpoint.ts'
 import { isProtected, PROTECTED_USER } from './protected-definitions.ts'
@@ -129,7 +129,7 @@ async function listUsers(call: Call): Promise<Items> {
   return byName([...metadata.users()]).map((user) => ({ ...userJson(metadata, user), ...loginOf(user) }))
 }
 
-async function showUser(call: Call): Promise<Answer> {
+async function showUser(call: Call): Promise<Reply> {
   const user = userOf(call)
   return json({ ...userJson(call.app.metadata, user), ...(await lastLogins(call))(user) })
 }
@@ -140,7 +140,7 @@ function usersWithoutPermissions(call: Call): Items {
   return [...metadata.users()].filter(({ name }) => !known.has(name)).map((user) => userJson(call.app.metadata, user))
 }
 
-async function putUser(call: Call, body: JsonObject): Promise<Answer> {
+async function putUser(call: Call, body: JsonObject): Promise<Reply> {
   const name = unprotected(call, parameter(call, 'user') as UserName) // Checked by the metadata.
   if (body['tags'] === undefined) throw badRequest('tags_not_present')
   const user = { name, tags: [...new Set(tagList(body['tags']))], ...credentialsOf(body) }
@@ -149,7 +149,7 @@ async function putUser(call: Call, body: JsonObject): Promise<Answer> {
     return CREATED
   }
   await perform(call, updateUser, user)
-  return DONE
+  return NO_CONTENT
 }
 
 /** A user without a password cannot log in with one. */
@@ -167,14 +167,14 @@ function unprotected(call: Call, name: UserName): UserName {
   return name
 }
 
-async function deleteUsers(call: Call, body: JsonObject): Promise<Answer> {
+async function deleteUsers(call: Call, body: JsonObject): Promise<Reply> {
   const { users } = body
   for (const name of Array.isArray(users) ? (users as readonly Json[]) : []) {
     const user = textOf(name, 'users') as UserName // Looked up below.
     if (call.app.metadata.user(user) === undefined) throw badRequest(['no_such_user', name])
     if (!isProtected(call, user)) await perform(call, deleteUser, { name: user })
   }
-  return DONE
+  return NO_CONTENT
 }
 
 function permissionJson({ user, vhost, configure, write, read }: PermissionRecord): JsonObject {
@@ -200,7 +200,7 @@ function permissionOf(call: Call): PermissionRecord {
   return existing(findPermission(call))
 }
 
-function showPermission(call: Call): Answer {
+function showPermission(call: Call): Reply {
   return json(permissionJson(permissionOf(call)))
 }
 
@@ -215,7 +215,7 @@ function permissionInput(call: Call, body: JsonObject): ActionInput<typeof setPe
   }
 }
 
-function permissionRefused(error: ActionError): HttpRefusal | undefined {
+function permissionRefused(error: ActionError): HttpError | undefined {
   if (error.kind === 'noSuchUser' || error.kind === 'noSuchVhost') return badRequest('vhost_or_user_not_found')
   return error.kind === 'invalidRegex' ? badRequest(['invalid_regexp', error.pattern, error.reason]) : undefined
 }

@@ -15,12 +15,12 @@ import {
   vhostFacts,
 } from '@warren/operations'
 import { z } from 'zod'
-import { has } from '../access/visitor.ts'
+import { hasTag } from '../access/visitor.ts'
 import { addTo } from '../answers/cluster-counters.ts'
 import { flag, tagList } from '../answers/properties-json.ts'
 import { hasActivity, queueCounters, queueLengths } from '../answers/queue-json.ts'
 import { isWanted } from '../answers/selection.ts'
-import { type Answer, CREATED, DONE, json } from '../http/answer.ts'
+import { type Reply, CREATED, NO_CONTENT, json } from '../http/answer.ts'
 import { type Call, parameter } from '../http/call.ts'
 import { endpoint, type Items, listEndpoint, RATES_QUERY, type Resources, TAG_LIST } from '../http/endpoint.ts'
 import { badRequest, existing } from '../http/refusal.ts'
@@ -59,13 +59,13 @@ export const VHOST_ROUTES: Resources = {
 
 /** With the monitoring tag, all vhosts are listed, including those without permissions (RabbitMQ). */
 async function listVhosts(call: Call): Promise<Items> {
-  const seen = has(call.visitor, 'monitoring')
+  const seen = hasTag(call.caller, 'monitoring')
     ? [...call.app.metadata.vhosts()].map(({ name }) => name)
     : vhostsOf(call)
   return vhostsJson(call, seen)
 }
 
-async function showVhost(call: Call): Promise<Answer> {
+async function showVhost(call: Call): Promise<Reply> {
   const [shown] = await vhostsJson(call, [vhostOf(call).name])
   return json(shown ?? {})
 }
@@ -165,16 +165,16 @@ async function trafficOf(call: Call): Promise<ReadonlyMap<string, JsonObject>> {
 type Sum = Record<string, number>
 
 /** The user who creates a vhost gets full permissions in it, as in RabbitMQ. */
-async function putVhost(call: Call, body: JsonObject): Promise<Answer> {
+async function putVhost(call: Call, body: JsonObject): Promise<Reply> {
   const name = parameter(call, 'name') as VhostName // Checked by the metadata.
   const known = call.app.metadata.vhost(name)
   if (known !== undefined) {
     await perform(call, updateVhost, vhostChanges(call, known, body))
-    return DONE
+    return NO_CONTENT
   }
   const description = textOf(body['description'], 'description')
   await perform(call, addVhost, { name, defaultQueueType: typeIn(body), description, tags: tagList(body['tags']) })
-  const { name: user } = call.visitor.user
+  const { name: user } = call.caller.user
   // An administrator from an external backend has no record here, and gets its permissions from that backend.
   if (call.app.metadata.user(user) !== undefined) {
     await perform(call, setPermissions, { user, vhost: name, configure: '.*', write: '.*', read: '.*' })
@@ -212,8 +212,8 @@ function typeField(default_queue_type: string | undefined): JsonObject {
 }
 
 /** A vhost runs on every running node, so there is nothing to start. */
-function startVhost(call: Call): Answer {
+function startVhost(call: Call): Reply {
   const node = parameter(call, 'node')
-  if (memberNamed(call, node)?.running === true) return DONE
+  if (memberNamed(call, node)?.running === true) return NO_CONTENT
   throw badRequest(`Request to node ${node} failed with nodedown`)
 }

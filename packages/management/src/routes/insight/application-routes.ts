@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { APPLICATION_COLUMNS, type Application, applicationFacts, applicationsOf } from '@warren/operations'
 import { unknownRate } from '../../answers/rates.ts'
 import { selected } from '../../answers/selection.ts'
-import type { Answer } from '../../http/answer.ts'
+import type { Reply } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'
 import { type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import type { JsonObject } from '../../http/request-body.ts'
@@ -20,7 +20,7 @@ export const APPLICATION_ROUTES: Resources = { '/applications': LIST, '/applicat
 /** Processing this many connections takes a few milliseconds. */
 const AT_ONCE = 500
 
-async function listApplications(call: Call): Promise<Answer> {
+async function listApplications(call: Call): Promise<Reply> {
   const columns = [...APPLICATION_COLUMNS, 'pid', 'recv_oct', 'send_oct']
   const shown: JsonObject[] = []
   let looked = 0

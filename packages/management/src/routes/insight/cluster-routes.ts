@@ -3,7 +3,7 @@ import { routingProperties } from '@warren/model'
 import { clusterFacts, followRoute } from '@warren/operations'
 import { z } from 'zod'
 import { PROPERTIES, readProperties, readTable, shortString } from '../../answers/properties-json.ts'
-import { type Answer, json } from '../../http/answer.ts'
+import { type Reply, json } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'
 import { FREE_OBJECT, type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { badRequest, notFound } from '../../http/refusal.ts'
@@ -32,7 +32,7 @@ export const CLUSTER_ROUTES: Resources = {
   },
 }
 
-async function route(call: Call, body: z.infer<typeof ROUTE_BODY>): Promise<Answer> {
+async function route(call: Call, body: z.infer<typeof ROUTE_BODY>): Promise<Reply> {
   const { name: exchange } = exchangeOf(call)
   const properties = readProperties(body.properties)
   if (body.headers !== undefined && properties.headers !== undefined)

@@ -1,7 +1,7 @@
 /** Routes for alarms, findings and queue diagnosis. */
 
 import { attention, clusterAlarms, diagnosis, muteFinding } from '@warren/operations'
-import { type Answer, json, list } from '../../http/answer.ts'
+import { type Reply, json, list } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'
 import { QUERY_FLAG, type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { perform, strictActionEndpoint } from '../action-endpoint.ts'
@@ -20,16 +20,16 @@ export const FINDING_ROUTES: Resources = {
     ),
   },
   '/findings/mute': { PUT: strictActionEndpoint(muteFinding) },
-  '/queues/:vhost/:name/diagnosis': { GET: strictActionEndpoint(diagnosis, { answer: json }) },
+  '/queues/:vhost/:name/diagnosis': { GET: strictActionEndpoint(diagnosis, { reply: json }) },
 }
 
 /** An alarm blocks the publishers of every user, so that each may know of it; the figures behind it are for those who monitor. */
-async function alarms(call: Call): Promise<Answer> {
+async function alarms(call: Call): Promise<Reply> {
   const found = await clusterAlarms(call)
   return list(found.alarms.map(({ node, resource, sinceMs = null }) => ({ node, resource, since: sinceMs })))
 }
 
-async function listFindings(call: Call): Promise<Answer> {
+async function listFindings(call: Call): Promise<Reply> {
   const includesMuted = call.query.get('include_muted') === 'true'
   return list(await perform(call, attention, { vhost: call.vhost || undefined, includesMuted }))
 }

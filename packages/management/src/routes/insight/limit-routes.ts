@@ -1,7 +1,7 @@
 /** Limits of vhosts and users, with how much of each is used. */
 import { limitUsages } from '@warren/operations'
 import { selected } from '../../answers/selection.ts'
-import type { Answer } from '../../http/answer.ts'
+import type { Reply } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'
 import { type Resources, SORT_QUERY, strictEndpoint } from '../../http/endpoint.ts'
 import { usersOf, vhostsOf } from '../queue-lookup.ts'
@@ -20,7 +20,7 @@ export const LIMIT_ROUTES: Resources = {
   '/limits/users/:user': OF_USERS,
 }
 
-async function vhostLimits(call: Call): Promise<Answer> {
+async function vhostLimits(call: Call): Promise<Reply> {
   const { usages } = await limitUsages(call, 'vhost', vhostsOf(call))
   return selected(
     usages.map(({ name: vhost, limits, used }) => ({ vhost, limits, used })),
@@ -28,7 +28,7 @@ async function vhostLimits(call: Call): Promise<Answer> {
   )
 }
 
-async function userLimits(call: Call): Promise<Answer> {
+async function userLimits(call: Call): Promise<Reply> {
   const { usages } = await limitUsages(call, 'user', usersOf(call))
   return selected(
     usages.map(({ name: user, limits, used }) => ({ user, limits, used })),

@@ -3,8 +3,8 @@ import type { VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { actionErrorText, checkPermission, compareDocument, previewPermission, previewPolicy } from '@warren/operations'
 import { z } from 'zod'
-import { has } from '../../access/visitor.ts'
-import { type Answer, json } from '../../http/answer.ts'
+import { hasTag } from '../../access/visitor.ts'
+import { type Reply, json } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'
 import { type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { badRequest, missing, notAuthorised } from '../../http/refusal.ts'
@@ -60,7 +60,7 @@ export const PREVIEW_ROUTES: Resources = {
 }
 
 /** The body is a policy and its name. `operator` makes it an operator policy. */
-async function policyEffects(call: Call, body: z.infer<typeof PREVIEW_BODY>): Promise<Answer> {
+async function policyEffects(call: Call, body: z.infer<typeof PREVIEW_BODY>): Promise<Reply> {
   if ((body.vhost ?? call.vhost) !== call.vhost) throw badRequest('"vhost" differs from the vhost in the path')
   const isOperator = body.operator === true
   const rule = { vhost: call.vhost, name: body.name ?? '', ...policyRule(body as JsonObject, isOperator) }
@@ -68,14 +68,14 @@ async function policyEffects(call: Call, body: z.infer<typeof PREVIEW_BODY>): Pr
 }
 
 /** Every user may check their own permissions. */
-async function check(call: Call, body: z.infer<typeof CHECK_BODY>): Promise<Answer> {
-  const { visitor } = call
-  const { user = visitor.user.name, routing_key: routingKey, ...question } = body
-  if (user !== visitor.user.name && !has(visitor, 'administrator')) throw notAuthorised('Not administrator user')
+async function check(call: Call, body: z.infer<typeof CHECK_BODY>): Promise<Reply> {
+  const { caller } = call
+  const { user = caller.user.name, routing_key: routingKey, ...question } = body
+  if (user !== caller.user.name && !hasTag(caller, 'administrator')) throw notAuthorised('Not administrator user')
   return json(await perform(call, checkPermission, { ...question, user, routingKey: routingKey ?? undefined }))
 }
 
-async function previewPermissions(call: Call, body: z.infer<typeof PATTERNS_BODY>): Promise<Answer> {
+async function previewPermissions(call: Call, body: z.infer<typeof PATTERNS_BODY>): Promise<Reply> {
   const vhost = body.vhost as VhostName // Only looked up.
   if (call.app.metadata.vhost(vhost) === undefined) throw missing('vhost_not_found')
   const matched: Record<string, Json> = {}
@@ -89,6 +89,6 @@ async function previewPermissions(call: Call, body: z.infer<typeof PATTERNS_BODY
   return json(matched)
 }
 
-async function compare(call: Call): Promise<Answer> {
+async function compare(call: Call): Promise<Reply> {
   return json(await perform(call, compareDocument, definitionsInput(call)))
 }

@@ -5,24 +5,24 @@
 import { mayAccess, mayEnter, type ResourceKind } from '@warren/broker'
 import type { VhostName } from '@warren/kernel'
 import type { Access } from '@warren/model'
-import { has } from '../../access/visitor.ts'
-import { type Answer, json } from '../../http/answer.ts'
+import { hasTag } from '../../access/visitor.ts'
+import { type Reply, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
 import { type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { exchangeName, vhostsOf } from '../queue-lookup.ts'
 
-export const RIGHTS_ROUTES: Resources = {
-  '/rights': { GET: strictEndpoint('management', 'List your permissions in each virtual host', vhostRights) },
+export const OWN_PERMISSION_ROUTES: Resources = {
+  '/rights': { GET: strictEndpoint('management', 'List your permissions in each virtual host', vhostPermissions) },
   '/queues/:vhost/:name/rights': {
     GET: strictEndpoint('management', 'Get your permissions on a queue', async (call) => {
-      const own = await rightsTo(call, 'queue', parameter(call, 'name'))
+      const own = await permissionsOn(call, 'queue', parameter(call, 'name'))
       // Publishing to a queue by name uses the default exchange.
-      return json({ ...own, publish: (await rightsTo(call, 'exchange', '')).write })
+      return json({ ...own, publish: (await permissionsOn(call, 'exchange', '')).write })
     }),
   },
   '/exchanges/:vhost/:name/rights': {
     GET: strictEndpoint('management', 'Get your permissions on an exchange', async (call) => {
-      const own = await rightsTo(call, 'exchange', exchangeName(parameter(call, 'name')))
+      const own = await permissionsOn(call, 'exchange', exchangeName(parameter(call, 'name')))
       return json({ ...own, publish: own.write })
     }),
   },
@@ -31,17 +31,17 @@ export const RIGHTS_ROUTES: Resources = {
 /**
  * Covers the same vhosts as `/vhosts`: all of them with the monitoring tag. `look` is whether the caller has access.
  */
-function vhostRights(call: Call): Answer {
+function vhostPermissions(call: Call): Reply {
   const open = new Set(vhostsOf(call))
-  const known = has(call.visitor, 'monitoring') ? Array.from(call.app.metadata.vhosts(), ({ name }) => name) : [...open]
-  return json(known.map((vhost) => ({ vhost, look: open.has(vhost), ...rightsIn(call, vhost) })))
+  const known = hasTag(call.caller, 'monitoring') ? Array.from(call.app.metadata.vhosts(), ({ name }) => name) : [...open]
+  return json(known.map((vhost) => ({ vhost, look: open.has(vhost), ...permissionsIn(call, vhost) })))
 }
 
 /** The two patterns that allow nothing (RabbitMQ: Access Control). */
 const NO_NAME = new Set(['', '^$'])
 
 /** False if no name is allowed. An authentication backend decides per name, so it may allow any. */
-function rightsIn({ app, visitor: { user } }: Call, vhost: VhostName): Readonly<Record<Access, boolean>> {
+function permissionsIn({ app, caller: { user } }: Call, vhost: VhostName): Readonly<Record<Access, boolean>> {
   const may = (access: Access): boolean =>
     user.rights === undefined
       ? !NO_NAME.has(app.metadata.permission(user.name, vhost)?.[access] ?? '')
@@ -50,8 +50,8 @@ function rightsIn({ app, visitor: { user } }: Call, vhost: VhostName): Readonly<
 }
 
 /** Checks the name only: the object need not exist. */
-async function rightsTo(
-  { app, visitor: { user }, vhost }: Call,
+async function permissionsOn(
+  { app, caller: { user }, vhost }: Call,
   kind: ResourceKind,
   name: string,
 ): Promise<Readonly<Record<Access, boolean>>> {

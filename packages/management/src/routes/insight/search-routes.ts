@@ -1,9 +1,9 @@
 /** Search by name, and a queue's publishers, dead-letter sources and holders of unacknowledged messages. */
 import { deadLetterSources, findObjects, holdersOf, publishersOf } from '@warren/operations'
-import { has, maySee } from '../../access/visitor.ts'
+import { hasTag, maySee } from '../../access/visitor.ts'
 import { channelEnds, nodeOf } from '../../answers/live-json.ts'
 import { selected } from '../../answers/selection.ts'
-import { type Answer, list } from '../../http/answer.ts'
+import { type Reply, list } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'
 import { QUERY_TEXT, RATES_QUERY, type Resources, SORT_QUERY, strictEndpoint } from '../../http/endpoint.ts'
 import { seesUser } from '../../http/permissions.ts'
@@ -33,24 +33,24 @@ export const SEARCH_ROUTES: Resources = {
   },
 }
 
-const QUESTION_LENGTH_MAX = 255
+const SEARCH_LENGTH_MAX = 255
 
-async function search(call: Call): Promise<Answer> {
-  const { app, query, visitor } = call
+async function search(call: Call): Promise<Reply> {
+  const { app, query, caller } = call
   const text = query.get('q') ?? ''
-  if (text.length > QUESTION_LENGTH_MAX)
-    throw badRequest(`the search text exceeds the limit of ${QUESTION_LENGTH_MAX} characters`)
-  const seesNodes = has(visitor, 'monitoring')
+  if (text.length > SEARCH_LENGTH_MAX)
+    throw badRequest(`the search text exceeds the limit of ${SEARCH_LENGTH_MAX} characters`)
+  const seesNodes = hasTag(caller, 'monitoring')
   const found = await findObjects(call, text, {
-    sees: (vhost) => maySee(app, visitor, vhost),
+    sees: (vhost) => maySee(app, caller, vhost),
     seesNodes,
-    seesUsers: has(visitor, 'administrator'),
+    seesUsers: hasTag(caller, 'administrator'),
     seesConnection: seesUser(call),
   })
   return list(found)
 }
 
-async function listHolders(call: Call): Promise<Answer> {
+async function listHolders(call: Call): Promise<Reply> {
   const isVisible = seesUser(call)
   const holders = await holdersOf(call, queueOf(call).uid)
   return selected(
@@ -60,7 +60,7 @@ async function listHolders(call: Call): Promise<Answer> {
 }
 
 /** Other users' channels are shown only with the monitoring tag. */
-async function listPublishers(call: Call): Promise<Answer> {
+async function listPublishers(call: Call): Promise<Reply> {
   const { growthOf } = call
   const isVisible = seesUser(call)
   const rows = (await publishersOf(call, queueOf(call))).filter(({ user }) => isVisible(user))

@@ -1,6 +1,6 @@
 /** The status of federation links, as in RabbitMQ's plugin. Parameters and policies create the links. */
 import { type ListedLink, listFederationLinks, restartFederationLink, runOnAllNodes } from '@warren/operations'
-import { type Answer, DONE } from '../../http/answer.ts'
+import { type Reply, NO_CONTENT } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
 import { endpoint, type Items, listEndpoint, type Resource, type Resources } from '../../http/endpoint.ts'
 import { notFound } from '../../http/refusal.ts'
@@ -31,13 +31,13 @@ async function list(call: Call, isShown: (link: ListedLink) => boolean): Promise
   return links.map(linkJson)
 }
 
-async function restart(call: Call): Promise<Answer> {
+async function restart(call: Call): Promise<Reply> {
   const id = parameter(call, 'id')
   const isIts = (await listFederationLinks(call)).some((link) => link.id === id && link.vhost === call.vhost)
   if (!isIts) throw notFound()
   const { answers } = await runOnAllNodes(call, restartFederationLink, { id })
   if (!answers.some(({ value }) => value)) throw notFound()
-  return DONE
+  return NO_CONTENT
 }
 
 function linkJson(link: ListedLink): JsonObject {

@@ -16,10 +16,10 @@ import {
   verifyMigration,
 } from '@warren/migration'
 import { z } from 'zod'
-import { type Answer, json } from '../../http/answer.ts'
+import { type Reply, json } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'
 import { FREE_OBJECT, QUERY_FLAG, type Resources, strictEndpoint } from '../../http/endpoint.ts'
-import { badRequest, HttpRefusal, missing, unavailable } from '../../http/refusal.ts'
+import { badRequest, HttpError, missing, unavailable } from '../../http/refusal.ts'
 import type { JsonObject } from '../../http/request-body.ts'
 import { importRefusals } from '../protected-definitions.ts'
 
@@ -69,12 +69,12 @@ export const MIGRATION_ROUTES: Resources = {
 const CONFLICT = 409
 
 /** With `if-any=true`, responds with null instead of 404 if no migration is in progress, for clients that poll. */
-async function status(call: Call): Promise<Answer> {
+async function status(call: Call): Promise<Reply> {
   if (call.query.get('if-any') === 'true' && migrationOf(call.app.metadata) === undefined) return json(null)
   return json(known(call, await migrationStatus(call)))
 }
 
-async function plan(call: Call, body: Body): Promise<Answer> {
+async function plan(call: Call, body: Body): Promise<Reply> {
   const { definitions, vhost = '/' } = body
   const outcome =
     definitions === undefined
@@ -84,7 +84,7 @@ async function plan(call: Call, body: Body): Promise<Answer> {
   return json(outcome.value.plan)
 }
 
-async function start(call: Call, body: Body): Promise<Answer> {
+async function start(call: Call, body: Body): Promise<Reply> {
   const { definitions, vhost = '/' } = body
   const outcome =
     definitions === undefined
@@ -95,24 +95,24 @@ async function start(call: Call, body: Body): Promise<Answer> {
 }
 
 /** Status 409 means that the plan has obstacles and nothing was changed. */
-function started(value: { readonly plan: MigrationPlan } & JsonObject): Answer {
+function started(value: { readonly plan: MigrationPlan } & JsonObject): Reply {
   return value.plan.obstacles.length === 0 ? json(value) : { kind: 'json', status: CONFLICT, value }
 }
 
-async function finish(call: Call): Promise<Answer> {
-  demandMigration(call)
+async function finish(call: Call): Promise<Reply> {
+  requireMigration(call)
   const outcome = await finishMigration(call, call.query.get('force') === 'true')
-  if (!outcome.ok) throw new HttpRefusal(CONFLICT, { error: 'conflict', reason: outcome.error })
+  if (!outcome.ok) throw new HttpError(CONFLICT, { error: 'conflict', reason: outcome.error })
   return json(outcome.value)
 }
 
 function known<Value>(call: Call, outcome: Result<Value, string>): Value {
-  demandMigration(call)
+  requireMigration(call)
   if (!outcome.ok) throw unavailable(outcome.error)
   return outcome.value
 }
 
-function demandMigration({ app }: Call): void {
+function requireMigration({ app }: Call): void {
   if (migrationOf(app.metadata) === undefined) throw missing('no migration is in progress')
 }
 
@@ -128,7 +128,7 @@ function requestOf(
     exclude,
     include,
     restartsTtl: restart_ttl,
-    user: call.visitor.user,
+    user: call.caller.user,
     refusalOf: importRefusals(call),
   }
 }

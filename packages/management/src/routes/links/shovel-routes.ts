@@ -7,7 +7,7 @@ import {
   runOnAllNodes,
   SHOVEL,
 } from '@warren/operations'
-import { type Answer, DONE, json } from '../../http/answer.ts'
+import { type Reply, NO_CONTENT, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
 import { endpoint, listEndpoint, type Resource, type Resources } from '../../http/endpoint.ts'
 import { existing, notFound } from '../../http/refusal.ts'
@@ -38,19 +38,19 @@ export const SHOVEL_ROUTES: Resources = {
 async function shown(call: Call): Promise<JsonObject[]> {
   const vhosts = new Set<string>(vhostsOf(call))
   // As in RabbitMQ, static shovels belong to no virtual host and only administrators see them.
-  const showsStatic = call.vhost === '' && call.visitor.user.tags.includes('administrator')
+  const showsStatic = call.vhost === '' && call.caller.user.tags.includes('administrator')
   const shovels = await listShovels(call)
   return shovels.filter(({ type, vhost }) => (type === 'static' ? showsStatic : vhosts.has(vhost))).map(shovelJson)
 }
 
-async function showShovel(call: Call): Promise<Answer> {
+async function showShovel(call: Call): Promise<Reply> {
   return json(existing((await shown(call)).find(({ name }) => name === parameter(call, 'name'))))
 }
 
-async function restart(call: Call): Promise<Answer> {
+async function restart(call: Call): Promise<Reply> {
   const { answers } = await runOnAllNodes(call, restartShovel, { vhost: call.vhost, name: parameter(call, 'name') })
   if (!answers.some(({ value }) => value)) throw notFound()
-  return DONE
+  return NO_CONTENT
 }
 
 /** Fields that do not apply are omitted, as in RabbitMQ. */

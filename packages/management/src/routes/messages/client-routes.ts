@@ -5,11 +5,11 @@ import { deliverAtProblem, isDelayQueue, type QueueRecord, stripLineBreaks } fro
 import { actionErrorText, type SettledBatch, settleTaken, type TakenAnswer, type TakenTags } from '@warren/operations'
 import { z } from 'zod'
 import { PROPERTIES, readProperties, shortString } from '../../answers/properties-json.ts'
-import { type Answer, json } from '../../http/answer.ts'
+import { type Reply, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
 import { parseInput, type Resources, strictEndpoint } from '../../http/endpoint.ts'
-import { demandPublish } from '../../http/permissions.ts'
-import { badRequest, HttpRefusal, missing, unavailable } from '../../http/refusal.ts'
+import { requirePublish } from '../../http/permissions.ts'
+import { badRequest, HttpError, missing, unavailable } from '../../http/refusal.ts'
 import { isObject } from '../../http/request-body.ts'
 import { asUser, definitionRefused, openSession } from '../../messaging/as-user.ts'
 import { BrokerRefusal, type HttpSession } from '../../messaging/http-session.ts'
@@ -48,7 +48,7 @@ const TAGS = z.custom<TakenTags>(
   (tags) => tags === 'all' || (Array.isArray(tags) && tags.length <= TAKEN_MAX && tags.every(Number.isSafeInteger)),
   `expected "all" or an array of up to ${TAKEN_MAX} tags`,
 ).meta({ anyOf: [{ const: 'all' }, { type: 'array', items: { type: 'integer' } }] })
-const ANSWER_BODY = z
+const SETTLE_BODY = z
   .strictObject({ ack: TAGS.optional(), requeue: TAGS.optional(), reject: TAGS.optional() })
   .refine((body) => Object.values(body).filter((tags) => tags === 'all').length <= 1, 'only one field may be "all"')
 
@@ -61,17 +61,17 @@ export const CLIENT_MESSAGE_ROUTES: Resources = {
   },
   '/taken/:token': {
     POST: strictEndpoint('management', 'Settle fetched messages; an empty body acknowledges all', answer, {
-      body: ANSWER_BODY,
+      body: SETTLE_BODY,
     }),
-    DELETE: strictEndpoint('management', 'Requeue fetched messages', giveBack, { status: [200] }),
+    DELETE: strictEndpoint('management', 'Requeue fetched messages', requeueAll, { status: [200] }),
   },
 }
 
 /** Every message is checked before the first is published. From then on the response has a result for each. */
-async function publishMessages(call: Call, { messages }: z.infer<typeof PUBLISH_BODY>): Promise<Answer> {
+async function publishMessages(call: Call, { messages }: z.infer<typeof PUBLISH_BODY>): Promise<Reply> {
   const exchange = exchangeName(parameter(call, 'name'))
   const outgoing = messages.map((message, at) => outgoingOf(exchange, message, at))
-  await demandPublish(call, exchange, outgoing.flatMap(routingKeysOf))
+  await requirePublish(call, exchange, outgoing.flatMap(routingKeysOf))
   const { fates, failure } = await asUser(call, (session) => {
     for (const [at, message] of outgoing.entries()) {
       const refusal = session.contentRefusal(message) ?? delayProblem(call, exchange, message)
@@ -118,13 +118,13 @@ function outgoingOf(exchange: string, json: unknown, at: number): ContentParts {
       body: payload({ payload: message.payload, payload_encoding: message.payload_encoding }),
     }
   } catch (error) {
-    if (!(error instanceof HttpRefusal) || !isObject(error.body)) throw error
+    if (!(error instanceof HttpError) || !isObject(error.body)) throw error
     throw badRequest(`message ${at}: ${[error.body['reason']].flat().join(' ')}`)
   }
 }
 
-async function take(call: Call, body: z.infer<typeof TAKE_BODY>): Promise<Answer> {
-  const { app, node, visitor, request } = call
+async function take(call: Call, body: z.infer<typeof TAKE_BODY>): Promise<Reply> {
+  const { app, node, caller, request } = call
   const { count, wait_ms: waitMs, return_ms: returnMs } = body
   if (!app.taken.hasRoom) throw unavailable('this node holds too many unsettled batches')
   const left = new AbortController()
@@ -140,7 +140,7 @@ async function take(call: Call, body: z.infer<typeof TAKE_BODY>): Promise<Answer
       session.close()
       return json({ token: null, messages: [] })
     }
-    const token = app.taken.add(node.name, new HeldBatch(visitor.user.name, session, messages), returnMs)
+    const token = app.taken.add(node.name, new HeldBatch(caller.user.name, session, messages), returnMs)
     const shown = messages.map((message) => ({
       tag: message.tag,
       ...messageJson(message, 'auto', Number.POSITIVE_INFINITY),
@@ -155,17 +155,17 @@ async function take(call: Call, body: z.infer<typeof TAKE_BODY>): Promise<Answer
 }
 
 /** An empty body acknowledges all. */
-async function answer(call: Call, body: z.infer<typeof ANSWER_BODY>): Promise<Answer> {
+async function answer(call: Call, body: z.infer<typeof SETTLE_BODY>): Promise<Reply> {
   const { ack = Object.keys(body).length === 0 ? 'all' : [], requeue = [], reject = [] } = body
   return json(await settled(call, { ack, requeue, reject }))
 }
 
-async function giveBack(call: Call): Promise<Answer> {
+async function requeueAll(call: Call): Promise<Reply> {
   return json(await settled(call, { ack: [], requeue: 'all', reject: [] }))
 }
 
 async function settled(call: Call, answered: TakenAnswer): Promise<Extract<SettledBatch, { left: number }>> {
-  const outcome = await settleTaken(call, parameter(call, 'token'), call.visitor.user.name, answered)
+  const outcome = await settleTaken(call, parameter(call, 'token'), call.caller.user.name, answered)
   if (!outcome.ok) throw unavailable(actionErrorText(outcome.error))
   if (outcome.value === null) throw missing('unknown token: its messages have been settled or requeued')
   if ('refusal' in outcome.value) throw badRequest(outcome.value.refusal)

@@ -1,6 +1,6 @@
 /** Messages that were damaged on disk. */
 import { forgetDamaged, listDamaged } from '@warren/operations'
-import { type Answer, list } from '../../http/answer.ts'
+import { type Reply, list } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'
 import { type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { strictActionEndpoint } from '../action-endpoint.ts'
@@ -14,13 +14,13 @@ export const DAMAGE_ROUTES: Resources = {
   },
 }
 
-async function all(call: Call): Promise<Answer> {
+async function all(call: Call): Promise<Reply> {
   const vhosts = new Set<unknown>(vhostsOf(call))
   const { rows } = await listDamaged(call)
   return list(rows.filter(({ vhost }) => vhosts.has(vhost)))
 }
 
-async function ofQueue(call: Call): Promise<Answer> {
+async function ofQueue(call: Call): Promise<Reply> {
   const { vhost, name } = queueOf(call)
   const { rows } = await listDamaged(call)
   return list(rows.filter((row) => row['vhost'] === vhost && row['queue'] === name))

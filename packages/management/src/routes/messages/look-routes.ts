@@ -3,13 +3,13 @@ import { Readable } from 'node:stream'
 import type { QueueRecord } from '@warren/model'
 import { browseMessages, readMessageBody, runOnQueue, showMessage } from '@warren/operations'
 import { z } from 'zod'
-import { type Answer, json } from '../../http/answer.ts'
+import { type Reply, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
 import { QUERY_NUMBER, QUERY_TEXT, type QueryShape, type Resources, strictEndpoint } from '../../http/endpoint.ts'
 import { badRequest, existing, notFound } from '../../http/refusal.ts'
 import { accepted, permittedQueue } from '../action-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
-import { unpackedBody } from './unpacked-body.ts'
+import { decompress } from './unpacked-body.ts'
 
 const PAYLOAD_QUERY: QueryShape = { truncate: QUERY_NUMBER.describe('The maximum number of bytes shown of a payload'), encoding: z.enum(['auto', 'base64']) }
 export const MESSAGES_QUERY: QueryShape = {
@@ -22,7 +22,7 @@ export const MESSAGES_QUERY: QueryShape = {
   'header.*': QUERY_TEXT.describe('header.NAME=VALUE: only messages with this header'),
 }
 
-export const LOOK_ROUTES: Resources = {
+export const BROWSE_ROUTES: Resources = {
   '/queues/:vhost/:name/messages': {
     GET: strictEndpoint('management', 'Browse the messages of a queue without consuming them', async (call) => messagesPage(call, await permittedQueue(call, 'read')), { query: MESSAGES_QUERY, permissions: 'read the queue' }),
   },
@@ -33,7 +33,7 @@ export const LOOK_ROUTES: Resources = {
 
 const HEADER = 'header.'
 
-export async function messagesPage(call: Call, queue: QueueRecord): Promise<Answer> {
+export async function messagesPage(call: Call, queue: QueueRecord): Promise<Reply> {
   const { query } = call
   const order = query.get('order') ?? 'asc'
   if (order !== 'asc' && order !== 'desc') throw badRequest('order must be asc or desc')
@@ -52,7 +52,7 @@ export async function messagesPage(call: Call, queue: QueueRecord): Promise<Answ
   return json(accepted(page))
 }
 
-async function getMessage(call: Call): Promise<Answer> {
+async function getMessage(call: Call): Promise<Reply> {
   const record = await permittedQueue(call, 'read')
   const index = Number(parameter(call, 'index'))
   if (!Number.isSafeInteger(index)) throw notFound()
@@ -62,7 +62,7 @@ async function getMessage(call: Call): Promise<Answer> {
 }
 
 /** The payload is always an attachment: a browser that displayed it could run its scripts with the user's session. */
-async function rawBody(call: Call, index: number): Promise<Answer> {
+async function rawBody(call: Call, index: number): Promise<Reply> {
   const record = queueOf(call)
   const partFrom = async (from: number): Promise<{ readonly bodyBytes: number; readonly part: Buffer } | undefined> => {
     const body = accepted(await runOnQueue(call, readMessageBody, record, { index, from }))
@@ -78,14 +78,14 @@ async function rawBody(call: Call, index: number): Promise<Answer> {
     }
     if (sent < first.bodyBytes) throw new Error('the message left the queue during the download')
   }
-  const packing = call.query.get('unpack')
-  const whole = packing === null ? undefined : await unpackedBody(parts(), packing)
+  const encoding = call.query.get('unpack')
+  const whole = encoding === null ? undefined : await decompress(parts(), encoding)
   const headers = {
     'content-disposition': `attachment; filename="message-${index}.bin"`,
     'x-content-type-options': 'nosniff',
   }
-  if (whole !== undefined) return { kind: 'octets', bytes: whole.length, parts: Readable.from([whole]), headers }
-  return { kind: 'octets', bytes: first.bodyBytes, parts: parts(), headers }
+  if (whole !== undefined) return { kind: 'binary', bytes: whole.length, parts: Readable.from([whole]), headers }
+  return { kind: 'binary', bytes: first.bodyBytes, parts: parts(), headers }
 }
 
 function payloadForm(query: URLSearchParams): { readonly truncate: number | undefined; readonly isBase64: boolean } {

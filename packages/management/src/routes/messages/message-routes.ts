@@ -3,10 +3,10 @@ import type { ContentParts } from '@warren/codec'
 import { propertiesJson } from '@warren/operations'
 import { z } from 'zod'
 import { PROPERTIES, readProperties } from '../../answers/properties-json.ts'
-import { type Answer, json, list } from '../../http/answer.ts'
+import { type Reply, json, list } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
 import { endpoint, type Resources } from '../../http/endpoint.ts'
-import { badRequest, HttpRefusal, missing } from '../../http/refusal.ts'
+import { badRequest, HttpError, missing } from '../../http/refusal.ts'
 import { type JsonObject, textOf } from '../../http/request-body.ts'
 import { asUser } from '../../messaging/as-user.ts'
 import type { HttpSession } from '../../messaging/http-session.ts'
@@ -39,13 +39,13 @@ export const MESSAGE_ROUTES: Resources = {
 }
 
 /** The limit of the payloads in one response. Further messages stay in the queue. */
-const ANSWER_BYTES_MAX = 64 * 1024 ** 2
+const RESPONSE_BYTES_MAX = 64 * 1024 ** 2
 const ALIVENESS_QUEUE = 'aliveness-test'
 const NOT_FOUND = 404
 const QUOTED_LENGTH_MAX = 100
 
 /** Publishes as mandatory and waits for the confirm, so that the response tells whether a queue has the message. */
-async function publish(call: Call, body: JsonObject): Promise<Answer> {
+async function publish(call: Call, body: JsonObject): Promise<Reply> {
   const message: ContentParts = {
     exchange: exchangeName(parameter(call, 'name')),
     routingKey: textOf(body['routing_key'], 'routing_key'),
@@ -80,7 +80,7 @@ async function confirmed(session: HttpSession, message: ContentParts): Promise<b
   return fates[0] === 'confirmed'
 }
 
-async function getMessages(call: Call, body: JsonObject): Promise<Answer> {
+async function getMessages(call: Call, body: JsonObject): Promise<Reply> {
   const mode = body['ackmode']
   if (!ACK_MODES.safeParse(mode).success) throw badRequest(`unknown ackmode: ${textOf(mode, 'ackmode')}`)
   const { count, encoding } = body
@@ -102,7 +102,7 @@ async function take(session: HttpSession, queue: string, count: number, mode: st
   const noAck = mode === 'ack_requeue_false'
   const messages: Received[] = []
   let bytes = 0
-  while (messages.length < count && bytes < ANSWER_BYTES_MAX) {
+  while (messages.length < count && bytes < RESPONSE_BYTES_MAX) {
     const received = await getMessage(session, queue, noAck)
     if (received === undefined) break
     messages.push(received)
@@ -133,7 +133,7 @@ export function messageJson(message: Received, encoding: string, truncate: numbe
 }
 
 /** Sends one message through a dedicated queue, which is not deleted afterwards (RabbitMQ). */
-async function testAliveness(call: Call): Promise<Answer> {
+async function testAliveness(call: Call): Promise<Reply> {
   const message = { exchange: '', routingKey: ALIVENESS_QUEUE, properties: {}, body: Buffer.from('test_message') }
   const spec = { queue: ALIVENESS_QUEUE, durable: false, exclusive: false, autoDelete: false, arguments: [] }
   const isAlive = await asUser(call, async (session) => {
@@ -141,6 +141,6 @@ async function testAliveness(call: Call): Promise<Answer> {
     await session.publish(message)
     return (await getMessage(session, ALIVENESS_QUEUE, true)) !== undefined
   })
-  if (!isAlive) throw new HttpRefusal(503, { status: 'failed', reason: 'the test message was not received' })
+  if (!isAlive) throw new HttpError(503, { status: 'failed', reason: 'the test message was not received' })
   return json({ status: 'ok' })
 }

@@ -46,7 +46,7 @@ export const MOVE_BODY = JOB_BODY.extend({ to: TO, copy: z.boolean().optional().
 export type JobBody = z.infer<typeof JOB_BODY>
 export type MoveBody = z.infer<typeof MOVE_BODY>
 
-/** Throws HttpRefusal, like the other functions of this file. */
+/** Throws HttpError, like the other functions of this file. */
 export function jobOptions(body: JobBody): Pick<MoveOrder, 'select' | 'rate' | 'isDryRun'> {
   const { found, ...criteria } = body.select
   const select = parseSelection({ ...criteria, filter: found && filterOf(found) })

@@ -1,12 +1,12 @@
 /** Jobs that move, copy or delete the messages of a queue. */
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import { type JobFacts, listJobs, type MoveDestination, moveMessages, runOnQueue, stopJob } from '@warren/operations'
-import { has, maySee } from '../../access/visitor.ts'
+import { hasTag, maySee } from '../../access/visitor.ts'
 import { selected } from '../../answers/selection.ts'
-import { type Answer, DONE, json } from '../../http/answer.ts'
+import { type Reply, NO_CONTENT, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
 import { PAGE_QUERY, type Resources, strictEndpoint } from '../../http/endpoint.ts'
-import { demandAccess, demandPublish, seesUser } from '../../http/permissions.ts'
+import { requireAccess, requirePublish, seesUser } from '../../http/permissions.ts'
 import { badRequest, existing, notAuthorised } from '../../http/refusal.ts'
 import { accepted, contextOf, permittedQueue } from '../action-endpoint.ts'
 import { destinationOf, jobOptions, MOVE_BODY, type MoveBody } from './move-input.ts'
@@ -26,31 +26,31 @@ export const MOVE_ROUTES: Resources = {
   },
 }
 
-async function move(call: Call, body: MoveBody): Promise<Answer> {
+async function move(call: Call, body: MoveBody): Promise<Reply> {
   const record = await permittedQueue(call, 'read')
   const to = destinationOf(body.to)
-  await demandTarget(call, to)
+  await requireTarget(call, to)
   const input = { ...jobOptions(body), to, isCopy: body.copy === true }
   return json(accepted(await runOnQueue(contextOf(call), moveMessages, record, input)))
 }
 
 /** A move publishes: to the exchange, or through the default exchange to a queue. The job checks each message again. */
-export async function demandTarget(call: Call, to: MoveDestination): Promise<void> {
+export async function requireTarget(call: Call, to: MoveDestination): Promise<void> {
   if (to.kind === 'nowhere') return
-  const { app, visitor, vhost } = call
+  const { app, caller, vhost } = call
   const exchange = (to.kind === 'exchange' ? to.name : '') as ExchangeName // Looked up only.
-  await demandPublish(call, exchange, to.kind === 'exchange' && to.routingKey !== undefined ? [to.routingKey] : [])
-  if (to.kind === 'queue') await demandAccess(call, 'write', 'queue', to.name)
+  await requirePublish(call, exchange, to.kind === 'exchange' && to.routingKey !== undefined ? [to.routingKey] : [])
+  if (to.kind === 'queue') await requireAccess(call, 'write', 'queue', to.name)
   const dependsOnMessage = to.kind === 'origin' || app.metadata.exchange(vhost, exchange)?.type === 'topic'
   // The job runs on the queue's leader, which cannot ask an authentication backend about this user.
-  if (dependsOnMessage && visitor.user.rights !== undefined)
+  if (dependsOnMessage && caller.user.rights !== undefined)
     throw badRequest('a user of an authentication backend cannot move to the origin or a topic exchange: name a queue')
 }
 
 async function visibleJobs(call: Call): Promise<readonly JobFacts[]> {
   const isVisible = seesUser(call)
   return (await listJobs(call)).filter(
-    (job) => isVisible(job.user) && maySee(call.app, call.visitor, job.vhost as VhostName),
+    (job) => isVisible(job.user) && maySee(call.app, call.caller, job.vhost as VhostName),
   )
 }
 
@@ -58,10 +58,10 @@ async function jobOf(call: Call): Promise<JobFacts> {
   return existing((await visibleJobs(call)).find(({ id }) => id === parameter(call, 'id')))
 }
 
-async function stop(call: Call): Promise<Answer> {
+async function stop(call: Call): Promise<Reply> {
   const { id, user } = await jobOf(call)
-  if (user !== call.visitor.user.name && !has(call.visitor, 'administrator'))
+  if (user !== call.caller.user.name && !hasTag(call.caller, 'administrator'))
     throw notAuthorised('User not authorised to access object')
   accepted(await stopJob(call, id))
-  return DONE
+  return NO_CONTENT
 }

@@ -5,34 +5,34 @@ import { errorMessage } from '@warren/kernel'
 import { badRequest } from '../../http/refusal.ts'
 
 /** A small payload can expand to gigabytes, so the result is truncated. */
-const UNPACKED_BYTES_MAX = 5_000_000
+const OUTPUT_BYTES_MAX = 5_000_000
 
-const UNPACKERS: Readonly<Record<string, (() => Transform) | undefined>> = {
+const DECOMPRESSORS: Readonly<Record<string, (() => Transform) | undefined>> = {
   br: zlib.createBrotliDecompress,
   deflate: zlib.createInflate,
   gzip: zlib.createGunzip,
   zstd: zlib.createZstdDecompress, // Undefined before Node.js 22.15.
 }
 
-/** Returns at most `UNPACKED_BYTES_MAX` bytes. Throws HttpRefusal. */
-export async function unpackedBody(parts: AsyncIterable<Buffer>, packing: string): Promise<Buffer> {
-  const unpacker = Object.hasOwn(UNPACKERS, packing) ? UNPACKERS[packing]?.() : undefined
-  if (unpacker === undefined) throw badRequest(`unpack must be one of: ${known().join(', ')}`)
-  pipeline(Readable.from(parts), unpacker, () => undefined) // A failure ends the loop below.
+/** Returns at most `OUTPUT_BYTES_MAX` bytes. Throws HttpError. */
+export async function decompress(parts: AsyncIterable<Buffer>, encoding: string): Promise<Buffer> {
+  const decompressor = Object.hasOwn(DECOMPRESSORS, encoding) ? DECOMPRESSORS[encoding]?.() : undefined
+  if (decompressor === undefined) throw badRequest(`unpack must be one of: ${known().join(', ')}`)
+  pipeline(Readable.from(parts), decompressor, () => undefined) // A failure ends the loop below.
   const found: Buffer[] = []
   let length = 0
   try {
-    for await (const part of unpacker as AsyncIterable<Buffer>) {
+    for await (const part of decompressor as AsyncIterable<Buffer>) {
       found.push(part)
       length += part.length
-      if (length >= UNPACKED_BYTES_MAX) break
+      if (length >= OUTPUT_BYTES_MAX) break
     }
   } catch (error) {
-    throw badRequest(`the payload is not compressed with ${packing}: ${errorMessage(error)}`)
+    throw badRequest(`the payload is not compressed with ${encoding}: ${errorMessage(error)}`)
   }
-  return Buffer.concat(found).subarray(0, UNPACKED_BYTES_MAX)
+  return Buffer.concat(found).subarray(0, OUTPUT_BYTES_MAX)
 }
 
 function known(): readonly string[] {
-  return Object.keys(UNPACKERS).filter((name) => UNPACKERS[name] !== undefined)
+  return Object.keys(DECOMPRESSORS).filter((name) => DECOMPRESSORS[name] !== undefined)
 }

@@ -2,15 +2,15 @@
 import type { QueueRecord } from '@warren/model'
 import { endPauses, listRetained, moveMessages, restoreDropped, runOnQueue, scheduleQueue } from '@warren/operations'
 import { selected } from '../../answers/selection.ts'
-import { type Answer, json } from '../../http/answer.ts'
+import { type Reply, json } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'
 import { PAGE_QUERY, type Resources, strictEndpoint } from '../../http/endpoint.ts'
-import { demandAccess } from '../../http/permissions.ts'
+import { requireAccess } from '../../http/permissions.ts'
 import { accepted, contextOf, permittedQueue, strictActionEndpoint } from '../action-endpoint.ts'
 import { exchangeOf, queuesOf } from '../queue-lookup.ts'
 import { MESSAGES_QUERY, messagesPage } from './look-routes.ts'
 import { JOB_BODY, type JobBody, jobOptions, RESTORE_BODY } from './move-input.ts'
-import { demandTarget } from './move-routes.ts'
+import { requireTarget } from './move-routes.ts'
 
 const DROPPED = { GET: strictEndpoint('management', 'List retained dropped messages', list, { query: PAGE_QUERY }) }
 
@@ -21,7 +21,7 @@ export const WAITING_ROUTES: Resources = {
     POST: strictEndpoint('management', 'Restore retained dropped messages to their queue', restore, { body: RESTORE_BODY, permissions: 'read and publish to the queue' }),
   },
   '/queues/:vhost/:name/pauses': {
-    DELETE: strictActionEndpoint(endPauses, { answer: (messages) => json({ messages }), status: [200] }),
+    DELETE: strictActionEndpoint(endPauses, { reply: (messages) => json({ messages }), status: [200] }),
   },
   '/exchanges/:vhost/:name/scheduled': {
     GET: strictEndpoint('management', 'Browse the scheduled messages of a delayed exchange', async (call) => messagesPage(call, await readableSchedule(call)), { query: MESSAGES_QUERY, permissions: 'read the exchange' }),
@@ -31,18 +31,18 @@ export const WAITING_ROUTES: Resources = {
   },
 }
 
-async function list(call: Call): Promise<Answer> {
+async function list(call: Call): Promise<Reply> {
   const { rows } = await listRetained(call, queuesOf(call))
   return selected(rows, call.query)
 }
 
-async function restore(call: Call, body: JobBody): Promise<Answer> {
+async function restore(call: Call, body: JobBody): Promise<Reply> {
   const record = await permittedQueue(call, 'read')
-  await demandTarget(call, { kind: 'queue', name: record.name })
+  await requireTarget(call, { kind: 'queue', name: record.name })
   return json(accepted(await runOnQueue(contextOf(call), restoreDropped, record, jobOptions(body))))
 }
 
-async function cancel(call: Call, body: JobBody): Promise<Answer> {
+async function cancel(call: Call, body: JobBody): Promise<Reply> {
   const input = { ...jobOptions(body), to: { kind: 'nowhere' }, isCopy: false } as const
   return json(accepted(await runOnQueue(contextOf(call), moveMessages, await readableSchedule(call), input)))
 }
@@ -50,6 +50,6 @@ async function cancel(call: Call, body: JobBody): Promise<Answer> {
 /** Listing and cancelling need the read permission on the exchange, as getting and purging do on a queue. */
 async function readableSchedule(call: Call): Promise<QueueRecord> {
   const exchange = exchangeOf(call)
-  await demandAccess(call, 'read', 'exchange', exchange.name)
+  await requireAccess(call, 'read', 'exchange', exchange.name)
   return accepted(scheduleQueue(call.app.metadata, exchange))
 }

@@ -4,10 +4,10 @@ import type { Json } from '@warren/model'
 import { changeQueue, isSpread, joinQueue, previewQueueChange, runOnQueue, spreadQueue } from '@warren/operations'
 import { z } from 'zod'
 import { readTable, shortString } from '../../answers/properties-json.ts'
-import { type Answer, json } from '../../http/answer.ts'
+import { type Reply, json } from '../../http/answer.ts'
 import type { Call } from '../../http/call.ts'
 import { type Resources, strictEndpoint } from '../../http/endpoint.ts'
-import { demandPermissions } from '../../http/permissions.ts'
+import { requirePermissions } from '../../http/permissions.ts'
 import { accepted, strictActionEndpoint } from '../action-endpoint.ts'
 import { queueOf } from '../queue-lookup.ts'
 
@@ -21,15 +21,15 @@ export const CHANGE_ROUTES: Resources = {
     GET: strictEndpoint('management', 'Check whether a queue is spread', (call) =>
       json({ spread: isSpread(queueOf(call)) }),
     ),
-    POST: strictActionEndpoint(spreadQueue, { answer: json }),
+    POST: strictActionEndpoint(spreadQueue, { reply: json }),
   },
-  '/queues/:vhost/:name/join': { POST: strictActionEndpoint(joinQueue, { answer: json }) },
+  '/queues/:vhost/:name/join': { POST: strictActionEndpoint(joinQueue, { reply: json }) },
 }
 
-async function change(call: Call, { dry_run, ...input }: z.infer<typeof CHANGE_BODY>): Promise<Answer> {
+async function change(call: Call, { dry_run, ...input }: z.infer<typeof CHANGE_BODY>): Promise<Reply> {
   const queue = queueOf(call)
   const name = shortString(input.name ?? queue.name, 'name')
-  await demandPermissions(call, permissionsToChangeQueue(queue, name, readTable(input.arguments ?? {}, 'arguments')))
+  await requirePermissions(call, permissionsToChangeQueue(queue, name, readTable(input.arguments ?? {}, 'arguments')))
   // The permissions were checked for this record, so the queue is not looked up again.
   const outcome = dry_run
     ? runOnQueue(call, previewQueueChange, queue, input)

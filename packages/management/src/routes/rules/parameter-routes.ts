@@ -17,7 +17,7 @@ import {
   shownParameterValue,
 } from '@warren/operations'
 import { z } from 'zod'
-import { type Answer, CREATED, DONE, json } from '../../http/answer.ts'
+import { type Reply, CREATED, NO_CONTENT, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
 import {
   endpoint,
@@ -28,7 +28,7 @@ import {
   type Run,
   withRequiredKeys,
 } from '../../http/endpoint.ts'
-import { badRequest, existing, type HttpRefusal, notFound } from '../../http/refusal.ts'
+import { badRequest, existing, type HttpError, notFound } from '../../http/refusal.ts'
 import { isObject, type JsonObject } from '../../http/request-body.ts'
 import { actionEndpoint, perform } from '../action-endpoint.ts'
 import { userOf, usersOf, vhostsOf } from '../queue-lookup.ts'
@@ -61,7 +61,7 @@ export const PARAMETER_ROUTES: Resources = {
     (call, body) => putPolicy(call, withRequiredKeys(objectValueOf(body), POLICY_BODY), 'operatorPolicies'),
     async (call) => {
       await perform(call, clearOperatorPolicy, policyOf(call, 'operatorPolicies'))
-      return DONE
+      return NO_CONTENT
     },
   ),
   '/global-parameters': { GET: listEndpoint('policymaker', 'List global parameters', listGlobal) },
@@ -103,13 +103,13 @@ function objectValueOf(body: JsonObject): JsonObject {
 }
 
 /** Replaces all limits of the vhost. */
-async function putLimitsParameter(call: Call, body: JsonObject): Promise<Answer> {
+async function putLimitsParameter(call: Call, body: JsonObject): Promise<Reply> {
   const owner = { kind: 'vhost', name: call.vhost } as const
   const { name } = limitsParameter(owner)
   if (parameter(call, 'name') !== name) throw badRequest(`the parameter of ${VHOST_LIMITS} must be named "${name}"`)
   const exists = parametersOf(call).length > 0
   await perform(call, setLimits, { owner, limits: objectValueOf(body) })
-  return exists ? DONE : CREATED
+  return exists ? NO_CONTENT : CREATED
 }
 
 /** The parameters of vhosts. As in RabbitMQ, they include limits and operator policies. */
@@ -136,7 +136,7 @@ function findParameter(call: Call): JsonObject | undefined {
   return parametersOf(call).find(({ name }) => name === parameter(call, 'name'))
 }
 
-function showParameter(call: Call): Answer {
+function showParameter(call: Call): Reply {
   return json(existing(findParameter(call)))
 }
 
@@ -144,10 +144,10 @@ function parameterKey(call: Call): ActionInput<typeof clearParameter> {
   return { component: parameter(call, 'component'), vhost: call.vhost, name: parameter(call, 'name') }
 }
 
-async function deleteParameter(call: Call): Promise<Answer> {
+async function deleteParameter(call: Call): Promise<Reply> {
   if (findParameter(call) === undefined) throw notFound()
   await perform(call, clearParameter, parameterKey(call))
-  return DONE
+  return NO_CONTENT
 }
 
 function globals({ app }: Call): readonly ParameterRecord[] {
@@ -207,7 +207,7 @@ function limitResource(noun: 'virtual host' | 'user', ownerOf: (call: Call) => L
 }
 
 /** RabbitMQ words the errors of user limits without the heading. */
-function userLimitRefused(error: ActionError): HttpRefusal | undefined {
+function userLimitRefused(error: ActionError): HttpError | undefined {
   if (error.kind === 'noSuchUser') return badRequest(['no_such_user', error.user])
   if (error.kind !== 'rejected') return undefined
   return badRequest(error.text.replace(/^Validation failed\n\n|\n$/g, '').replace(/in limits$/, 'in user-limits'))

@@ -10,10 +10,10 @@ import {
   setPolicy,
 } from '@warren/operations'
 import { z } from 'zod'
-import { type Answer, CREATED, DONE, json } from '../../http/answer.ts'
+import { type Reply, CREATED, NO_CONTENT, json } from '../../http/answer.ts'
 import { type Call, parameter } from '../../http/call.ts'
 import { endpoint, FREE_OBJECT, type Items, listEndpoint, type Resource, type Resources } from '../../http/endpoint.ts'
-import { badRequest, escaped, existing, type HttpRefusal } from '../../http/refusal.ts'
+import { badRequest, escaped, existing, type HttpError } from '../../http/refusal.ts'
 import { type JsonObject, textOf } from '../../http/request-body.ts'
 import { withWarnings } from '../../http/warnings.ts'
 import { actionEndpoint, perform } from '../action-endpoint.ts'
@@ -74,13 +74,13 @@ export function policyOf(call: Call, table: Table): PolicyRecord {
   return existing(find(call, table))
 }
 
-export async function putPolicy(call: Call, body: JsonObject, table: Table): Promise<Answer> {
+export async function putPolicy(call: Call, body: JsonObject, table: Table): Promise<Reply> {
   const exists = find(call, table) !== undefined
   const isOperators = table === 'operatorPolicies'
   const rule = { vhost: call.vhost, name: parameter(call, 'name'), ...policyRule(body, isOperators) }
   // RabbitMQ escapes the error texts of ordinary policies only.
   const warnings = await perform(call, POLICY_ACTIONS[table].set, rule, isOperators ? undefined : escapedRefusal)
-  return withWarnings(call, exists ? DONE : CREATED, warnings)
+  return withWarnings(call, exists ? NO_CONTENT : CREATED, warnings)
 }
 
 /** The body has a pattern and a definition. */
@@ -99,6 +99,6 @@ function priorityOf({ priority }: JsonObject): number {
   throw badRequest(`Validation failed\n\npriority should be a number, actually was ${stringifyJson(priority)}\n`)
 }
 
-export function escapedRefusal(error: ActionError): HttpRefusal | undefined {
+export function escapedRefusal(error: ActionError): HttpError | undefined {
   return error.kind === 'unavailable' ? undefined : badRequest(escaped(actionErrorText(error)))
 }
