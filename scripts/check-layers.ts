@@ -101,7 +101,7 @@ const WITH_NODE_MODULES = new Set([
   'node-files',
 ])
 /** Temporary: packages that still have folder cycles. Remove a package once it has none, and never add one. */
-const WITH_FOLDER_CYCLES = new Set<string>(['management'])
+const WITH_FOLDER_CYCLES = new Set<string>([])
 /** Only the simulator's command line and its tests touch the operating system. */
 const NODE_MODULE_FILES = new Set(['packages/sim/src/main.ts'])
 /** `.arbitrary.ts`: generators of random values for property tests. */

@@ -6,10 +6,10 @@
 import type { Log } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { type NodeControl, type NodeTotals, type Place, queueNumbers } from '@warren/operations'
-import { lengthsOf, messageCounters, nodeFacts, OVERVIEW, sumOf } from './answers/cluster-counters.ts'
-import { churn, nodeJson } from './answers/node-json.ts'
-import { hasActivity, queueCounters, queueKey, queueLengths } from './answers/queue-json.ts'
-import { DAY_MS, HOUR_MS, INTERVAL_MS, Rates } from './answers/rates.ts'
+import { lengthsOf, messageCounters, nodeFacts, OVERVIEW, sumOf } from './views/cluster-counters.ts'
+import { churn, nodeJson } from './views/node-json.ts'
+import { hasActivity, queueCounters, queueKey, queueLengths } from './views/queue-json.ts'
+import { DAY_MS, HOUR_MS, INTERVAL_MS, Rates } from './views/rates.ts'
 
 /**
  * Queues are sampled in turn, so that the CPU time per tick does not depend on their number. This also bounds the

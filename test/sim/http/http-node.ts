@@ -8,8 +8,8 @@ import type { Json } from '@warren/model'
 import { type ActionInput, type AppControl, type settleTakenBatch, TakenMessages } from '@warren/operations'
 import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/session'
 import type { MirrorNode, QueueParts } from '@warren/sim'
-import type { Call } from '../../../packages/management/src/http/call.ts'
-import { HttpError } from '../../../packages/management/src/http/refusal.ts'
+import type { Call } from '../../../packages/management/src/endpoint/call.ts'
+import { HttpError } from '../../../packages/management/src/http/http-error.ts'
 import { CLIENT_MESSAGE_ROUTES } from '../../../packages/management/src/routes/messages/client-routes.ts'
 
 export interface Request {

@@ -1,5 +1,5 @@
 /** Parts of the HTTP API that the configuration turns off, whatever the user's tags. The texts are RabbitMQ's. */
-import { HttpError, notAuthorised } from '../http/refusal.ts'
+import { HttpError, notAuthorised } from '../http/http-error.ts'
 
 export interface Restrictions {
   /** `management.disable_basic_auth`: only tokens are accepted, never a username and password. */

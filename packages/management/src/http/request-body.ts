@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http'
 import { decodeText, type ExactJson, type JsonProblem, parseJson, type Result } from '@warren/kernel'
 import type { Json } from '@warren/model'
-import { badRequest, HttpError } from './refusal.ts'
+import { badRequest, HttpError } from './http-error.ts'
 
 export type JsonObject = { readonly [name: string]: Json }
 

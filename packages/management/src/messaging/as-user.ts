@@ -1,8 +1,8 @@
 /** Runs work in a session of the request's user, and words its errors as RabbitMQ's HTTP API does. */
 import { ReplyCode } from '@warren/codec'
 import type { SessionChannel } from '@warren/session'
-import type { Call } from '../http/call.ts'
-import { badRequest, type HttpError, missing, notAuthorised, unavailable } from '../http/refusal.ts'
+import type { Call } from '../endpoint/call.ts'
+import { badRequest, type HttpError, missing, notAuthorised, unavailable } from '../http/http-error.ts'
 import { BrokerRefusal, HttpSession } from './http-session.ts'
 
 /** `refuse` turns the broker's error into the response. */

@@ -8,7 +8,7 @@ import {
   type Row,
   type StatisticsJson,
 } from '@warren/operations'
-import { queueCounters } from '../answers/queue-json.ts'
+import { queueCounters } from '../views/queue-json.ts'
 import { type Metric, metrics } from './exposition.ts'
 
 type Families<Subject> = Readonly<Record<string, readonly Metric<Subject>[]>>

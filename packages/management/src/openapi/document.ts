@@ -1,6 +1,6 @@
 /** Generates the OpenAPI 3.1 document from the route declarations. */
 import { z } from 'zod'
-import { COMMON_QUERY, type EndpointInfo, PAGE_QUERY, RATES_QUERY } from '../http/endpoint.ts'
+import { COMMON_QUERY, type EndpointInfo, PAGE_QUERY, RATES_QUERY } from '../endpoint/endpoint.ts'
 
 /** Route declarations by tag, path and method. */
 export type TaggedRoutes = Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, EndpointInfo>>>>>>

@@ -1,5 +1,5 @@
 /** Renders the OpenAPI document as a page. */
-import type { Reply } from '../http/answer.ts'
+import type { Reply } from '../http/reply.ts'
 import type { OpenApiDocument, Operation, Parameter, Schema } from '../openapi/document.ts'
 import { escapeHtml, htmlPage } from './html.ts'
 

@@ -1,6 +1,6 @@
 /** Serves the console's files. The page is never cached; the other files have content hashes in their names. */
 import { siteFile } from '@warren/console'
-import type { Reply } from '../http/answer.ts'
+import type { Reply } from '../http/reply.ts'
 
 /** The console renders user input only as text. If it ever failed to, this policy would block scripts and requests. */
 const POLICY = [

@@ -1,5 +1,5 @@
 /** The frame of the pages that the server renders. They have no scripts. */
-import type { Reply } from '../http/answer.ts'
+import type { Reply } from '../http/reply.ts'
 
 export const STYLESHEET_PATH = '/page.css'
 export const STYLESHEET = `:root{color-scheme:light dark;font:15px/1.5 system-ui,sans-serif;--line:#8884;--link:#0b5cad}

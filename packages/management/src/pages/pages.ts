@@ -1,7 +1,7 @@
 /** The fixed pages and downloads. None of them needs authentication. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Reply } from '../http/answer.ts'
+import type { Reply } from '../http/reply.ts'
 import { htmlPage, STYLESHEET, STYLESHEET_PATH } from './html.ts'
 
 const PROGRAM = join(import.meta.dirname, 'rabbitmqadmin')

@@ -13,8 +13,8 @@ import {
   parseProcessId,
   type Row,
 } from '@warren/operations'
-import { hasTag } from '../access/visitor.ts'
-import { channelJson, connectionJson, consumerJson } from '../answers/live-json.ts'
+import { hasTag } from '../access/caller.ts'
+import { channelJson, connectionJson, consumerJson } from '../views/live-json.ts'
 import {
   isNamed,
   mapInBatches,
@@ -26,9 +26,9 @@ import {
   sorted,
   sortPath,
   withColumns,
-} from '../answers/selection.ts'
-import { type Reply, NO_CONTENT, json } from '../http/answer.ts'
-import { type Call, parameter } from '../http/call.ts'
+} from '../views/selection.ts'
+import { type Reply, NO_CONTENT, json } from '../http/reply.ts'
+import { type Call, parameter } from '../endpoint/call.ts'
 import {
   endpoint,
   type Items,
@@ -37,12 +37,12 @@ import {
   QUERY_TEXT,
   RATES_QUERY,
   type Resources,
-} from '../http/endpoint.ts'
-import { seesUser } from '../http/permissions.ts'
-import { badRequest, existing, notAuthorised, notFound } from '../http/refusal.ts'
+} from '../endpoint/endpoint.ts'
+import { seesUser } from '../endpoint/permissions.ts'
+import { badRequest, existing, notAuthorised, notFound } from '../http/http-error.ts'
 import type { JsonObject } from '../http/request-body.ts'
-import { accepted } from './action-endpoint.ts'
-import { consumerTimeouts, vhostsOf } from './queue-lookup.ts'
+import { accepted } from '../endpoint/action-endpoint.ts'
+import { consumerTimeouts, vhostsOf } from '../endpoint/lookups.ts'
 
 export const CONNECTIONS_QUERY = {
   ...PAGED_RATES_QUERY,

@@ -8,13 +8,13 @@ import {
   importDocument,
   parseDefinitions,
 } from '@warren/operations'
-import { type Reply, NO_CONTENT } from '../http/answer.ts'
-import { type Call, parameter } from '../http/call.ts'
-import { endpoint, QUERY_TEXT, type Resource, type Resources } from '../http/endpoint.ts'
-import { badRequest, HttpError, missing } from '../http/refusal.ts'
+import { type Reply, NO_CONTENT } from '../http/reply.ts'
+import { type Call, parameter } from '../endpoint/call.ts'
+import { endpoint, QUERY_TEXT, type Resource, type Resources } from '../endpoint/endpoint.ts'
+import { badRequest, HttpError, missing } from '../http/http-error.ts'
 import { type JsonObject, parseBodyText } from '../http/request-body.ts'
-import { withWarnings } from '../http/warnings.ts'
-import { actionEndpoint } from './action-endpoint.ts'
+import { withWarnings } from '../endpoint/warnings.ts'
+import { actionEndpoint } from '../endpoint/action-endpoint.ts'
 
 const DOWNLOAD = QUERY_TEXT.describe('A file name: the response is sent as an attachment')
 const OF_CLUSTER: Resource = {

@@ -4,11 +4,11 @@ import type { ExchangeName, QueueName } from '@warren/kernel'
 import type { BindingRecord, ExchangeRecord, Json } from '@warren/model'
 import { EXCHANGE_COLUMNS, gatherRows } from '@warren/operations'
 import { z } from 'zod'
-import { bindingJson, defaultBindingJson, isKeyOf, propertiesKey, quoted, quotedKey } from '../answers/binding-json.ts'
-import { flag, tableOf } from '../answers/properties-json.ts'
-import { isWanted, mapped, selected, withColumns } from '../answers/selection.ts'
-import { type Reply, CREATED, NO_CONTENT, json, list } from '../http/answer.ts'
-import { type Call, parameter } from '../http/call.ts'
+import { bindingJson, defaultBindingJson, isKeyOf, propertiesKey, quoted, quotedKey } from '../views/binding-json.ts'
+import { flag, tableOf } from '../endpoint/body-fields.ts'
+import { isWanted, mapped, selected, withColumns } from '../views/selection.ts'
+import { type Reply, CREATED, NO_CONTENT, json, list } from '../http/reply.ts'
+import { type Call, parameter } from '../endpoint/call.ts'
 import {
   endpoint,
   FREE_OBJECT,
@@ -19,11 +19,11 @@ import {
   RATES_QUERY,
   type Resources,
   SORT_QUERY,
-} from '../http/endpoint.ts'
-import { existing, notFound } from '../http/refusal.ts'
+} from '../endpoint/endpoint.ts'
+import { existing, notFound } from '../http/http-error.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { requestAsUser } from '../messaging/as-user.ts'
-import { byVhostAndName, exchangeName, exchangeOf, vhostsOf } from './queue-lookup.ts'
+import { byVhostAndName, exchangeName, exchangeOf, vhostsOf } from '../endpoint/lookups.ts'
 
 const EXCHANGE_BODY = z.object({
   type: z.string().default('direct'),

@@ -16,8 +16,8 @@ import {
   setClusterName,
 } from '@warren/operations'
 import { z } from 'zod'
-import { hasTag } from '../access/visitor.ts'
-import { lengthsOf, messageCounters, nodeFacts, OVERVIEW, snapshotsByName, sumOf } from '../answers/cluster-counters.ts'
+import { hasTag } from '../access/caller.ts'
+import { lengthsOf, messageCounters, nodeFacts, OVERVIEW, snapshotsByName, sumOf } from '../views/cluster-counters.ts'
 import {
   churn,
   contextsJson,
@@ -27,11 +27,11 @@ import {
   memoryJson,
   nodeJson,
   versionsJson,
-} from '../answers/node-json.ts'
-import { hasActivity, queueCounters, queueLengths } from '../answers/queue-json.ts'
-import type { Counters } from '../answers/rates.ts'
-import { type Reply, NO_CONTENT, json } from '../http/answer.ts'
-import { type Call, parameter } from '../http/call.ts'
+} from '../views/node-json.ts'
+import { hasActivity, queueCounters, queueLengths } from '../views/queue-json.ts'
+import type { Counters } from '../views/rates.ts'
+import { type Reply, NO_CONTENT, json } from '../http/reply.ts'
+import { type Call, parameter } from '../endpoint/call.ts'
 import {
   endpoint,
   type Items,
@@ -40,12 +40,12 @@ import {
   RATES_QUERY,
   type Resources,
   strictEndpoint,
-} from '../http/endpoint.ts'
-import { seesUser } from '../http/permissions.ts'
-import { existing } from '../http/refusal.ts'
+} from '../endpoint/endpoint.ts'
+import { seesUser } from '../endpoint/permissions.ts'
+import { existing } from '../http/http-error.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
-import { accepted, actionEndpoint } from './action-endpoint.ts'
-import { memberNamed, statisticsOf, vhostsOf } from './queue-lookup.ts'
+import { accepted, actionEndpoint } from '../endpoint/action-endpoint.ts'
+import { memberNamed, statisticsOf, vhostsOf } from '../endpoint/lookups.ts'
 
 const NAME_BODY = z.object({ name: z.string() })
 const NODE_QUERY = { ...RATES_QUERY, memory: QUERY_FLAG.describe('Include the memory breakdown') }

@@ -5,11 +5,11 @@ import type { QueueName } from '@warren/kernel'
 import { declarer, type QueueRecord, withDefaultType } from '@warren/model'
 import { type ActionInput, findingsByQueue, gatherRows, membersOf, type QueueView, queueOwner, syncMirrors } from '@warren/operations'
 import { z } from 'zod'
-import { bindingJson, defaultBindingJson } from '../answers/binding-json.ts'
-import { queueConsumerJson } from '../answers/live-json.ts'
-import { flag, tableOf } from '../answers/properties-json.ts'
-import { queueLengths, queueJson, queueWithoutStatistics } from '../answers/queue-json.ts'
-import { inOrder, type QueueOrder, queueOrder } from '../answers/queue-order.ts'
+import { bindingJson, defaultBindingJson } from '../views/binding-json.ts'
+import { queueConsumerJson } from '../views/live-json.ts'
+import { flag, tableOf } from '../endpoint/body-fields.ts'
+import { queueLengths, queueJson, queueWithoutStatistics } from '../views/queue-json.ts'
+import { inOrder, type QueueOrder, queueOrder } from '../views/queue-order.ts'
 import {
   isWanted,
   mapInBatches,
@@ -22,9 +22,9 @@ import {
   sorted,
   sortPath,
   withColumns,
-} from '../answers/selection.ts'
-import { type Reply, CREATED, NO_CONTENT, json, list } from '../http/answer.ts'
-import { type Call, parameter } from '../http/call.ts'
+} from '../views/selection.ts'
+import { type Reply, CREATED, NO_CONTENT, json, list } from '../http/reply.ts'
+import { type Call, parameter } from '../endpoint/call.ts'
 import {
   endpoint,
   FREE_OBJECT,
@@ -34,13 +34,13 @@ import {
   QUERY_FLAG,
   RATES_QUERY,
   type Resources,
-} from '../http/endpoint.ts'
-import { requirePermissions } from '../http/permissions.ts'
-import { badRequest } from '../http/refusal.ts'
+} from '../endpoint/endpoint.ts'
+import { requirePermissions } from '../endpoint/permissions.ts'
+import { badRequest } from '../http/http-error.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { requestAsUser } from '../messaging/as-user.ts'
-import { accepted, actionEndpoint } from './action-endpoint.ts'
-import { consumerTimeouts, memberNamed, queueOf, queuesOf, queueViews, statisticsOf } from './queue-lookup.ts'
+import { accepted, actionEndpoint } from '../endpoint/action-endpoint.ts'
+import { consumerTimeouts, memberNamed, queueOf, queuesOf, queueViews, statisticsOf } from '../endpoint/lookups.ts'
 
 const CONTENTS_KEYS = /\b(?:messages_persistent|message_bytes_persistent|head_message_timestamp)\b/
 

@@ -17,15 +17,15 @@ import {
   updateUser,
 } from '@warren/operations'
 import { z } from 'zod'
-import { tagList } from '../answers/properties-json.ts'
-import { type Reply, CREATED, NO_CONTENT, json } from '../http/answer.ts'
-import { type Call, parameter } from '../http/call.ts'
-import { endpoint, type Items, listEndpoint, type Resources, required, TAG_LIST } from '../http/endpoint.ts'
-import { badRequest, existing, type HttpError, notFound } from '../http/refusal.ts'
+import { tagList } from '../endpoint/body-fields.ts'
+import { type Reply, CREATED, NO_CONTENT, json } from '../http/reply.ts'
+import { type Call, parameter } from '../endpoint/call.ts'
+import { endpoint, type Items, listEndpoint, type Resources, required, TAG_LIST } from '../endpoint/endpoint.ts'
+import { badRequest, existing, type HttpError, notFound } from '../http/http-error.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
-import { actionEndpoint, perform } from './action-endpoint.ts'
-import { isProtected, PROTECTED_USER } from './protected-definitions.ts'
-import { userOf } from './queue-lookup.ts'
+import { actionEndpoint, perform } from '../endpoint/action-endpoint.ts'
+import { isProtected, PROTECTED_USER } from '../endpoint/protected-definitions.ts'
+import { userOf } from '../endpoint/lookups.ts'
 
 const USER_BODY = z.object({
   tags: required(TAG_LIST),

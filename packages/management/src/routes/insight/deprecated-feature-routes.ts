@@ -4,8 +4,8 @@
  */
 import type { QueueRecord } from '@warren/model'
 import { gatherRows } from '@warren/operations'
-import type { Call } from '../../http/call.ts'
-import { type Items, listEndpoint, type Resources } from '../../http/endpoint.ts'
+import type { Call } from '../../endpoint/call.ts'
+import { type Items, listEndpoint, type Resources } from '../../endpoint/endpoint.ts'
 import type { JsonObject } from '../../http/request-body.ts'
 
 export const DEPRECATED_FEATURE_ROUTES: Resources = {

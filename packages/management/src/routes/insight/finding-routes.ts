@@ -1,10 +1,10 @@
 /** Routes for alarms, findings and queue diagnosis. */
 
 import { attention, clusterAlarms, diagnosis, muteFinding } from '@warren/operations'
-import { type Reply, json, list } from '../../http/answer.ts'
-import type { Call } from '../../http/call.ts'
-import { QUERY_FLAG, type Resources, strictEndpoint } from '../../http/endpoint.ts'
-import { perform, strictActionEndpoint } from '../action-endpoint.ts'
+import { type Reply, json, list } from '../../http/reply.ts'
+import type { Call } from '../../endpoint/call.ts'
+import { QUERY_FLAG, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
+import { perform, strictActionEndpoint } from '../../endpoint/action-endpoint.ts'
 
 const LIST_SPEC = { query: { include_muted: QUERY_FLAG.describe('Also list muted findings') } }
 

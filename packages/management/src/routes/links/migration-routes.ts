@@ -16,12 +16,12 @@ import {
   verifyMigration,
 } from '@warren/migration'
 import { z } from 'zod'
-import { type Reply, json } from '../../http/answer.ts'
-import type { Call } from '../../http/call.ts'
-import { FREE_OBJECT, QUERY_FLAG, type Resources, strictEndpoint } from '../../http/endpoint.ts'
-import { badRequest, HttpError, missing, unavailable } from '../../http/refusal.ts'
+import { type Reply, json } from '../../http/reply.ts'
+import type { Call } from '../../endpoint/call.ts'
+import { FREE_OBJECT, QUERY_FLAG, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
+import { badRequest, HttpError, missing, unavailable } from '../../http/http-error.ts'
 import type { JsonObject } from '../../http/request-body.ts'
-import { importRefusals } from '../protected-definitions.ts'
+import { importRefusals } from '../../endpoint/protected-definitions.ts'
 
 const BODY = z
   .strictObject({

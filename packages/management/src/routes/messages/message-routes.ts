@@ -2,17 +2,17 @@
 import type { ContentParts } from '@warren/codec'
 import { propertiesJson } from '@warren/operations'
 import { z } from 'zod'
-import { PROPERTIES, readProperties } from '../../answers/properties-json.ts'
-import { type Reply, json, list } from '../../http/answer.ts'
-import { type Call, parameter } from '../../http/call.ts'
-import { endpoint, type Resources } from '../../http/endpoint.ts'
-import { badRequest, HttpError, missing } from '../../http/refusal.ts'
+import { PROPERTIES, readProperties } from '../../endpoint/body-fields.ts'
+import { type Reply, json, list } from '../../http/reply.ts'
+import { type Call, parameter } from '../../endpoint/call.ts'
+import { endpoint, type Resources } from '../../endpoint/endpoint.ts'
+import { badRequest, HttpError, missing } from '../../http/http-error.ts'
 import { type JsonObject, textOf } from '../../http/request-body.ts'
 import { asUser } from '../../messaging/as-user.ts'
 import type { HttpSession } from '../../messaging/http-session.ts'
 import { publishBatch } from '../../messaging/publish-batch.ts'
 import { getMessage, type Received } from '../../messaging/take-messages.ts'
-import { exchangeName } from '../queue-lookup.ts'
+import { exchangeName } from '../../endpoint/lookups.ts'
 
 const ACK_MODES = z.enum(['ack_requeue_true', 'ack_requeue_false', 'reject_requeue_true', 'reject_requeue_false'])
 const PUBLISH_BODY = z.object({

@@ -1,9 +1,9 @@
 /** The request bodies of the routes that move or delete messages. An unknown or contradictory field is refused. */
 import { type MessageFilter, type MoveDestination, type MoveOrder, parseSelection } from '@warren/operations'
 import { z } from 'zod'
-import { FREE_OBJECT } from '../../http/endpoint.ts'
-import { badRequest } from '../../http/refusal.ts'
-import { exchangeName } from '../queue-lookup.ts'
+import { FREE_OBJECT } from '../../endpoint/endpoint.ts'
+import { badRequest } from '../../http/http-error.ts'
+import { exchangeName } from '../../endpoint/lookups.ts'
 
 /** `"all"` is short for `{"all":true}`, and `"origin"` for `{"origin":true}`. */
 function withShorthand<Schema extends z.ZodType>(word: string, schema: Schema) {

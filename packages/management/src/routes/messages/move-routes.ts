@@ -1,14 +1,14 @@
 /** Jobs that move, copy or delete the messages of a queue. */
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import { type JobFacts, listJobs, type MoveDestination, moveMessages, runOnQueue, stopJob } from '@warren/operations'
-import { hasTag, maySee } from '../../access/visitor.ts'
-import { selected } from '../../answers/selection.ts'
-import { type Reply, NO_CONTENT, json } from '../../http/answer.ts'
-import { type Call, parameter } from '../../http/call.ts'
-import { PAGE_QUERY, type Resources, strictEndpoint } from '../../http/endpoint.ts'
-import { requireAccess, requirePublish, seesUser } from '../../http/permissions.ts'
-import { badRequest, existing, notAuthorised } from '../../http/refusal.ts'
-import { accepted, contextOf, permittedQueue } from '../action-endpoint.ts'
+import { hasTag, maySee } from '../../access/caller.ts'
+import { selected } from '../../views/selection.ts'
+import { type Reply, NO_CONTENT, json } from '../../http/reply.ts'
+import { type Call, parameter } from '../../endpoint/call.ts'
+import { PAGE_QUERY, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
+import { requireAccess, requirePublish, seesUser } from '../../endpoint/permissions.ts'
+import { badRequest, existing, notAuthorised } from '../../http/http-error.ts'
+import { accepted, contextOf, permittedQueue } from '../../endpoint/action-endpoint.ts'
 import { destinationOf, jobOptions, MOVE_BODY, type MoveBody } from './move-input.ts'
 
 export const MOVE_ROUTES: Resources = {

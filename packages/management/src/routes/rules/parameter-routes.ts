@@ -17,8 +17,8 @@ import {
   shownParameterValue,
 } from '@warren/operations'
 import { z } from 'zod'
-import { type Reply, CREATED, NO_CONTENT, json } from '../../http/answer.ts'
-import { type Call, parameter } from '../../http/call.ts'
+import { type Reply, CREATED, NO_CONTENT, json } from '../../http/reply.ts'
+import { type Call, parameter } from '../../endpoint/call.ts'
 import {
   endpoint,
   type Items,
@@ -27,11 +27,11 @@ import {
   type Resources,
   type Run,
   withRequiredKeys,
-} from '../../http/endpoint.ts'
-import { badRequest, existing, type HttpError, notFound } from '../../http/refusal.ts'
+} from '../../endpoint/endpoint.ts'
+import { badRequest, existing, type HttpError, notFound } from '../../http/http-error.ts'
 import { isObject, type JsonObject } from '../../http/request-body.ts'
-import { actionEndpoint, perform } from '../action-endpoint.ts'
-import { userOf, usersOf, vhostsOf } from '../queue-lookup.ts'
+import { actionEndpoint, perform } from '../../endpoint/action-endpoint.ts'
+import { userOf, usersOf, vhostsOf } from '../../endpoint/lookups.ts'
 import { escapedRefusal, POLICY_BODY, policyJson, policyOf, putPolicy } from './policy-routes.ts'
 
 const OPERATOR_POLICY = 'operator_policy'

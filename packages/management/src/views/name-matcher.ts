@@ -1,6 +1,6 @@
 /** Matches the names of a list against a pattern from a request, without blocking the node for long. */
 import { compilePattern } from '@warren/model'
-import { badRequest, type HttpError } from '../http/refusal.ts'
+import { badRequest, type HttpError } from '../http/http-error.ts'
 
 /** One match takes linear time, but a crafted pattern takes milliseconds per name where a usual one takes microseconds. */
 const BUDGET_MS = 500

@@ -1,7 +1,7 @@
 /** Objects that the HTTP API must not change, whether through a single request or an import. */
 import type { UserName } from '@warren/kernel'
 import type { ActingUser } from '@warren/operations'
-import type { Call } from '../http/call.ts'
+import type { Call } from './call.ts'
 
 export const PROTECTED_USER = 'Protected users cannot be modified via the HTTP API'
 

@@ -8,9 +8,9 @@ import {
 } from '@warren/broker'
 import type { ExchangeName } from '@warren/kernel'
 import type { Access } from '@warren/model'
-import { hasTag } from '../access/visitor.ts'
+import { hasTag } from '../access/caller.ts'
 import type { Call } from './call.ts'
-import { missing, notAuthorised } from './refusal.ts'
+import { missing, notAuthorised } from '../http/http-error.ts'
 
 /** A backend is asked about the exchange first, and then about the routing keys. */
 const BACKEND_ROUNDS_MAX = 2

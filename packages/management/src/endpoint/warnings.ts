@@ -1,5 +1,5 @@
 /** Warnings about a request that succeeded. Its status and body stay RabbitMQ's, so they go into a header and the log. */
-import type { Reply } from './answer.ts'
+import type { Reply } from '../http/reply.ts'
 import type { Call } from './call.ts'
 
 /** Proxies commonly refuse a response whose headers exceed 4 KiB. The log has every warning in full. */

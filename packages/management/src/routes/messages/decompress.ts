@@ -2,7 +2,7 @@
 import { pipeline, Readable, type Transform } from 'node:stream'
 import * as zlib from 'node:zlib'
 import { errorMessage } from '@warren/kernel'
-import { badRequest } from '../../http/refusal.ts'
+import { badRequest } from '../../http/http-error.ts'
 
 /** A small payload can expand to gigabytes, so the result is truncated. */
 const OUTPUT_BYTES_MAX = 5_000_000

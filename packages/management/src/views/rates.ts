@@ -6,7 +6,7 @@
  * as its first and last.
  */
 import type { Json } from '@warren/model'
-import { badRequest } from '../http/refusal.ts'
+import { badRequest } from '../http/http-error.ts'
 
 export const INTERVAL_MS = 5_000
 export const HOUR_MS = 3_600_000

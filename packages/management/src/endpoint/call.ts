@@ -3,8 +3,8 @@ import type { IncomingMessage } from 'node:http'
 import type { Log, VhostName } from '@warren/kernel'
 import type { AppControl, NodeControl } from '@warren/operations'
 import type { Restrictions } from '../access/restrictions.ts'
-import type { Caller } from '../access/visitor.ts'
-import type { GrowthOf } from '../answers/rates.ts'
+import type { Caller } from '../access/caller.ts'
+import type { GrowthOf } from '../views/rates.ts'
 
 export interface Call {
   readonly node: NodeControl

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { HttpError } from '../http/refusal.ts'
+import { HttpError } from '../http/http-error.ts'
 import { DAY_MS, HOUR_MS, Rates } from './rates.ts'
 
 const rate = (rates: Rates, publish: number) =>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { badRequest } from '../http/refusal.ts'
+import { badRequest } from '../http/http-error.ts'
 import { nameMatcher } from './name-matcher.ts'
 
 test('a costly pattern is refused before it has been matched against every name', () => {

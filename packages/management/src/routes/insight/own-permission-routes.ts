@@ -5,11 +5,11 @@
 import { mayAccess, mayEnter, type ResourceKind } from '@warren/broker'
 import type { VhostName } from '@warren/kernel'
 import type { Access } from '@warren/model'
-import { hasTag } from '../../access/visitor.ts'
-import { type Reply, json } from '../../http/answer.ts'
-import { type Call, parameter } from '../../http/call.ts'
-import { type Resources, strictEndpoint } from '../../http/endpoint.ts'
-import { exchangeName, vhostsOf } from '../queue-lookup.ts'
+import { hasTag } from '../../access/caller.ts'
+import { type Reply, json } from '../../http/reply.ts'
+import { type Call, parameter } from '../../endpoint/call.ts'
+import { type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
+import { exchangeName, vhostsOf } from '../../endpoint/lookups.ts'
 
 export const OWN_PERMISSION_ROUTES: Resources = {
   '/rights': { GET: strictEndpoint('management', 'List your permissions in each virtual host', vhostPermissions) },

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { mayEnter, type OutsideRights, type Principal } from '@warren/broker'
 import type { VhostName } from '@warren/kernel'
 import type { AppControl } from '@warren/operations'
-import { HttpError, notAuthorised } from '../http/refusal.ts'
+import { HttpError, notAuthorised } from '../http/http-error.ts'
 
 export interface Caller {
   readonly user: Principal

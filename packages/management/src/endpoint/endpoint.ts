@@ -3,12 +3,12 @@
  * all derived. RabbitMQ's routes use `endpoint`; Warren's own use `strictEndpoint`.
  */
 import { z } from 'zod'
-import type { UserTag } from '../access/visitor.ts'
-import { selected } from '../answers/selection.ts'
-import type { Reply } from './answer.ts'
+import type { UserTag } from '../access/caller.ts'
+import { selected } from '../views/selection.ts'
+import type { Reply } from '../http/reply.ts'
 import type { Call } from './call.ts'
-import { badRequest } from './refusal.ts'
-import { type JsonObject, jsonObject } from './request-body.ts'
+import { badRequest } from '../http/http-error.ts'
+import { type JsonObject, jsonObject } from '../http/request-body.ts'
 
 export type HttpMethod = 'GET' | 'PUT' | 'POST' | 'DELETE'
 export type Resource = { readonly [method in HttpMethod]?: Endpoint | PublicEndpoint }
