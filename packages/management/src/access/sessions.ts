@@ -11,10 +11,10 @@ import type { UserName } from '@warren/kernel'
 import type { UserRecord } from '@warren/model'
 import type { AppControl } from '@warren/operations'
 import { badRequest, HttpError } from '../http/http-error.ts'
+import { authenticate, type Caller } from './caller.ts'
 import { COOKIE_LENGTH_MAX, type CookieCipher } from './cookie-cipher.ts'
 import type { Grant, IdentityProvider } from './identity-provider.ts'
 import type { Restrictions } from './restrictions.ts'
-import { type Caller, authenticate } from './caller.ts'
 
 export interface SessionOptions {
   /** Shared by the nodes of the cluster. */

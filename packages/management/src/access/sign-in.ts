@@ -3,14 +3,14 @@ import type { IncomingMessage } from 'node:http'
 import type { Log } from '@warren/kernel'
 import type { AppControl } from '@warren/operations'
 import { z } from 'zod'
-import { type Reply, json } from '../http/reply.ts'
 import { HttpError } from '../http/http-error.ts'
+import { json, type Reply } from '../http/reply.ts'
 import { jsonObject, readBody, textOf } from '../http/request-body.ts'
+import { authenticate, requireTag } from './caller.ts'
 import type { CookieCipher } from './cookie-cipher.ts'
 import { requirePasswordsEnabled } from './restrictions.ts'
 import { requireConsoleHeader, type SessionOptions, type Sessions } from './sessions.ts'
 import { redirect, SIGNED_IN_PATH, SIGNED_OUT_PATH, SingleSignOn } from './single-sign-on.ts'
-import { requireTag, authenticate } from './caller.ts'
 
 /** Large enough for an access token as the password. */
 const BODY_BYTES_MAX = 64 * 1024

@@ -12,15 +12,15 @@ import {
   runOnQueue,
 } from '@warren/operations'
 import type { z } from 'zod'
-import { requireTag, hasTag, maySee } from '../access/caller.ts'
-import { type Reply, CREATED, NO_CONTENT } from '../http/reply.ts'
+import { hasTag, maySee, requireTag } from '../access/caller.ts'
+import { badRequest, HttpError, missing, unavailable } from '../http/http-error.ts'
+import { CREATED, NO_CONTENT, type Reply } from '../http/reply.ts'
+import type { JsonObject } from '../http/request-body.ts'
 import type { Call } from './call.ts'
 import { type Endpoint, type EndpointSpec, endpoint, strictEndpoint } from './endpoint.ts'
-import { requireAccess } from './permissions.ts'
-import { badRequest, HttpError, missing, unavailable } from '../http/http-error.ts'
-import type { JsonObject } from '../http/request-body.ts'
-import { importRefusals } from './protected-definitions.ts'
 import { queueOf } from './lookups.ts'
+import { requireAccess } from './permissions.ts'
+import { importRefusals } from './protected-definitions.ts'
 
 type RoutedAction<Schema extends z.ZodObject, Output> = Action<Schema, Output> | QueueAction<Schema, Output>
 

@@ -3,9 +3,9 @@ import { type BasicProperties, type FieldTable, plainToTable } from '@warren/cod
 import { type Json, tableProblem } from '@warren/model'
 import { NUMBER_PROPERTIES, TEXT_PROPERTIES } from '@warren/operations'
 import { z } from 'zod'
-import { FREE_OBJECT } from './endpoint.ts'
 import { badRequest } from '../http/http-error.ts'
 import { isObject, type JsonObject, textOf } from '../http/request-body.ts'
+import { FREE_OBJECT } from './endpoint.ts'
 
 const SHORT_STRING_BYTES_MAX = 255
 const NUMBER_MAX: { readonly [name in keyof typeof NUMBER_PROPERTIES]: bigint } = {

@@ -2,8 +2,8 @@
 import type { IncomingMessage } from 'node:http'
 import type { Log, VhostName } from '@warren/kernel'
 import type { AppControl, NodeControl } from '@warren/operations'
-import type { Restrictions } from '../access/restrictions.ts'
 import type { Caller } from '../access/caller.ts'
+import type { Restrictions } from '../access/restrictions.ts'
 import type { GrowthOf } from '../views/rates.ts'
 
 export interface Call {

@@ -4,11 +4,11 @@
  */
 import { z } from 'zod'
 import type { UserTag } from '../access/caller.ts'
-import { selected } from '../views/selection.ts'
-import type { Reply } from '../http/reply.ts'
-import type { Call } from './call.ts'
 import { badRequest } from '../http/http-error.ts'
+import type { Reply } from '../http/reply.ts'
 import { type JsonObject, jsonObject } from '../http/request-body.ts'
+import { selected } from '../views/selection.ts'
+import type { Call } from './call.ts'
 
 export type HttpMethod = 'GET' | 'PUT' | 'POST' | 'DELETE'
 export type Resource = { readonly [method in HttpMethod]?: Endpoint | PublicEndpoint }

@@ -3,8 +3,8 @@ import type { ExchangeName, QueueName, UserName, VhostName } from '@warren/kerne
 import type { ExchangeRecord, MemberRecord, Metadata, QueueRecord, UserRecord } from '@warren/model'
 import { isQueueDown, membersOf, type QueueNumbers, type QueueView, queueNumbers } from '@warren/operations'
 import { maySee } from '../access/caller.ts'
-import { type Call, parameter } from './call.ts'
 import { existing } from '../http/http-error.ts'
+import { type Call, parameter } from './call.ts'
 
 /** The vhost in the path, or all vhosts that the caller may see. */
 export function vhostsOf({ app, caller, vhost }: Call): readonly VhostName[] {

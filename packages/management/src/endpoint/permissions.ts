@@ -9,8 +9,8 @@ import {
 import type { ExchangeName } from '@warren/kernel'
 import type { Access } from '@warren/model'
 import { hasTag } from '../access/caller.ts'
-import type { Call } from './call.ts'
 import { missing, notAuthorised } from '../http/http-error.ts'
+import type { Call } from './call.ts'
 
 /** A backend is asked about the exchange first, and then about the routing keys. */
 const BACKEND_ROUNDS_MAX = 2

@@ -1,6 +1,6 @@
 import { gunzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
-import { type Reply, json } from './reply.ts'
+import { json, type Reply } from './reply.ts'
 import { ResponseCache } from './response-cache.ts'
 
 function textOf(reply: Reply): string {

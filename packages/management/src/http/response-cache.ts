@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
-import { type Reply, chunksOf } from './reply.ts'
+import { chunksOf, type Reply } from './reply.ts'
 
 const compress = promisify(gzip)
 const ANSWERS_MAX = 200

@@ -13,10 +13,10 @@ import {
   type Row,
   type StatisticsJson,
 } from '@warren/operations'
-import { requireTag, authenticate } from '../access/caller.ts'
-import { type Reply, send } from '../http/reply.ts'
-import { loggedTarget } from '../http/logged-target.ts'
+import { authenticate, requireTag } from '../access/caller.ts'
 import { HttpError } from '../http/http-error.ts'
+import { loggedTarget } from '../http/logged-target.ts'
+import { type Reply, send } from '../http/reply.ts'
 import { channelSum, connectionSum } from './client-sums.ts'
 import { clusterLines, deadLetterLines, loginLines, queueInfoLines, queueTypeLabel } from './cluster-metrics.ts'
 import {

@@ -4,10 +4,10 @@ import type { UserName } from '@warren/kernel'
 import { type AppControl, addUser, type NodeControl, runAction, setPermissions } from '@warren/operations'
 import type { Sessions } from '../access/sessions.ts'
 import type { SetupLink } from '../access/setup-link.ts'
-import type { Reply } from '../http/reply.ts'
-import { HttpError } from '../http/http-error.ts'
-import { readBody } from '../http/request-body.ts'
 import { accepted } from '../endpoint/action-endpoint.ts'
+import { HttpError } from '../http/http-error.ts'
+import type { Reply } from '../http/reply.ts'
+import { readBody } from '../http/request-body.ts'
 import { escapeHtml, htmlPage } from './html.ts'
 
 const FORM_BYTES_MAX = 10_000

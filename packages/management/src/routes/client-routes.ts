@@ -14,20 +14,7 @@ import {
   type Row,
 } from '@warren/operations'
 import { hasTag } from '../access/caller.ts'
-import { channelJson, connectionJson, consumerJson } from '../views/live-json.ts'
-import {
-  isNamed,
-  mapInBatches,
-  nameFilter,
-  pageReply,
-  pageOf,
-  selected,
-  slicePage,
-  sorted,
-  sortPath,
-  withColumns,
-} from '../views/selection.ts'
-import { type Reply, NO_CONTENT, json } from '../http/reply.ts'
+import { accepted } from '../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
   endpoint,
@@ -38,11 +25,24 @@ import {
   RATES_QUERY,
   type Resources,
 } from '../endpoint/endpoint.ts'
+import { consumerTimeouts, vhostsOf } from '../endpoint/lookups.ts'
 import { seesUser } from '../endpoint/permissions.ts'
 import { badRequest, existing, notAuthorised, notFound } from '../http/http-error.ts'
+import { json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import type { JsonObject } from '../http/request-body.ts'
-import { accepted } from '../endpoint/action-endpoint.ts'
-import { consumerTimeouts, vhostsOf } from '../endpoint/lookups.ts'
+import { channelJson, connectionJson, consumerJson } from '../views/live-json.ts'
+import {
+  isNamed,
+  mapInBatches,
+  nameFilter,
+  pageOf,
+  pageReply,
+  selected,
+  slicePage,
+  sorted,
+  sortPath,
+  withColumns,
+} from '../views/selection.ts'
 
 export const CONNECTIONS_QUERY = {
   ...PAGED_RATES_QUERY,

@@ -8,13 +8,13 @@ import {
   importDocument,
   parseDefinitions,
 } from '@warren/operations'
-import { type Reply, NO_CONTENT } from '../http/reply.ts'
+import { actionEndpoint } from '../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import { endpoint, QUERY_TEXT, type Resource, type Resources } from '../endpoint/endpoint.ts'
-import { badRequest, HttpError, missing } from '../http/http-error.ts'
-import { type JsonObject, parseBodyText } from '../http/request-body.ts'
 import { withWarnings } from '../endpoint/warnings.ts'
-import { actionEndpoint } from '../endpoint/action-endpoint.ts'
+import { badRequest, HttpError, missing } from '../http/http-error.ts'
+import { NO_CONTENT, type Reply } from '../http/reply.ts'
+import { type JsonObject, parseBodyText } from '../http/request-body.ts'
 
 const DOWNLOAD = QUERY_TEXT.describe('A file name: the response is sent as an attachment')
 const OF_CLUSTER: Resource = {

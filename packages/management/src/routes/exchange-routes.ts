@@ -4,10 +4,7 @@ import type { ExchangeName, QueueName } from '@warren/kernel'
 import type { BindingRecord, ExchangeRecord, Json } from '@warren/model'
 import { EXCHANGE_COLUMNS, gatherRows } from '@warren/operations'
 import { z } from 'zod'
-import { bindingJson, defaultBindingJson, isKeyOf, propertiesKey, quoted, quotedKey } from '../views/binding-json.ts'
 import { flag, tableOf } from '../endpoint/body-fields.ts'
-import { isWanted, mapped, selected, withColumns } from '../views/selection.ts'
-import { type Reply, CREATED, NO_CONTENT, json, list } from '../http/reply.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
   endpoint,
@@ -20,10 +17,13 @@ import {
   type Resources,
   SORT_QUERY,
 } from '../endpoint/endpoint.ts'
+import { byVhostAndName, exchangeName, exchangeOf, vhostsOf } from '../endpoint/lookups.ts'
 import { existing, notFound } from '../http/http-error.ts'
+import { CREATED, json, list, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { requestAsUser } from '../messaging/as-user.ts'
-import { byVhostAndName, exchangeName, exchangeOf, vhostsOf } from '../endpoint/lookups.ts'
+import { bindingJson, defaultBindingJson, isKeyOf, propertiesKey, quoted, quotedKey } from '../views/binding-json.ts'
+import { isWanted, mapped, selected, withColumns } from '../views/selection.ts'
 
 const EXCHANGE_BODY = z.object({
   type: z.string().default('direct'),
@@ -39,11 +39,17 @@ const LIST = { GET: endpoint('management', 'List exchanges', listExchanges, { qu
 const LIST_BINDINGS = { GET: endpoint('management', 'List bindings', listBindings, { query: SORT_QUERY }) }
 const OF_BINDINGS = {
   GET: listEndpoint('management', 'List the bindings between a source and a destination', bindingsBetween),
-  POST: endpoint('management', 'Create a binding', bind, { body: BINDING_BODY, status: [201], permissions: 'read the source and write to the destination' }),
+  POST: endpoint('management', 'Create a binding', bind, {
+    body: BINDING_BODY,
+    status: [201],
+    permissions: 'read the source and write to the destination',
+  }),
 }
 const OF_BINDING = {
   GET: endpoint('management', 'Get a binding', showBinding),
-  DELETE: endpoint('management', 'Delete a binding', unbind, { permissions: 'read the source and write to the destination' }),
+  DELETE: endpoint('management', 'Delete a binding', unbind, {
+    permissions: 'read the source and write to the destination',
+  }),
 }
 
 export const EXCHANGE_ROUTES: Resources = {
@@ -51,8 +57,14 @@ export const EXCHANGE_ROUTES: Resources = {
   '/exchanges/:vhost': LIST,
   '/exchanges/:vhost/:name': {
     GET: endpoint('management', 'Get an exchange', showExchange, { query: RATES_QUERY }),
-    PUT: endpoint('management', 'Declare an exchange', declareExchange, { body: EXCHANGE_BODY, permissions: 'configure the exchange' }),
-    DELETE: endpoint('management', 'Delete an exchange', deleteExchange, { query: { 'if-unused': IF_UNUSED }, permissions: 'configure the exchange' }),
+    PUT: endpoint('management', 'Declare an exchange', declareExchange, {
+      body: EXCHANGE_BODY,
+      permissions: 'configure the exchange',
+    }),
+    DELETE: endpoint('management', 'Delete an exchange', deleteExchange, {
+      query: { 'if-unused': IF_UNUSED },
+      permissions: 'configure the exchange',
+    }),
   },
   '/exchanges/:vhost/:name/bindings/source': {
     GET: listEndpoint('management', 'List the bindings from an exchange', (call) => exchangeBindings(call, 'source')),

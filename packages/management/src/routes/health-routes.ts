@@ -13,12 +13,12 @@ import {
   protocolName,
   quorumCriticalQueues,
 } from '@warren/operations'
-import { nameMatcher } from '../views/name-matcher.ts'
-import { type Reply, json } from '../http/reply.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import { endpoint, type Resources, type Run } from '../endpoint/endpoint.ts'
-import { badRequest, existing, HttpError } from '../http/http-error.ts'
 import { memberNamed, queuesOf } from '../endpoint/lookups.ts'
+import { badRequest, existing, HttpError } from '../http/http-error.ts'
+import { json, type Reply } from '../http/reply.ts'
+import { nameMatcher } from '../views/name-matcher.ts'
 
 const check = (summary: string, run: Run) => ({ GET: endpoint('management', summary, run) })
 const OK: Reply = json({ status: 'ok' })

@@ -17,6 +17,22 @@ import {
 } from '@warren/operations'
 import { z } from 'zod'
 import { hasTag } from '../access/caller.ts'
+import { accepted, actionEndpoint } from '../endpoint/action-endpoint.ts'
+import { type Call, parameter } from '../endpoint/call.ts'
+import {
+  endpoint,
+  type Items,
+  listEndpoint,
+  QUERY_FLAG,
+  RATES_QUERY,
+  type Resources,
+  strictEndpoint,
+} from '../endpoint/endpoint.ts'
+import { memberNamed, statisticsOf, vhostsOf } from '../endpoint/lookups.ts'
+import { seesUser } from '../endpoint/permissions.ts'
+import { existing } from '../http/http-error.ts'
+import { json, NO_CONTENT, type Reply } from '../http/reply.ts'
+import { type JsonObject, textOf } from '../http/request-body.ts'
 import { lengthsOf, messageCounters, nodeFacts, OVERVIEW, snapshotsByName, sumOf } from '../views/cluster-counters.ts'
 import {
   churn,
@@ -30,22 +46,6 @@ import {
 } from '../views/node-json.ts'
 import { hasActivity, queueCounters, queueLengths } from '../views/queue-json.ts'
 import type { Counters } from '../views/rates.ts'
-import { type Reply, NO_CONTENT, json } from '../http/reply.ts'
-import { type Call, parameter } from '../endpoint/call.ts'
-import {
-  endpoint,
-  type Items,
-  listEndpoint,
-  QUERY_FLAG,
-  RATES_QUERY,
-  type Resources,
-  strictEndpoint,
-} from '../endpoint/endpoint.ts'
-import { seesUser } from '../endpoint/permissions.ts'
-import { existing } from '../http/http-error.ts'
-import { type JsonObject, textOf } from '../http/request-body.ts'
-import { accepted, actionEndpoint } from '../endpoint/action-endpoint.ts'
-import { memberNamed, statisticsOf, vhostsOf } from '../endpoint/lookups.ts'
 
 const NAME_BODY = z.object({ name: z.string() })
 const NODE_QUERY = { ...RATES_QUERY, memory: QUERY_FLAG.describe('Include the memory breakdown') }

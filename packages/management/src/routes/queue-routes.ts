@@ -3,27 +3,18 @@ import { permissionsToDeclareQueue } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import { declarer, type QueueRecord, withDefaultType } from '@warren/model'
-import { type ActionInput, findingsByQueue, gatherRows, membersOf, type QueueView, queueOwner, syncMirrors } from '@warren/operations'
-import { z } from 'zod'
-import { bindingJson, defaultBindingJson } from '../views/binding-json.ts'
-import { queueConsumerJson } from '../views/live-json.ts'
-import { flag, tableOf } from '../endpoint/body-fields.ts'
-import { queueLengths, queueJson, queueWithoutStatistics } from '../views/queue-json.ts'
-import { inOrder, type QueueOrder, queueOrder } from '../views/queue-order.ts'
 import {
-  isWanted,
-  mapInBatches,
-  mapped,
-  nameFilter,
-  pageReply,
-  pageOf,
-  selected,
-  slicePage,
-  sorted,
-  sortPath,
-  withColumns,
-} from '../views/selection.ts'
-import { type Reply, CREATED, NO_CONTENT, json, list } from '../http/reply.ts'
+  type ActionInput,
+  findingsByQueue,
+  gatherRows,
+  membersOf,
+  type QueueView,
+  queueOwner,
+  syncMirrors,
+} from '@warren/operations'
+import { z } from 'zod'
+import { accepted, actionEndpoint } from '../endpoint/action-endpoint.ts'
+import { flag, tableOf } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
   endpoint,
@@ -35,12 +26,29 @@ import {
   RATES_QUERY,
   type Resources,
 } from '../endpoint/endpoint.ts'
+import { consumerTimeouts, memberNamed, queueOf, queuesOf, queueViews, statisticsOf } from '../endpoint/lookups.ts'
 import { requirePermissions } from '../endpoint/permissions.ts'
 import { badRequest } from '../http/http-error.ts'
+import { CREATED, json, list, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { requestAsUser } from '../messaging/as-user.ts'
-import { accepted, actionEndpoint } from '../endpoint/action-endpoint.ts'
-import { consumerTimeouts, memberNamed, queueOf, queuesOf, queueViews, statisticsOf } from '../endpoint/lookups.ts'
+import { bindingJson, defaultBindingJson } from '../views/binding-json.ts'
+import { queueConsumerJson } from '../views/live-json.ts'
+import { queueJson, queueLengths, queueWithoutStatistics } from '../views/queue-json.ts'
+import { inOrder, type QueueOrder, queueOrder } from '../views/queue-order.ts'
+import {
+  isWanted,
+  mapInBatches,
+  mapped,
+  nameFilter,
+  pageOf,
+  pageReply,
+  selected,
+  slicePage,
+  sorted,
+  sortPath,
+  withColumns,
+} from '../views/selection.ts'
 
 const CONTENTS_KEYS = /\b(?:messages_persistent|message_bytes_persistent|head_message_timestamp)\b/
 
@@ -63,11 +71,19 @@ export const QUEUE_ROUTES: Resources = {
   '/queues/:vhost': LIST,
   '/queues/:vhost/:name': {
     GET: endpoint('management', 'Get a queue', showQueue, { query: RATES_QUERY }),
-    PUT: endpoint('management', 'Declare a queue', declareQueue, { body: QUEUE_BODY, permissions: 'configure the queue' }),
-    DELETE: endpoint('management', 'Delete a queue', deleteQueue, { query: DELETE_QUERY, permissions: 'configure the queue' }),
+    PUT: endpoint('management', 'Declare a queue', declareQueue, {
+      body: QUEUE_BODY,
+      permissions: 'configure the queue',
+    }),
+    DELETE: endpoint('management', 'Delete a queue', deleteQueue, {
+      query: DELETE_QUERY,
+      permissions: 'configure the queue',
+    }),
   },
   '/queues/:vhost/:name/bindings': { GET: listEndpoint('management', 'List the bindings of a queue', queueBindings) },
-  '/queues/:vhost/:name/contents': { DELETE: endpoint('management', 'Purge a queue', purgeQueue, { permissions: 'read the queue' }) },
+  '/queues/:vhost/:name/contents': {
+    DELETE: endpoint('management', 'Purge a queue', purgeQueue, { permissions: 'read the queue' }),
+  },
   '/queues/:vhost/:name/actions': {
     POST: actionEndpoint(syncMirrors, syncInput, { body: ACTION_BODY, status: [204] }),
   },

@@ -11,12 +11,12 @@ import {
   shrinkQueues,
 } from '@warren/operations'
 import { z } from 'zod'
-import { type Reply, json } from '../http/reply.ts'
+import { actionEndpoint } from '../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import { type Resources, required } from '../endpoint/endpoint.ts'
 import { badRequest, HttpError, notFound } from '../http/http-error.ts'
+import { json, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
-import { actionEndpoint } from '../endpoint/action-endpoint.ts'
 
 const REPLICA_BODY = z.object({ node: required(z.string()) })
 const GROW_BODY = z.object({

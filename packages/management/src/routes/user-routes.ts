@@ -17,15 +17,15 @@ import {
   updateUser,
 } from '@warren/operations'
 import { z } from 'zod'
+import { actionEndpoint, perform } from '../endpoint/action-endpoint.ts'
 import { tagList } from '../endpoint/body-fields.ts'
-import { type Reply, CREATED, NO_CONTENT, json } from '../http/reply.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import { endpoint, type Items, listEndpoint, type Resources, required, TAG_LIST } from '../endpoint/endpoint.ts'
-import { badRequest, existing, type HttpError, notFound } from '../http/http-error.ts'
-import { type JsonObject, textOf } from '../http/request-body.ts'
-import { actionEndpoint, perform } from '../endpoint/action-endpoint.ts'
-import { isProtected, PROTECTED_USER } from '../endpoint/protected-definitions.ts'
 import { userOf } from '../endpoint/lookups.ts'
+import { isProtected, PROTECTED_USER } from '../endpoint/protected-definitions.ts'
+import { badRequest, existing, type HttpError, notFound } from '../http/http-error.ts'
+import { CREATED, json, NO_CONTENT, type Reply } from '../http/reply.ts'
+import { type JsonObject, textOf } from '../http/request-body.ts'
 
 const USER_BODY = z.object({
   tags: required(TAG_LIST),

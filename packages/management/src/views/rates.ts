@@ -61,7 +61,7 @@ export class Rates {
     this.#record(key, counters, this.#now(), retentionMs)
   }
 
-  hasTag(key: string): boolean {
+  has(key: string): boolean {
     return this.#subjects.has(key)
   }
 

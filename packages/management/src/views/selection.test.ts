@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Reply } from '../http/reply.ts'
 import { HttpError } from '../http/http-error.ts'
+import type { Reply } from '../http/reply.ts'
 import { selected } from './selection.ts'
 
 const ITEMS = [

@@ -2,8 +2,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { grouped, stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
-import { type Reply, list } from '../http/reply.ts'
 import { badRequest } from '../http/http-error.ts'
+import { list, type Reply } from '../http/reply.ts'
 import { isObject, type JsonObject } from '../http/request-body.ts'
 import { nameMatcher } from './name-matcher.ts'
 

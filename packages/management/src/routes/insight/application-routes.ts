@@ -1,12 +1,12 @@
 /** Connections grouped by application: the client-provided name without its instance suffix. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { APPLICATION_COLUMNS, type Application, applicationFacts, applicationsOf } from '@warren/operations'
-import { unknownRate } from '../../views/rates.ts'
-import { selected } from '../../views/selection.ts'
-import type { Reply } from '../../http/reply.ts'
 import type { Call } from '../../endpoint/call.ts'
 import { type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
+import type { Reply } from '../../http/reply.ts'
 import type { JsonObject } from '../../http/request-body.ts'
+import { unknownRate } from '../../views/rates.ts'
+import { selected } from '../../views/selection.ts'
 import { CONNECTIONS_QUERY, rowsOf } from '../client-routes.ts'
 
 const LIST = {

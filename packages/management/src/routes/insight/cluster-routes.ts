@@ -3,11 +3,11 @@ import { routingProperties } from '@warren/model'
 import { clusterFacts, followRoute } from '@warren/operations'
 import { z } from 'zod'
 import { PROPERTIES, readProperties, readTable, shortString } from '../../endpoint/body-fields.ts'
-import { type Reply, json } from '../../http/reply.ts'
 import type { Call } from '../../endpoint/call.ts'
 import { FREE_OBJECT, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
-import { badRequest, notFound } from '../../http/http-error.ts'
 import { exchangeOf } from '../../endpoint/lookups.ts'
+import { badRequest, notFound } from '../../http/http-error.ts'
+import { json, type Reply } from '../../http/reply.ts'
 
 /** Also takes the body of a publish, so that a form can show the route of the message that it is about to send. */
 const ROUTE_BODY = z.strictObject({

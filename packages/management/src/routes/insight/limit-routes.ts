@@ -1,10 +1,10 @@
 /** Limits of vhosts and users, with how much of each is used. */
 import { limitUsages } from '@warren/operations'
-import { selected } from '../../views/selection.ts'
-import type { Reply } from '../../http/reply.ts'
 import type { Call } from '../../endpoint/call.ts'
 import { type Resources, SORT_QUERY, strictEndpoint } from '../../endpoint/endpoint.ts'
 import { usersOf, vhostsOf } from '../../endpoint/lookups.ts'
+import type { Reply } from '../../http/reply.ts'
+import { selected } from '../../views/selection.ts'
 
 const OF_VHOSTS = {
   GET: strictEndpoint('management', 'List virtual host limits and their usage', vhostLimits, { query: SORT_QUERY }),

@@ -6,10 +6,10 @@ import { mayAccess, mayEnter, type ResourceKind } from '@warren/broker'
 import type { VhostName } from '@warren/kernel'
 import type { Access } from '@warren/model'
 import { hasTag } from '../../access/caller.ts'
-import { type Reply, json } from '../../http/reply.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
 import { exchangeName, vhostsOf } from '../../endpoint/lookups.ts'
+import { json, type Reply } from '../../http/reply.ts'
 
 export const OWN_PERMISSION_ROUTES: Resources = {
   '/rights': { GET: strictEndpoint('management', 'List your permissions in each virtual host', vhostPermissions) },
@@ -33,7 +33,9 @@ export const OWN_PERMISSION_ROUTES: Resources = {
  */
 function vhostPermissions(call: Call): Reply {
   const open = new Set(vhostsOf(call))
-  const known = hasTag(call.caller, 'monitoring') ? Array.from(call.app.metadata.vhosts(), ({ name }) => name) : [...open]
+  const known = hasTag(call.caller, 'monitoring')
+    ? Array.from(call.app.metadata.vhosts(), ({ name }) => name)
+    : [...open]
   return json(known.map((vhost) => ({ vhost, look: open.has(vhost), ...permissionsIn(call, vhost) })))
 }
 

@@ -3,8 +3,8 @@
  * node.
  */
 import type { NodeControl } from '@warren/operations'
-import { json } from '../../http/reply.ts'
 import type { Resource, Resources } from '../../endpoint/endpoint.ts'
+import { json } from '../../http/reply.ts'
 import type { JsonObject } from '../../http/request-body.ts'
 
 /** Returns the details of a failure, or undefined. */

@@ -1,14 +1,14 @@
 /** Search by name, and a queue's publishers, dead-letter sources and holders of unacknowledged messages. */
 import { deadLetterSources, findObjects, holdersOf, publishersOf } from '@warren/operations'
 import { hasTag, maySee } from '../../access/caller.ts'
-import { channelEnds, nodeOf } from '../../views/live-json.ts'
-import { selected } from '../../views/selection.ts'
-import { type Reply, list } from '../../http/reply.ts'
 import type { Call } from '../../endpoint/call.ts'
 import { QUERY_TEXT, RATES_QUERY, type Resources, SORT_QUERY, strictEndpoint } from '../../endpoint/endpoint.ts'
+import { queueOf } from '../../endpoint/lookups.ts'
 import { seesUser } from '../../endpoint/permissions.ts'
 import { badRequest } from '../../http/http-error.ts'
-import { queueOf } from '../../endpoint/lookups.ts'
+import { list, type Reply } from '../../http/reply.ts'
+import { channelEnds, nodeOf } from '../../views/live-json.ts'
+import { selected } from '../../views/selection.ts'
 
 export const SEARCH_ROUTES: Resources = {
   '/search': {

@@ -1,11 +1,11 @@
 /** The status of federation links, as in RabbitMQ's plugin. Parameters and policies create the links. */
 import { type ListedLink, listFederationLinks, restartFederationLink, runOnAllNodes } from '@warren/operations'
-import { type Reply, NO_CONTENT } from '../../http/reply.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { endpoint, type Items, listEndpoint, type Resource, type Resources } from '../../endpoint/endpoint.ts'
-import { notFound } from '../../http/http-error.ts'
-import type { JsonObject } from '../../http/request-body.ts'
 import { vhostsOf } from '../../endpoint/lookups.ts'
+import { notFound } from '../../http/http-error.ts'
+import { NO_CONTENT, type Reply } from '../../http/reply.ts'
+import type { JsonObject } from '../../http/request-body.ts'
 import { linkTime } from './shovel-routes.ts'
 
 const LIST: Resource = { GET: listEndpoint('monitoring', 'List federation links', (call) => list(call, () => true)) }

@@ -16,12 +16,12 @@ import {
   verifyMigration,
 } from '@warren/migration'
 import { z } from 'zod'
-import { type Reply, json } from '../../http/reply.ts'
 import type { Call } from '../../endpoint/call.ts'
 import { FREE_OBJECT, QUERY_FLAG, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
-import { badRequest, HttpError, missing, unavailable } from '../../http/http-error.ts'
-import type { JsonObject } from '../../http/request-body.ts'
 import { importRefusals } from '../../endpoint/protected-definitions.ts'
+import { badRequest, HttpError, missing, unavailable } from '../../http/http-error.ts'
+import { json, type Reply } from '../../http/reply.ts'
+import type { JsonObject } from '../../http/request-body.ts'
 
 const BODY = z
   .strictObject({

@@ -7,13 +7,13 @@ import {
   runOnAllNodes,
   SHOVEL,
 } from '@warren/operations'
-import { type Reply, NO_CONTENT, json } from '../../http/reply.ts'
+import { actionEndpoint } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { endpoint, listEndpoint, type Resource, type Resources } from '../../endpoint/endpoint.ts'
-import { existing, notFound } from '../../http/http-error.ts'
-import type { JsonObject } from '../../http/request-body.ts'
-import { actionEndpoint } from '../../endpoint/action-endpoint.ts'
 import { vhostsOf } from '../../endpoint/lookups.ts'
+import { existing, notFound } from '../../http/http-error.ts'
+import { json, NO_CONTENT, type Reply } from '../../http/reply.ts'
+import type { JsonObject } from '../../http/request-body.ts'
 
 const LIST: Resource = { GET: listEndpoint('monitoring', 'List shovels', shown) }
 const ONE: Resource = {

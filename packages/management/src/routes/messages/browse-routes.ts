@@ -3,15 +3,18 @@ import { Readable } from 'node:stream'
 import type { QueueRecord } from '@warren/model'
 import { browseMessages, readMessageBody, runOnQueue, showMessage } from '@warren/operations'
 import { z } from 'zod'
-import { type Reply, json } from '../../http/reply.ts'
+import { accepted, permittedQueue } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { QUERY_NUMBER, QUERY_TEXT, type QueryShape, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
-import { badRequest, existing, notFound } from '../../http/http-error.ts'
-import { accepted, permittedQueue } from '../../endpoint/action-endpoint.ts'
 import { queueOf } from '../../endpoint/lookups.ts'
+import { badRequest, existing, notFound } from '../../http/http-error.ts'
+import { json, type Reply } from '../../http/reply.ts'
 import { decompress } from './decompress.ts'
 
-const PAYLOAD_QUERY: QueryShape = { truncate: QUERY_NUMBER.describe('The maximum number of bytes shown of a payload'), encoding: z.enum(['auto', 'base64']) }
+const PAYLOAD_QUERY: QueryShape = {
+  truncate: QUERY_NUMBER.describe('The maximum number of bytes shown of a payload'),
+  encoding: z.enum(['auto', 'base64']),
+}
 export const MESSAGES_QUERY: QueryShape = {
   ...PAYLOAD_QUERY,
   from: QUERY_TEXT.describe('A message index or an ISO 8601 time'),
@@ -24,10 +27,22 @@ export const MESSAGES_QUERY: QueryShape = {
 
 export const BROWSE_ROUTES: Resources = {
   '/queues/:vhost/:name/messages': {
-    GET: strictEndpoint('management', 'Browse the messages of a queue without consuming them', async (call) => messagesPage(call, await permittedQueue(call, 'read')), { query: MESSAGES_QUERY, permissions: 'read the queue' }),
+    GET: strictEndpoint(
+      'management',
+      'Browse the messages of a queue without consuming them',
+      async (call) => messagesPage(call, await permittedQueue(call, 'read')),
+      { query: MESSAGES_QUERY, permissions: 'read the queue' },
+    ),
   },
   '/queues/:vhost/:name/messages/:index': {
-    GET: strictEndpoint('management', 'Get one message without consuming it', getMessage, { query: { ...PAYLOAD_QUERY, raw: QUERY_TEXT.describe('Download the payload'), unpack: QUERY_TEXT.describe('With raw: decompress gzip, deflate, br or zstd') }, permissions: 'read the queue' }),
+    GET: strictEndpoint('management', 'Get one message without consuming it', getMessage, {
+      query: {
+        ...PAYLOAD_QUERY,
+        raw: QUERY_TEXT.describe('Download the payload'),
+        unpack: QUERY_TEXT.describe('With raw: decompress gzip, deflate, br or zstd'),
+      },
+      permissions: 'read the queue',
+    }),
   },
 }
 
@@ -71,7 +86,11 @@ async function rawBody(call: Call, index: number): Promise<Reply> {
   const first = existing(await partFrom(0))
   async function* parts(): AsyncGenerator<Buffer> {
     let sent = 0
-    for (let found: typeof first | undefined = first; found !== undefined && found.part.length > 0; found = await partFrom(sent)) {
+    for (
+      let found: typeof first | undefined = first;
+      found !== undefined && found.part.length > 0;
+      found = await partFrom(sent)
+    ) {
       yield found.part
       sent += found.part.length
       if (sent === found.bodyBytes) return

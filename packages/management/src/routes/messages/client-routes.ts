@@ -5,17 +5,17 @@ import { deliverAtProblem, isDelayQueue, type QueueRecord, stripLineBreaks } fro
 import { actionErrorText, type SettledBatch, settleTaken, type TakenAnswer, type TakenTags } from '@warren/operations'
 import { z } from 'zod'
 import { PROPERTIES, readProperties, shortString } from '../../endpoint/body-fields.ts'
-import { type Reply, json } from '../../http/reply.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { parseInput, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
+import { exchangeName } from '../../endpoint/lookups.ts'
 import { requirePublish } from '../../endpoint/permissions.ts'
 import { badRequest, HttpError, missing, unavailable } from '../../http/http-error.ts'
+import { json, type Reply } from '../../http/reply.ts'
 import { isObject } from '../../http/request-body.ts'
 import { asUser, definitionRefused, openSession } from '../../messaging/as-user.ts'
 import { BrokerRefusal, type HttpSession } from '../../messaging/http-session.ts'
 import { publishBatch } from '../../messaging/publish-batch.ts'
 import { HeldBatch, takeMessages } from '../../messaging/take-messages.ts'
-import { exchangeName } from '../../endpoint/lookups.ts'
 import { messageJson, payload } from './message-routes.ts'
 
 const PUBLISHED_MAX = 10_000
@@ -44,20 +44,28 @@ const TAKE_BODY = z.strictObject({
   wait_ms: z.int().min(0).max(WAIT_MS_MAX).default(0).describe('How long to wait for the first message'),
   return_ms: z.int().min(1_000).max(RETURN_MS_MAX).default(RETURN_MS).describe('When to requeue unsettled messages'),
 })
-const TAGS = z.custom<TakenTags>(
-  (tags) => tags === 'all' || (Array.isArray(tags) && tags.length <= TAKEN_MAX && tags.every(Number.isSafeInteger)),
-  `expected "all" or an array of up to ${TAKEN_MAX} tags`,
-).meta({ anyOf: [{ const: 'all' }, { type: 'array', items: { type: 'integer' } }] })
+const TAGS = z
+  .custom<TakenTags>(
+    (tags) => tags === 'all' || (Array.isArray(tags) && tags.length <= TAKEN_MAX && tags.every(Number.isSafeInteger)),
+    `expected "all" or an array of up to ${TAKEN_MAX} tags`,
+  )
+  .meta({ anyOf: [{ const: 'all' }, { type: 'array', items: { type: 'integer' } }] })
 const SETTLE_BODY = z
   .strictObject({ ack: TAGS.optional(), requeue: TAGS.optional(), reject: TAGS.optional() })
   .refine((body) => Object.values(body).filter((tags) => tags === 'all').length <= 1, 'only one field may be "all"')
 
 export const CLIENT_MESSAGE_ROUTES: Resources = {
   '/exchanges/:vhost/:name/messages': {
-    POST: strictEndpoint('management', 'Publish a batch of messages with confirms', publishMessages, { body: PUBLISH_BODY, permissions: 'write to the exchange' }),
+    POST: strictEndpoint('management', 'Publish a batch of messages with confirms', publishMessages, {
+      body: PUBLISH_BODY,
+      permissions: 'write to the exchange',
+    }),
   },
   '/queues/:vhost/:name/messages/take': {
-    POST: strictEndpoint('management', 'Fetch a batch of messages to settle later', take, { body: TAKE_BODY, permissions: 'read the queue' }),
+    POST: strictEndpoint('management', 'Fetch a batch of messages to settle later', take, {
+      body: TAKE_BODY,
+      permissions: 'read the queue',
+    }),
   },
   '/taken/:token': {
     POST: strictEndpoint('management', 'Settle fetched messages; an empty body acknowledges all', answer, {

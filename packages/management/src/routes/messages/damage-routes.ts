@@ -1,10 +1,10 @@
 /** Messages that were damaged on disk. */
 import { forgetDamaged, listDamaged } from '@warren/operations'
-import { type Reply, list } from '../../http/reply.ts'
+import { strictActionEndpoint } from '../../endpoint/action-endpoint.ts'
 import type { Call } from '../../endpoint/call.ts'
 import { type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
-import { strictActionEndpoint } from '../../endpoint/action-endpoint.ts'
 import { queueOf, vhostsOf } from '../../endpoint/lookups.ts'
+import { list, type Reply } from '../../http/reply.ts'
 
 export const DAMAGE_ROUTES: Resources = {
   '/damaged-messages': { GET: strictEndpoint('management', 'List messages damaged on disk', all) },

@@ -3,16 +3,16 @@ import type { ContentParts } from '@warren/codec'
 import { propertiesJson } from '@warren/operations'
 import { z } from 'zod'
 import { PROPERTIES, readProperties } from '../../endpoint/body-fields.ts'
-import { type Reply, json, list } from '../../http/reply.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { endpoint, type Resources } from '../../endpoint/endpoint.ts'
+import { exchangeName } from '../../endpoint/lookups.ts'
 import { badRequest, HttpError, missing } from '../../http/http-error.ts'
+import { json, list, type Reply } from '../../http/reply.ts'
 import { type JsonObject, textOf } from '../../http/request-body.ts'
 import { asUser } from '../../messaging/as-user.ts'
 import type { HttpSession } from '../../messaging/http-session.ts'
 import { publishBatch } from '../../messaging/publish-batch.ts'
 import { getMessage, type Received } from '../../messaging/take-messages.ts'
-import { exchangeName } from '../../endpoint/lookups.ts'
 
 const ACK_MODES = z.enum(['ack_requeue_true', 'ack_requeue_false', 'reject_requeue_true', 'reject_requeue_false'])
 const PUBLISH_BODY = z.object({
@@ -30,12 +30,22 @@ const GET_BODY = z.object({
 
 export const MESSAGE_ROUTES: Resources = {
   '/exchanges/:vhost/:name/publish': {
-    POST: endpoint('management', 'Publish a message', publish, { body: PUBLISH_BODY, permissions: 'write to the exchange' }),
+    POST: endpoint('management', 'Publish a message', publish, {
+      body: PUBLISH_BODY,
+      permissions: 'write to the exchange',
+    }),
   },
   '/queues/:vhost/:name/get': {
-    POST: endpoint('management', 'Get messages from a queue', getMessages, { body: GET_BODY, permissions: 'read the queue' }),
+    POST: endpoint('management', 'Get messages from a queue', getMessages, {
+      body: GET_BODY,
+      permissions: 'read the queue',
+    }),
   },
-  '/aliveness-test/:vhost': { GET: endpoint('management', 'Publish and consume a test message', testAliveness, { permissions: 'configure, read and publish to the queue aliveness-test' }) },
+  '/aliveness-test/:vhost': {
+    GET: endpoint('management', 'Publish and consume a test message', testAliveness, {
+      permissions: 'configure, read and publish to the queue aliveness-test',
+    }),
+  },
 }
 
 /** The limit of the payloads in one response. Further messages stay in the queue. */

@@ -2,8 +2,8 @@
 import { type MessageFilter, type MoveDestination, type MoveOrder, parseSelection } from '@warren/operations'
 import { z } from 'zod'
 import { FREE_OBJECT } from '../../endpoint/endpoint.ts'
-import { badRequest } from '../../http/http-error.ts'
 import { exchangeName } from '../../endpoint/lookups.ts'
+import { badRequest } from '../../http/http-error.ts'
 
 /** `"all"` is short for `{"all":true}`, and `"origin"` for `{"origin":true}`. */
 function withShorthand<Schema extends z.ZodType>(word: string, schema: Schema) {
@@ -41,7 +41,10 @@ export const JOB_BODY = z.strictObject({
   dry_run: z.boolean().optional().describe('Only count the messages'),
 })
 export const RESTORE_BODY = JOB_BODY.extend({ select: SELECT.default({ all: true }) })
-export const MOVE_BODY = JOB_BODY.extend({ to: TO, copy: z.boolean().optional().describe('Keep the messages in the source queue') })
+export const MOVE_BODY = JOB_BODY.extend({
+  to: TO,
+  copy: z.boolean().optional().describe('Keep the messages in the source queue'),
+})
 
 export type JobBody = z.infer<typeof JOB_BODY>
 export type MoveBody = z.infer<typeof MOVE_BODY>

@@ -2,18 +2,21 @@
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import { type JobFacts, listJobs, type MoveDestination, moveMessages, runOnQueue, stopJob } from '@warren/operations'
 import { hasTag, maySee } from '../../access/caller.ts'
-import { selected } from '../../views/selection.ts'
-import { type Reply, NO_CONTENT, json } from '../../http/reply.ts'
+import { accepted, contextOf, permittedQueue } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { PAGE_QUERY, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
 import { requireAccess, requirePublish, seesUser } from '../../endpoint/permissions.ts'
 import { badRequest, existing, notAuthorised } from '../../http/http-error.ts'
-import { accepted, contextOf, permittedQueue } from '../../endpoint/action-endpoint.ts'
+import { json, NO_CONTENT, type Reply } from '../../http/reply.ts'
+import { selected } from '../../views/selection.ts'
 import { destinationOf, jobOptions, MOVE_BODY, type MoveBody } from './move-input.ts'
 
 export const MOVE_ROUTES: Resources = {
   '/queues/:vhost/:name/messages/move': {
-    POST: strictEndpoint('management', 'Start a job that moves, copies or deletes messages', move, { body: MOVE_BODY, permissions: 'read the queue and publish to the destination' }),
+    POST: strictEndpoint('management', 'Start a job that moves, copies or deletes messages', move, {
+      body: MOVE_BODY,
+      permissions: 'read the queue and publish to the destination',
+    }),
   },
   '/jobs': {
     GET: strictEndpoint('management', 'List jobs', async (call) => selected(await visibleJobs(call), call.query), {

@@ -1,13 +1,13 @@
 /** Messages that are not available to consumers: retained dropped messages, scheduled messages and retry delays. */
 import type { QueueRecord } from '@warren/model'
 import { endPauses, listRetained, moveMessages, restoreDropped, runOnQueue, scheduleQueue } from '@warren/operations'
-import { selected } from '../../views/selection.ts'
-import { type Reply, json } from '../../http/reply.ts'
+import { accepted, contextOf, permittedQueue, strictActionEndpoint } from '../../endpoint/action-endpoint.ts'
 import type { Call } from '../../endpoint/call.ts'
 import { PAGE_QUERY, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
-import { requireAccess } from '../../endpoint/permissions.ts'
-import { accepted, contextOf, permittedQueue, strictActionEndpoint } from '../../endpoint/action-endpoint.ts'
 import { exchangeOf, queuesOf } from '../../endpoint/lookups.ts'
+import { requireAccess } from '../../endpoint/permissions.ts'
+import { json, type Reply } from '../../http/reply.ts'
+import { selected } from '../../views/selection.ts'
 import { MESSAGES_QUERY, messagesPage } from './browse-routes.ts'
 import { JOB_BODY, type JobBody, jobOptions, RESTORE_BODY } from './move-input.ts'
 import { requireTarget } from './move-routes.ts'
@@ -18,16 +18,27 @@ export const WAITING_ROUTES: Resources = {
   '/dropped': DROPPED,
   '/dropped/:vhost': DROPPED,
   '/queues/:vhost/:name/dropped/restore': {
-    POST: strictEndpoint('management', 'Restore retained dropped messages to their queue', restore, { body: RESTORE_BODY, permissions: 'read and publish to the queue' }),
+    POST: strictEndpoint('management', 'Restore retained dropped messages to their queue', restore, {
+      body: RESTORE_BODY,
+      permissions: 'read and publish to the queue',
+    }),
   },
   '/queues/:vhost/:name/pauses': {
     DELETE: strictActionEndpoint(endPauses, { reply: (messages) => json({ messages }), status: [200] }),
   },
   '/exchanges/:vhost/:name/scheduled': {
-    GET: strictEndpoint('management', 'Browse the scheduled messages of a delayed exchange', async (call) => messagesPage(call, await readableSchedule(call)), { query: MESSAGES_QUERY, permissions: 'read the exchange' }),
+    GET: strictEndpoint(
+      'management',
+      'Browse the scheduled messages of a delayed exchange',
+      async (call) => messagesPage(call, await readableSchedule(call)),
+      { query: MESSAGES_QUERY, permissions: 'read the exchange' },
+    ),
   },
   '/exchanges/:vhost/:name/scheduled/cancel': {
-    POST: strictEndpoint('management', 'Cancel scheduled messages', cancel, { body: JOB_BODY, permissions: 'read the exchange' }),
+    POST: strictEndpoint('management', 'Cancel scheduled messages', cancel, {
+      body: JOB_BODY,
+      permissions: 'read the exchange',
+    }),
   },
 }
 

@@ -3,19 +3,22 @@ import { permissionsToChangeQueue } from '@warren/broker'
 import type { Json } from '@warren/model'
 import { changeQueue, isSpread, joinQueue, previewQueueChange, runOnQueue, spreadQueue } from '@warren/operations'
 import { z } from 'zod'
+import { accepted, strictActionEndpoint } from '../../endpoint/action-endpoint.ts'
 import { readTable, shortString } from '../../endpoint/body-fields.ts'
-import { type Reply, json } from '../../http/reply.ts'
 import type { Call } from '../../endpoint/call.ts'
 import { type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
-import { requirePermissions } from '../../endpoint/permissions.ts'
-import { accepted, strictActionEndpoint } from '../../endpoint/action-endpoint.ts'
 import { queueOf } from '../../endpoint/lookups.ts'
+import { requirePermissions } from '../../endpoint/permissions.ts'
+import { json, type Reply } from '../../http/reply.ts'
 
 const CHANGE_BODY = changeQueue.input.extend({ dry_run: z.boolean().default(false) }).strict()
 
 export const CHANGE_ROUTES: Resources = {
   '/queues/:vhost/:name/change': {
-    POST: strictEndpoint(changeQueue.permission.tag, changeQueue.summary, change, { body: CHANGE_BODY, permissions: 'configure the queue; a new name also needs read and write on both names' }),
+    POST: strictEndpoint(changeQueue.permission.tag, changeQueue.summary, change, {
+      body: CHANGE_BODY,
+      permissions: 'configure the queue; a new name also needs read and write on both names',
+    }),
   },
   '/queues/:vhost/:name/spread': {
     GET: strictEndpoint('management', 'Check whether a queue is spread', (call) =>

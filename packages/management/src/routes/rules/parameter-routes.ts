@@ -17,7 +17,7 @@ import {
   shownParameterValue,
 } from '@warren/operations'
 import { z } from 'zod'
-import { type Reply, CREATED, NO_CONTENT, json } from '../../http/reply.ts'
+import { actionEndpoint, perform } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import {
   endpoint,
@@ -28,10 +28,10 @@ import {
   type Run,
   withRequiredKeys,
 } from '../../endpoint/endpoint.ts'
-import { badRequest, existing, type HttpError, notFound } from '../../http/http-error.ts'
-import { isObject, type JsonObject } from '../../http/request-body.ts'
-import { actionEndpoint, perform } from '../../endpoint/action-endpoint.ts'
 import { userOf, usersOf, vhostsOf } from '../../endpoint/lookups.ts'
+import { badRequest, existing, type HttpError, notFound } from '../../http/http-error.ts'
+import { CREATED, json, NO_CONTENT, type Reply } from '../../http/reply.ts'
+import { isObject, type JsonObject } from '../../http/request-body.ts'
 import { escapedRefusal, POLICY_BODY, policyJson, policyOf, putPolicy } from './policy-routes.ts'
 
 const OPERATOR_POLICY = 'operator_policy'

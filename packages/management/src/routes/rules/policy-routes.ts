@@ -10,14 +10,21 @@ import {
   setPolicy,
 } from '@warren/operations'
 import { z } from 'zod'
-import { type Reply, CREATED, NO_CONTENT, json } from '../../http/reply.ts'
-import { type Call, parameter } from '../../endpoint/call.ts'
-import { endpoint, FREE_OBJECT, type Items, listEndpoint, type Resource, type Resources } from '../../endpoint/endpoint.ts'
-import { badRequest, escaped, existing, type HttpError } from '../../http/http-error.ts'
-import { type JsonObject, textOf } from '../../http/request-body.ts'
-import { withWarnings } from '../../endpoint/warnings.ts'
 import { actionEndpoint, perform } from '../../endpoint/action-endpoint.ts'
+import { type Call, parameter } from '../../endpoint/call.ts'
+import {
+  endpoint,
+  FREE_OBJECT,
+  type Items,
+  listEndpoint,
+  type Resource,
+  type Resources,
+} from '../../endpoint/endpoint.ts'
 import { vhostsOf } from '../../endpoint/lookups.ts'
+import { withWarnings } from '../../endpoint/warnings.ts'
+import { badRequest, escaped, existing, type HttpError } from '../../http/http-error.ts'
+import { CREATED, json, NO_CONTENT, type Reply } from '../../http/reply.ts'
+import { type JsonObject, textOf } from '../../http/request-body.ts'
 
 type Table = 'policies' | 'operatorPolicies'
 
