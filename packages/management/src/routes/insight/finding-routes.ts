@@ -1,10 +1,10 @@
 /** Routes for alarms, findings and queue diagnosis. */
 
 import { attention, clusterAlarms, diagnosis, muteFinding } from '@warren/operations'
-import { type Reply, json, list } from '../../http/reply.ts'
+import { perform, strictActionEndpoint } from '../../endpoint/action-endpoint.ts'
 import type { Call } from '../../endpoint/call.ts'
 import { QUERY_FLAG, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
-import { perform, strictActionEndpoint } from '../../endpoint/action-endpoint.ts'
+import { json, list, type Reply } from '../../http/reply.ts'
 
 const LIST_SPEC = { query: { include_muted: QUERY_FLAG.describe('Also list muted findings') } }
 
@@ -19,7 +19,7 @@ export const FINDING_ROUTES: Resources = {
       LIST_SPEC,
     ),
   },
-  '/findings/mute': { PUT: strictActionEndpoint(muteFinding) },
+  '/findings/mute': { PUT: strictActionEndpoint(muteFinding, { status: [204] }) },
   '/queues/:vhost/:name/diagnosis': { GET: strictActionEndpoint(diagnosis, { reply: json }) },
 }
 
