@@ -12,7 +12,7 @@ const ADDRESSES_MAX = 10_000
 type Window = { readonly endsAtMs: number; failures: number }
 
 export class FailedLogins {
-  readonly #windows = new LRUCache<string, Window>({ max: ADDRESSES_MAX })
+  readonly #windows = new LRUCache<string, Window>({ maxSize: ADDRESSES_MAX, sizeCalculation: () => 1 })
 
   /** A login from there has failed; whether there were too many of late. */
   note(address: string, nowMs: number): boolean {

@@ -29,8 +29,9 @@ interface Decision {
 
 export class AccessControl {
   readonly #source: PermissionSource
-  readonly #decisions = new LRUCache<string, Decision>({ max: DECISIONS_MAX })
-  readonly #patterns = new LRUCache<string, Pattern>({ max: PATTERNS_MAX })
+  // `max` would preallocate every slot, in each copy of the metadata. `maxSize` gives the same bound without that.
+  readonly #decisions = new LRUCache<string, Decision>({ maxSize: DECISIONS_MAX, sizeCalculation: () => 1 })
+  readonly #patterns = new LRUCache<string, Pattern>({ maxSize: PATTERNS_MAX, sizeCalculation: () => 1 })
 
   constructor(source: PermissionSource) {
     this.#source = source

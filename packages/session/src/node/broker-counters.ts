@@ -47,7 +47,7 @@ export class BrokerCounters {
     http: { succeeded: 0, failed: 0 },
   }
   /** By user: milliseconds since 1970. */
-  readonly lastLogins = new LRUCache<string, number>({ max: USERS_MAX })
+  readonly lastLogins = new LRUCache<string, number>({ maxSize: USERS_MAX, sizeCalculation: () => 1 })
   /** Of connections that are closed. */
   readonly connections = { receivedBytes: 0, receivedCount: 0, sentBytes: 0, sentCount: 0 }
   /** Of closed connections, by vhost. An entry is removed with its vhost. */
