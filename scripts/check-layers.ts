@@ -100,8 +100,6 @@ const WITH_NODE_MODULES = new Set([
   'auth-backends',
   'node-files',
 ])
-/** Temporary: packages that still have folder cycles. Remove a package once it has none, and never add one. */
-const WITH_FOLDER_CYCLES = new Set<string>([])
 /** Only the simulator's command line and its tests touch the operating system. */
 const NODE_MODULE_FILES = new Set(['packages/sim/src/main.ts'])
 /** `.arbitrary.ts`: generators of random values for property tests. */
@@ -148,7 +146,7 @@ function checkPackage(name: string): void {
   }
   const files = filesBelow(folder)
   for (const file of files) checkFile(name, file, allowed, manifest)
-  if (!WITH_FOLDER_CYCLES.has(name) || cyclesToPrint.includes(name)) checkFolderCycles(name, files)
+  checkFolderCycles(name, files)
 }
 
 /** Type-only imports count. Tests and the package's `index.ts` do not. */
