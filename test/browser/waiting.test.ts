@@ -77,7 +77,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       .getByText(/^retry in /)
       .waitFor()
     await page.getByRole('link', { name: 'Retry now' }).click()
-    expect(await tour.ctlWords()).toEqual(['end_pauses', '-p', '/', name])
+    expect(await tour.ctlWords()).toEqual(['end_retry_delays', '-p', '/', name])
     await tour.inspect('pauses')
     await form.getByRole('button', { name: 'Retry now' }).click()
     await form.getByText('2 messages made ready.').waitFor()

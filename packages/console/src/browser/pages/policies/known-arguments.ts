@@ -109,7 +109,7 @@ const BOTH: readonly KnownArgument[] = [
     title: 'Leader locator',
     kind: 'text',
     choices: ['client-local', 'balanced', 'random'],
-    help: 'The client’s node, the node with the fewest leaders, or a random node.',
+    help: 'The client’s node, the node with the fewest leaders, or a random node. A policy with this key does not apply to classic queues.',
   },
 ]
 

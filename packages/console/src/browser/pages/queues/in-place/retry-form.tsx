@@ -18,7 +18,7 @@ export function RetryForm({ queue }: { readonly queue: Queue }): JSX.Element {
       <Form
         action="Retry now"
         request={{ method: 'DELETE', path: apiPath('queues', vhost, name, 'pauses') }}
-        ctl={ctlWords('end_pauses', [name], { vhost })}
+        ctl={ctlWords('end_retry_delays', [name], { vhost })}
         onDone={(answer) => setEnded((answer as { readonly messages: number }).messages)}
       >
         <p class="quiet">

@@ -71,7 +71,7 @@ function JoinForm({ queue: { vhost, name } }: { readonly queue: Queue }): JSX.El
       <Form
         action="Join queue"
         request={{ method: 'POST', path: apiPath('queues', vhost, name, 'join') }}
-        ctl={ctlWords('join_queue', [name], { vhost })}
+        ctl={ctlWords('unspread_queue', [name], { vhost })}
         onDone={closeForm}
       >
         <p class="quiet">
