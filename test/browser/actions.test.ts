@@ -1,4 +1,4 @@
-// What people do with queues, exchanges, users and policies, in a real browser, by what stands on the page.
+// Everyday actions on queues, exchanges, users and policies.
 import { readFileSync } from 'node:fs'
 import { chromiumPath, signIn, type Visit, visit } from '@warren/testkit/browser'
 import { until } from '@warren/testkit/nodes'
@@ -23,12 +23,12 @@ describe.runIf(hasBrowser)('in a browser', () => {
     await console?.cluster.close()
   })
   beforeEach(async () => {
-    // Behind a question that the test before has just answered, what is typed goes nowhere.
+    // Keystrokes are lost while the previous test's dialog is still open.
     await visited.page.getByRole('dialog').waitFor({ state: 'hidden' })
     visited.complaints.length = 0
   })
 
-  test('a queue is added with rules in units, and deleted by its name once it holds messages', async () => {
+  test('a queue is added with arguments in units, and deleting it with messages requires its name', async () => {
     const { page } = visited
     await page.goto(`${base}#/queues?form=add`)
     const form = page.getByRole('complementary', { name: 'Add a queue' })
@@ -64,7 +64,7 @@ describe.runIf(hasBrowser)('in a browser', () => {
     expect(visited.complaints).toEqual([])
   })
 
-  test('a queue that got a message since it was asked about is not deleted as an empty one', async () => {
+  test('a queue that receives a message during the confirmation is not deleted as empty', async () => {
     const { page } = visited
     await console.api('PUT', 'queues/%2F/empty', { durable: true })
     await page.goto(`${base}#/queues/%2F/empty`)
@@ -75,14 +75,14 @@ describe.runIf(hasBrowser)('in a browser', () => {
     await console.api('POST', 'exchanges/%2F/amq.default/publish', message)
     await question.getByRole('button', { name: 'Delete queue' }).click()
     await question.getByRole('alert').getByText('not empty').waitFor()
-    await question.getByText('1 message will be lost').waitFor() // It is asked anew.
+    await question.getByText('1 message will be lost').waitFor() // The dialog has been refreshed.
     expect(await question.getByRole('button', { name: 'Delete queue empty' }).isDisabled()).toBe(true)
     await question.getByRole('button', { name: 'Cancel' }).click()
     expect(await console.api('GET', 'queues/%2F/empty')).toMatchObject({ messages: 1 })
     await console.api('DELETE', 'queues/%2F/empty')
   })
 
-  test('an exchange that was bound since it was asked about is not deleted as an unused one', async () => {
+  test('an exchange that is bound during the confirmation is not deleted as unused', async () => {
     const { page } = visited
     await console.api('PUT', 'exchanges/%2F/unused', { type: 'fanout' })
     await page.goto(`${base}#/exchanges/%2F/unused`)
@@ -92,14 +92,14 @@ describe.runIf(hasBrowser)('in a browser', () => {
     await console.api('POST', 'bindings/%2F/e/unused/e/amq.fanout', {})
     await question.getByRole('button', { name: 'Delete exchange' }).click()
     await question.getByRole('alert').getByText('in use').waitFor()
-    await question.getByText('1 binding will be deleted').waitFor() // It is asked anew.
+    await question.getByText('1 binding will be deleted').waitFor() // The dialog has been refreshed.
     await question.getByRole('textbox').fill('unused')
     await question.getByRole('button', { name: 'Delete exchange' }).click()
     await page.waitForURL(/#\/exchanges(?:\?.*)?$/)
     await expect(console.api('GET', 'exchanges/%2F/unused')).rejects.toThrow('404')
   })
 
-  test('several queues are deleted by one question that lists them', async () => {
+  test('several queues are deleted with one confirmation that lists them', async () => {
     const { page } = visited
     for (const name of ['a1', 'a2', 'b1']) await console.api('PUT', `queues/%2F/${name}`, { durable: true })
     await page.goto(`${base}#/queues?name=a`)
@@ -115,7 +115,7 @@ describe.runIf(hasBrowser)('in a browser', () => {
     await console.api('DELETE', 'queues/%2F/b1')
   })
 
-  test('an exchange is added, bound, and says when a message reaches no queue', async () => {
+  test('an exchange is added and bound, and unroutable messages are reported', async () => {
     const { page } = visited
     await console.api('PUT', 'queues/%2F/mail', { durable: true })
     await page.goto(`${base}#/exchanges?form=add`)
@@ -143,7 +143,7 @@ describe.runIf(hasBrowser)('in a browser', () => {
     expect(visited.complaints).toEqual([])
   })
 
-  test('a user is added, marked while it may use no vhost, and permitted one', async () => {
+  test('a new user is flagged until permissions are set', async () => {
     const { page } = visited
     await page.goto(`${base}#/users?form=add`)
     const form = page.getByRole('complementary')
@@ -165,7 +165,7 @@ describe.runIf(hasBrowser)('in a browser', () => {
     await page.getByText('Denied: an empty pattern matches nothing.').waitFor()
   })
 
-  test('a user is added with rights in a vhost by one form', async () => {
+  test('one form adds a user and sets permissions', async () => {
     const { page } = visited
     await page.goto(`${base}#/users?form=add`)
     const form = page.getByRole('complementary')
@@ -178,7 +178,7 @@ describe.runIf(hasBrowser)('in a browser', () => {
     expect(await console.api('GET', 'permissions/%2F/bert')).toMatchObject({ configure: '', write: '.*', read: '' })
   })
 
-  test('a policy is added and changed without losing a rule', async () => {
+  test('editing a policy keeps its whole definition', async () => {
     const { page } = visited
     await page.goto(`${base}#/policies?form=add`)
     const form = page.getByRole('complementary')
@@ -252,7 +252,7 @@ describe.runIf(hasBrowser)('in a browser', () => {
     expect(await page.getByRole('complementary').count()).toBe(0)
   })
 
-  test('all is reached by keys alone', async () => {
+  test('search and navigation work with the keyboard alone', async () => {
     const { page } = visited
     await page.goto(`${base}#/`)
     await page.getByRole('heading', { name: 'Overview' }).waitFor()

@@ -1,4 +1,4 @@
-// Queues that change in place, and the rules that RabbitMQ has not: on three nodes, with the names that hurt.
+// Changing queues in place, and Warren-specific arguments, on three nodes with awkward names.
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { chromiumPath } from '@warren/testkit/browser'
@@ -48,7 +48,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(await tour.queue(fresh)).not.toHaveProperty('former_names')
   })
 
-  test('a change that drops messages is asked about first, and the limit is shown with how full it is', async () => {
+  test('a change that drops messages needs a confirmation, and the limit is shown with its usage', async () => {
     const { page, form } = tour
     const name = `full ${AWKWARD}`
     await tour.declare(name)
@@ -67,7 +67,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.locator('.meter', { hasText: '1 of 1' }).waitFor()
   })
 
-  test('a new name under a policy that drops messages is asked about first', async () => {
+  test('a rename that brings a queue under a length limit needs a confirmation', async () => {
     const { page, form } = tour
     await tour.console.api('PUT', 'policies/%2F/tight', { pattern: '^tight$', definition: { 'max-length': 1 } })
     await tour.declare('loose')
@@ -120,7 +120,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(await page.getByRole('link', { name: /^(?:Spread|Join)$/ }).count()).toBe(0)
   })
 
-  test('one policy has pauses, dropped messages, ids and traces by their titles, and the queue counts what it left out', async () => {
+  test('a policy sets retries, retention, deduplication and tracing, and the queue counts duplicates', async () => {
     const { page, form } = tour
     const name = `ruled ${AWKWARD}`
     await tour.declare(name)
@@ -157,7 +157,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.inspect('queue-with-rules')
   })
 
-  test('an exchange that takes each id once is added, and leaves out the second', async () => {
+  test('a deduplication exchange is added and discards a duplicate', async () => {
     const { page, form } = tour
     const name = `once ${AWKWARD}`
     await tour.declare('receipts')
@@ -180,7 +180,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.holds('receipts', ['first'])
   })
 
-  test('the lines for plain HTTP publish, take and acknowledge, as they stand there', async () => {
+  test('the HTTP examples publish, fetch and acknowledge as shown', async () => {
     const { page } = tour
     const name = `plain ${AWKWARD}`
     await tour.declare(name)

@@ -1,4 +1,4 @@
-// A node dies while people look at its queues, through it and through another.
+// A node dies while its queues are open in consoles served by it and by another node.
 
 import { chromiumPath, signIn, visit } from '@warren/testkit/browser'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -11,7 +11,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   })
   afterAll(() => console?.cluster.close())
 
-  test('a node that dies is told on the open page, what it had is named, and typed text stays', async () => {
+  test('a node failure appears on the open page, marks its queues, and keeps unsaved input', async () => {
     const [first = '', second = ''] = console.bases
     const lost = console.cluster.node(2).name
     await console.api('PUT', 'queues/%2F/on-two', { durable: true, node: lost })
@@ -41,7 +41,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       await direct.page.locator('.stale').getByRole('link', { name: 'on-two' }).waitFor()
       await single.getByText('The node is not responding.').waitFor()
       expect(await opacity()).toBeLessThan(1)
-      // What is not known of it is no zero.
+      // Unknown figures are not shown as zero.
       expect(
         await through.page
           .getByRole('row', { name: /on-two/ })
@@ -62,7 +62,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     }
   })
 
-  test('a mirror that lags is filled when somebody asks', async () => {
+  test('an unsynchronised mirror is synchronised on request', async () => {
     const [base = ''] = console.bases
     const message = { routing_key: 'late', properties: {}, payload: 'x', payload_encoding: 'string' }
     await console.api('PUT', 'queues/%2F/late', { durable: true })

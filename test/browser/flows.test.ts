@@ -1,4 +1,4 @@
-// What people open the console for: why a queue grows, what is in it, where a message will go. On the names that hurt.
+// Diagnosing a queue, browsing messages and previewing routes, with awkward names.
 import { gzipSync } from 'node:zlib'
 import { chromiumPath, signIn, type Visit, visit } from '@warren/testkit/browser'
 import { until } from '@warren/testkit/nodes'
@@ -7,7 +7,7 @@ import { type ConsoleCluster, startConsole } from './support/console-cluster.ts'
 
 const NAME = `<b>x</b> "ünï"/%2F 'q' ب🐇`
 const PART = encodeURIComponent(NAME)
-/** It would act for whoever looks at it. */
+/** A payload that would run a script if it were rendered as markup. */
 const PAGE = `<!doctype html><script>document.title='owned'</script><img src=x onerror="document.title='owned'">`
 
 describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
@@ -39,7 +39,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       ...more,
     })
 
-  test('names of any kind are text wherever they stand', async () => {
+  test('names are always rendered as text', async () => {
     const { page } = visited
     const places = [
       ...['queues', `queues/%2F/${PART}`, `queues/%2F/${PART}?tab=routes`, 'exchanges', `exchanges/%2F/${PART}`],
@@ -54,7 +54,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(visited.complaints).toEqual([])
   })
 
-  test('a payload that is a page is shown, and does nothing', async () => {
+  test('an HTML payload is shown as text', async () => {
     const { page } = visited
     await publish(PAGE, { properties: { content_type: 'text/html', headers: { [PAGE]: PAGE } } })
     await page.goto(`${base}#/queues/%2F/${PART}?tab=messages&order=desc`)
@@ -67,7 +67,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(visited.complaints).toEqual([])
   })
 
-  test('messages are found and read without being taken, with every digit of their numbers', async () => {
+  test('messages are searched and read without being consumed, with exact numbers', async () => {
     const { page } = visited
     for (let number = 0; number < 120; number += 1)
       await publish(`{"id":9007199254740993,"price":1.0,"n":"n${number}."}`)
@@ -89,7 +89,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(queue.message_stats?.['deliver_get'] ?? 0).toBe(0)
   })
 
-  test('a large body is shown in part until all is asked for, also as octets, and is copied exactly', async () => {
+  test('a large body is truncated until requested, can be shown as hex, and is copied exactly', async () => {
     const { page } = visited
     const body = `${'x'.repeat(60_000)}the end`
     await publish(body)
@@ -108,7 +108,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await panel.locator('pre', { hasText: '78 78 78 78' }).waitFor()
   })
 
-  test('a packed body is unpacked when asked', async () => {
+  test('a compressed body is decompressed on request', async () => {
     const { page } = visited
     const packed = gzipSync('{"packed":true}').toString('base64')
     await publish(packed, { payload_encoding: 'base64', properties: { content_encoding: 'gzip' } })
@@ -119,7 +119,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.locator('pre', { hasText: '"packed": true' }).waitFor()
   })
 
-  test('the page of a queue says first why it grows', async () => {
+  test('a queue page starts with its diagnosis', async () => {
     const { page } = visited
     await page.goto(`${base}#/queues/%2F/${PART}`)
     await page.getByText(/^No consumers, \d+ messages ready/).waitFor()
@@ -128,7 +128,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(visited.complaints).toEqual([])
   })
 
-  test('the way of a message is shown while it is written', async () => {
+  test('the publish form previews the routing', async () => {
     const { page } = visited
     await page.goto(`${base}#/exchanges/%2F/${PART}?form=publish`)
     const preview = page.getByRole('region', { name: 'Routing preview' })
@@ -138,7 +138,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await preview.getByText('accepts the message').waitFor()
     expect(visited.complaints).toEqual([])
   })
-  test('dead letters go back to where they died, and it is said beforehand', async () => {
+  test('dead-lettered messages are redriven after a preview', async () => {
     const { page } = visited
     for (const name of ['jobs', 'dead']) await console.api('PUT', `queues/%2F/${name}`, { durable: true })
     const tight = { 'max-length': 1, 'dead-letter-exchange': '', 'dead-letter-routing-key': 'dead' }
@@ -176,7 +176,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       items: [{ payload: 'second', properties: { headers: { tries: 3 }, message_id: 'm1' } }],
     })
   })
-  test('a page of what is gone offers what has a name like it', async () => {
+  test('the page of a missing object suggests similar names', async () => {
     const { page } = visited
     await console.api('PUT', 'queues/%2F/invoices.2027', { durable: true })
     await page.goto(`${base}#/queues/%2F/invoices.2026`)

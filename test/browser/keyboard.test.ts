@@ -6,7 +6,7 @@ import type { Locator, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { type ConsoleCluster, startConsole } from './support/console-cluster.ts'
 
-/** More than any of these pages has places for the focus, twice over. */
+/** More than twice the number of focusable elements on any of these pages. */
 const TABS_MAX = 200
 
 class Keyboard {
@@ -26,13 +26,13 @@ class Keyboard {
     await this.#page.keyboard.type(text)
   }
 
-  /** The open list of a `select` is the browser's own, and does not tell when it takes keys. */
+  /** The popup of a `select` is native, so a test cannot tell when it accepts keys. */
   async choose(target: Locator, label: string): Promise<void> {
     await this.#reach(target)
     await target.selectOption({ label })
   }
 
-  /** By Tab alone. */
+  /** Moves the focus with Tab only. */
   async #reach(target: Locator): Promise<void> {
     await target.waitFor()
     const focused = target.and(this.#page.locator(':focus'))

@@ -1,4 +1,4 @@
-// What leads to other brokers, as people make it and look after it: shovels and federation, here between two vhosts.
+// Shovels and federation between two vhosts, and migration planning.
 
 import { chromiumPath, signIn, type Visit, visit } from '@warren/testkit/browser'
 import { until } from '@warren/testkit/nodes'
@@ -34,7 +34,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     visited.complaints.length = 0
   })
 
-  test('a shovel is added, says why it does not run, is mended, and deleted', async () => {
+  test('a shovel is added, shows its error, is fixed and is deleted', async () => {
     const { page } = visited
     await page.goto(`${base}#/dynamic-shovels?form=add`)
     const form = page.getByRole('complementary', { name: 'Add a shovel' })
@@ -42,7 +42,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const [from, to] = [form.getByRole('group', { name: 'Source' }), form.getByRole('group', { name: 'Destination' })]
     await from.getByLabel('Queue', { exact: true }).fill('orders')
     await to.getByLabel('Queue', { exact: true }).fill('archive')
-    const own = console.cluster.node(1).uri.replace(/\/\/.*@/, '//nobody:secret@') // Where there is no such user.
+    const own = console.cluster.node(1).uri.replace(/\/\/.*@/, '//nobody:secret@') // The user does not exist.
     await to.getByLabel('URI').fill(`${own}/branch`)
     await form.getByText('Equivalent commands').click()
     expect(await form.locator('pre').first().textContent()).not.toContain('secret')
@@ -64,7 +64,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(visited.complaints).toEqual([])
   })
 
-  test('an upstream is named, and its link is seen once a policy asks for it', async () => {
+  test('an upstream is added, and its link appears once a policy uses it', async () => {
     const { page } = visited
     await page.goto(`${base}#/federation-upstreams?form=add`)
     const form = page.getByRole('complementary', { name: 'Add an upstream' })
@@ -80,7 +80,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(visited.complaints).toEqual([])
   })
 
-  test('a migration is planned before anything is changed, and what stands in the way is said', async () => {
+  test('planning a migration changes nothing and reports errors', async () => {
     const { page } = visited
     await page.goto(`${base}#/migration`)
     await page.getByLabel('Management URL').fill(base)

@@ -1,4 +1,4 @@
-// Long lists, and what happens to them while somebody types, points and reads.
+// Long lists, and their behaviour while the user types, points and selects.
 import { readFileSync } from 'node:fs'
 import { chromiumPath } from '@warren/testkit/browser'
 import { until } from '@warren/testkit/nodes'
@@ -44,7 +44,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(await page.getByLabel('Filter by name').inputValue()).toBe('q123')
   })
 
-  test('a click on a heading sorts while the pointer stays there, and pages and the way back keep the view', async () => {
+  test('sorting applies while the pointer is over the table, and paging and history keep the view', async () => {
     const { page } = tour
     await tour.open(['queues'], 'sort=name')
     await firstIs('q000')
@@ -79,7 +79,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await firstIs('q011')
   })
 
-  test('nothing changes its place when numbers change, or a row is selected', async () => {
+  test('the layout does not shift when numbers change or a row is selected', async () => {
     const { page } = tour
     const places = () =>
       page.evaluate(`[...document.querySelectorAll('thead th, tbody th')].map((cell) => {
@@ -101,7 +101,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   test.each([
     ['queues', COUNT],
     ['policies', COUNT + 1],
-  ] as const)('the file of %s has all pages, and no formula', async (list, count) => {
+  ] as const)('the CSV export of %s has all pages and no formulas', async (list, count) => {
     const { page } = tour
     await tour.open([list])
     await page.getByText(`1 to 100 of ${count}`).waitFor()
@@ -117,7 +117,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(lines.filter((line) => line.startsWith('='))).toEqual([])
   })
 
-  test('a policy says for how many it holds, and a column that is chosen stays', async () => {
+  test('a policy shows how many objects use it, and a column choice persists', async () => {
     const { page } = tour
     await tour.open(['policies'], 'name=q007')
     await page.getByRole('row', { name: /^q007 .* 1 queue / }).waitFor()
@@ -157,7 +157,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const { page, console } = tour
     const client = await connect(console.cluster.node(1).uri)
     onTestFinished(async () => {
-      await tour.open(['nowhere']) // Else it goes on asking for what is gone.
+      await tour.open(['nowhere']) // Otherwise the page keeps polling the deleted object.
       await client.close()
     })
     const { name } = ((await console.api('GET', 'connections')) as readonly { readonly name: string }[])[0] ?? {
@@ -180,7 +180,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await (await page.context().newCDPSession(page)).send('Network.clearBrowserCache')
     await tour.open(['queues'])
     await firstIs('q000')
-    // What is asked again is refreshing.
+    // Repeated requests are refreshes, and count once.
     const loaded = (await page.evaluate(`[...new Map(['navigation', 'resource']
       .flatMap((type) => performance.getEntriesByType(type)).map((one) => [one.name, one.encodedBodySize])).values()]`)) as number[]
     expect(loaded.length).toBeLessThanOrEqual(10)
@@ -189,7 +189,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(bytes).toBeLessThan(200_000)
   })
 
-  test('a list that waits for its answer does not ask again, and does once it has come', async () => {
+  test('a list sends no new request while one is in flight', async () => {
     const { page } = tour
     await page.clock.install()
     await page.goto('about:blank')
@@ -204,7 +204,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const holds = (count: number) =>
       until(`${count} are held`, async () => (await page.evaluate('held.length')) === count)
     await holds(1)
-    // Each of these has it look, when it is not waiting.
+    // Each of these would trigger a request if none were in flight.
     await page.clock.runFor(30_000)
     await page.evaluate(`document.dispatchEvent(new Event('visibilitychange'))`)
     await choose('Refresh', '5')
@@ -215,7 +215,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.goto('about:blank')
   })
 
-  test('a hidden tab asks nothing, and looks at once when it is seen again', async () => {
+  test('a hidden tab does not poll, and refreshes when it becomes visible', async () => {
     const { page } = tour
     const hide = (isHidden: boolean) =>
       page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${isHidden}, configurable: true })

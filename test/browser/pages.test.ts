@@ -1,10 +1,10 @@
-// Every address of RabbitMQ's console and of this one: in both colours, on large and small screens, and for everybody to use.
+// Layout and accessibility of every page, including RabbitMQ's URLs, in both themes on large and small screens.
 
 import { chromiumPath, openShop, type SampleShop } from '@warren/testkit/browser'
 import { afterAll, beforeAll, describe, test } from 'vitest'
 import { ConsoleTour } from './support/console-tour.ts'
 
-/** With the heading that each has. `{node}` and `{client}` stand for names that the cluster has chosen. */
+/** The expected heading of each URL. `{node}` and `{client}` stand for generated names. */
 const PAGES: Readonly<Record<string, string>> = {
   '': 'Overview',
   queues: 'Queues',
@@ -60,7 +60,7 @@ const FORMS = [
   ],
   ...['shovels?form=add', 'federation-upstreams?form=add', 'federation-upstreams/%2F/main'],
 ]
-/** RabbitMQ's for what has another address here, or is not there. */
+/** RabbitMQ URLs that map to a different page. */
 const OTHERS: Readonly<Record<string, string>> = {
   'cluster-name': 'Cluster',
   top: 'Cluster',
@@ -91,7 +91,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await api('PUT', 'parameters/federation-upstream/%2F/main', { value: { uri: 'amqp:///second' } })
     const found = await api('GET', 'connections?page=1&name=web-shop')
     client = (found as { readonly items: readonly { readonly name: string }[] }).items[0]?.name ?? ''
-    await tour.page.reload() // It knows the vhosts as they were when it began.
+    await tour.page.reload() // The console loads the vhosts once, at start-up.
   })
   afterAll(() => shop?.stop())
 
@@ -107,14 +107,14 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   }
 
   test.each(Object.entries(PAGES))(
-    'the page #/%s fits each screen, and everybody can use it',
+    'the page #/%s fits each screen and is accessible',
     async (address, heading) => {
       await open(address, heading)
       await tour.inspect(`page ${address}`)
     },
   )
 
-  test.each(FORMS)('the form #/%s fits each screen, and everybody can use it', async (address) => {
+  test.each(FORMS)('the form #/%s fits each screen and is accessible', async (address) => {
     await open(address)
     await tour.form.getByText('Equivalent commands').first().click()
     await tour.inspect(`form ${address}`)
@@ -124,7 +124,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     open(address, heading),
   )
 
-  test('what lies above the pages fits each screen, and everybody can use it', async () => {
+  test('menus and dialogs fit each screen and are accessible', async () => {
     const { page } = tour
     await open('queues', 'Queues')
     await page.getByText('Columns').first().click()

@@ -1,16 +1,16 @@
-// A node is cut off from the others while somebody looks through it. They are frozen: to it that is a network that loses all.
+// The console of a partitioned node. The other nodes are suspended, which looks like total packet loss.
 
 import { chromiumPath } from '@warren/testkit/browser'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { ConsoleTour } from './support/console-tour.ts'
 
-/** The others have to be missed first, and a question to them has to time out. */
+/** Covers failure detection plus the timeout of a peer query. */
 const LATE = { timeout: 90_000 }
 
 describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   const tour = new ConsoleTour(3)
 
-  test('a node that is cut off says whom it does not reach and since when, until they are back', async () => {
+  test('a partitioned node shows which nodes are unreachable and since when, until they return', async () => {
     const { page, console } = tour
     const others = [console.cluster.node(1), console.cluster.node(2)]
     const thaw = (): void => {
@@ -44,7 +44,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       .getByText('cannot reach')
       .first()
       .waitFor({ state: 'detached', ...LATE })
-    // A node whose application starts again, for the others had declared it down, refuses meanwhile.
+    // The other nodes marked this node down, so it refuses requests while its application restarts.
     await page.goto('about:blank')
     expect(tour.complaints.splice(0).filter((complaint) => !complaint.includes('503'))).toEqual([])
   })

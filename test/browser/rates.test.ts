@@ -1,4 +1,4 @@
-// Rates: what is shown before there is one, and of whom there is one.
+// Rates before their second sample, and rates of consumers and disks.
 
 import { chromiumPath } from '@warren/testkit/browser'
 import { until } from '@warren/testkit/nodes'
@@ -12,24 +12,24 @@ const NOT_YET = 'Not available yet: a rate needs two samples, 5 s apart.'
 describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   const tour = new ConsoleTour(2)
   beforeAll(async () => {
-    // What the first look has brought stays on the screen, however slow the machine is.
+    // With refresh off, the first response stays on screen however slow the machine is.
     await tour.page.locator('.bar summary').click()
     await tour.page.getByLabel('Refresh').selectOption('off')
     await tour.page.locator('.bar summary').click()
     await tour.open(['policies'])
   })
 
-  /** Of a client that nobody has looked at yet, on the node that the browser is not on. */
+  /** Opens a channel that has not been sampled yet, on a different node than the browser's. */
   async function channelOf(name: string): Promise<ConfirmChannel> {
     const client = await connect(tour.console.cluster.node(1).uri, { clientProperties: { connection_name: name } })
     onTestFinished(async () => {
-      await tour.open(['policies']) // Else it asks for what is gone.
+      await tour.open(['policies']) // Otherwise the page keeps polling the deleted object.
       await client.close()
     })
     return client.createConfirmChannel()
   }
 
-  /** Loads the page again until it has `wanted`, once `anchor` is there. */
+  /** Reloads until the page has `wanted`, waiting for `anchor` each time. */
   function lookUntil(anchor: Locator, wanted: Locator): Promise<void> {
     return until(
       `the page has ${String(wanted)}`,
@@ -43,7 +43,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   }
 
   test.each(['exchanges', 'channels', 'connections', 'applications'])(
-    'the list of %s has a dash with the reason for a rate, until the node has looked twice',
+    'the list of %s shows a dash with a tooltip until a rate has two samples',
     async (list) => {
       const name = `new-${list}`
       const channel = await channelOf(name)
@@ -103,7 +103,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.inspect('consumers with rates')
   })
 
-  test('a node tells what it writes to its disk, through another one too', async () => {
+  test('disk writes are shown for another node too', async () => {
     const { page, console } = tour
     const { name } = console.cluster.node(1)
     const written = async () => (await console.api('GET', `nodes/${name}`)) as Readonly<Record<string, number>>

@@ -1,4 +1,4 @@
-// What each user sees, and is offered: by tags, and by permissions.
+// The pages and actions offered for each tag and permission.
 
 import { chromiumPath, signIn } from '@warren/testkit/browser'
 import { until } from '@warren/testkit/nodes'
@@ -54,7 +54,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   }
 
   test.each(Object.entries(MENUS))(
-    'the tag %s has the pages that work for it, and sees what is its to see',
+    'the tag %s gets its pages and sees only permitted objects',
     async (tag, menu) => {
       const { page } = tour
       const [isMonitor, isAdministrator] = [menu.includes('Cluster'), menu.includes('Users')]
@@ -86,7 +86,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   )
 
   test.each(['management', 'administrator'])(
-    '%s has the buttons that the permissions allow, and reads which one is missing',
+    '%s gets the buttons that the permissions allow, and errors name the missing permission',
     async (user) => {
       const { page } = tour
       await become(user, `#/queues/%2F/${encodeURIComponent(QUEUE)}?tab=messages`)
@@ -106,7 +106,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     },
   )
 
-  test('who may configure nothing is not offered to add or to delete, in lists or by the finder', async () => {
+  test('a user without configure permission is not offered add or delete in lists or search', async () => {
     const { page } = tour
     await become('management', '#/exchanges')
     await page.getByRole('link', { name: 'amq.direct' }).waitFor()
@@ -140,7 +140,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await shows(buttons, [])
   })
 
-  test('the overview counts one vhost when it is chosen, which stands in the address and is refused to strangers', async () => {
+  test('the overview is limited to the vhost in the URL, which requires access', async () => {
     const { page } = tour
     await become('guest', '#/')
     const number = (name: string) => page.locator('.stats > div', { hasText: name }).locator('dd').first().textContent()
@@ -159,7 +159,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     forgiveRefusals()
   })
 
-  test('a page beyond the tags names the one that is missing, and the next page has nothing of that', async () => {
+  test('a forbidden page names the required tag, and the error does not carry over to the next page', async () => {
     const { page } = tour
     await become('management', '#/users')
     await page.getByText('The “administrator” tag is required').waitFor()
@@ -171,7 +171,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     forgiveRefusals()
   })
 
-  test('of several each has its result, and those that failed stay selected', async () => {
+  test('a bulk action reports each result and keeps the failed rows selected', async () => {
     const { page } = tour
     await become('management', '#/queues')
     await page.getByLabel('select all rows on this page').check()
@@ -193,7 +193,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     forgiveRefusals()
   })
 
-  test('who does not monitor is told of an alarm too, and no more than which, where and since when', async () => {
+  test('a user without the monitoring tag sees only the resource, node and start of an alarm', async () => {
     const { page } = tour
     const node = tour.console.cluster.node(1)
     await node.mustCtl('set_vm_memory_high_watermark', 'absolute', '1')
@@ -207,13 +207,13 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await alarm.waitFor({ state: 'detached' })
   })
 
-  test('who may use no vhost reads why all is empty', async () => {
+  test('a user without any vhost gets an explanation', async () => {
     await become('nobody', '#/queues')
     await tour.page.getByText('You have no access to any virtual host.').waitFor()
     await tour.inspect('no-vhost')
   })
 
-  test('a wrong password and a user without a tag are said in words, without a window of the browser', async () => {
+  test('sign-in errors are shown in the form, without the browser’s password prompt', async () => {
     const { page } = tour
     await page.goto('about:blank')
     await page.context().clearCookies()

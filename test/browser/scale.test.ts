@@ -1,4 +1,4 @@
-// The sizes that are promised: ten thousand queues, and a million messages in one. How fast is for the benchmarks.
+// The console works with ten thousand queues and with a million messages in one. Speed is not measured here.
 import { once } from 'node:events'
 import { chromiumPath } from '@warren/testkit/browser'
 import { until } from '@warren/testkit/nodes'
@@ -12,7 +12,7 @@ const MESSAGES = 1_000_000
 describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   const tour = new ConsoleTour(1)
 
-  test('the last of a million messages is found, piece by piece, and from the end at once', async () => {
+  test('the last of a million messages is found page by page, and directly in reverse order', async () => {
     const { page, console } = tour
     const client = await connect(console.cluster.node(1).uri)
     onTestFinished(() => client.close())
@@ -45,7 +45,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await channel.deleteQueue('million')
   })
 
-  test('of ten thousand queues a page is shown, sorted and filtered by the node, and any is found', async () => {
+  test('ten thousand queues are paged, sorted, filtered and searched by the node', async () => {
     const { page, console } = tour
     await console.api('PUT', 'vhosts/many', {})
     const names = Array.from({ length: QUEUES }, (_, number) => `q${String(number).padStart(4, '0')}`)

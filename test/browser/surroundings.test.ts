@@ -1,4 +1,4 @@
-// What is around the queues: vhosts, nodes, feature flags, what the user has chosen, and a path in front of it all.
+// Vhosts, nodes, feature flags, preferences, TLS and path prefixes.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { request } from 'node:https'
 import { tmpdir } from 'node:os'
@@ -11,7 +11,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { startConsole } from './support/console-cluster.ts'
 import { AWKWARD, ConsoleTour, LISTS } from './support/console-tour.ts'
 
-/** It would turn what follows it round. */
+/** Ends with a right-to-left override. */
 const TURNED = `${AWKWARD}\u202e`
 
 describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
@@ -22,7 +22,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.page.keyboard.press('Escape')
   }
 
-  test('a vhost is added, its name and all others are text with marks in every place, and it is deleted by its name', async () => {
+  test('invisible characters in names are marked on every page, and a vhost is deleted by typing its name', async () => {
     const { page, form, console } = tour
     const part = encodeURIComponent(TURNED)
     await tour.open(['vhosts'], 'form=add')
@@ -83,7 +83,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByText('1 vhost', { exact: true }).waitFor()
   })
 
-  test('leaders are rebalanced, and the cluster gets a name that its questions have', async () => {
+  test('leaders are rebalanced, and the cluster name appears in confirmations', async () => {
     const { page, form, console } = tour
     for (const name of ['a', 'b', 'c']) await tour.declare(name, { 'x-queue-type': 'quorum' })
     await tour.open(['cluster'])
@@ -109,9 +109,9 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(await page.title()).toContain(AWKWARD)
   })
 
-  test('one feature flag is enabled, after a question', async () => {
+  test('a feature flag is enabled after a confirmation', async () => {
     const { page } = tour
-    // A new cluster has all of them: until the question, the list is that of an older one.
+    // A new cluster has all flags enabled, so the list is mocked until the confirmation.
     const list = /api\/feature-flags\?/
     await page.route(list, (route) => route.fulfill({ json: [{ name: 'quorum_queue', desc: '', state: 'disabled' }] }))
     await tour.open(['queues'])
@@ -125,7 +125,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByRole('row', { name: /^quorum_queue .* enabled/ }).waitFor()
   })
 
-  test('a policy of the operator is added, counts its queues, and is deleted', async () => {
+  test('an operator policy is added, counts its queues and is deleted', async () => {
     const { page, form } = tour
     await tour.declare('bounded')
     await tour.open(['policies'], 'kind=operator&form=add')
@@ -153,7 +153,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByRole('table', { name: 'Memory' }).getByText(/MiB/).first().waitFor()
   })
 
-  test('times are those of the browser’s zone, which is named, or UTC; the exact one is there to point at and to focus', async () => {
+  test('times use the browser’s time zone or UTC, and show the exact value on hover and focus', async () => {
     const { page } = tour
     const session = await page.context().newCDPSession(page)
     await session.send('Emulation.setTimezoneOverride', { timezoneId: 'Asia/Tokyo' })
@@ -176,7 +176,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await time.getByText(clock(0)).waitFor()
   })
 
-  test('rates say that they are means', async () => {
+  test('rates are labelled as averages', async () => {
     const { page } = tour
     await tour.open(['exchanges'])
     expect(await page.getByText('0/s').first().getAttribute('title')).toMatch(/^Rates are averages/)
@@ -184,11 +184,11 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByRole('figure').getByText('averaged over 5 s').waitFor()
   })
 
-  test('a rate is a dash until the node has looked twice', async () => {
+  test('a rate is a dash until it has two samples', async () => {
     const { page, console } = tour
     await console.api('PUT', 'vhosts/fresh', {})
     onTestFinished(async () => {
-      await tour.open(['queues']) // Else it goes on asking for what is gone.
+      await tour.open(['queues']) // Otherwise the page keeps polling the deleted object.
       await console.api('DELETE', 'vhosts/fresh')
     })
     await tour.open([], 'vhost=fresh')
@@ -200,7 +200,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await rate.getByText(/\d\/s$/).waitFor()
   })
 
-  test('colours follow the system until others are chosen, which stay', async () => {
+  test('the theme follows the system until one is chosen, which persists', async () => {
     const { page } = tour
     const isDark = async (): Promise<boolean> =>
       Number(/\d+/.exec(String(await page.evaluate('getComputedStyle(document.body).backgroundColor')))?.[0]) < 128
@@ -214,7 +214,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(await isDark()).toBe(true)
   })
 
-  test('under TLS the session is for TLS only, and lasts as long as the node is told', async () => {
+  test('over TLS the session cookie is secure and has the configured lifetime', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'warren-tls-'))
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
     const port = await freePort()
@@ -252,7 +252,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(cookie).toMatch(/; Max-Age=(?:300|2\d\d); HttpOnly; SameSite=Strict; Secure$/)
   })
 
-  test('all works below a path, and nothing is asked beside it', async () => {
+  test('the console works under a path prefix and requests nothing outside it', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'warren-prefix-'))
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
     writeFileSync(join(folder, 'node.conf'), 'management.path_prefix = /rabbit\n')

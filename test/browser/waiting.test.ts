@@ -1,4 +1,4 @@
-// Messages that are delayed, rest, were dropped or are searched for, and what is done with them: on three nodes, with the names that hurt.
+// Browsing and moving delayed, retrying and dropped messages, on three nodes with awkward names.
 import { readFileSync } from 'node:fs'
 import { chromiumPath } from '@warren/testkit/browser'
 import { until } from '@warren/testkit/nodes'
@@ -65,7 +65,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.inspect('delayed-queue')
   })
 
-  test('messages that rest are shown so, and their pauses are ended', async () => {
+  test('messages in a retry delay are marked and can be retried at once', async () => {
     const { page, form } = tour
     const name = `resting ${AWKWARD}`
     await tour.declare(name, { 'x-delayed-retry-type': 'all', 'x-delayed-retry-min': HOUR_MS })
@@ -85,7 +85,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(await tour.queue(name)).toMatchObject({ messages_ready: 2, messages_delayed: 0 })
   })
 
-  test('what a queue has dropped is counted, looked at and restored, also when the rule has gone', async () => {
+  test('dropped messages are counted, browsed and restored, even after the policy is deleted', async () => {
     const { page, form } = tour
     const name = `tight ${AWKWARD}`
     const definition = { 'max-length': 1, 'retain-dropped': 24 * HOUR_MS }
@@ -122,7 +122,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.holds(name, ['third', 'second', 'first'])
   })
 
-  test('an empty queue that keeps dropped messages is not deleted without a word of them', async () => {
+  test('deleting an empty queue warns about its retained dropped messages', async () => {
     const { page, console } = tour
     await console.api('PUT', 'policies/%2F/none-fits', {
       pattern: '^none-fits$',
@@ -140,7 +140,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await question.waitFor({ state: 'hidden' })
   })
 
-  test('what is found by a header is saved, copied and deleted, and the rest is moved by the command that is shown', async () => {
+  test('messages found by header are exported, copied and deleted, and the displayed command moves the rest', async () => {
     const { page, form } = tour
     const [name, other] = [`mixed ${AWKWARD}`, `aside ${AWKWARD}`]
     for (const queue of [name, other]) await tour.declare(queue)
@@ -185,7 +185,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.holds(other, ['bad', '{"id":9007199254740993}', 'good'])
   })
 
-  test('dead letters say why they died, and go back at a rate until the job is stopped', async () => {
+  test('dead-lettered messages show their reason, and are redriven at a limited rate until the job is stopped', async () => {
     const { page, form } = tour
     const [name, dead] = [`jobs ${AWKWARD}`, `dead ${AWKWARD}`]
     for (const queue of [name, dead]) await tour.declare(queue)
@@ -208,13 +208,13 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.inspect('jobs')
   })
 
-  test('what comes late for an earlier search is not shown as found by the next', async () => {
+  test('a late response to an earlier search is ignored', async () => {
     const { page } = tour
     await tour.declare('late')
     await tour.publish('late', [...Array.from({ length: 60 }, String), 'needle'])
     await tour.open(['queues', '/', 'late'], 'tab=messages')
     await page.getByText('50 of 61 messages').waitFor()
-    // The next answer is held back; `release()` resolves once the page has had it, and has drawn.
+    // Delays the next response. `release()` resolves once the page has rendered it.
     await page.evaluate(`{
       const own = fetch
       window.fetch = async (path, options) => {
@@ -239,7 +239,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(await page.locator('tbody tr').count()).toBe(1)
   })
 
-  test('who goes on through a long queue has no more than 200 rows', async () => {
+  test('paging through a long queue keeps at most 200 rows', async () => {
     const { page } = tour
     await tour.declare('long')
     await tour.publish(

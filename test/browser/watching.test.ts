@@ -1,4 +1,4 @@
-// What people see who watch a cluster: who is connected, who waits, which cluster it is, and what changes under their hands.
+// Monitoring a cluster: clients, alarms, limits, colours and upgrades.
 import { zstdCompressSync } from 'node:zlib'
 import { chromiumPath, signIn, type Visit, visit } from '@warren/testkit/browser'
 import { until } from '@warren/testkit/nodes'
@@ -34,7 +34,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     visited.complaints.length = 0
   })
 
-  test('who waits for the end of an alarm is told on every page, with since when', async () => {
+  test('an alarm appears on every page, with its start time and the blocked connections', async () => {
     const { page } = visited
     const shop = clients[2]
     const channel = await shop?.createChannel()
@@ -75,7 +75,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(visited.complaints).toEqual([])
   })
 
-  test('what each consumer holds is shown beside it', async () => {
+  test('each consumer is shown with its unacknowledged messages', async () => {
     const { page } = visited
     const channel = await clients[2]?.createChannel()
     await channel?.prefetch(2)
@@ -88,7 +88,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await channel?.close()
   })
 
-  test('a queue with one consumer at work says so, and leads to who works and who publishes', async () => {
+  test('a single active consumer is diagnosed, with a link to the clients', async () => {
     const { page } = visited
     const channel = await clients[2]?.createChannel()
     await channel?.assertQueue('line', { arguments: { 'x-single-active-consumer': true } })
@@ -111,7 +111,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(visited.complaints).toEqual([])
   })
 
-  test('from a channel its connection is closed, and the client is told the reason', async () => {
+  test('a connection is closed from its channel’s page, and the client receives the reason', async () => {
     const { page } = visited
     const client = await connect(console.cluster.node(2).uri)
     client.on('error', () => undefined)
@@ -129,7 +129,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(String(await closed)).toContain('it hangs')
   })
 
-  test('a node says where it listens', async () => {
+  test('a node page shows its listeners', async () => {
     const { page } = visited
     const second = console.cluster.node(2)
     await page.goto(`${base}#/nodes/${encodeURIComponent(second.name)}`)
@@ -137,7 +137,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.goto(`${base}#/`)
   })
 
-  test('limits are set, and shown with how full they are', async () => {
+  test('limits are set and shown with their usage', async () => {
     const { page } = visited
     const open = (await console.api('GET', 'connections?columns=name')) as readonly unknown[]
     await page.goto(`${base}#/limits?form=add`)
@@ -162,7 +162,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(visited.complaints).toEqual([])
   })
 
-  test('a list keeps its order and its filter when the page is loaded again, and hides what says nothing', async () => {
+  test('a list keeps its sort order and filter on reload, and hides irrelevant columns', async () => {
     const { page } = visited
     await page.goto(`${base}#/queues?name=mail`)
     await page.getByRole('button', { name: 'Ready' }).click()
@@ -179,7 +179,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByRole('link', { name: 'mails' }).waitFor()
   })
 
-  test('a body that the browser cannot unpack is unpacked by the node', async () => {
+  test('the node decompresses a body that the browser cannot', async () => {
     const { page } = visited
     const packed = zstdCompressSync('{"packed":"zstd"}').toString('base64')
     const message = { routing_key: 'mails', properties: {}, payload: packed, payload_encoding: 'base64' }
@@ -206,7 +206,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(visited.complaints).toEqual([])
   })
 
-  test('rights of all users in all vhosts are one table, and each cell the way to change them', async () => {
+  test('the permission matrix links each cell to its form', async () => {
     const { page } = visited
     await console.api('PUT', 'users/anna', { password: 'secret', tags: 'management' })
     await console.api('PUT', 'permissions/%2F/anna', { configure: '', write: '^mails$', read: '.*' })
@@ -218,7 +218,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(await page.getByLabel('Write', { exact: true }).inputValue()).toBe('^mails$')
   })
 
-  test('what a lost side of a partition has kept is shown, with its way back', async () => {
+  test('messages saved after a partition are shown with their republishing state', async () => {
     const { page } = visited
     const kept = {
       vhost: '/',
@@ -245,7 +245,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.unroute('**/api/cluster')
   })
 
-  test('messages that a disk has lost are listed at their queue, until somebody lets them go', async () => {
+  test('damaged messages are listed on their queue’s page until the records are cleared', async () => {
     const { page } = visited
     const object = { kind: 'queue', vhost: '/', name: 'mails' }
     const facts = { messages: 3, nodes: ['rabbit1@localhost'] }
@@ -274,7 +274,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.unroute('**/damaged-messages/%2F/mails')
   })
 
-  test('after an upgrade of the node the page loads itself anew, once, and not while somebody types', async () => {
+  test('after an upgrade the page reloads once, but not while the user is typing', async () => {
     const { page } = visited
     let loads = 0
     page.on('load', () => {

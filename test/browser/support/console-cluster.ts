@@ -1,13 +1,13 @@
-/** Nodes that serve the console, and their API for preparing what it shows. */
+/** A cluster that serves the console, with an API client for test setup. */
 
 import { type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { buildConsole } from '../../../packages/console/build-console.js'
 
 export interface ConsoleCluster {
   readonly cluster: ProcessCluster
-  /** Of the console, by node. */
+  /** The console's URL on each node. */
   readonly bases: readonly string[]
-  /** Throws unless the answer is one of success. */
+  /** Throws unless the response is successful. */
   api(method: string, path: string, body?: unknown): Promise<unknown>
 }
 

@@ -1,4 +1,6 @@
-/** One browser on a cluster, signed in for all tests of a file; each test fails if the page complains or has a fault. */
+/**
+ * One signed-in browser for all tests of a file. A test fails on a browser error or a layout or accessibility fault.
+ */
 import { execFileSync } from 'node:child_process'
 import { signIn, type Visit, visit } from '@warren/testkit/browser'
 import { until } from '@warren/testkit/nodes'
@@ -10,14 +12,16 @@ import { faultsOf } from './inspection.ts'
 /** Markup, quotes, slashes, an escape, and other scripts. */
 export const AWKWARD = `<b>x</b> "ünï"/%2F 'q' ب🐇`
 
-/** Addresses of the lists that have names of users' choosing. */
+/** The lists that contain user-chosen names. */
 export const LISTS = 'queues exchanges connections applications channels consumers policies users vhosts'.split(' ')
 
 export class ConsoleTour {
   #started: { readonly console: ConsoleCluster; readonly visited: Visit } | undefined = undefined
   readonly #faults: string[] = []
 
-  /** Within a `describe`. The browser is on the last node, and the API on the first, which leads what is declared. */
+  /**
+   * Call inside `describe`. The browser uses the last node; API calls use the first, which leads the declared queues.
+   */
   constructor(nodes: number) {
     let console: ConsoleCluster | undefined
     beforeAll(async () => {
@@ -42,7 +46,7 @@ export class ConsoleTour {
     return this.#running().visited.page
   }
 
-  /** A test that has the node refuse something takes the browser's word of it out. */
+  /** A test that expects a refusal removes the browser's error from this list. */
   get complaints(): string[] {
     return this.#running().visited.complaints
   }
@@ -56,7 +60,7 @@ export class ConsoleTour {
     return this.page.getByRole('complementary')
   }
 
-  /** `parts` as they are called, `query` as it stands in an address. */
+  /** `parts` are unencoded; `query` is already encoded. */
   async open(parts: readonly string[], query = ''): Promise<void> {
     await this.page.goto(`${this.base}#/${parts.map(encodeURIComponent).join('/')}${query === '' ? '' : `?${query}`}`)
   }
@@ -77,7 +81,7 @@ export class ConsoleTour {
     await this.console.api('PUT', `queues/%2F/${encodeURIComponent(queue)}`, { durable: true, arguments: table })
   }
 
-  /** To a queue, by its name. */
+  /** Publishes through the default exchange. */
   async publish(queue: string, payloads: readonly string[], headers: object = {}): Promise<void> {
     const messages = payloads.map((payload) => ({ routing_key: queue, payload, properties: { headers } }))
     await this.console.api('POST', 'exchanges/%2F/amq.default/messages', { messages })

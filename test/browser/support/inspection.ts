@@ -1,4 +1,4 @@
-/** Whether what is on the screen fits it, and everybody can use it; and pictures of it, for whoever wants to look. */
+/** Checks a page's layout and accessibility, and optionally takes screenshots. */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -6,21 +6,21 @@ import { until } from '@warren/testkit/nodes'
 import type { Page } from 'playwright-core'
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
-/** A folder. */
+/** The folder for screenshots. */
 const PICTURES = process.env['WARREN_PICTURES']
 const SERIOUS = ['serious', 'critical']
 const HEIGHT = 900
 const LARGE = { width: 1440, colorScheme: 'light' } as const
-/** The narrowest that is promised. */
+/** The narrowest supported screen. */
 const SMALL = { width: 360, colorScheme: 'dark' } as const
-/** Of the page, and of what lies above it and scrolls by itself. */
+/** The horizontal overflow of the page, panels and dialogs. */
 const TOO_WIDE = `Math.max(document.documentElement.scrollWidth - innerWidth,
   ...[...document.querySelectorAll('.panel, dialog[open]')].map((one) => one.scrollWidth - one.clientWidth))`
 
 type Look = { readonly width: number; readonly colorScheme: 'light' | 'dark' }
 type Finding = { readonly id: string; readonly impact: string; readonly nodes: readonly { readonly html: string }[] }
 
-/** What is wrong on a large light screen, and on a small dark one. It is a large light one afterwards. */
+/** Checks a small dark screen and then a large light one, which stays selected. */
 export async function faultsOf(page: Page, name: string): Promise<readonly string[]> {
   await until('all is there', async () => (await page.locator('.loading').count()) === 0)
   if (PICTURES !== undefined) await takePictures(page, PICTURES, name)

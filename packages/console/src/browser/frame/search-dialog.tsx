@@ -88,7 +88,7 @@ function Open(): JSX.Element {
       </label>
       <div id="found" role="listbox" aria-label="Results" class="found">
         {entries.map((entry, index) => (
-          // biome-ignore lint/a11y/useKeyWithClickEvents: the field above has the keys.
+          // biome-ignore lint/a11y/useKeyWithClickEvents: the search field handles the keyboard.
           <div
             key={`${entry.kind} ${entry.title}`}
             id={`found-${index}`}

@@ -8,7 +8,7 @@ export function At({ ms }: { readonly ms: number | undefined }): JSX.Element {
   if (ms === undefined || !Number.isFinite(ms)) return <span>{UNKNOWN}</span>
   const exact = new Date(ms).toISOString()
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: who has no pointer gets the exact time by the focus.
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users get the exact time on focus.
     <time dateTime={exact} title={exact} tabIndex={0}>
       {clockText(ms, { nowMs: Date.now(), isUtc: zone.value === 'utc' })}
     </time>

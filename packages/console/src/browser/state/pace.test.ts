@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { pauseMs } from './pace.ts'
 
-test('a node that does not answer is asked again after 1, 2, 4 to 30 seconds', () => {
+test('an unresponsive node is retried with a backoff from 1 to 30 seconds', () => {
   const pauses = [1, 2, 3, 4, 5, 6, 50].map((failures) => pauseMs({ intervalMs: undefined, tookMs: 5, failures }))
   expect(pauses).toEqual([1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000])
 })

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest'
 import { hashOf, parseAddress } from './address.ts'
 
-test('a queue of any name has an address that leads back to it', () => {
+test('any queue name survives a round trip through the URL', () => {
   for (const name of ['tasks', 'a/b %2F', '<b>x</b> ünï/%2F', '?tab=x#', 'ب/🐇', ' ']) {
     const hash = hashOf(['queues', '/', name], { tab: 'messages' })
     expect(parseAddress(hash)).toEqual({ path: ['queues', '/', name], query: { tab: 'messages' } })
   }
 })
 
-test('addresses of RabbitMQ mean the same', () => {
+test('RabbitMQ URLs are parsed the same way', () => {
   expect(parseAddress('#/queues/%2F/tasks').path).toEqual(['queues', '/', 'tasks'])
   expect(parseAddress('#/queues/shop/a%2Fb%20%252F').path).toEqual(['queues', 'shop', 'a/b %2F'])
   const connection = '127.0.0.1:53260 -> 127.0.0.1:5672'
@@ -18,10 +18,10 @@ test('addresses of RabbitMQ mean the same', () => {
   expect(parseAddress('').path).toEqual([])
 })
 
-test('a stray percent sign is taken as it stands', () => {
+test('a stray percent sign is kept literally', () => {
   expect(parseAddress('#/queues/%2F/100%').path).toEqual(['queues', '/', '100%'])
 })
 
-test('what is empty is left out of an address', () => {
+test('empty query values are omitted', () => {
   expect(hashOf(['queues'], { vhost: undefined, name: '', sort: '-messages' })).toBe('#/queues?sort=-messages')
 })

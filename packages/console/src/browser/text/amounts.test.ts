@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { bytesText, countText, rateText, shortCount } from './amounts.ts'
 
-test('what is not known is a dash, and never a zero or NaN', () => {
+test('an unknown value is a dash, never zero or NaN', () => {
   for (const text of [countText, bytesText, rateText]) {
     for (const value of [undefined, null, Number.NaN, 'x', '']) expect(text(value)).toBe('–')
   }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { csvOf, fileName } from './csv.ts'
 
-test('cells that a spreadsheet would calculate are texts', () => {
+test('cells that look like formulas are escaped', () => {
   const text = csvOf(
     ['name', 'ready'],
     [

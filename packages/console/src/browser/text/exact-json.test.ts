@@ -10,7 +10,7 @@ test('indenting changes white space and nothing else', () => {
   expect(indented).toContain('"tags": [],')
 })
 
-test('what is no JSON is not indented', () => {
+test('invalid JSON is not indented', () => {
   for (const text of ['', '{', '<html>', '{"a":1} x']) expect(indentedJson(text)).toBeUndefined()
 })
 

@@ -1,18 +1,18 @@
 import { expect, test } from 'vitest'
 import { bytesOf, compressionOf, hexDump, textOf } from './payload.ts'
 
-test('octets are text only if they are', () => {
+test('only valid UTF-8 is decoded as text', () => {
   const bytes = bytesOf(Buffer.from('Grüße 🐇').toString('base64'))
   expect(textOf(bytes, true)).toBe('Grüße 🐇')
   expect(textOf(bytes.subarray(0, bytes.length - 2), false)).toBe('Grüße ')
   expect(textOf(new Uint8Array([0xff, 0x00]), true)).toBeUndefined()
 })
 
-test('other octets are shown as numbers beside what can be read', () => {
+test('binary data is shown as a hex dump', () => {
   expect(hexDump(new TextEncoder().encode('Hello\n'))).toBe(`00000000  48 65 6c 6c 6f 0a${' '.repeat(32)}Hello.`)
 })
 
-test('packed bodies are known by their encoding or their beginning', () => {
+test('compression is detected from the content encoding or the magic number', () => {
   expect(compressionOf('GZIP', new Uint8Array())).toBe('gzip')
   expect(compressionOf(undefined, new Uint8Array([0x1f, 0x8b, 8]))).toBe('gzip')
   expect(compressionOf('utf-8', new Uint8Array([1]))).toBeUndefined()

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { ctlWords, curlLine, hasCredentials, shellLine, shownJson } from './shell.ts'
 
-test('a quote in a name stays one in the shell', () => {
+test('quotes in a name are escaped for the shell', () => {
   expect(shellLine(['ctl', 'delete_queue', "it's $HOME; rm"])).toBe(`ctl delete_queue 'it'\\''s $HOME; rm'`)
   expect(shellLine([''])).toBe("''")
 })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { clockText, durationText, parseDuration, stampMs } from './times.ts'
 
-test('durations are told in two units at most', () => {
+test('durations use at most two units', () => {
   const texts = [400, 42_000, 300_000, 12_000_000, 86_400_000 * 12 + 3_600_000 * 4].map(durationText)
   expect(texts).toEqual(['0.4 s', '42 s', '5 min', '3 h 20 min', '12 d 4 h'])
 })

@@ -30,7 +30,7 @@ const cluster = (running: number, members: readonly ClusterMember[]): ClusterFac
   members,
 })
 
-test('it is said which node may be stopped', () => {
+test('the summary names the nodes that are safe to stop', () => {
   const held = { may_be_stopped: false, queues_stopping: 4 }
   expect(clusterSummary(cluster(3, [member('a', held), member('b'), member('c', held)]))).toEqual({
     tone: 'good',
@@ -40,7 +40,7 @@ test('it is said which node may be stopped', () => {
   expect(unsafeToStopReason(member('a', held))).toBe('4 queues would be unavailable')
 })
 
-test('a majority that is lost, or nearly, is said first', () => {
+test('a lost or endangered quorum is reported first', () => {
   const down = { running: false, may_be_stopped: false }
   const last = member('a', { may_be_stopped: false })
   expect(clusterSummary(cluster(1, [last, member('b', down), member('c', down)])).tone).toBe('bad')
@@ -48,7 +48,7 @@ test('a majority that is lost, or nearly, is said first', () => {
   expect(unsafeToStopReason(last)).toBe('required for quorum')
 })
 
-test('a node that is cut off does not call the majority safe, and says since when it misses the others', () => {
+test('a partitioned node reports no quorum, and since when the others are unreachable', () => {
   const view = { ...VIEW, reaches: ['a'], misses_since: { b: 7_000, c: 5_000 } }
   const facts = cluster(3, [member('a', { view }), member('b', { view: null }), member('c', { view: null })])
   expect(clusterSummary(facts)).toMatchObject({
@@ -58,7 +58,7 @@ test('a node that is cut off does not call the majority safe, and says since whe
   expect(separations(facts)).toEqual([{ text: 'a cannot reach b, c', sinceMs: 5_000 }])
 })
 
-test('of a node that does not tell since when, no time is made up', () => {
+test('no time is shown if the node does not report one', () => {
   const facts = cluster(3, [member('a', { view: { ...VIEW, reaches: ['a', 'c'] } }), member('b'), member('c')])
   expect(separations(facts)).toEqual([{ text: 'a cannot reach b', sinceMs: undefined }])
 })

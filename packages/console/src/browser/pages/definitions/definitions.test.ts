@@ -8,11 +8,11 @@ const FILE = {
   bindings: [],
 }
 
-test('a file of definitions is told by what is in it', () => {
+test('a definitions file is summarised by its contents', () => {
   expect(contentsOf(FILE)).toEqual(['1 user', '2 policies', '2 queues'])
 })
 
-test('without passwords nothing but they is missing', () => {
+test('redacting removes only the password hashes', () => {
   const { users, ...others } = withoutPasswords(FILE)
   expect(users).toEqual([{ name: 'a', tags: [], password_hash: '' }])
   expect(others).toEqual({ queues: FILE.queues, policies: FILE.policies, bindings: [] })

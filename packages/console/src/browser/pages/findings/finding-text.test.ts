@@ -11,7 +11,7 @@ const told = (code: string, facts: Finding['facts']) =>
     object: { kind: 'queue', vhost: '/', name: 'q' },
   })
 
-test('each finding says what is so with its numbers, and what would help', () => {
+test('each finding has a title with its figures, and advice', () => {
   expect(told('no_consumers', { messages_ready: 1, last_consumer: null }).title).toBe('no consumers, 1 message ready')
   const slow = { published_per_second: 41, acknowledged_per_second: 38, consumers: 1, consumers_needed: 2 }
   expect(told('too_slow', { ...slow, ms_per_message: 2600 })).toEqual({
@@ -27,7 +27,7 @@ test('each finding says what is so with its numbers, and what would help', () =>
   )
 })
 
-test('slow consumers that take one message at a time are told of the round trip', () => {
+test('slow consumers with a prefetch of 1 get advice about round trips', () => {
   const slow = { consumers: 1, consumers_needed: 2, ms_per_message: 40, one_at_a_time: true }
   expect(told('too_slow', slow).advice).toContain(
     '40 ms. Keeping up needs 2 consumers; there is 1. With a prefetch of 1, every message waits',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { deathsOf } from './death-path.ts'
 
-test('a dead letter tells where it died, oldest first', () => {
+test('the dead-letter history is listed oldest first', () => {
   const death = { reason: 'expired', queue: 'emails', exchange: 'orders', 'routing-keys': ['order.eu.paid'], count: 2 }
   const deaths = deathsOf({ 'x-death': [{ reason: 'rejected', queue: 'late', time: 1_766_325_790 }, death] })
   expect(deaths.map(({ queue, how, count }) => [queue, how, count])).toEqual([
@@ -11,6 +11,6 @@ test('a dead letter tells where it died, oldest first', () => {
   expect(deaths[1]?.atMs).toBe(1_766_325_790_000)
 })
 
-test('a header of that name that is something else tells nothing', () => {
+test('a malformed x-death header is ignored', () => {
   for (const header of [undefined, 'x', 5, ['a', null], {}]) expect(deathsOf({ 'x-death': header })).toEqual([])
 })

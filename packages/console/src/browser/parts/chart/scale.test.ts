@@ -10,12 +10,12 @@ test('axes end at round numbers above the largest value', () => {
   expect(axisOf(0)).toEqual({ end: 1, step: 1 })
 })
 
-test('a counter that begins anew has no rate there', () => {
+test('no rate is drawn across a counter reset', () => {
   const points = [10, 60, 5, 15].map((value, index) => ({ atMs: index * 5_000, value }))
   expect(ratesOf(points).map(({ value }) => value)).toEqual([10, 2])
 })
 
-test('a line goes through its points, and one point is none', () => {
+test('a line needs at least two points', () => {
   const points = [
     { atMs: 0, value: 0 },
     { atMs: 10, value: 4 },
@@ -25,11 +25,11 @@ test('a line goes through its points, and one point is none', () => {
   expect(lineOf(frame, points.slice(1))).toBe('')
 })
 
-test('a sample that came late is no pause', () => {
+test('a late sample is not drawn as a gap', () => {
   const rates = (values: readonly number[]): readonly number[] =>
     ratesOf(values.map((value, index) => ({ atMs: index * 1_000, value }))).map(({ value }) => value)
   expect(rates([0, 10, 10, 30, 40, 40])).toEqual([10, 10, 10])
-  expect(rates([0, 10, 10, 10, 20])).toEqual([10, 0, 0, 10]) // A real one.
+  expect(rates([0, 10, 10, 10, 20])).toEqual([10, 0, 0, 10]) // A real idle period.
 })
 
 test('the time axis has labels at round local times, as many as fit', () => {

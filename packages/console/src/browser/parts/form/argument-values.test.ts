@@ -16,14 +16,14 @@ test('times and sizes are typed with units', () => {
     expect(argumentValue(kind, text)).toBeUndefined()
 })
 
-test('what is wrong is said with the name of the argument', () => {
+test('a validation error names the argument', () => {
   const rows = [{ id: 1, name: 'x-message-ttl', kind: 'duration', text: 'soon' } as const]
   expect(argumentTable(rows)).toMatchObject({ ok: false, problem: expect.stringContaining('x-message-ttl') })
   const twice = [1, 2].map((id) => ({ id, name: 'a', kind: 'text', text: '' }) as const)
   expect(argumentTable(twice)).toMatchObject({ ok: false })
 })
 
-test('a table that is shown for changing comes out as it was', () => {
+test('an unedited table is sent back unchanged', () => {
   const table = { 'max-length': 5, 'ha-params': ['a', 'b'], other: { x: 1 }, flag: true, text: '5', __proto__x: '' }
   const known = [{ name: 'ha-params', title: '', kind: 'list', help: '' } as const]
   const rows = Object.entries(table).map(([name, value], id) => rowOf(id, name, value, known))

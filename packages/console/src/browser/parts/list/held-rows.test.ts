@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { hasSameOrder, inPlace } from './held-rows.ts'
 
-test('rows keep their places while their values change, and what is gone stays until it is let go', () => {
+test('frozen rows keep their order while values change, and deleted rows stay until released', () => {
   const before = ['a', 'b', 'c'].map((name) => ({ name, ready: 1 }))
   const fresh = [
     { name: 'new', ready: 9 },
@@ -12,7 +12,7 @@ test('rows keep their places while their values change, and what is gone stays u
   expect(shown.map(({ name, ready }) => `${name}${ready}`)).toEqual(['a2', 'b1', 'c5'])
 })
 
-test('rows are in another order only where their names are', () => {
+test('row order is compared by key', () => {
   const keyOf = ({ name }: { readonly name: string }): string => name
   const twins = [{ name: 'shovel' }, { name: 'shovel' }, { name: 'shop' }]
   expect(hasSameOrder(twins, structuredClone(twins), keyOf)).toBe(true)

@@ -5,18 +5,18 @@ const rows = [{ name: 'Orders.paid', ready: 5 }, { name: 'emails', ready: 40 }, 
 const found = (query: Readonly<Record<string, string>>) =>
   pageLocally(rows, selectionOf(query), ({ name }) => name).items.map(({ name }) => name)
 
-test('text finds parts of names whatever the case, and a pattern what it matches', () => {
+test('a filter is a case-insensitive substring or a pattern', () => {
   expect(found({ name: 'ORDERS' })).toEqual(['Orders.paid', 'orders.dead'])
   expect(found({ name: '/^orders.*d$/' })).toEqual(['Orders.paid', 'orders.dead'])
   expect(() => found({ name: '/(/' })).toThrow(SyntaxError)
 })
 
-test('rows without a value come last, whichever way', () => {
+test('rows without a value sort last in both directions', () => {
   expect(found({ sort: '-ready' })).toEqual(['emails', 'Orders.paid', 'orders.dead'])
   expect(found({ sort: 'ready' })).toEqual(['Orders.paid', 'emails', 'orders.dead'])
 })
 
-test('the API is asked for the same', () => {
+test('the selection is converted to API parameters', () => {
   const query = selectionQuery(selectionOf({ name: '/^a/', sort: '-messages', page: '3' }))
   expect(query).toEqual({
     page: '3',

@@ -8,7 +8,7 @@ const usage: LimitUsage = {
 }
 const [connections, queues, , messages, , stored] = LIMITS
 
-test('a limit is shown with how much of it is used, and one below zero is none', () => {
+test('a limit is shown with its usage, and a negative limit means unlimited', () => {
   const shown = [connections, queues, messages, stored].map((known) => known && usageText(known, usage))
   expect(shown).toEqual(['6 of 8', '1,200', '–', '512 KiB of 1 MiB'])
   expect([connections, queues, stored].map((known) => known && fullness(known, usage))).toEqual([0.75, 0, 0.5])

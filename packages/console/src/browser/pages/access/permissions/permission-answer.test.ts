@@ -2,7 +2,7 @@ import type { PermissionAnswer } from '@warren/operations/types'
 import { expect, test } from 'vitest'
 import { answerText } from './permission-answer.ts'
 
-test('an answer names the line that decides', () => {
+test('a permission check names the deciding pattern', () => {
   const text = (allowed: boolean, kind: PermissionAnswer['by']['kind'], pattern: string | null) =>
     answerText({ allowed, by: { kind, pattern } })
   expect(text(true, 'permission', '^orders')).toBe('Allowed: the pattern “^orders” matches.')

@@ -26,7 +26,7 @@ test('a move is the same for the API and for ctl', () => {
   expect(problem).toBeUndefined()
 })
 
-test('a search or a selection that has become empty does not stand for all', () => {
+test('an empty search or selection does not select all messages', () => {
   expect(moveOrder({ ...source, wanted: messageFilterOf({}) }, draft).problem).toBe('Enter a search first.')
   expect(moveOrder(source, { ...draft, which: 'selected' }).problem).toBe('Select at least one message.')
 })

@@ -2,7 +2,7 @@ import type { JobFacts } from '@warren/operations/types'
 import { expect, test } from 'vitest'
 import { placeOf, progressText, skippedWords } from './move-text.ts'
 
-test('what would stay is told with its reason', () => {
+test('skipped messages are listed with the reason', () => {
   const skipped = { no_origin: 2, gone: 0, unroutable: 1, refused: 0 }
   expect(skippedWords({ targets: [], scanned: 3, end: true, skipped })).toEqual([
     '2 messages will be skipped: never dead-lettered',
@@ -10,7 +10,7 @@ test('what would stay is told with its reason', () => {
   ])
 })
 
-test('a job tells how far it is, and why it failed', () => {
+test('a job shows its progress and its failure reason', () => {
   const job: JobFacts = {
     id: '1@a',
     kind: 'move',

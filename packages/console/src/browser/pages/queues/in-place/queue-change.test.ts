@@ -9,14 +9,14 @@ const before: Draft = { name: 'orders', type: 'classic', rows: [priorities], for
 
 const change = (of: Queue, from: Draft, draft: Draft) => queueChange(of, { before: from, draft })
 
-test('only what differs is sent, and what is taken away as null', () => {
+test('only changed fields are sent, and removed arguments are null', () => {
   expect(change(queue, before, { ...before, name: 'new' }).body).toEqual({ name: 'new' })
   const { body, ctl } = change(queue, before, { ...before, type: 'quorum', rows: [] })
   expect(body).toEqual({ type: 'quorum', arguments: { 'x-max-priority': null } })
   expect(ctl.join(' ')).toBe('change_queue -p / orders --type quorum --arguments {"x-max-priority":null}')
 })
 
-test('what cannot go together is a problem, and so is no change at all', () => {
+test('incompatible settings and an unchanged form are errors', () => {
   expect(change(queue, before, { ...before, type: 'quorum' }).problem).toContain('do not support x-max-priority')
   expect(change({ ...queue, durable: false }, before, { ...before, type: 'quorum', rows: [] }).problem).toContain(
     'transient',
@@ -24,14 +24,14 @@ test('what cannot go together is a problem, and so is no change at all', () => {
   expect(change(queue, before, before).problem).toBe('No changes to save.')
 })
 
-test('a limit below what waits is a loss, unless the queue refuses instead', () => {
+test('a limit below the queue length loses messages, unless overflow rejects publishes', () => {
   const draft = { ...before, rows: [priorities, limit] }
   expect(change(queue, before, draft).losses).toEqual(['6 messages will be dropped, oldest first'])
   const refusing = { ...queue, effective_policy_definition: { overflow: 'reject-publish' } }
   expect(change(refusing, before, draft).losses).toEqual([])
 })
 
-test('a policy with a limit that the new name or type may come under is a loss', () => {
+test('a limit in a policy that may match the new name or type is reported as a loss', () => {
   const policy = (pattern: string, takes: Policy['apply-to']): Policy => ({
     vhost: '/',
     name: 'short',
