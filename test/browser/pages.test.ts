@@ -106,13 +106,10 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByRole('heading', { level: 1, name: heading }).waitFor()
   }
 
-  test.each(Object.entries(PAGES))(
-    'the page #/%s fits each screen and is accessible',
-    async (address, heading) => {
-      await open(address, heading)
-      await tour.inspect(`page ${address}`)
-    },
-  )
+  test.each(Object.entries(PAGES))('the page #/%s fits each screen and is accessible', async (address, heading) => {
+    await open(address, heading)
+    await tour.inspect(`page ${address}`)
+  })
 
   test.each(FORMS)('the form #/%s fits each screen and is accessible', async (address) => {
     await open(address)

@@ -53,37 +53,34 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(tour.complaints.splice(0).filter((complaint) => !/status of 40[01]/.test(complaint))).toEqual([])
   }
 
-  test.each(Object.entries(MENUS))(
-    'the tag %s gets its pages and sees only permitted objects',
-    async (tag, menu) => {
-      const { page } = tour
-      const [isMonitor, isAdministrator] = [menu.includes('Cluster'), menu.includes('Users')]
-      await become(tag, '#/queues')
-      await page.getByRole('link', { name: 'foreign' }).waitFor()
-      expect(await page.getByRole('link', { name: 'elsewhere' }).count()).toBe(isAdministrator ? 1 : 0)
-      const links = page.locator('nav.side').getByRole('link')
-      expect((await links.allTextContents()).toSorted()).toEqual(menu.toSorted())
-      for (const title of menu) {
-        await links.filter({ hasText: title }).click()
-        await page.getByRole('heading', { level: 1, name: title }).waitFor()
-        await page.locator('.loading').first().waitFor({ state: 'detached' })
-        if (title === 'Policies')
-          expect(await buttons()).toEqual(tag === 'policymaker' || isAdministrator ? ['Add a policy'] : [])
-        if (title === 'Virtual hosts')
-          expect(await page.getByRole('row', { name: /^other/ }).count()).toBe(isMonitor ? 1 : 0)
-        if (title === 'Overview')
-          expect(await page.getByRole('heading', { name: 'Nodes' }).count()).toBe(isMonitor ? 1 : 0)
-      }
-      await tour.open(['limits'])
-      await page.locator('.empty').waitFor()
-      await tour.open(['connections'])
-      await page.getByText(isMonitor ? 'of-guest' : 'No connections.').waitFor()
-      if (!isMonitor) return
-      await page.getByLabel('select all rows on this page').check()
-      await page.getByText('1 connection selected').waitFor()
-      expect(await page.getByRole('button', { name: 'Close' }).count()).toBe(isAdministrator ? 1 : 0)
-    },
-  )
+  test.each(Object.entries(MENUS))('the tag %s gets its pages and sees only permitted objects', async (tag, menu) => {
+    const { page } = tour
+    const [isMonitor, isAdministrator] = [menu.includes('Cluster'), menu.includes('Users')]
+    await become(tag, '#/queues')
+    await page.getByRole('link', { name: 'foreign' }).waitFor()
+    expect(await page.getByRole('link', { name: 'elsewhere' }).count()).toBe(isAdministrator ? 1 : 0)
+    const links = page.locator('nav.side').getByRole('link')
+    expect((await links.allTextContents()).toSorted()).toEqual(menu.toSorted())
+    for (const title of menu) {
+      await links.filter({ hasText: title }).click()
+      await page.getByRole('heading', { level: 1, name: title }).waitFor()
+      await page.locator('.loading').first().waitFor({ state: 'detached' })
+      if (title === 'Policies')
+        expect(await buttons()).toEqual(tag === 'policymaker' || isAdministrator ? ['Add a policy'] : [])
+      if (title === 'Virtual hosts')
+        expect(await page.getByRole('row', { name: /^other/ }).count()).toBe(isMonitor ? 1 : 0)
+      if (title === 'Overview')
+        expect(await page.getByRole('heading', { name: 'Nodes' }).count()).toBe(isMonitor ? 1 : 0)
+    }
+    await tour.open(['limits'])
+    await page.locator('.empty').waitFor()
+    await tour.open(['connections'])
+    await page.getByText(isMonitor ? 'of-guest' : 'No connections.').waitFor()
+    if (!isMonitor) return
+    await page.getByLabel('select all rows on this page').check()
+    await page.getByText('1 connection selected').waitFor()
+    expect(await page.getByRole('button', { name: 'Close' }).count()).toBe(isAdministrator ? 1 : 0)
+  })
 
   test.each(['management', 'administrator'])(
     '%s gets the buttons that the permissions allow, and errors name the missing permission',

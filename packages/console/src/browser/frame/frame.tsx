@@ -1,6 +1,5 @@
 /** The layout around every page: menu, cluster name, alarms and preferences. */
-
-import { computed, signal } from '@preact/signals'
+import { computed, type Signal, signal } from '@preact/signals'
 import type { Finding } from '@warren/operations/types'
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -24,12 +23,12 @@ import {
 } from '../state/cluster.ts'
 import { lastResponse, useLive } from '../state/live.ts'
 import { useVhostPermissions } from '../state/permissions.ts'
-import { isMonitor } from '../state/session.ts'
+import { isMonitor, signOut, user } from '../state/session.ts'
+import { REFRESHES, refresh, THEMES, theme, zone } from '../state/settings.ts'
 import { hashOf } from '../text/address.ts'
-import { counted } from '../text/amounts.ts'
+import { counted, RATES_ARE_MEANS } from '../text/amounts.ts'
 import { Keys } from './keys.tsx'
 import { menu } from './menu.ts'
-import { Preferences } from './preferences.tsx'
 import { isSearchOpen, SearchDialog } from './search-dialog.tsx'
 
 /** A separate signal, so that the frame does not re-render on every response. */
@@ -208,4 +207,73 @@ function useClusterState(): void {
   useEffect(() => {
     nodes.value = members ?? []
   }, [members])
+}
+
+/** The user menu: refresh interval, time zone, theme and sign-out. */
+function Preferences(): JSX.Element {
+  const localZone = new Intl.DateTimeFormat().resolvedOptions().timeZone
+  return (
+    <details class="menu right">
+      <summary class="button plain">
+        <Icon name="users" />
+        <span class="wide">
+          <Name text={user.value?.name ?? ''} />
+        </span>
+        <span class="unseen">, preferences and sign-out</span>
+      </summary>
+      <div class="sheet">
+        <Choice
+          title="Refresh"
+          choice={refresh}
+          values={REFRESHES}
+          word={(value) => (value === 'off' ? 'off' : `every ${value} s`)}
+        />
+        <small class="quiet">{RATES_ARE_MEANS}</small>
+        <Choice
+          title="Time zone"
+          choice={zone}
+          values={['local', 'utc']}
+          word={(value) => (value === 'utc' ? 'UTC' : localZone)}
+        />
+        <Choice
+          title="Theme"
+          choice={theme}
+          values={THEMES}
+          word={(value) => (value === 'system' ? 'system default' : value)}
+        />
+        <p class="quiet">{user.value?.tags.join(', ')}</p>
+        <button type="button" onClick={() => void signOut()}>
+          Sign out
+        </button>
+      </div>
+    </details>
+  )
+}
+
+interface ChoiceProps<Value extends string> {
+  readonly title: string
+  readonly choice: Signal<Value>
+  readonly values: readonly Value[]
+  readonly word: (value: Value) => string
+}
+
+function Choice<Value extends string>({ title, choice, values, word }: ChoiceProps<Value>): JSX.Element {
+  return (
+    <label class="field">
+      {title}
+      <select
+        value={choice.value}
+        onChange={(event) => {
+          const { value } = event.currentTarget
+          choice.value = values.find((one) => one === value) ?? choice.value
+        }}
+      >
+        {values.map((value) => (
+          <option key={value} value={value}>
+            {word(value)}
+          </option>
+        ))}
+      </select>
+    </label>
+  )
 }

@@ -28,6 +28,9 @@ export interface Confirmation {
   readonly steps: readonly Step[]
   /** Adds a reason field, whose value the steps read from `reason`. */
   readonly hasReason?: boolean
+  /** Called if all steps succeeded. */
+  readonly onSuccess?: () => void
+  /** Called in any case, with the names of the failed steps. */
   readonly onDone?: (failed: readonly string[]) => void
 }
 
@@ -44,7 +47,8 @@ export function ConfirmationDialog(): JSX.Element | null {
   return confirmation.value === undefined ? null : <Dialog key={confirmation.value.title} {...confirmation.value} />
 }
 
-function Dialog({ title, vhost, lines, typed, button, steps, hasReason, onDone }: Confirmation): JSX.Element {
+function Dialog(confirmed: Confirmation): JSX.Element {
+  const { title, vhost, lines, typed, button, steps, hasReason, onSuccess, onDone } = confirmed
   const dialog = useRef<HTMLDialogElement>(null)
   const [text, setText] = useState('')
   const [done, setDone] = useState(0)
@@ -64,6 +68,7 @@ function Dialog({ title, vhost, lines, typed, button, steps, hasReason, onDone }
     }
     setBusy(false)
     setFailures(failed)
+    if (failed.length === 0) onSuccess?.()
     onDone?.(failed.map(([name]) => name))
     setTimeout(refreshAll) // Deferred, so that a deleted object's page is no longer shown.
     if (failed.length === 0) close()

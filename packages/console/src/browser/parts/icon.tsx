@@ -18,12 +18,11 @@ const PATHS = {
   close: 'M6 6l12 12M18 6L6 18',
   warning: 'M12 4l9 16H3zM12 10v4M12 17h.01',
   good: 'M5 12.500l4.500 4.500L19 7.500',
-  theme: 'M12 3a9 9 0 1 0 0 18zM12 3a9 9 0 0 1 0 18',
+
   columns: 'M4 5h16v14H4zM10 5v14M15 5v14',
   download: 'M12 4v11M8 11l4 4 4-4M5 20h14',
   jobs: 'M12 7v5l3 2M12 21a9 9 0 1 0 0-18 9 9 0 0 0 0 18',
   shovels: 'M3 6h7v12H3zM14 6h7v12h-7zM10 12h4M12 10l2 2-2 2',
-  limits: 'M4 18a8 8 0 1 1 16 0M12 18l4-6',
 } as const
 
 export type IconName = keyof typeof PATHS

@@ -1,10 +1,12 @@
 /** Notices, errors and loading states. */
 
+import type { FoundObject } from '@warren/operations/types'
 import type { ComponentChildren, JSX } from 'preact'
-import type { ApiError } from '../state/api.ts'
+import { type ApiError, withQuery } from '../state/api.ts'
+import { useLive } from '../state/live.ts'
+import { placeOf, wordOf } from '../text/similar-names.ts'
 import { Icon } from './icon.tsx'
-import { shown } from './name.tsx'
-import { Similar } from './similar.tsx'
+import { ObjectLink, shown } from './name.tsx'
 
 interface NoticeProps {
   readonly tone: 'bad' | 'fair' | 'good' | 'plain'
@@ -76,4 +78,21 @@ export function LoadState({
 }): JSX.Element | null {
   if (error === undefined) return value === undefined ? <Loading /> : null
   return error.status === 0 ? null : <Failure error={error} {...subject} />
+}
+
+const SHOWN_MAX = 6
+
+/** Suggests objects with a name similar to one that was not found. */
+function Similar({ name }: { readonly name: string }): JSX.Element | null {
+  const found = useLive<readonly FoundObject[]>(withQuery('api/search', { q: wordOf(name) }), false).value ?? []
+  if (found.length === 0) return null
+  return (
+    <ul class="names">
+      {found.slice(0, SHOWN_MAX).map((object) => (
+        <li key={`${object.kind} ${object.vhost} ${object.name}`}>
+          <ObjectLink to={placeOf(object)} name={object.name} /> <span class="quiet">{object.kind}</span>
+        </li>
+      ))}
+    </ul>
+  )
 }

@@ -41,16 +41,12 @@ export interface Queue {
   readonly message_groups?: number
   readonly messages_deduplicated?: number
   readonly deduplication_ids?: number
-  readonly messages_details?: Rate
-  readonly messages_ready_details?: Rate
-  readonly messages_unacknowledged_details?: Rate
   readonly message_bytes?: number
   readonly message_bytes_ready?: number
   readonly message_bytes_persistent?: number
   readonly messages_persistent?: number
   readonly memory?: number
   readonly consumers?: number
-  readonly consumer_capacity?: number
   readonly consumer_details?: readonly Consumer[]
   /** Only in lists, and only if `columns` names it. */
   readonly findings?: readonly Pick<Finding, 'code' | 'severity'>[]
@@ -104,7 +100,6 @@ export interface Connection {
   readonly ssl?: boolean
   readonly ssl_protocol?: string | null
   readonly ssl_cipher?: string | null
-  readonly protocol?: string
   readonly auth_mechanism?: string
   readonly channels?: number
   readonly channel_max?: number
@@ -150,8 +145,6 @@ export interface Channel {
   readonly messages_unacknowledged?: number
   readonly messages_unconfirmed?: number
   readonly messages_uncommitted?: number
-  readonly acks_uncommitted?: number
-  readonly idle_since?: string
   readonly connection_details?: { readonly name?: string }
   readonly consumer_details?: readonly Consumer[]
   readonly message_stats?: Counted
@@ -189,8 +182,6 @@ export interface Node {
   readonly config_files?: readonly string[]
   readonly memory?: Readonly<Record<string, unknown>>
   readonly mem_used_details?: Rate
-  readonly disk_free_details?: Rate
-  readonly fd_used_details?: Rate
   readonly sockets_used_details?: Rate
 }
 

@@ -28,7 +28,10 @@ function optionWords(name: string, value: CtlOptions[string]): readonly string[]
   return value.startsWith('-') ? [`--${name}=${value}`] : [name === 'vhost' ? '-p' : `--${name}`, value]
 }
 
-/** Quotes words for `sh`. A password in a URI becomes a variable, and the shell refuses to run if that is unset. */
+/**
+ * Quotes words for `sh`. Passwords in URIs become the variables URI_PASSWORD_1, URI_PASSWORD_2 and so on, and the shell
+ * refuses to run the command if one is unset.
+ */
 export function shellLine(words: readonly string[]): string {
   let passwords = 0
   const variable = (): string => {

@@ -1,7 +1,11 @@
+import type { PermissionAnswer } from '@warren/operations/types'
 import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
 import { confirmAction } from '../../parts/confirmation.tsx'
 import { Section } from '../../parts/facts.tsx'
+import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
+import { VhostField } from '../../parts/form/vhost-choice.tsx'
 import { Tag } from '../../parts/name.tsx'
 import { Failure, Loading, Notice } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
@@ -9,10 +13,11 @@ import { go } from '../../state/address-bar.ts'
 import { apiPath, callApi } from '../../state/api.ts'
 import type { Permission, TopicPermission, UserRecord } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
+import { usePreview } from '../../state/preview.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
 import { Limits } from './limits/limits.tsx'
-import { PermissionCheck } from './permissions/permission-check.tsx'
+import { answerText } from './permissions/permission-answer.ts'
 import { PermissionForm, TopicForm } from './permissions/permission-form.tsx'
 import { PermissionTable, TopicTable } from './permissions/permission-table.tsx'
 import { UserForm } from './user-form.tsx'
@@ -104,8 +109,35 @@ async function confirmDelete(name: string): Promise<void> {
     typed: connections.length > 0 ? name : undefined,
     button: 'Delete user',
     steps: [{ name, run: () => callApi(apiPath('users', name), { method: 'DELETE' }) }],
-    onDone: (failed) => {
-      if (failed.length === 0) go(hashOf(['users']))
-    },
+    onSuccess: () => go(hashOf(['users'])),
   })
+}
+
+const ACTIONS = [
+  ['write', 'Write'],
+  ['read', 'Read'],
+  ['configure', 'Configure'],
+] as const
+
+/** Tests whether a user has a permission, and shows the pattern that decides it. */
+function PermissionCheck({ user, vhost: first }: { readonly user: string; readonly vhost: string }): JSX.Element {
+  const [vhost, setVhost] = useState(first)
+  const [action, setAction] = useState<(typeof ACTIONS)[number][0]>('write')
+  const [object, setObject] = useState('')
+  const [key, setKey] = useState('')
+  const body = { user, vhost, action, object, ...(key === '' ? {} : { routing_key: key }) }
+  const answer = usePreview<PermissionAnswer>(object === '' ? undefined : 'api/permission-check', body).value
+  return (
+    <>
+      <div class="search">
+        <VhostField vhost={vhost} onChange={setVhost} />
+        <ChoiceField label="Permission" value={action} values={ACTIONS} onChange={setAction} />
+        <TextField label="Queue or exchange" value={object} onChange={setObject} placeholder="orders" />
+        <TextField label="Routing key" value={key} onChange={setKey} placeholder="any" />
+      </div>
+      <div aria-live="polite">
+        {answer === undefined ? null : <Notice tone={answer.allowed ? 'good' : 'fair'} title={answerText(answer)} />}
+      </div>
+    </>
+  )
 }

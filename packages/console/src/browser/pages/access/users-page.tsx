@@ -1,8 +1,9 @@
 import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import type { Column } from '../../parts/list/column.ts'
+import { nameColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
-import { ObjectLink, Tag } from '../../parts/name.tsx'
+import { Tag } from '../../parts/name.tsx'
 import { At } from '../../parts/time.tsx'
 import type { Permission, UserRecord } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
@@ -14,15 +15,7 @@ type Permissions = ReadonlyMap<string, readonly Permission[]>
 function columns(permissions: Permissions): readonly Column<UserRecord>[] {
   const vhostsOf = ({ name }: UserRecord): readonly string[] => permissions.get(name)?.map(({ vhost }) => vhost) ?? []
   return [
-    {
-      id: 'name',
-      title: 'Name',
-      fields: ['name'],
-      sort: 'name',
-      isHead: true,
-      cell: ({ name }) => <ObjectLink to={hashOf(['users', name])} name={name} />,
-      text: ({ name }) => name,
-    },
+    nameColumn(({ name }) => hashOf(['users', name])),
     {
       id: 'tags',
       title: 'Tags',

@@ -14,8 +14,7 @@ import { hashOf } from '../../text/address.ts'
 import { counted, countText } from '../../text/amounts.ts'
 import { Limits } from './limits/limits.tsx'
 import { PermissionTable } from './permissions/permission-table.tsx'
-import { VhostForm } from './vhost-form.tsx'
-import { vhostState } from './vhosts-page.tsx'
+import { VhostForm, vhostState } from './vhosts-page.tsx'
 
 export function VhostPage({ name }: { readonly name: string }): JSX.Element {
   const { value: vhost, error } = useLive<Vhost>(withQuery(apiPath('vhosts', name), UNKNOWN_RATES))
@@ -108,8 +107,6 @@ async function confirmDelete(name: string): Promise<void> {
     typed: name,
     button: 'Delete vhost',
     steps: [{ name, run: () => callApi(apiPath('vhosts', name), { method: 'DELETE' }) }],
-    onDone: (failed) => {
-      if (failed.length === 0) go(hashOf(['vhosts']))
-    },
+    onSuccess: () => go(hashOf(['vhosts'])),
   })
 }

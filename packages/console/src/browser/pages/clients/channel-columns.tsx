@@ -1,7 +1,7 @@
 import { Count } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
-import { countColumn, rateColumn, textColumn } from '../../parts/list/common-columns.tsx'
-import { ObjectLink, State, Tag } from '../../parts/name.tsx'
+import { countColumn, nameColumn, rateColumn, stateColumn, textColumn } from '../../parts/list/common-columns.tsx'
+import { Tag } from '../../parts/name.tsx'
 import type { Channel } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
@@ -15,15 +15,7 @@ const unroutableOf = ({ message_stats: stats }: Channel): number =>
   Number(stats?.['drop_unroutable'] ?? 0) + Number(stats?.['return_unroutable'] ?? 0)
 
 export const CHANNEL_COLUMNS: readonly Column<Channel>[] = [
-  {
-    id: 'name',
-    title: 'Channel',
-    fields: ['name'],
-    sort: 'name',
-    isHead: true,
-    cell: (channel) => <ObjectLink to={channelKey(channel)} name={channel.name} />,
-    text: ({ name }) => name,
-  },
+  nameColumn<Channel>(channelKey, { title: 'Channel' }),
   textColumn('user', 'User'),
   textColumn('vhost', 'Virtual host'),
   textColumn('node', 'Node'),
@@ -39,15 +31,7 @@ export const CHANNEL_COLUMNS: readonly Column<Channel>[] = [
       ) : null,
     text: ({ confirm }) => confirm,
   },
-  {
-    id: 'state',
-    title: 'State',
-    fields: ['state'],
-    sort: 'state',
-    isMain: true,
-    cell: ({ state }) => <State state={state} />,
-    text: ({ state }) => state,
-  },
+  stateColumn(),
   countColumn('prefetch_count', 'Prefetch', {
     cell: ({ prefetch_count: count }) => (count === 0 ? 'no limit' : countText(count)),
   }),

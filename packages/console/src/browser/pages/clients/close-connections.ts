@@ -34,8 +34,6 @@ export function confirmClose(connections: readonly Asked[], done: () => void): v
     hasReason: true,
     button: `Close ${isOne ? 'connection' : what}`,
     steps: connections.map((connection) => ({ name: connection.name, run: () => closing(connection) })),
-    onDone: (failed) => {
-      if (failed.length === 0) done()
-    },
+    onSuccess: () => done(),
   })
 }

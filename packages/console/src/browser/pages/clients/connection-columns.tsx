@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import { PerSecond } from '../../parts/amount.tsx'
 import type { Column } from '../../parts/list/column.ts'
-import { countColumn, textColumn } from '../../parts/list/common-columns.tsx'
+import { countColumn, nameColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
 import { At } from '../../parts/time.tsx'
 import type { Connection } from '../../state/api-types.ts'
@@ -56,15 +56,10 @@ const traffic = (id: 'recv_oct' | 'send_oct', title: string): Column<Connection>
 })
 
 export const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
-  {
-    id: 'name',
-    title: 'Name',
+  nameColumn<Connection>(connectionKey, {
     fields: ['name', 'user_provided_name'],
-    sort: 'name',
-    isHead: true,
     cell: (connection) => <ConnectionName connection={connection} />,
-    text: ({ name }) => name,
-  },
+  }),
   textColumn('user', 'User'),
   textColumn('vhost', 'Virtual host'),
   textColumn('node', 'Node'),

@@ -1,6 +1,9 @@
+import type { JSX } from 'preact'
 import { PerSecond } from '../../parts/amount.tsx'
+import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { countColumn, textColumn } from '../../parts/list/common-columns.tsx'
+import { ListPage } from '../../parts/list/list-page.tsx'
 import { ObjectLink, State } from '../../parts/name.tsx'
 import { type Consumer, rateOrZero } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
@@ -97,3 +100,19 @@ export const CONSUMER_COLUMNS: readonly Column<Consumer>[] = [
     text: ({ active }) => active !== false,
   },
 ]
+
+export function ConsumersPage(): JSX.Element {
+  return (
+    <ListPage<Consumer>
+      noun="consumer"
+      title="Consumers"
+      path={vhostPath('consumers')}
+      isPaged={false}
+      columns={CONSUMER_COLUMNS}
+      keyOf={consumerKey}
+      nameOf={({ consumer_tag: tag, queue }) => `${queue?.name} ${tag}`}
+      filters={<VhostChoice />}
+      empty={<p>No consumers.</p>}
+    />
+  )
+}

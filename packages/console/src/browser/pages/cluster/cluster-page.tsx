@@ -1,22 +1,32 @@
 /** The cluster page: members, resource usage and cluster-wide settings. */
 
+import type { KeptAside } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { Count } from '../../parts/amount.tsx'
 import { Section } from '../../parts/facts.tsx'
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form } from '../../parts/form/form.tsx'
 import { closeForm, FormLink, openForm, Panel } from '../../parts/form/panel.tsx'
+import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
+import { Name, ObjectLink, State, Tag } from '../../parts/name.tsx'
 import { Failure, Loading, Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
 import { COLOURS, type Colour, clusterColour, clusterName, hasNodes } from '../../state/cluster.ts'
 import { useLive } from '../../state/live.ts'
 import { isAdministrator } from '../../state/session.ts'
+import { hashOf } from '../../text/address.ts'
+import { countText } from '../../text/amounts.ts'
 import { ctlWords } from '../../text/shell.ts'
-import { type ClusterFacts, clusterSummary, separations } from './cluster-text.ts'
-import { memberColumns } from './member-columns.tsx'
+import {
+  type ClusterFacts,
+  type ClusterMember,
+  clusterSummary,
+  separations,
+  unsafeToStopReason,
+} from './cluster-text.ts'
 import { NodeTable } from './node-table.tsx'
-import { SavedMessages } from './saved-messages.tsx'
 
 function NameForm(): JSX.Element {
   const [name, setName] = useState(clusterName.value)
@@ -149,5 +159,117 @@ function Members({ facts }: { readonly facts: ClusterFacts }): JSX.Element {
       </Section>
       <SavedMessages members={facts.members} />
     </>
+  )
+}
+
+function stateWord({ running, maintenance, view }: ClusterMember): string {
+  if (!running) return 'down'
+  if (view === null) return 'unreachable'
+  if (view.partition === 'paused') return 'paused'
+  if (view.partition === 'alone') return 'partitioned'
+  return maintenance ? 'in maintenance' : 'running'
+}
+
+function memberColumns({ metadata_leader: leader }: ClusterFacts): readonly Column<ClusterMember>[] {
+  return [
+    {
+      id: 'name',
+      title: 'Name',
+      isHead: true,
+      cell: ({ name, type }) => (
+        <span class="tags">
+          <ObjectLink to={hashOf(['nodes', name])} name={name} />
+          {type === 'ram' ? <Tag text="ram" tone="quiet" /> : null}
+          {name === leader ? <Tag text="metadata leader" /> : null}
+        </span>
+      ),
+    },
+    { id: 'state', title: 'State', isMain: true, cell: (member) => <State state={stateWord(member)} /> },
+    {
+      id: 'led',
+      title: 'Leaders',
+      isNumber: true,
+      cell: ({ queues_led: count }) => <Count of={count} />,
+    },
+    {
+      id: 'mirrors',
+      title: 'Mirrors in sync',
+      isNumber: true,
+      cell: ({ mirrors, mirrors_in_step: inSync }) =>
+        inSync === mirrors ? (
+          <Count of={mirrors} />
+        ) : (
+          <Tag text={`${countText(inSync)} of ${countText(mirrors)}`} tone="fair" />
+        ),
+    },
+    {
+      id: 'connections',
+      title: 'Connections',
+      isNumber: true,
+      cell: ({ state }) => <Count of={state?.connections} />,
+    },
+    {
+      id: 'stop',
+      title: 'Safe to stop',
+      isMain: true,
+      cell: (member) =>
+        !member.running ? null : member.may_be_stopped ? (
+          <Tag text="yes" tone="good" />
+        ) : (
+          <Tag text={`no: ${unsafeToStopReason(member)}`} tone="fair" />
+        ),
+    },
+  ]
+}
+
+type Kept = KeptAside & { readonly node: string }
+
+/** Must match the reason that the node reports. */
+const NO_QUEUE = 'there is no such queue'
+
+const COLUMNS: readonly Column<Kept>[] = [
+  {
+    id: 'queue',
+    title: 'Queue',
+    isHead: true,
+    cell: ({ vhost, queue }) =>
+      queue === '' ? '(unnamed)' : <ObjectLink to={hashOf(['queues', vhost, queue])} name={queue} />,
+  },
+  { id: 'node', title: 'Node', cell: ({ node }) => <Name text={node} /> },
+  {
+    id: 'messages',
+    title: 'Messages',
+    isNumber: true,
+    isMain: true,
+    cell: ({ messages }) => countText(messages),
+  },
+  { id: 'way', title: 'Republishing', isMain: true, cell: (kept) => <RepublishStatus kept={kept} /> },
+  { id: 'file', title: 'File', cell: ({ file }) => <Name text={file} /> },
+]
+
+function RepublishStatus({ kept: { state, reason, vhost, queue } }: { readonly kept: Kept }): JSX.Element {
+  if (state === 'publishing') return <>In progress.</>
+  if (state === 'kept') return <>Manual, because cluster_partition_handling.autoheal.salvage is set to keep.</>
+  if (reason !== NO_QUEUE || queue === '')
+    return (
+      <>
+        Will be retried automatically: <Name text={reason} />.
+      </>
+    )
+  return (
+    <>
+      Waiting for the queue to exist: <a href={hashOf(['queues'], { form: 'add', vhost, of: queue })}>add the queue</a>.
+    </>
+  )
+}
+
+/** Messages saved from the losing side of a partition, and the state of their republishing. */
+function SavedMessages({ members }: { readonly members: readonly ClusterMember[] }): JSX.Element | null {
+  const kept = members.flatMap(({ name: node, state }) => (state?.kept_aside ?? []).map((one) => ({ ...one, node })))
+  if (kept.length === 0) return null
+  return (
+    <Section title="Messages saved for republishing after a partition">
+      <Table label="Saved messages" columns={COLUMNS} rows={kept} keyOf={({ node, file }) => `${node} ${file}`} />
+    </Section>
   )
 }

@@ -2,9 +2,8 @@ import type { FeatureFlagFacts } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { confirmAction } from '../../parts/confirmation.tsx'
 import type { Column } from '../../parts/list/column.ts'
-import { textColumn } from '../../parts/list/common-columns.tsx'
+import { stateColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
-import { State } from '../../parts/name.tsx'
 import { apiPath, callApi } from '../../state/api.ts'
 
 type Flag = Pick<FeatureFlagFacts, 'name' | 'state'> & { readonly desc: string }
@@ -24,15 +23,7 @@ function confirmEnable(name: string): void {
 const COLUMNS: readonly Column<Flag>[] = [
   textColumn('name', 'Name', { isHead: true }),
   textColumn('desc', 'Description'),
-  {
-    id: 'state',
-    title: 'State',
-    fields: ['state'],
-    sort: 'state',
-    isMain: true,
-    cell: ({ state }) => <State state={state} />,
-    text: ({ state }) => state,
-  },
+  stateColumn(),
   {
     id: 'enable',
     title: '',

@@ -1,17 +1,22 @@
 /** Exports definitions to a file, and imports them from one. */
+
+import type { DefinitionComparison } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { confirmAction } from '../../parts/confirmation.tsx'
 import { save } from '../../parts/download.ts'
 import { Section } from '../../parts/facts.tsx'
-import { Notice } from '../../parts/notice.tsx'
+import { ChoiceField } from '../../parts/form/fields.tsx'
+import { Name } from '../../parts/name.tsx'
+import { Loading, Notice } from '../../parts/notice.tsx'
 import { apiPath, callApi, reasonOf } from '../../state/api.ts'
-import { clusterName } from '../../state/cluster.ts'
+import { clusterName, vhosts } from '../../state/cluster.ts'
+import { usePreview } from '../../state/preview.ts'
+import { countText } from '../../text/amounts.ts'
 import { fileName } from '../../text/csv.ts'
 import { exactText, indentedJson } from '../../text/exact-json.ts'
+import { visibleText } from '../../text/visible-text.ts'
 import { type Definitions, summaryOf, withoutPasswords } from './definitions.ts'
-import { Comparison } from './definitions-comparison.tsx'
-import { ScopeField } from './scope-field.tsx'
 
 export function DefinitionsPage(): JSX.Element {
   return (
@@ -127,5 +132,70 @@ function Import(): JSX.Element {
         </button>
       </div>
     </div>
+  )
+}
+
+/** An empty `vhost` selects all vhosts. */
+function ScopeField({
+  vhost,
+  onChange,
+}: {
+  readonly vhost: string
+  readonly onChange: (vhost: string) => void
+}): JSX.Element {
+  const values = vhosts.value.map((name) => [name, `vhost ${visibleText(name)}`] as const)
+  return (
+    <ChoiceField
+      label="Virtual host"
+      value={vhost}
+      values={[['', 'all virtual hosts'], ...values]}
+      onChange={onChange}
+    />
+  )
+}
+
+type Outcome = 'refuse' | 'change' | 'keep' | 'create'
+
+const OUTCOMES: readonly (readonly [Outcome, string])[] = [
+  ['refuse', 'will be refused'],
+  ['change', 'will be changed'],
+  ['keep', 'exist with other properties and will not be changed'],
+  ['create', 'will be created'],
+]
+const SHOWN_MAX = 100
+
+/** Needs a new `key` for each file: two files look alike to `usePreview`. */
+function Comparison({ vhost, file }: { readonly vhost: string; readonly file: Blob }): JSX.Element {
+  const path = vhost === '' ? 'api/definitions-compare' : apiPath('definitions-compare', vhost)
+  const { value, error } = usePreview<DefinitionComparison>(path, file)
+  if (error !== undefined) return <Notice tone="bad" title={error.message} />
+  if (value === undefined) return <Loading />
+  return (
+    <section class="preview" aria-label="Import preview">
+      {value.warnings.map((warning) => (
+        <Notice key={warning} tone="fair" title={warning} />
+      ))}
+      {OUTCOMES.filter(([outcome]) => value.totals[outcome] > 0).map(([outcome, text]) => (
+        <details key={outcome} open={outcome === 'refuse'}>
+          <summary>
+            <b>{countText(value.totals[outcome])}</b> {text}
+          </summary>
+          <ul>
+            {value[outcome].slice(0, SHOWN_MAX).map((one) => (
+              <li key={`${one.section} ${one.name}`}>
+                <span class="quiet">{one.section.replaceAll('_', ' ')}</span> <Name text={one.name} />
+                {one.reason === undefined ? null : `: ${one.reason}`}
+                {one.before === undefined || one.after === undefined ? null : (
+                  <small class="quiet">
+                    <Name text={`${exactText(one.before)} → ${exactText(one.after)}`} />
+                  </small>
+                )}
+              </li>
+            ))}
+          </ul>
+        </details>
+      ))}
+      <p class="quiet">{countText(value.totals.same)} are unchanged.</p>
+    </section>
   )
 }

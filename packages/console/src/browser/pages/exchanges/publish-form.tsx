@@ -1,17 +1,24 @@
+import type { FollowedRoute } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
-import { type ArgumentRow, argumentTable, type KnownArgument, rowOf } from '../../parts/form/argument-values.ts'
+import {
+  type ArgumentOutcome,
+  type ArgumentRow,
+  argumentTable,
+  type KnownArgument,
+  rowOf,
+} from '../../parts/form/argument-values.ts'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form } from '../../parts/form/form.tsx'
 import { Panel } from '../../parts/form/panel.tsx'
+import { Name, ObjectLink, Tag, type Tone } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
 import { apiPath } from '../../state/api.ts'
-import type { Table } from '../../state/api-types.ts'
-import { exchangePart } from '../../text/address.ts'
+import type { Binding, Table } from '../../state/api-types.ts'
+import { usePreview } from '../../state/preview.ts'
+import { exchangePart, hashOf } from '../../text/address.ts'
 import { takeDraft } from '../messages/publish-draft.ts'
-import { MESSAGE_PROPERTIES, propertiesOf } from './message-properties.ts'
-import { RoutePreview } from './route-preview.tsx'
 
 interface PublishProps {
   readonly vhost: string
@@ -107,4 +114,96 @@ function rowsOf(table: Table = {}): readonly ArgumentRow[] {
   return Object.entries(table)
     .filter(([name]) => name !== 'delivery_mode')
     .map(([name, value], id) => rowOf(id, name, value, MESSAGE_PROPERTIES))
+}
+
+const text = (name: string, title: string, help: string): KnownArgument => ({ name, title, kind: 'text', help })
+
+const MESSAGE_PROPERTIES: readonly KnownArgument[] = [
+  text('content_type', 'Content type', 'For example application/json.'),
+  text('content_encoding', 'Content encoding', 'For example gzip.'),
+  { name: 'priority', title: 'Priority', kind: 'count', help: '0 to 255. Applies to priority queues.' },
+  { name: 'expiration', title: 'Expiration', kind: 'duration', help: 'For example 30 s.' },
+  text('correlation_id', 'Correlation ID', 'Identifies the request that this message replies to.'),
+  text('reply_to', 'Reply to', 'Queue'),
+  text('message_id', 'Message ID', ''),
+  { name: 'timestamp', title: 'Timestamp', kind: 'count', help: 'Unix time in seconds.' },
+  text('type', 'Type', 'Application-specific message type.'),
+  text('user_id', 'User ID', 'Must match the publishing user.'),
+  text('app_id', 'App ID', ''),
+]
+
+/** AMQP encodes the expiration as a string. */
+function propertiesOf(rows: readonly ArgumentRow[]): ArgumentOutcome {
+  const outcome = argumentTable(rows)
+  if (!outcome.ok || outcome.table['expiration'] === undefined) return outcome
+  return { ok: true, table: { ...outcome.table, expiration: String(outcome.table['expiration']) } }
+}
+
+const OUTCOMES: Readonly<Record<string, readonly [text: string, tone: Tone]>> = {
+  taken: ['accepts the message', 'good'],
+  drops_first: ['full: drops its oldest message', 'fair'],
+  expires: ['the message expires immediately', 'fair'],
+  refused: ['full: rejects the message', 'bad'],
+  refused_dead_lettered: ['full: dead-letters the message', 'fair'],
+  unsafe: ['too few in-sync replicas to confirm', 'bad'],
+  down: ['down', 'bad'],
+  unknown: ['not responding', 'fair'],
+}
+
+interface PreviewProps {
+  readonly vhost: string
+  readonly exchange: string
+  /** The body of the publish request. */
+  readonly message: unknown
+}
+
+/** Previews how a message would be routed, without publishing it. */
+function RoutePreview({ vhost, exchange, message }: PreviewProps): JSX.Element | null {
+  // Errors are ignored here, because the form reports them on submit.
+  const followed = usePreview<FollowedRoute>(
+    apiPath('exchanges', vhost, exchangePart(exchange), 'route'),
+    message,
+  ).value
+  if (followed === undefined) return null
+  const { queues, steps } = followed
+  const missed = steps
+    .filter(({ matched }) => !matched)
+    .map(({ binding, why }) => ({ binding: binding as Partial<Binding> | null, why }))
+  return (
+    <section class="preview" aria-label="Routing preview" aria-live="polite">
+      {queues.length === 0 ? (
+        <Notice tone="fair" title="The message is unroutable.">
+          {steps.length === 0 ? 'The exchange has no bindings.' : undefined}
+        </Notice>
+      ) : (
+        <h3>Destination queues</h3>
+      )}
+      <ul>
+        {queues.map(({ name, outcome }) => {
+          const [text, tone] = OUTCOMES[outcome] ?? [outcome, 'fair']
+          return (
+            <li key={name}>
+              <ObjectLink to={hashOf(['queues', vhost, name])} name={name} /> <Tag text={text} tone={tone} />
+            </li>
+          )
+        })}
+      </ul>
+      {missed.length === 0 ? null : (
+        <details open={queues.length === 0}>
+          <summary>Bindings that do not match</summary>
+          <ul>
+            {missed.map(({ binding, why }, index) => (
+              <li key={String(index)}>
+                <Name text={binding?.destination ?? ''} />{' '}
+                <code>
+                  <Name text={binding?.routing_key ?? ''} />
+                </code>
+                : <Name text={why} />
+              </li>
+            ))}
+          </ul>
+        </details>
+      )}
+    </section>
+  )
 }

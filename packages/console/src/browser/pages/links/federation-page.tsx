@@ -2,6 +2,7 @@ import type { JSX } from 'preact'
 import { ActionButton } from '../../parts/action-button.tsx'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import type { Column } from '../../parts/list/column.ts'
+import { textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
 import { apiPath } from '../../state/api.ts'
@@ -50,14 +51,7 @@ const ALL: readonly Column<FederationLink>[] = [
     cell: ({ vhost }) => vhost,
     text: ({ vhost }) => vhost,
   },
-  {
-    id: 'upstream',
-    title: 'Upstream',
-    sort: 'upstream',
-    isMain: true,
-    cell: ({ upstream }) => <Name text={upstream} />,
-    text: ({ upstream }) => upstream,
-  },
+  textColumn('upstream', 'Upstream', { fields: [], isMain: true }),
   { id: 'uri', title: 'Address', cell: ({ uri }) => <Name text={uri} />, text: ({ uri }) => uri },
   {
     id: 'status',

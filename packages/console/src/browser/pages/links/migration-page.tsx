@@ -1,20 +1,21 @@
 /** Plans a migration from RabbitMQ, or shows the progress of the current one. */
-
-import type { MigratedQueue, MigrationStatus } from '@warren/migration'
+import type { MigratedQueue, MigrationProof, MigrationStatus } from '@warren/migration'
 import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
 import { Count, PerSecond } from '../../parts/amount.tsx'
+import { confirmAction } from '../../parts/confirmation.tsx'
 import { Section, Stats } from '../../parts/facts.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
 import { LoadState, Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
+import { callApi, reasonOf } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
-import { countText } from '../../text/amounts.ts'
+import { counted, countText } from '../../text/amounts.ts'
 import { LinkTabs } from './link-tabs.tsx'
 import { MigrationPlanner } from './migration-plan.tsx'
-import { MigrationSteps } from './migration-steps.tsx'
 
 /** Keeps the table quick to render. */
 const SHOWN_MAX = 200
@@ -117,4 +118,107 @@ function Progress({
       </Section>
     </>
   )
+}
+
+interface StepsProps {
+  readonly from: string
+  readonly goal: 'here' | 'there'
+  readonly left: readonly string[]
+}
+
+/** Actions on a running migration: verify, roll back and finish. */
+function MigrationSteps({ from, goal, left }: StepsProps): JSX.Element {
+  const [proof, setProof] = useState<MigrationProof | undefined>(undefined)
+  const [state, setState] = useState('')
+  const verify = (): void => {
+    setState('Comparing both brokers. This can take half a minute …')
+    callApi<MigrationProof>('api/migration/proof').then(
+      (found) => {
+        setProof(found)
+        setState('')
+      },
+      (error: unknown) => setState(reasonOf(error)),
+    )
+  }
+  return (
+    <>
+      <div class="actions lead">
+        <button type="button" onClick={verify}>
+          Verify
+        </button>
+        <button type="button" onClick={() => confirmReverse({ from, goal })}>
+          {goal === 'here' ? 'Roll back …' : 'Resume migration …'}
+        </button>
+        <button type="button" onClick={() => confirmFinish(left)}>
+          Finish …
+        </button>
+        <span role="status">{state}</span>
+      </div>
+      {proof === undefined ? null : <ProofNotice proof={proof} />}
+    </>
+  )
+}
+
+function ProofNotice({
+  proof: { totals, not_moved, missing, unknown },
+}: {
+  readonly proof: MigrationProof
+}): JSX.Element {
+  const problems = [...missing, ...unknown]
+  const title =
+    missing.length > 0
+      ? `${counted(totals.missing, 'message')} missing`
+      : unknown.length > 0
+        ? 'The verification is incomplete'
+        : `All ${counted(totals.carried_here + totals.carried_there, 'message')} moved so far are accounted for`
+  return (
+    <Notice tone={missing.length > 0 ? 'bad' : unknown.length > 0 ? 'fair' : 'good'} title={title}>
+      {problems.map((problem) => (
+        <p key={problem}>
+          <Name text={problem} />
+        </p>
+      ))}
+      <p>
+        Not moved yet: {countText(not_moved)}, of which {countText(totals.under_way)} in flight. Duplicates: at most{' '}
+        {countText(totals.twice)}.
+      </p>
+    </Notice>
+  )
+}
+
+function confirmReverse({ from, goal }: Pick<StepsProps, 'from' | 'goal'>): void {
+  const isBack = goal === 'here'
+  confirmAction({
+    title: isBack ? `Roll the migration back to ${from}?` : `Resume the migration from ${from}?`,
+    lines: [
+      'Messages will move in the opposite direction; none will be lost',
+      'Afterwards, point the clients at the target broker',
+    ],
+    button: isBack ? 'Roll back' : 'Resume migration',
+    steps: [
+      {
+        name: 'migration',
+        run: () => callApi('api/migration', { method: 'PUT', body: { goal: isBack ? 'there' : 'here' } }),
+      },
+    ],
+  })
+}
+
+/** Finishing with data left on the source broker requires a typed confirmation. */
+function confirmFinish(left: readonly string[]): void {
+  const isForced = left.length > 0
+  confirmAction({
+    title: 'Finish the migration?',
+    lines: isForced
+      ? ['The following will remain on the source broker:', ...left]
+      : [
+          'Nothing remains on the source broker',
+          'The migration’s shovels will be deleted; imported definitions will be kept',
+        ],
+    typed: isForced ? 'finish' : undefined,
+    button: isForced ? 'Finish anyway' : 'Finish migration',
+    steps: [
+      { name: 'migration', run: () => callApi(`api/migration${isForced ? '?force=true' : ''}`, { method: 'DELETE' }) },
+    ],
+  })
 }

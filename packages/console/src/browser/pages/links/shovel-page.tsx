@@ -90,8 +90,6 @@ function confirmDelete({ vhost, name }: ShovelPageProps): void {
     lines: ['Messages that have not been moved will stay at the source'],
     button: 'Delete shovel',
     steps: [{ name, run: () => callApi(apiPath('shovels', 'vhost', vhost, name), { method: 'DELETE' }) }],
-    onDone: (failed) => {
-      if (failed.length === 0) go(hashOf(['shovels']))
-    },
+    onSuccess: () => go(hashOf(['shovels'])),
   })
 }

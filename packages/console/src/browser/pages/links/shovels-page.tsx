@@ -2,8 +2,9 @@ import type { JSX } from 'preact'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import type { Column } from '../../parts/list/column.ts'
+import { nameColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
-import { Name, ObjectLink, State } from '../../parts/name.tsx'
+import { Name, State } from '../../parts/name.tsx'
 import { isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
 import { LinkTabs } from './link-tabs.tsx'
@@ -11,14 +12,7 @@ import { fromText, type Shovel, toText } from './shovel.ts'
 import { ShovelForm } from './shovel-form.tsx'
 
 const ALL: readonly Column<Shovel>[] = [
-  {
-    id: 'name',
-    title: 'Name',
-    sort: 'name',
-    isHead: true,
-    cell: ({ vhost, name }) => <ObjectLink to={hashOf(['shovels', vhost, name])} name={name} />,
-    text: ({ name }) => name,
-  },
+  nameColumn(({ vhost, name }) => hashOf(['shovels', vhost, name]), { fields: [] }),
   {
     id: 'vhost',
     title: 'Virtual host',
@@ -36,13 +30,7 @@ const ALL: readonly Column<Shovel>[] = [
   },
   { id: 'from', title: 'Source', cell: (shovel) => <Name text={fromText(shovel)} />, text: fromText },
   { id: 'to', title: 'Destination', cell: (shovel) => <Name text={toText(shovel)} />, text: toText },
-  {
-    id: 'reason',
-    title: 'Error',
-    isMain: true,
-    cell: ({ reason = '' }) => <Name text={reason} />,
-    text: ({ reason }) => reason,
-  },
+  textColumn('reason', 'Error', { fields: [], isMain: true }),
   { id: 'node', title: 'Node', sort: 'node', cell: ({ node }) => node, text: ({ node }) => node },
 ]
 

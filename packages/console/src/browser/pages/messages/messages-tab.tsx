@@ -1,23 +1,25 @@
 /** The message browser. Browsing does not consume or delay messages, or mark them as redelivered. */
 import type { JSX } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { save } from '../../parts/download.ts'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { Failure, Loading, Notice } from '../../parts/notice.tsx'
 import { AddressChoice } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
 import { address, changeQuery } from '../../state/address-bar.ts'
-import { reasonOf } from '../../state/api.ts'
+import { apiPath, callApi, reasonOf } from '../../state/api.ts'
 import type { Queue } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted, countText } from '../../text/amounts.ts'
-import { isSearch, type MessageFilter, messageFilterOf } from '../../text/message-filter.ts'
+import { fileName } from '../../text/csv.ts'
+import { exactText } from '../../text/exact-json.ts'
+import { isSearch, type MessageFilter, messageFilterOf, searchQuery } from '../../text/message-filter.ts'
 import { parseStorageQueue } from '../../text/storage-queue-name.ts'
-import { exportMessages } from './export-messages.ts'
 import { isDeadLetter, messageColumns } from './message-columns.tsx'
 import { MessagePanel } from './message-panel.tsx'
-import { MoveForm } from './moves/move-form.tsx'
-import { usePurposes } from './moves/use-purposes.ts'
+import type { MessagePage } from './message-shape.ts'
+import { MoveForm, usePurposes } from './moves/move-form.tsx'
 import { type Found, useMessages } from './use-messages.ts'
 
 export function MessagesTab({ queue }: { readonly queue: Queue }): JSX.Element {
@@ -191,4 +193,36 @@ function SearchField({ name, label, value, placeholder }: SearchFieldProps): JSX
       <input ref={input} name={`look-${name}`} placeholder={placeholder} autocomplete="off" />
     </label>
   )
+}
+
+/** The file is built in the browser's memory. */
+const MESSAGES_MAX = 20_000
+const CHARACTERS_MAX = 100_000_000
+/** The API's maximum page size and body size. */
+const COUNT = 500
+const BODY_BYTES = 1024 ** 2
+
+/**
+ * Returns the number of exported messages and whether the export is complete. Larger bodies are truncated, which
+ * `payload_bytes` reveals. Rejects with ApiError.
+ */
+async function exportMessages(
+  { vhost, name }: Queue,
+  wanted: MessageFilter,
+): Promise<{ readonly count: number; readonly isAll: boolean }> {
+  const lines: string[] = []
+  let characters = 0
+  let from: string | undefined = wanted.from
+  while (from !== undefined && lines.length < MESSAGES_MAX && characters < CHARACTERS_MAX) {
+    const query = { from, order: wanted.order, count: COUNT, truncate: BODY_BYTES, ...searchQuery(wanted) }
+    const page: MessagePage = await callApi(apiPath('queues', vhost, name, 'messages'), { query, isExact: true })
+    for (const { index, exchange, routing_key, properties, payload, payload_encoding, payload_bytes } of page.items) {
+      const line = `${exactText({ index, exchange, routing_key, properties, payload, payload_encoding, payload_bytes })}\n`
+      lines.push(line)
+      characters += line.length
+    }
+    from = page.end || page.next === null ? undefined : String(page.next)
+  }
+  save(fileName([name, 'messages'], 'jsonl'), 'application/x-ndjson', lines.join(''))
+  return { count: lines.length, isAll: from === undefined }
 }

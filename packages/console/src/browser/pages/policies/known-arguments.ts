@@ -113,6 +113,33 @@ const BOTH: readonly KnownArgument[] = [
   },
 ]
 
+const ALTERNATE_EXCHANGE: KnownArgument = {
+  name: 'alternate-exchange',
+  title: 'Alternate exchange',
+  kind: 'text',
+  help: 'Receives messages that would otherwise be unroutable.',
+}
+const GROUP_KEY: KnownArgument = {
+  name: 'message-group-key',
+  title: 'Message group key',
+  kind: 'text',
+  help: 'Messages with the same value in this header go to one consumer at a time.',
+}
+const CACHE: readonly KnownArgument[] = [
+  {
+    name: 'x-cache-ttl',
+    title: 'Deduplication cache TTL',
+    kind: 'duration',
+    help: 'How long a message ID is cached. For a queue, the default is until its message leaves.',
+  },
+  {
+    name: 'x-cache-size',
+    title: 'Deduplication cache size',
+    kind: 'count',
+    help: 'The number of recent IDs to cache.',
+  },
+]
+
 /** These keys are the same in arguments and policies. */
 const DEDUPLICATION: readonly KnownArgument[] = [
   {
@@ -121,18 +148,7 @@ const DEDUPLICATION: readonly KnownArgument[] = [
     kind: 'yes',
     help: 'Discards messages with a repeated x-deduplication-header.',
   },
-  {
-    name: 'x-cache-ttl',
-    title: 'Deduplication cache TTL',
-    kind: 'duration',
-    help: 'Default: an ID is cached while its message is in the queue.',
-  },
-  {
-    name: 'x-cache-size',
-    title: 'Deduplication cache size',
-    kind: 'count',
-    help: 'The number of recent IDs to cache.',
-  },
+  ...CACHE,
 ]
 
 export const QUEUE_ARGUMENTS: readonly KnownArgument[] = [
@@ -144,22 +160,12 @@ export const QUEUE_ARGUMENTS: readonly KnownArgument[] = [
     kind: 'yes',
     help: 'Other consumers stay on standby until the active one is cancelled.',
   },
-  {
-    name: 'x-message-group-key',
-    title: 'Message group key',
-    kind: 'text',
-    help: 'Messages with the same value in this header go to one consumer at a time.',
-  },
+  { ...GROUP_KEY, name: 'x-message-group-key' },
   ...DEDUPLICATION,
 ]
 
 export const EXCHANGE_ARGUMENTS: readonly KnownArgument[] = [
-  {
-    name: 'alternate-exchange',
-    title: 'Alternate exchange',
-    kind: 'text',
-    help: 'Receives messages that would otherwise be unroutable.',
-  },
+  ALTERNATE_EXCHANGE,
   {
     name: 'x-delayed-type',
     title: 'Delayed exchange type',
@@ -173,18 +179,7 @@ export const EXCHANGE_ARGUMENTS: readonly KnownArgument[] = [
     kind: 'text',
     help: 'For x-consistent-hash: hashes this header instead of the routing key.',
   },
-  {
-    name: 'x-cache-size',
-    title: 'Deduplication cache size',
-    kind: 'count',
-    help: 'For x-message-deduplication: the number of recent IDs to cache.',
-  },
-  {
-    name: 'x-cache-ttl',
-    title: 'Deduplication cache TTL',
-    kind: 'duration',
-    help: 'For x-message-deduplication: how long an ID is cached.',
-  },
+  ...CACHE,
   {
     name: 'x-recent-history-length',
     title: 'History length',
@@ -221,12 +216,7 @@ export const POLICY_KEYS: readonly KnownArgument[] = [
     help: 'Publishes are rejected while fewer replicas are in sync.',
   },
   ...BOTH,
-  {
-    name: 'message-group-key',
-    title: 'Message group key',
-    kind: 'text',
-    help: 'Messages with the same value in this header go to one consumer at a time.',
-  },
+  GROUP_KEY,
   {
     name: 'federation-upstream-set',
     title: 'Federation upstream set',
@@ -235,10 +225,5 @@ export const POLICY_KEYS: readonly KnownArgument[] = [
   },
   { name: 'federation-upstream', title: 'Federation upstream', kind: 'text', help: 'The name of a single upstream.' },
   ...DEDUPLICATION,
-  {
-    name: 'alternate-exchange',
-    title: 'Alternate exchange',
-    kind: 'text',
-    help: 'For exchanges: receives messages that would otherwise be unroutable.',
-  },
+  ALTERNATE_EXCHANGE,
 ]

@@ -3,37 +3,26 @@ import { Arguments } from '../../parts/facts.tsx'
 import { FormLink, openForm } from '../../parts/form/panel.tsx'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import type { Column } from '../../parts/list/column.ts'
-import { textColumn } from '../../parts/list/common-columns.tsx'
+import { nameColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
-import { Name, ObjectLink } from '../../parts/name.tsx'
+import { Name } from '../../parts/name.tsx'
 import { address } from '../../state/address-bar.ts'
 import type { Policy } from '../../state/api-types.ts'
 import { isAdministrator, isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
 import { usePolicyUsage } from './followers.ts'
-import { PolicyForm, type PolicyKind } from './policy-form.tsx'
-import { confirmDeletePolicy } from './policy-questions.ts'
+import { confirmDeletePolicy, PolicyForm, type PolicyKind } from './policy-form.tsx'
 
 function columns(
   kind: PolicyKind,
   isChangeable: boolean,
   followers: (policy: Policy) => string,
 ): readonly Column<Policy>[] {
+  const kindInUrl = kind === 'operator-policies' ? 'operator' : undefined
   const all: readonly Column<Policy>[] = [
-    {
-      id: 'name',
-      title: 'Name',
+    nameColumn(({ vhost, name }) => hashOf(['policies', vhost, name], { kind: kindInUrl }), {
       fields: ['name', 'vhost'],
-      sort: 'name',
-      isHead: true,
-      cell: ({ vhost, name }) => (
-        <ObjectLink
-          to={hashOf(['policies', vhost, name], { kind: kind === 'operator-policies' ? 'operator' : undefined })}
-          name={name}
-        />
-      ),
-      text: ({ name }) => name,
-    },
+    }),
     textColumn('vhost', 'Virtual host'),
     {
       id: 'pattern',
@@ -57,16 +46,7 @@ function columns(
       text: ({ definition }) => JSON.stringify(definition),
     },
     { id: 'followers', title: 'In effect for', cell: followers, text: followers },
-    {
-      id: 'priority',
-      title: 'Priority',
-      fields: ['priority'],
-      sort: 'priority',
-      isNumber: true,
-      isMain: true,
-      cell: ({ priority }) => priority,
-      text: ({ priority }) => priority,
-    },
+    textColumn('priority', 'Priority', { isNumber: true, isMain: true, text: ({ priority }) => priority }),
     {
       id: 'delete',
       title: '',

@@ -1,12 +1,13 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { confirmAction } from '../../parts/confirmation.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { type ArgumentRow, argumentTable, rowOf } from '../../parts/form/argument-values.ts'
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form, replaceWarning, type Warning } from '../../parts/form/form.tsx'
 import { closeForm, Panel } from '../../parts/form/panel.tsx'
 import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
-import { apiPath } from '../../state/api.ts'
+import { apiPath, callApi } from '../../state/api.ts'
 import type { Policy } from '../../state/api-types.ts'
 import { exactText } from '../../text/exact-json.ts'
 import { ctlWords } from '../../text/shell.ts'
@@ -103,4 +104,18 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
       </Form>
     </Panel>
   )
+}
+
+export function confirmDeletePolicy(kind: PolicyKind, { vhost, name, pattern }: Policy, onDone?: () => void): void {
+  confirmAction({
+    title: `Delete policy ${name}?`,
+    vhost,
+    lines: [
+      `Objects matching “${pattern}” will use the matching policy with the next highest priority, if any`,
+      'Queues mirrored only by this policy will lose their mirrors',
+    ],
+    button: 'Delete policy',
+    steps: [{ name, run: () => callApi(apiPath(kind, vhost, name), { method: 'DELETE' }) }],
+    onSuccess: () => onDone?.(),
+  })
 }

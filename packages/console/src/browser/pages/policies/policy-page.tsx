@@ -12,8 +12,7 @@ import { isAdministrator, isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
 import { policyUsageQuery } from './followers.ts'
-import { PolicyForm, type PolicyKind } from './policy-form.tsx'
-import { confirmDeletePolicy } from './policy-questions.ts'
+import { confirmDeletePolicy, PolicyForm, type PolicyKind } from './policy-form.tsx'
 
 const LISTED_MAX = 100
 

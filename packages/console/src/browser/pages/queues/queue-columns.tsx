@@ -1,15 +1,15 @@
+import type { JSX } from 'preact'
+import { PerSecond } from '../../parts/amount.tsx'
 import { Sparkline } from '../../parts/chart/sparkline.tsx'
 import type { Column } from '../../parts/list/column.ts'
 import { countColumn, rateColumn, textColumn } from '../../parts/list/common-columns.tsx'
 import { InVhost, ObjectLink, State, Tag } from '../../parts/name.tsx'
-import type { Queue } from '../../state/api-types.ts'
+import { type Queue, rateOrZero } from '../../state/api-types.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, isKnown } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { findingLabel } from '../findings/finding-text.ts'
 import { Features } from './queue-features.tsx'
-import { QueueRate, queueRate } from './queue-rate.tsx'
-import { Replicas } from './replicas.tsx'
 
 export function queueKey({ vhost, name }: { readonly vhost: string; readonly name: string }): string {
   return hashOf(['queues', vhost, name])
@@ -109,3 +109,45 @@ export const QUEUE_COLUMNS: readonly Column<Queue>[] = [
   countColumn('message_bytes', 'Size', { isExtra: true, cell: ({ message_bytes }) => bytesText(message_bytes) }),
   countColumn('memory', 'Memory', { isExtra: true, cell: ({ memory }) => bytesText(memory) }),
 ]
+
+/** `messages` is absent if the leader did not respond. A missing counter otherwise means zero. */
+function queueRate({ messages, message_stats: stats }: Queue, counter: string): number | undefined {
+  return messages === undefined ? undefined : rateOrZero(stats, counter)
+}
+
+export function QueueRate({ queue, counter }: { readonly queue: Queue; readonly counter: string }): JSX.Element {
+  const whyUnknown = queue.messages === undefined ? 'Unknown: the queue’s leader is not responding.' : undefined
+  return <PerSecond of={queueRate(queue, counter)} whyUnknown={whyUnknown} />
+}
+
+interface ReplicaCount {
+  readonly inSync: number
+  readonly all: number
+}
+
+/** Excludes the leader. Returns undefined for an unreplicated queue. */
+function replicasOf(queue: Queue): ReplicaCount | undefined {
+  const { members, online, slave_nodes: mirrors, synchronised_slave_nodes: inSync } = queue
+  if (members !== undefined) return { all: members.length - 1, inSync: Math.max(0, (online?.length ?? 0) - 1) }
+  return mirrors === undefined ? undefined : { all: mirrors.length, inSync: inSync?.length ?? 0 }
+}
+
+function Replicas({ queue }: { readonly queue: Queue }): JSX.Element {
+  const count = replicasOf(queue)
+  // A mirror on a node that is down is not listed, so the counts alone would look healthy.
+  const isComplete =
+    count?.inSync === count?.all &&
+    queue.findings?.some(({ code }) => code === 'lacks_replicas' || code === 'not_served') !== true
+  return (
+    <span class="tags">
+      {queue.node}
+      {count === undefined ? null : (
+        <Tag
+          text={count.inSync === count.all ? `+${count.all}` : `+${count.inSync} of ${count.all}`}
+          tone={isComplete ? 'good' : 'bad'}
+          title={`${count.inSync} of ${count.all} other replicas are in sync`}
+        />
+      )}
+    </span>
+  )
+}

@@ -1,7 +1,8 @@
 import type { JSX } from 'preact'
 import { historyQuery } from '../../parts/chart/history.ts'
 import { rangeOf } from '../../parts/chart/range.tsx'
-import { State } from '../../parts/name.tsx'
+import { FormLink, openForm } from '../../parts/form/panel.tsx'
+import { ObjectLink, State } from '../../parts/name.tsx'
 import { LoadState } from '../../parts/notice.tsx'
 import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
@@ -11,14 +12,17 @@ import { type Permissions, usePermissions } from '../../state/permissions.ts'
 import { useStorageQueue } from '../../state/storage-queue.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
-import { parseStorageQueue } from '../../text/storage-queue-name.ts'
+import { parseStorageQueue, type StorageQueue } from '../../text/storage-queue-name.ts'
+import { BindForm } from '../exchanges/bind-form.tsx'
+import { PublishForm } from '../exchanges/publish-form.tsx'
 import { QueueDiagnosis } from '../findings/findings.tsx'
 import { MessagesTab } from '../messages/messages-tab.tsx'
-import { StorageQueueNote } from '../messages/storage-queue-note.tsx'
-import { HttpClients } from './clients/http-clients.tsx'
-import { QueueClients } from './clients/queue-clients.tsx'
+import { HttpClients, QueueClients } from './clients/queue-clients.tsx'
 import { DroppedTab, keepsDropped } from './dropped-tab.tsx'
-import { QueueActions } from './queue-actions.tsx'
+import { ChangeForm } from './in-place/change-form.tsx'
+import { RetryForm } from './in-place/retry-form.tsx'
+import { Spreading } from './in-place/spread-form.tsx'
+import { confirmDelete, confirmPurge } from './queue-confirmations.ts'
 import { Features } from './queue-features.tsx'
 import { QueueRoutes } from './queue-routes.tsx'
 import { QueueState } from './queue-state.tsx'
@@ -82,5 +86,66 @@ function Parts({ queue, permissions }: { readonly queue: Queue; readonly permiss
       {tab === 'routes' ? <QueueRoutes queue={queue} mayUnbind={permissions.write} /> : null}
       {tab === 'dropped' ? <DroppedTab queue={queue} kept={kept} /> : null}
     </>
+  )
+}
+
+/** The actions that a queue's state and the user's permissions allow. */
+function QueueActions({
+  queue,
+  permissions,
+}: {
+  readonly queue: Queue
+  readonly permissions: Permissions
+}): JSX.Element {
+  const { vhost, name, messages_delayed: delayed = 0 } = queue
+  const storage = parseStorageQueue(name)
+  const form = openForm()
+  // An exclusive queue is locked to its owning connection.
+  const isShared = queue.exclusive !== true
+  const isServed = isShared && queue.state !== 'down'
+  const mayPublish = permissions.publish && storage === undefined
+  const mayBind = permissions.write && isServed && storage === undefined
+  const mayChange = permissions.configure && isServed && !name.startsWith('amq.')
+  return (
+    <>
+      {permissions.read && isServed && delayed > 0 ? <FormLink form="pauses">Retry now</FormLink> : null}
+      {mayPublish ? <FormLink form="publish">Publish</FormLink> : null}
+      {mayBind ? <FormLink form="bind">Bind</FormLink> : null}
+      {mayChange ? <FormLink form="change">Edit</FormLink> : null}
+      {mayChange ? <Spreading queue={queue} /> : null}
+      {permissions.read && isServed ? (
+        <button type="button" onClick={() => confirmPurge(queue)}>
+          Purge
+        </button>
+      ) : null}
+      {permissions.configure && isShared && storage?.kind !== 'delayed' ? (
+        <button type="button" class="danger" onClick={() => void confirmDelete(queue)}>
+          Delete
+        </button>
+      ) : null}
+      {form === 'pauses' && permissions.read ? <RetryForm queue={queue} /> : null}
+      {form === 'publish' && mayPublish ? <PublishForm vhost={vhost} exchange="" routingKey={name} /> : null}
+      {form === 'bind' && permissions.write ? <BindForm vhost={vhost} toQueue={name} /> : null}
+      {form === 'change' && permissions.configure ? (
+        <ChangeForm queue={queue} mayRename={permissions.read && permissions.write} />
+      ) : null}
+    </>
+  )
+}
+
+const WORDS = {
+  dropped: ['queue', 'dropped messages'],
+  delayed: ['exchange', 'delayed messages'],
+  history: ['exchange', 'recent history'],
+} as const
+
+/** Links an internal storage queue to the queue or exchange that it belongs to. */
+function StorageQueueNote({ vhost, storage }: { readonly vhost: string; readonly storage: StorageQueue }): JSX.Element {
+  const [noun, contents] = WORDS[storage.kind]
+  return (
+    <p class="lead quiet">
+      This queue stores the {contents} of {noun}{' '}
+      <ObjectLink to={hashOf([`${noun}s`, vhost, storage.owner])} name={storage.owner} />.
+    </p>
   )
 }

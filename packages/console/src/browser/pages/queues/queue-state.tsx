@@ -14,7 +14,7 @@ import { hashOf } from '../../text/address.ts'
 import { bytesText, counted, countText, isKnown, rateText } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { numberSetting } from './in-place/queue-settings.ts'
-import { QueueRate } from './queue-rate.tsx'
+import { QueueRate } from './queue-columns.tsx'
 
 const RATES: readonly RateLine[] = [
   ['publish', 'published', 1],

@@ -17,7 +17,7 @@ interface TextProps extends FieldProps {
   readonly lines?: number
   readonly isSecret?: boolean
   readonly placeholder?: string
-  readonly isWrong?: boolean
+
   /** Suggestions for autocompletion. */
   readonly known?: readonly string[]
 }
@@ -34,7 +34,6 @@ export function TextField(props: TextProps): JSX.Element {
     placeholder: props.placeholder ?? '',
     class: isCode === true ? 'code' : '',
     'aria-describedby': help === undefined ? undefined : `${id}-help`,
-    'aria-invalid': props.isWrong === true,
   }
   return (
     <div class="field">

@@ -4,12 +4,25 @@ import { type Counted, rateOrZero } from '../../state/api-types.ts'
 import { hasNodes, hasVhosts } from '../../state/cluster.ts'
 import { isKnown } from '../../text/amounts.ts'
 import { Count, PerSecond } from '../amount.tsx'
-import { Name } from '../name.tsx'
+import { Name, ObjectLink, State } from '../name.tsx'
 import type { Column } from './column.ts'
 
 export function textColumn<Row>(id: keyof Row & string, title: string, more: Partial<Column<Row>> = {}): Column<Row> {
   const text = (row: Row): string => String(row[id] ?? '')
   return { id, title, fields: [id], sort: id, cell: (row) => <Name text={text(row)} />, text, ...more }
+}
+
+/** The row header, which links to the object's page. */
+export function nameColumn<Row extends { readonly name: string }>(
+  hrefOf: (row: Row) => string,
+  more: Partial<Column<Row>> = {},
+): Column<Row> {
+  const cell = (row: Row) => <ObjectLink to={hrefOf(row)} name={row.name} />
+  return textColumn<Row>('name', 'Name', { isHead: true, cell, ...more })
+}
+
+export function stateColumn<Row extends { readonly state?: string }>(): Column<Row> {
+  return textColumn<Row>('state', 'State', { isMain: true, cell: ({ state }) => <State state={state} /> })
 }
 
 export function countColumn<Row>(id: keyof Row & string, title: string, more: Partial<Column<Row>> = {}): Column<Row> {

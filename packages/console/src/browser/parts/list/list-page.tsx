@@ -1,7 +1,6 @@
 /**
  * A list page with filtering, column choice, sorting, paging, selection and CSV export. The view is stored in the URL.
  */
-
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { address, changeQuery } from '../../state/address-bar.ts'
@@ -9,13 +8,12 @@ import { withQuery } from '../../state/api.ts'
 import type { Page } from '../../state/api-types.ts'
 import { type Live, useLive } from '../../state/live.ts'
 import { chooseColumns, chosenColumns } from '../../state/settings.ts'
-import { counted } from '../../text/amounts.ts'
+import { counted, countText } from '../../text/amounts.ts'
 import { Failure, Loading, Notice } from '../notice.tsx'
 import { type Column, columnsQuery, shownColumns } from './column.ts'
 import { relevantColumns } from './common-columns.tsx'
 import { useHeldRows } from './held-rows.ts'
 import { ListTools } from './list-tools.tsx'
-import { Pages } from './pages.tsx'
 import { filterLocally, pageLocally, type Selection, selectionOf, selectionQuery } from './selection.ts'
 import { Table } from './table.tsx'
 
@@ -168,5 +166,39 @@ function Nothing<Row>({
         Show all
       </button>
     </Notice>
+  )
+}
+
+interface PagesProps {
+  readonly page: Page<unknown>
+  readonly isOld: boolean
+  readonly onRelease: () => void
+}
+
+/** Pagination controls, and the button that releases a frozen row order. */
+function Pages({ page, isOld, onRelease }: PagesProps): JSX.Element {
+  const { page: number, page_count: count, page_size: size, filtered_count: found } = page
+  const turn = (to: number): void => changeQuery({ page: to === 1 ? undefined : String(to) }, true)
+  const first = (number - 1) * size + 1
+  return (
+    <div class="pages">
+      {count <= 1 ? null : (
+        <nav aria-label="pages">
+          <button type="button" disabled={number <= 1} onClick={() => turn(number - 1)}>
+            Previous
+          </button>
+          <span>
+            {countText(first)} to {countText(Math.min(found, first + size - 1))} of {countText(found)}
+          </span>
+          <button type="button" disabled={number >= count} onClick={() => turn(number + 1)}>
+            Next
+          </button>
+        </nav>
+      )}
+      {/* Always rendered, so that the layout does not shift. */}
+      <button type="button" class={`plain ${isOld ? '' : 'unseen'}`} disabled={!isOld} onClick={onRelease}>
+        The order has changed: refresh the list
+      </button>
+    </div>
   )
 }

@@ -1,12 +1,20 @@
 /** Shows and edits the limits of one vhost or user. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { Meter } from '../../../parts/facts.tsx'
 import { Loading, Notice } from '../../../parts/notice.tsx'
 import { apiPath, callApi, reasonOf } from '../../../state/api.ts'
 import { refreshAll, useLive } from '../../../state/live.ts'
 import { isAdministrator } from '../../../state/session.ts'
-import { type KnownLimit, LIMITS, type LimitUsage, limitIn, type OwnerKind, parseLimit } from './known-limits.ts'
-import { LimitMeter } from './limit-meter.tsx'
+import {
+  type KnownLimit,
+  LIMITS,
+  type LimitUsage,
+  limitIn,
+  type OwnerKind,
+  parseLimit,
+  usageText,
+} from './known-limits.ts'
 
 export function Limits({ kind, name }: { readonly kind: OwnerKind; readonly name: string }): JSX.Element {
   const { value, error } = useLive<readonly LimitUsage[]>(apiPath('limits', `${kind}s`, name))
@@ -87,4 +95,22 @@ function Limit({ known, usage, path, limit }: LimitProps): JSX.Element {
       {error === '' ? null : <Notice tone="bad" title={error} />}
     </form>
   )
+}
+
+export function LimitMeter({
+  known,
+  usage,
+}: {
+  readonly known: KnownLimit
+  readonly usage: LimitUsage | undefined
+}): JSX.Element {
+  if (usage === undefined) return <span>–</span>
+  const { name } = known
+  if (usage.used[name] === undefined)
+    return (
+      <span class="quiet" title="Usage is only tracked when a limit is set">
+        –
+      </span>
+    )
+  return <Meter used={usage.used[name]} limit={limitIn(usage.limits, name)} text={usageText(known, usage)} />
 }

@@ -1,8 +1,9 @@
 import type { JobFacts } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import type { Column } from '../../../parts/list/column.ts'
+import { stateColumn } from '../../../parts/list/common-columns.tsx'
 import { ListPage } from '../../../parts/list/list-page.tsx'
-import { Name, ObjectLink, State } from '../../../parts/name.tsx'
+import { Name, ObjectLink } from '../../../parts/name.tsx'
 import { At } from '../../../parts/time.tsx'
 import { hashOf } from '../../../text/address.ts'
 import { StopButton } from './job-progress.tsx'
@@ -18,14 +19,7 @@ const COLUMNS: readonly Column<JobFacts>[] = [
     text: ({ queue }) => queue,
   },
   { id: 'to', title: 'To', cell: (job) => <Name text={placeOf(job)} />, text: placeOf },
-  {
-    id: 'state',
-    title: 'State',
-    sort: 'state',
-    isMain: true,
-    cell: ({ state }) => <State state={state} />,
-    text: ({ state }) => state,
-  },
+  stateColumn(),
   {
     id: 'progress',
     title: 'Moved',

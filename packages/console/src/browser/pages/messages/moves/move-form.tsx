@@ -10,13 +10,14 @@ import { Name, ObjectLink } from '../../../parts/name.tsx'
 import { Notice } from '../../../parts/notice.tsx'
 import { apiPath } from '../../../state/api.ts'
 import type { Queue } from '../../../state/api-types.ts'
+import { usePermissions } from '../../../state/permissions.ts'
 import { usePreview } from '../../../state/preview.ts'
 import { hashOf } from '../../../text/address.ts'
 import { counted, countText } from '../../../text/amounts.ts'
 import { isSearch } from '../../../text/message-filter.ts'
 import { parseStorageQueue } from '../../../text/storage-queue-name.ts'
 import { JobProgress } from './job-progress.tsx'
-import { type MoveDraft, type MoveSource, moveOrder } from './move-order.ts'
+import { type MoveDraft, type MoveSource, moveOrder, type Purpose } from './move-order.ts'
 import { lossText, skippedWords } from './move-text.ts'
 
 interface MoveProps extends MoveSource {
@@ -196,4 +197,23 @@ function MovePreview({ vhost, forecast, problem }: OutlookProps): JSX.Element | 
       {end ? null : <p class="quiet">Based on the first {countText(scanned)} messages.</p>}
     </section>
   )
+}
+
+/** The message operations that the queue's kind and the user's permissions allow. */
+export function usePurposes({ vhost, name }: Queue): readonly Purpose[] {
+  const storage = parseStorageQueue(name)
+  const own = usePermissions('queues', vhost, name)
+  const owners = usePermissions(storage?.kind === 'dropped' ? 'queues' : 'exchanges', vhost, storage?.owner)
+  const owner = storage?.owner ?? name
+  // Restoring publishes through the default exchange, so it needs write permission on that exchange too.
+  const all: readonly (readonly [Purpose, boolean])[] = [
+    [
+      { kind: 'restore', verb: 'Restore', owner },
+      storage?.kind === 'dropped' && owners.read && owners.write && owners.publish,
+    ],
+    [{ kind: 'send', verb: 'Send', owner }, storage?.kind === 'delayed' && own.read && owners.write],
+    [{ kind: 'move', verb: 'Move', owner }, own.read],
+    [{ kind: 'delete', verb: storage?.kind === 'delayed' ? 'Cancel' : 'Delete', owner }, own.read],
+  ]
+  return all.flatMap(([purpose, isAllowed]) => (isAllowed ? [purpose] : []))
 }
