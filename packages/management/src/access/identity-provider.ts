@@ -10,7 +10,7 @@ export interface Grant {
   readonly renewal: string | undefined
 }
 
-export interface SignInRequest {
+interface SignInRequest {
   readonly returnTo: string
   readonly state: string
   /** The PKCE code verifier. */

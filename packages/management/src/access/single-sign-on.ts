@@ -32,7 +32,7 @@ interface PendingSignIn {
 /** The error codes that the console translates into messages. */
 type Problem = 'denied' | 'late' | 'provider' | 'refused' | 'rights'
 
-export interface SingleSignOnOptions {
+interface SingleSignOnOptions {
   readonly provider: IdentityProvider
   readonly sessions: Sessions
   readonly cipher: CookieCipher

@@ -25,7 +25,7 @@ import { importRefusals } from './protected-definitions.ts'
 type RoutedAction<Schema extends z.ZodObject, Output> = Action<Schema, Output> | QueueAction<Schema, Output>
 
 /** Returns RabbitMQ's response where a route has its own, and undefined for the usual one. */
-export type Wording = (error: ActionError) => HttpError | undefined
+type Wording = (error: ActionError) => HttpError | undefined
 
 interface Mapping<Output> extends Omit<EndpointSpec, 'body'> {
   /** Default: the action's. */

@@ -47,7 +47,7 @@ export interface Endpoint extends EndpointInfo {
 }
 
 /** Needs no authentication, and also responds while the application is stopped. */
-export interface PublicEndpoint extends EndpointInfo {
+interface PublicEndpoint extends EndpointInfo {
   readonly needs: 'nobody'
   readonly run: (call: Pick<Call, 'node'>) => Reply
 }

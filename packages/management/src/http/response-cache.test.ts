@@ -7,7 +7,7 @@ function textOf(reply: Reply): string {
   return reply.kind === 'gzipped' ? gunzipSync(reply.bytes).toString() : reply.kind
 }
 
-test('who asks for the same in time gets the same answer, made once', async () => {
+test('equal requests within the maximum age share one response', async () => {
   const shared = new ResponseCache()
   let made = 0
   const make = async (): Promise<Reply> => {
@@ -20,7 +20,7 @@ test('who asks for the same in time gets the same answer, made once', async () =
   expect(textOf(await shared.get('a', 0, make))).toBe('{"made":3}')
 })
 
-test('a failure is told to who waits for it, and not kept', async () => {
+test('a failure reaches every waiting request and is not cached', async () => {
   const shared = new ResponseCache()
   await expect(shared.get('a', 60_000, () => Promise.reject(new Error('gone')))).rejects.toThrow('gone')
   expect(textOf(await shared.get('a', 60_000, async () => json(1)))).toBe('1')

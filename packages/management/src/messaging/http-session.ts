@@ -38,7 +38,7 @@ export class BrokerRefusal extends Error {
   }
 }
 
-export interface HttpLogin {
+interface HttpLogin {
   readonly user: Principal
   readonly vhost: string
   readonly peerHost: string

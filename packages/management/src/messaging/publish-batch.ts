@@ -5,7 +5,7 @@ import { BrokerRefusal, type HttpSession } from './http-session.ts'
 /** `refused`: a queue did not accept the message. `unknown`: no confirm arrived, so it may have to be published again. */
 type Fate = 'confirmed' | 'unroutable' | 'refused' | 'unknown'
 
-export interface PublishedBatch {
+interface PublishedBatch {
   readonly fates: readonly Fate[]
   /** Why the `unknown` messages got no confirm. */
   readonly failure: BrokerRefusal | undefined

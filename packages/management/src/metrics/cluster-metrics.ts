@@ -1,7 +1,7 @@
-/** Metrics of the cluster, queue membership, authentication attempts and dead-lettering. */
+/** Metrics of the node's identity, the cluster, queue membership, authentication attempts and dead-lettering. */
 import { QUEUE_TYPE_NAMES, type QueueRecord, type QueueType } from '@warren/model'
-import type { NodeControl, NodeTotals, ScrapedFacts } from '@warren/operations'
-import { familyLines, type Labels, labelText, type MetricType, type Sample } from './exposition.ts'
+import type { AppControl, NodeControl, NodeTotals, ScrapedFacts } from '@warren/operations'
+import { familyLines, type Labels, labelText, type Metric, type MetricType, type Sample } from './exposition.ts'
 
 /** RabbitMQ's values for the state of a peer. */
 const [PEER_PENDING, PEER_UP] = [1, 3]
@@ -100,4 +100,35 @@ function lines(prefix: string, [name, type, help]: Family, samples: readonly Sam
 
 function one(prefix: string, family: Family, value: number): Iterable<string> {
   return lines(prefix, family, [{ labels: '', value }])
+}
+
+/** The scraped path. Dashboards select one by this label. */
+type MetricsEndpoint = 'aggregated' | 'per-object' | 'detailed'
+
+const BUILD = { name: 'build_info', type: 'untyped', help: 'Versions of the node' } as const
+const IDENTITY = { name: 'identity_info', type: 'untyped', help: 'Identity of node and cluster' } as const
+
+export function* identityLines(
+  prefix: string,
+  node: NodeControl,
+  { app, endpoint }: { readonly app: AppControl; readonly endpoint: MetricsEndpoint },
+): Iterable<string> {
+  const { rabbitmqVersion, version, runtimeVersion } = node.snapshot()
+  yield* info(prefix, BUILD, {
+    rabbitmq_version: rabbitmqVersion,
+    prometheus_plugin_version: rabbitmqVersion,
+    prometheus_client_version: version,
+    erlang_version: runtimeVersion,
+  })
+  yield* info(prefix, IDENTITY, {
+    rabbitmq_node: node.name,
+    rabbitmq_cluster: app.metadata.clusterName,
+    rabbitmq_endpoint: endpoint,
+    // The oldest member identifies the cluster.
+    rabbitmq_cluster_permanent_id: `rabbitmq-cluster-id-${[...app.metadata.members()][0]?.id ?? ''}`,
+  })
+}
+
+function info(prefix: string, metric: Omit<Metric<never>, 'value'>, labels: Labels): Iterable<string> {
+  return familyLines(prefix, metric, [{ labels: labelText(labels), value: 1 }])
 }

@@ -17,8 +17,14 @@ import { authenticate, requireTag } from '../access/caller.ts'
 import { HttpError } from '../http/http-error.ts'
 import { loggedTarget } from '../http/logged-target.ts'
 import { type Reply, send } from '../http/reply.ts'
-import { channelSum, connectionSum } from './client-sums.ts'
-import { clusterLines, deadLetterLines, loginLines, queueInfoLines, queueTypeLabel } from './cluster-metrics.ts'
+import {
+  clusterLines,
+  deadLetterLines,
+  identityLines,
+  loginLines,
+  queueInfoLines,
+  queueTypeLabel,
+} from './cluster-metrics.ts'
 import {
   familyLines,
   histogramLines,
@@ -28,9 +34,10 @@ import {
   type Subjects,
   tableLines,
 } from './exposition.ts'
-import { identityLines } from './identity-metrics.ts'
 import {
   CHURN,
+  channelSum,
+  connectionSum,
   GLOBAL_CLIENTS,
   GLOBAL_DELIVERED,
   GLOBAL_RECEIVED,

@@ -4,6 +4,7 @@ import {
   messagesIn,
   type NodeSnapshot,
   type NodeTotals,
+  type Row,
   type ScrapedFacts,
 } from '@warren/operations'
 import { type Labels, metrics } from './exposition.ts'
@@ -135,4 +136,39 @@ export const WAITS = {
   help: 'Time from enqueue to first delivery',
   labels: {},
   unit: 1000,
+}
+
+/** Sums all channels into one row, so that `/metrics` can use the per-object metrics. Counters include closed ones. */
+export function channelSum({ totals, scraped: { channels } }: NodeSubject): Row {
+  return {
+    consumer_count: totals.consumers,
+    messages_unacknowledged: channels.messagesUnacknowledged,
+    messages_unconfirmed: channels.messagesUnconfirmed,
+    messages_uncommitted: channels.messagesUncommitted,
+    acks_uncommitted: channels.acksUncommitted,
+    prefetch_count: channels.prefetchCount,
+    global_prefetch_count: channels.globalPrefetchCount,
+    published: totals.published,
+    confirmed: totals.confirmed,
+    returned: totals.returned,
+    dropped: totals.dropped,
+    delivered: totals.delivered,
+    delivered_no_ack: totals.deliveredNoAck,
+    got: totals.got,
+    got_no_ack: totals.gotNoAck,
+    gets_empty: totals.getsEmpty,
+    acknowledged: totals.acknowledged,
+    redelivered: totals.redelivered,
+  }
+}
+
+export function connectionSum({ totals, scraped: { connections } }: NodeSubject): Row {
+  return {
+    recv_oct: connections.receivedBytes,
+    send_oct: connections.sentBytes,
+    recv_cnt: connections.receivedCount,
+    send_cnt: connections.sentCount,
+    send_pend: connections.sendPending,
+    channels: totals.channels,
+  }
 }

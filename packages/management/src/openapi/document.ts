@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { COMMON_QUERY, type EndpointInfo, PAGE_QUERY, RATES_QUERY } from '../endpoint/endpoint.ts'
 
 /** Route declarations by tag, path and method. */
-export type TaggedRoutes = Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, EndpointInfo>>>>>>
+type TaggedRoutes = Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, EndpointInfo>>>>>>
 
 export type Schema = z.core.JSONSchema.JSONSchema
 type Content = Readonly<Record<string, { readonly schema: Schema }>>

@@ -12,7 +12,7 @@ import { escapeHtml, htmlPage } from './html.ts'
 
 const FORM_BYTES_MAX = 10_000
 
-export interface SetupDependencies {
+interface SetupDependencies {
   readonly node: NodeControl
   readonly app: AppControl
   readonly setupLink: SetupLink | undefined

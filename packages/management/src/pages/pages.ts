@@ -1,6 +1,7 @@
-/** The fixed pages and downloads. None of them needs authentication. */
+/** The console's files, and the fixed pages and downloads. None of them needs authentication. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { siteFile } from '@warren/console'
 import type { Reply } from '../http/reply.ts'
 import { htmlPage, STYLESHEET, STYLESHEET_PATH } from './html.ts'
 
@@ -20,4 +21,25 @@ export async function pageAt(path: string, prefix: string): Promise<Reply | unde
 
 export function movedTo(location: string): Reply {
   return { kind: 'empty', status: 301, headers: { location } }
+}
+
+/** The console renders user input only as text. If it ever failed to, this policy would block scripts and requests. */
+const POLICY = [
+  ...["default-src 'none'", "script-src 'self'", "style-src 'self'", "img-src 'self'", "font-src 'self'"],
+  ...["connect-src 'self'", "base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'"],
+  ...["require-trusted-types-for 'script'", "trusted-types 'none'"],
+].join('; ')
+
+/** Returns undefined if the console has no such file. */
+export async function consoleFile(path: string): Promise<Reply | undefined> {
+  const file = await siteFile(path === '/' ? 'index.html' : path.slice(1))
+  if (file === undefined) return undefined
+  const { type, bytes, isPage } = file
+  const headers = {
+    'cache-control': isPage ? 'no-cache' : 'public, max-age=31536000, immutable',
+    'content-security-policy': POLICY,
+    'referrer-policy': 'no-referrer',
+    'x-content-type-options': 'nosniff',
+  }
+  return { kind: 'gzipped', type, bytes, headers }
 }

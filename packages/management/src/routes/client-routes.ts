@@ -1,9 +1,13 @@
-/** Connections, channels and consumers, gathered from all nodes. */
+/** Connections, channels, consumers and applications, gathered from all nodes. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { QueueName, VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import {
+  APPLICATION_COLUMNS,
+  type Application,
+  applicationFacts,
   applicationOf,
+  applicationsOf,
   CHANNEL_COLUMNS,
   CONNECTION_COLUMNS,
   CONSUMER_COLUMNS,
@@ -24,6 +28,7 @@ import {
   QUERY_TEXT,
   RATES_QUERY,
   type Resources,
+  strictEndpoint,
 } from '../endpoint/endpoint.ts'
 import { consumerTimeouts, vhostsOf } from '../endpoint/lookups.ts'
 import { seesUser } from '../endpoint/permissions.ts'
@@ -31,6 +36,7 @@ import { badRequest, existing, notAuthorised, notFound } from '../http/http-erro
 import { json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import type { JsonObject } from '../http/request-body.ts'
 import { channelJson, connectionJson, consumerJson } from '../views/live-json.ts'
+import { unknownRate } from '../views/rates.ts'
 import {
   isNamed,
   mapInBatches,
@@ -44,7 +50,7 @@ import {
   withColumns,
 } from '../views/selection.ts'
 
-export const CONNECTIONS_QUERY = {
+const CONNECTIONS_QUERY = {
   ...PAGED_RATES_QUERY,
   application: QUERY_TEXT.describe('Only the connections of this application'),
   user: QUERY_TEXT.describe('Only the connections of this user'),
@@ -55,6 +61,11 @@ const LIST_CONNECTIONS = {
 }
 const LIST_CHANNELS = { GET: endpoint('management', 'List channels', listChannels, { query: PAGED_RATES_QUERY }) }
 const LIST_CONSUMERS = { GET: listEndpoint('management', 'List consumers', listConsumers, CONSUMERS_QUERY) }
+const APPLICATIONS = {
+  GET: strictEndpoint('management', 'List connections grouped by application', listApplications, {
+    query: CONNECTIONS_QUERY,
+  }),
+}
 
 export const CLIENT_ROUTES: Resources = {
   '/connections': LIST_CONNECTIONS,
@@ -78,6 +89,8 @@ export const CLIENT_ROUTES: Resources = {
   '/channels/:name': { GET: endpoint('management', 'Get a channel', showChannel, { query: RATES_QUERY }) },
   '/consumers': LIST_CONSUMERS,
   '/consumers/:vhost': LIST_CONSUMERS,
+  '/applications': APPLICATIONS,
+  '/applications/:vhost': APPLICATIONS,
 }
 
 const COLUMNS: { readonly [what in What | 'consumers']: readonly string[] } = {
@@ -233,4 +246,35 @@ async function close(call: Call, row: Row): Promise<void> {
   if (parsed?.kind !== 'connection') throw notFound()
   const reason = call.request.headers['x-reason']
   accepted(await closeClientConnection(call, parsed.id, String(reason ?? 'Closed via management plugin')))
+}
+
+/** Processing this many connections takes a few milliseconds. */
+const CONNECTIONS_PER_TURN = 500
+
+async function listApplications(call: Call): Promise<Reply> {
+  const columns = [...APPLICATION_COLUMNS, 'pid', 'recv_oct', 'send_oct']
+  const shown: JsonObject[] = []
+  let counted = 0
+  for (const application of applicationsOf(await rowsOf(call, 'connections', { columns }))) {
+    counted += application.connections.length
+    if (counted > CONNECTIONS_PER_TURN) {
+      counted = 0
+      await nextTurn()
+    }
+    shown.push({ ...applicationFacts(application), ...traffic(call, application) })
+  }
+  return selected(shown, call.query, true)
+}
+
+/** Sums the rates of the connections that have two samples. The rate is unknown if none has. */
+function traffic({ growthOf, query }: Call, { connections }: Application): JsonObject {
+  const rates = connections.map((row) => {
+    const bytes = { recv_oct: Number(row['recv_oct']), send_oct: Number(row['send_oct']) }
+    return growthOf(`connection ${String(row['pid'])}`, bytes).rates
+  })
+  const sum = (counter: string): JsonObject => {
+    const known = rates.flatMap((one) => one[counter] ?? [])
+    return { rate: known.length === 0 ? unknownRate(query) : known.reduce((total, rate) => total + rate) }
+  }
+  return { recv_oct_details: sum('recv_oct'), send_oct_details: sum('send_oct') }
 }

@@ -1,20 +1,26 @@
-/** Listing, declaring, deleting and purging queues, and synchronising their mirrors. */
-import { permissionsToDeclareQueue } from '@warren/broker'
+/** Listing, declaring, changing, deleting and purging queues, and synchronising their mirrors. */
+import { permissionsToChangeQueue, permissionsToDeclareQueue } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
-import { declarer, type QueueRecord, withDefaultType } from '@warren/model'
+import { declarer, type Json, type QueueRecord, withDefaultType } from '@warren/model'
 import {
   type ActionInput,
+  changeQueue,
   findingsByQueue,
   gatherRows,
+  isSpread,
+  joinQueue,
   membersOf,
+  previewQueueChange,
   type QueueView,
   queueOwner,
+  runOnQueue,
+  spreadQueue,
   syncMirrors,
 } from '@warren/operations'
 import { z } from 'zod'
-import { accepted, actionEndpoint } from '../endpoint/action-endpoint.ts'
-import { flag, tableOf } from '../endpoint/body-fields.ts'
+import { accepted, actionEndpoint, strictActionEndpoint } from '../endpoint/action-endpoint.ts'
+import { flag, readTable, shortString, tableOf } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
   endpoint,
@@ -25,6 +31,7 @@ import {
   QUERY_FLAG,
   RATES_QUERY,
   type Resources,
+  strictEndpoint,
 } from '../endpoint/endpoint.ts'
 import { consumerTimeouts, memberNamed, queueOf, queuesOf, queueViews, statisticsOf } from '../endpoint/lookups.ts'
 import { requirePermissions } from '../endpoint/permissions.ts'
@@ -64,6 +71,7 @@ const QUEUE_BODY = z.object({
   node: z.string().optional().describe("The node for the queue's leader"),
 })
 const ACTION_BODY = z.object({ action: z.enum(['sync', 'cancel_sync']) })
+const CHANGE_BODY = changeQueue.input.extend({ dry_run: z.boolean().default(false) }).strict()
 
 export const QUEUE_ROUTES: Resources = {
   '/queues': LIST,
@@ -87,6 +95,19 @@ export const QUEUE_ROUTES: Resources = {
   '/queues/:vhost/:name/actions': {
     POST: actionEndpoint(syncMirrors, syncInput, { body: ACTION_BODY, status: [204] }),
   },
+  '/queues/:vhost/:name/change': {
+    POST: strictEndpoint(changeQueue.permission.tag, changeQueue.summary, change, {
+      body: CHANGE_BODY,
+      permissions: 'configure the queue; a new name also needs read and write on both names',
+    }),
+  },
+  '/queues/:vhost/:name/spread': {
+    GET: strictEndpoint('management', 'Check whether a queue is spread', (call) =>
+      json({ spread: isSpread(queueOf(call)) }),
+    ),
+    POST: strictActionEndpoint(spreadQueue, { reply: json }),
+  },
+  '/queues/:vhost/:name/join': { POST: strictActionEndpoint(joinQueue, { reply: json }) },
 }
 
 async function listQueues(call: Call): Promise<Reply> {
@@ -258,4 +279,15 @@ function syncInput(call: Call, { action }: JsonObject): ActionInput<typeof syncM
   queueOf(call) // RabbitMQ reports a missing queue before an unknown action.
   if (action !== 'sync' && action !== 'cancel_sync') throw badRequest(['unknown', action ?? ''])
   return { action: action === 'sync' ? 'sync' : 'cancel' }
+}
+
+async function change(call: Call, { dry_run, ...input }: z.infer<typeof CHANGE_BODY>): Promise<Reply> {
+  const queue = queueOf(call)
+  const name = shortString(input.name ?? queue.name, 'name')
+  await requirePermissions(call, permissionsToChangeQueue(queue, name, readTable(input.arguments ?? {}, 'arguments')))
+  // The permissions were checked for this record, so the queue is not looked up again.
+  const outcome = dry_run
+    ? runOnQueue(call, previewQueueChange, queue, input)
+    : runOnQueue(call, changeQueue, queue, input)
+  return json(accepted<Json>(await outcome))
 }

@@ -8,7 +8,7 @@ import { hasActivity } from './queue-json.ts'
 import type { Counters, GrowthOf } from './rates.ts'
 
 /** Converts a row's field table `[["x","longstr","y"]]` to `{"x":"y"}`. */
-export function plainTable(typed: Json | undefined): JsonObject {
+function plainTable(typed: Json | undefined): JsonObject {
   const plain = new Map<string, Json>()
   for (const entry of listOf(typed)) {
     const [name, type, value] = listOf(entry)

@@ -17,7 +17,7 @@ import type { JsonObject } from '../http/request-body.ts'
 import type { Counters, GrowthOf } from './rates.ts'
 
 /** The fields that come from the metadata. */
-export function queueBasics({ record, members }: Pick<QueueView, 'record' | 'members'>): Record<string, Json> {
+function queueBasics({ record, members }: Pick<QueueView, 'record' | 'members'>): Record<string, Json> {
   return {
     arguments: tableToPlain(record.arguments, exactInteger) as Json,
     auto_delete: record.autoDelete,

@@ -32,7 +32,7 @@ interface Subject {
 }
 
 /** A query selects history with `<group>_age` and `<group>_incr`, in seconds. */
-export type HistoryGroup = 'lengths' | 'msg_rates' | 'data_rates' | 'node_stats'
+type HistoryGroup = 'lengths' | 'msg_rates' | 'data_rates' | 'node_stats'
 interface Range {
   readonly ageMs: number
   readonly stepMs: number
@@ -143,7 +143,7 @@ interface GrowthFacts {
 export type GrowthOf = (key: string, counters: Counters) => Growth
 
 /** The rates and history of one subject at one moment. */
-export class Growth {
+class Growth {
   readonly #facts: GrowthFacts
   /** Per second, by counter. Empty until there are two samples. */
   readonly rates: Counters
@@ -225,7 +225,7 @@ export function unknownRate(query: URLSearchParams | undefined): 0 | null {
 function rangeOf(query: URLSearchParams | undefined, group: HistoryGroup): Range | undefined {
   const [age, step] = [query?.get(`${group}_age`), query?.get(`${group}_incr`)]
   if (age == null || step == null) return undefined
-  // What is no number asks for nothing (RabbitMQ).
+  // A value that is not a number is ignored (RabbitMQ).
   if (!/^-?\d+$/.test(age) || !/^-?\d+$/.test(step)) return undefined
   const [ageMs, stepMs] = [Number(age) * 1000, Number(step) * 1000]
   const isRange = Number.isSafeInteger(ageMs) && Number.isSafeInteger(stepMs) && ageMs > 0 && stepMs > 0

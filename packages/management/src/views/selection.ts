@@ -60,7 +60,7 @@ export function isNamed(item: JsonObject, matches: (name: string) => boolean): b
 }
 
 /** Returns the nested value, or undefined. */
-export function valueAt(item: Json | undefined, path: readonly string[]): Json | undefined {
+function valueAt(item: Json | undefined, path: readonly string[]): Json | undefined {
   let value = item
   for (const key of path) {
     if (!isObject(value) || !Object.hasOwn(value, key)) return undefined

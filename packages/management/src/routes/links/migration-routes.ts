@@ -2,7 +2,6 @@
  * Migration from and to RabbitMQ, like `ctl migrate`. It handles another broker's credentials, so it needs an
  * administrator.
  */
-
 import type { Result } from '@warren/kernel'
 import {
   finishMigration,

@@ -1,15 +1,18 @@
-/** The status of shovels, as in RabbitMQ's plugin. Runtime parameters create the shovels. */
+/** The status of shovels and federation links, as in RabbitMQ's plugins. Parameters and policies create them. */
 import {
   clearParameter,
+  type ListedLink,
   type ListedShovel,
+  listFederationLinks,
   listShovels,
+  restartFederationLink,
   restartShovel,
   runOnAllNodes,
   SHOVEL,
 } from '@warren/operations'
 import { actionEndpoint } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
-import { endpoint, listEndpoint, type Resource, type Resources } from '../../endpoint/endpoint.ts'
+import { endpoint, type Items, listEndpoint, type Resource, type Resources } from '../../endpoint/endpoint.ts'
 import { vhostsOf } from '../../endpoint/lookups.ts'
 import { existing, notFound } from '../../http/http-error.ts'
 import { json, NO_CONTENT, type Reply } from '../../http/reply.ts'
@@ -24,6 +27,14 @@ const ONE: Resource = {
     { summary: 'Delete a shovel', refused: ({ kind }) => (kind === 'missing' ? notFound() : undefined) },
   ),
 }
+const LINKS: Resource = {
+  GET: listEndpoint('monitoring', 'List federation links', (call) => listLinks(call, () => true)),
+}
+const DOWN: Resource = {
+  GET: listEndpoint('monitoring', 'List failed federation links', (call) =>
+    listLinks(call, ({ state }) => state === 'error'),
+  ),
+}
 
 export const SHOVEL_ROUTES: Resources = {
   '/shovels': LIST,
@@ -32,6 +43,13 @@ export const SHOVEL_ROUTES: Resources = {
   '/shovels/vhost/:vhost/:name': ONE,
   '/shovels/vhost/:vhost/:name/restart': {
     DELETE: endpoint(restartShovel.permission.tag, restartShovel.summary, restart),
+  },
+  '/federation-links': LINKS,
+  '/federation-links/state/down': DOWN,
+  '/federation-links/:vhost': LINKS,
+  '/federation-links/:vhost/state/down': DOWN,
+  '/federation-links/vhost/:vhost/:id/:node/restart': {
+    DELETE: endpoint(restartFederationLink.permission.tag, restartFederationLink.summary, restartLink),
   },
 }
 
@@ -83,6 +101,39 @@ function shovelJson(shovel: ListedShovel): JsonObject {
 }
 
 /** RabbitMQ's format, in which the hour has no leading zero: `2026-12-22 7:47:02`. */
-export function linkTime(ms: number): string {
+function linkTime(ms: number): string {
   return new Date(ms).toISOString().slice(0, 19).replace(/T0?/, ' ')
+}
+
+async function listLinks(call: Call, isShown: (link: ListedLink) => boolean): Promise<Items> {
+  const vhosts = new Set<string>(vhostsOf(call))
+  const links = (await listFederationLinks(call)).filter((link) => vhosts.has(link.vhost) && isShown(link))
+  return links.map(linkJson)
+}
+
+async function restartLink(call: Call): Promise<Reply> {
+  const id = parameter(call, 'id')
+  const isIts = (await listFederationLinks(call)).some((link) => link.id === id && link.vhost === call.vhost)
+  if (!isIts) throw notFound()
+  const { answers } = await runOnAllNodes(call, restartFederationLink, { id })
+  if (!answers.some(({ value }) => value)) throw notFound()
+  return NO_CONTENT
+}
+
+function linkJson(link: ListedLink): JsonObject {
+  const { node, kind, name, upstreamName, vhost, upstream, id, state, uri } = link
+  return {
+    node,
+    ...(kind === 'exchange'
+      ? { exchange: name, upstream_exchange: upstreamName }
+      : { queue: name, upstream_queue: upstreamName, consumer_tag: link.consumerTag }),
+    type: kind,
+    vhost,
+    upstream,
+    id,
+    status: state,
+    ...(link.reason === null ? {} : { error: link.reason }),
+    uri,
+    timestamp: linkTime(link.sinceMs),
+  }
 }

@@ -1,18 +1,28 @@
-/** Messages that are not available to consumers: retained dropped messages, scheduled messages and retry delays. */
+/** Messages that are not available to consumers: dropped, scheduled, delayed for a retry, or damaged on disk. */
 import type { QueueRecord } from '@warren/model'
-import { endPauses, listRetained, moveMessages, restoreDropped, runOnQueue, scheduleQueue } from '@warren/operations'
+import {
+  endPauses,
+  forgetDamaged,
+  listDamaged,
+  listRetained,
+  moveMessages,
+  restoreDropped,
+  runOnQueue,
+  scheduleQueue,
+} from '@warren/operations'
 import { accepted, contextOf, permittedQueue, strictActionEndpoint } from '../../endpoint/action-endpoint.ts'
 import type { Call } from '../../endpoint/call.ts'
 import { PAGE_QUERY, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
-import { exchangeOf, queuesOf } from '../../endpoint/lookups.ts'
+import { exchangeOf, queueOf, queuesOf, vhostsOf } from '../../endpoint/lookups.ts'
 import { requireAccess } from '../../endpoint/permissions.ts'
-import { json, type Reply } from '../../http/reply.ts'
+import { json, list, type Reply } from '../../http/reply.ts'
 import { selected } from '../../views/selection.ts'
 import { MESSAGES_QUERY, messagesPage } from './browse-routes.ts'
-import { JOB_BODY, type JobBody, jobOptions, RESTORE_BODY } from './move-input.ts'
-import { requireTarget } from './move-routes.ts'
+import { JOB_BODY, type JobBody, jobOptions, RESTORE_BODY, requireTarget } from './move-routes.ts'
 
-const DROPPED = { GET: strictEndpoint('management', 'List retained dropped messages', list, { query: PAGE_QUERY }) }
+const DROPPED = {
+  GET: strictEndpoint('management', 'List retained dropped messages', listDropped, { query: PAGE_QUERY }),
+}
 
 export const WAITING_ROUTES: Resources = {
   '/dropped': DROPPED,
@@ -40,9 +50,14 @@ export const WAITING_ROUTES: Resources = {
       permissions: 'read the exchange',
     }),
   },
+  '/damaged-messages': { GET: strictEndpoint('management', 'List messages damaged on disk', allDamaged) },
+  '/damaged-messages/:vhost/:name': {
+    GET: strictEndpoint('management', 'List the damaged messages of a queue', damagedOfQueue),
+    DELETE: strictActionEndpoint(forgetDamaged),
+  },
 }
 
-async function list(call: Call): Promise<Reply> {
+async function listDropped(call: Call): Promise<Reply> {
   const { rows } = await listRetained(call, queuesOf(call))
   return selected(rows, call.query)
 }
@@ -63,4 +78,16 @@ async function readableSchedule(call: Call): Promise<QueueRecord> {
   const exchange = exchangeOf(call)
   await requireAccess(call, 'read', 'exchange', exchange.name)
   return accepted(scheduleQueue(call.app.metadata, exchange))
+}
+
+async function allDamaged(call: Call): Promise<Reply> {
+  const vhosts = new Set<unknown>(vhostsOf(call))
+  const { rows } = await listDamaged(call)
+  return list(rows.filter(({ vhost }) => vhosts.has(vhost)))
+}
+
+async function damagedOfQueue(call: Call): Promise<Reply> {
+  const { vhost, name } = queueOf(call)
+  const { rows } = await listDamaged(call)
+  return list(rows.filter((row) => row['vhost'] === vhost && row['queue'] === name))
 }

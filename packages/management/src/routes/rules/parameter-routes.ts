@@ -11,6 +11,7 @@ import {
   type LimitOwner,
   limitsOf,
   limitsParameter,
+  limitUsages,
   setGlobalParameter,
   setLimits,
   setParameter,
@@ -26,12 +27,15 @@ import {
   type Resource,
   type Resources,
   type Run,
+  SORT_QUERY,
+  strictEndpoint,
   withRequiredKeys,
 } from '../../endpoint/endpoint.ts'
 import { userOf, usersOf, vhostsOf } from '../../endpoint/lookups.ts'
 import { badRequest, existing, type HttpError, notFound } from '../../http/http-error.ts'
 import { CREATED, json, NO_CONTENT, type Reply } from '../../http/reply.ts'
 import { isObject, type JsonObject } from '../../http/request-body.ts'
+import { selected } from '../../views/selection.ts'
 import { escapedRefusal, POLICY_BODY, policyJson, policyOf, putPolicy } from './policy-routes.ts'
 
 const OPERATOR_POLICY = 'operator_policy'
@@ -40,6 +44,12 @@ const LIMIT_BODY = z.object({ value: z.int() })
 const PARAMETERS = { GET: listEndpoint('policymaker', 'List runtime parameters', parametersOf) }
 const OF_VHOSTS = { GET: listEndpoint('management', 'List virtual host limits', listVhostLimits) }
 const OF_USERS = { GET: listEndpoint('administrator', 'List user limits', listUserLimits) }
+const VHOST_USAGE = {
+  GET: strictEndpoint('management', 'List virtual host limits and their usage', vhostUsage, { query: SORT_QUERY }),
+}
+const USER_USAGE = {
+  GET: strictEndpoint('administrator', 'List user limits and their usage', userUsage, { query: SORT_QUERY }),
+}
 
 export const PARAMETER_ROUTES: Resources = {
   '/parameters': PARAMETERS,
@@ -81,6 +91,10 @@ export const PARAMETER_ROUTES: Resources = {
   '/user-limits': OF_USERS,
   '/user-limits/:user': OF_USERS,
   '/user-limits/:user/:limit': limitResource('user', (call) => ({ kind: 'user', name: parameter(call, 'user') })),
+  '/limits/vhosts': VHOST_USAGE,
+  '/limits/vhosts/:vhost': VHOST_USAGE,
+  '/limits/users': USER_USAGE,
+  '/limits/users/:user': USER_USAGE,
 }
 
 const LISTED: ReadonlySet<string> = new Set([VHOST_LIMITS, ...COMPONENTS])
@@ -211,4 +225,20 @@ function userLimitRefused(error: ActionError): HttpError | undefined {
   if (error.kind === 'noSuchUser') return badRequest(['no_such_user', error.user])
   if (error.kind !== 'rejected') return undefined
   return badRequest(error.text.replace(/^Validation failed\n\n|\n$/g, '').replace(/in limits$/, 'in user-limits'))
+}
+
+async function vhostUsage(call: Call): Promise<Reply> {
+  const { usages } = await limitUsages(call, 'vhost', vhostsOf(call))
+  return selected(
+    usages.map(({ name: vhost, limits, used }) => ({ vhost, limits, used })),
+    call.query,
+  )
+}
+
+async function userUsage(call: Call): Promise<Reply> {
+  const { usages } = await limitUsages(call, 'user', usersOf(call))
+  return selected(
+    usages.map(({ name: user, limits, used }) => ({ user, limits, used })),
+    call.query,
+  )
 }
