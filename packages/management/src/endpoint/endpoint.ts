@@ -25,8 +25,8 @@ export interface EndpointSpec<Schema = z.ZodType> {
   readonly query?: QueryShape
   /** The success statuses. The default is 200 for GET and POST, 201 or 204 for PUT, and 204 for DELETE. */
   readonly status?: readonly (200 | 201 | 204)[]
-  /** The schema of a JSON response, or the media type of another. It is documented, not enforced. */
-  readonly response?: z.ZodType | 'text/plain'
+  /** The media type of the response, unless it is JSON. */
+  readonly response?: 'text/plain'
   /** Documents the permissions that `run` checks, to complete "permission to": `read the queue`. */
   readonly permissions?: string
 }

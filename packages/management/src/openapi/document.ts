@@ -154,7 +154,7 @@ function pathParameter(name: string): Parameter {
 }
 
 function queryParameter(name: string, type: z.ZodType): Parameter {
-  const { description = '', ...schema } = schemaOf(type, 'input')
+  const { description = '', ...schema } = schemaOf(type)
   return { name, in: 'query', required: false, description, schema }
 }
 
@@ -164,14 +164,13 @@ function requestBodyOf(body: z.ZodType | 'definitions', type = 'application/json
     const form: Schema = { type: 'object', properties: { file: schema }, required: ['file'] }
     return { required: true, content: { ...jsonContent(schema), 'multipart/form-data': { schema: form } } }
   }
-  const schema = schemaOf(body, 'input')
+  const schema = schemaOf(body)
   return { required: schema.required !== undefined, content: { [type]: { schema } } }
 }
 
-/** Without a declared schema, the query tells whether the response is a list and whether it comes in pages. */
+/** The query parameters tell whether the response is a list and whether it comes in pages. */
 function responseOf({ response, query = {} }: EndpointInfo): { readonly content: Content } {
-  if (typeof response === 'string') return { content: { [response]: { schema: { type: 'string' } } } }
-  if (response !== undefined) return { content: jsonContent(schemaOf(response, 'output')) }
+  if (response !== undefined) return { content: { [response]: { schema: { type: 'string' } } } }
   if ('page' in query) return { content: jsonContent({ anyOf: [LIST, { $ref: '#/components/schemas/Page' }] }) }
   return { content: jsonContent('sort' in query ? LIST : {}) }
 }
@@ -180,9 +179,9 @@ function jsonContent(schema: Schema): Content {
   return { 'application/json': { schema } }
 }
 
-function schemaOf(type: z.ZodType, io: 'input' | 'output'): Schema {
+function schemaOf(type: z.ZodType): Schema {
   const { $schema, ...schema } = z.toJSONSchema(type, {
-    io,
+    io: 'input',
     unrepresentable: 'any',
     override({ zodSchema, jsonSchema }) {
       if (zodSchema instanceof z.ZodBigInt) jsonSchema.type = 'integer'
@@ -190,7 +189,7 @@ function schemaOf(type: z.ZodType, io: 'input' | 'output'): Schema {
       if (jsonSchema.minimum === Number.MIN_SAFE_INTEGER) delete jsonSchema.minimum
       // A route that validates a field itself names the field's schema in `documentedAs`.
       const { documentedAs } = jsonSchema
-      if (documentedAs instanceof z.ZodType) Object.assign(jsonSchema, schemaOf(documentedAs, io))
+      if (documentedAs instanceof z.ZodType) Object.assign(jsonSchema, schemaOf(documentedAs))
       delete jsonSchema['documentedAs']
       delete jsonSchema['x-own-error']
     },

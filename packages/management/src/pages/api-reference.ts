@@ -37,8 +37,6 @@ function operationHtml(method: string, path: string, operation: Operation): stri
   const statuses = Object.entries(responses)
     .filter(([status]) => status !== 'default')
     .map(([status, response]) => ('$ref' in response ? status : `${status} (${response.description})`))
-  const success = responses['200']
-  const result = success !== undefined && 'content' in success ? success.content?.['application/json'] : undefined
   return [
     `<details id="${escapeHtml(operationId)}">`,
     `<summary><b>${escapeHtml(method.toUpperCase())}</b> ${code(path)} ${escapeHtml(summary)}</summary>`,
@@ -47,7 +45,6 @@ function operationHtml(method: string, path: string, operation: Operation): stri
     shared.length === 0 ? '' : `<p>${sectionLink('Common query parameters')}: ${shared.map(code).join(', ')}</p>`,
     body === undefined ? '' : `<p>Body: ${code(mediaType ?? '')} ${escapeHtml(body.schema.description ?? '')}</p>`,
     table(['Body field', 'Type', 'Required', 'Description'], fieldRows(body?.schema ?? {})),
-    table(['Response field', 'Type', 'Required', 'Description'], fieldRows(result?.schema ?? {})),
     `<p>Status: ${escapeHtml(statuses.join(', '))}</p></details>`,
   ].join('')
 }
