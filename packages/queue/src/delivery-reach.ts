@@ -1,19 +1,20 @@
 /**
- * How far the deliveries of a queue have come. Messages of one priority go out in the order of their indexes, and what came back lies below
- * the last one that did: so one index of each priority tells of every message whether somebody may have seen it.
+ * The delivery watermarks of a queue. Messages of one priority are first delivered in index order, so one index per
+ * priority shows for every message whether a consumer may have received it.
  *
- * The host tells this to whoever may have the queue next: what starts anew from its log, or leads it on another node. What lies above the
- * limits does not go out, for they have yet to hear of it.
+ * The host records the watermarks in the log and on the mirrors, so that `redelivered` is correct after a restart or a
+ * failover. A message above the limit of its priority is withheld until the host has recorded a watermark that covers
+ * it.
  */
 const EVERYTHING = Number.POSITIVE_INFINITY
 
 export class DeliveryReach {
-  /** By priority, as all here: the highest index that went out. */
+  /** The highest delivered index of each priority. */
   #reached: Float64Array
   #limits: Float64Array
   #isLimited = false
 
-  /** `levels`: priorities, from 0 on; a plain queue has one. */
+  /** `levels` is the number of priorities, which start at 0. A plain queue has one. */
   constructor(levels: number) {
     this.#reached = new Float64Array(levels)
     this.#limits = new Float64Array(levels).fill(EVERYTHING)
@@ -23,62 +24,64 @@ export class DeliveryReach {
     return this.#isLimited
   }
 
-  /** Nothing above it has gone out, of any priority. */
+  /** A lower bound for the watermarks of all priorities. */
   get lowest(): number {
     return this.#reached.length === 1 ? (this.#reached[0] as number) : 0
   }
 
-  /** The highest index of that priority that went out. */
+  /** Returns the highest delivered index of the priority. */
   reached(priority: number): number {
-    return this.#reached[priority] as number // There are as many as priorities.
+    return this.#reached[priority] as number
   }
 
-  /** Hot. */
+  /** Hot path. */
   advance(index: number, priority: number): void {
-    if (index > (this.#reached[priority] as number)) this.#reached[priority] = index // There are as many as priorities.
+    if (index > (this.#reached[priority] as number)) this.#reached[priority] = index
   }
 
-  /** Hot. */
+  /** Hot path. */
   allows(index: number, priority: number): boolean {
     return index <= (this.#limits[priority] as number)
   }
 
-  /** Whether somebody may have seen the message. Of a priority above the highest it counts as one of that. */
+  /** True if the message may have been delivered. A priority above the maximum counts as the maximum. */
   covers(index: number, priority: number): boolean {
     return index <= (this.#reached[Math.min(priority, this.#reached.length - 1)] as number)
   }
 
-  /** Indexes between what has gone out and the limit. */
+  /** Returns the number of indexes between the watermark and the limit. */
   left(priority: number): number {
     return (this.#limits[priority] as number) - (this.#reached[priority] as number)
   }
 
-  /** There are other priorities: of each as much may have been seen as of any before, and nothing more goes out than had. */
+  /**
+   * Changes the number of priorities. Each one starts at the highest previous watermark, and so do the limits, if set.
+   */
   reshape(levels: number): void {
     const reached = Math.max(...this.#reached)
     this.#reached = new Float64Array(levels).fill(reached)
     this.#limits = new Float64Array(levels).fill(this.#isLimited ? reached : EVERYTHING)
   }
 
-  /** Everything may go out. */
+  /** Removes all limits. */
   free(): void {
     this.#limits.fill(EVERYTHING)
     this.#isLimited = false
   }
 
-  /** Nothing goes out for the first time. */
+  /** Withholds all first deliveries. */
   hold(): void {
     this.#limits.set(this.#reached)
     this.#isLimited = true
   }
 
-  /** Nothing goes out, nor what came back: others may know less of it than this queue. */
+  /** Withholds redeliveries too, because other replicas may have lower watermarks than this one. */
   holdAll(): void {
     this.#limits.fill(0)
     this.#isLimited = true
   }
 
-  /** What has gone out may do so, and what it was to be, and of that priority all up to `index`. */
+  /** Raises the limit of `priority` to `index`. No limit falls below its watermark or its previous finite value. */
   limitTo(index: number, priority: number): void {
     for (let level = 0; level < this.#limits.length; level += 1) {
       this.#limits[level] = this.#limitWith(level, index, priority)
@@ -86,12 +89,12 @@ export class DeliveryReach {
     this.#isLimited = true
   }
 
-  /** Everything up to `index` may have been seen. */
+  /** Marks every message up to `index` as possibly delivered. */
   coverAll(index: number): void {
     for (let level = 0; level < this.#reached.length; level += 1) this.advance(index, level)
   }
 
-  /** What `limitTo` would leave, for `read`: `priority:index` of each priority of which something may go out. */
+  /** Serialises the limits that `limitTo` would set, as `priority:index` words for `read`. Omits limits of 0. */
   textWith(index: number, priority: number): string {
     const words: string[] = []
     for (let level = 0; level < this.#limits.length; level += 1) {
@@ -101,14 +104,14 @@ export class DeliveryReach {
     return words.join(' ')
   }
 
-  /** What has gone out, as `textWith` tells it. */
+  /** Serialises the watermarks in the format of `textWith`. */
   exactText(): string {
     const words: string[] = []
     for (const [level, index] of this.#reached.entries()) if (index > 0) words.push(`${level}:${index}`)
     return words.join(' ')
   }
 
-  /** Somebody who had the queue before has told so; words of another form are left out. */
+  /** Raises the watermarks to those that an earlier leader recorded. Ignores words in another format. */
   read(text: string): void {
     for (const word of text.split(' ')) {
       const [priority, index] = word.split(':')
@@ -117,7 +120,7 @@ export class DeliveryReach {
   }
 
   #limitWith(level: number, index: number, priority: number): number {
-    const limit = this.#isLimited ? (this.#limits[level] as number) : 0 // `level` is within bounds.
+    const limit = this.#isLimited ? (this.#limits[level] as number) : 0
     return Math.max(limit, this.#reached[level] as number, level === priority ? index : 0)
   }
 }

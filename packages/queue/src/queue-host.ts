@@ -1,4 +1,4 @@
-/** What a queue machine asks of whoever has it, and is told by it. */
+/** The interface between a `QueueMachine` and its host. */
 import type { LogIndex, Position } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueConsumer } from './consumers/consumer-groups.ts'
 import type { EndingHost } from './lifecycle/endings.ts'
@@ -6,36 +6,38 @@ import type { ReturnsHost } from './lifecycle/returns.ts'
 import type { MessageContents } from './messages/message-table.ts'
 import type { OrderOptions } from './order/order-choice.ts'
 
-/** What the machine has done for it. A call may settle, enqueue or remove a consumer in turn, but not pump. */
+/** The callbacks of the state machine. A callback may settle, enqueue or remove a consumer, but must not pump. */
 export interface QueueHost<Request extends ConsumerRequest<CreditSource>> extends EndingHost, ReturnsHost {
-  /** Hands a message to the consumer. */
   deliver(consumer: QueueConsumer<Request>, index: LogIndex, position: Position, redelivered: boolean): void
 }
 
 /**
- * `ack` and `discard` (rejected) end a message; `requeue` puts it back, marked redelivered, perhaps after a pause. So does `release`, of one
- * that its consumer gives back without having failed. And `return`, of one that was only on its way, which neither rests nor counts against the
- * delivery limit: another consumer may have seen a later one, and what comes unmarked comes in order.
+ * - `ack` and `discard` (a rejection without requeue) end the message.
+ * - `requeue` makes it ready again, marked redelivered, possibly after a retry delay.
+ * - `release` does the same for a message that its consumer gives back without a failure.
+ * - `return` requeues a message that never reached its consumer, without a delay and without counting towards the
+ *   delivery limit. It is still marked redelivered, because another consumer may have received a later message and
+ *   unmarked messages must arrive in order.
  */
 export type MachineOutcome = 'ack' | 'discard' | 'requeue' | 'return' | 'release'
 
 export interface QueueMachineOptions<Request extends ConsumerRequest<CreditSource>> extends OrderOptions {
   readonly host: QueueHost<Request>
-  /** Absent: all are here. */
+  /** If absent, all contents are in memory. */
   readonly contents?: MessageContents
 }
 
 /** Counted since the queue was opened. */
 export interface QueueCounts {
   published: number
-  /** Of them, those that are in the log under this queue's name. */
+  /** The published messages that were logged for this queue. */
   logged: number
   delivered: number
-  /** Of `delivered`, those that needed no acknowledgement. */
+  /** The part of `delivered` that needed no acknowledgement. */
   deliveredNoAck: number
   redelivered: number
   got: number
-  /** Of `got`, those that needed no acknowledgement. They count as `acknowledged` too. */
+  /** The part of `got` that needed no acknowledgement. These also count as `acknowledged`. */
   gotNoAck: number
   getsEmpty: number
   acknowledged: number

@@ -1,20 +1,23 @@
 /**
- * One queue as a pure machine: which message goes to whom, which are gone, and why. It knows messages as numbers (index, position,
- * meta) and consumers by their credit; contents, log and lanes are its host's, and so is the time (`nowMs`, which never goes back).
+ * One queue as a pure state machine. It decides which message is delivered to which consumer, and when and why a
+ * message ends. It knows messages as numbers (index, position, meta) and consumers by their credit. The host owns the
+ * contents, the log, the lanes and the time (`nowMs`, which never decreases).
  *
- * M1 Each index is in exactly one place: ready, unacknowledged, resting, leaving, or gone; `gone` is told to the host exactly once.
- * M2 Ready messages are handed out as their order says (order/), those that came back at their old place.
- * M3 An index is assigned once and only grows.
- * M4 A consumer that is removed, or not active, is never handed a message.
- * M5 A consumer that said it has no credit is not asked again before `creditAvailable`.
- * M6 A message whose time has come goes to nobody, but to a consumer that could take it when it came.
- * M7 Limits count what is ready, or rests, once all that somebody can take has been handed out.
- * M8 Nothing goes out that `reach` does not allow: whoever comes after this host is yet to hear that it may have been seen.
- * M9 What is to be dead-lettered is leaving until its dead letter is safe: not ready, but here, in the log, and known to mirrors.
- * M10 A message whose contents are paged out (`MessageContents`) goes to nobody, nor does one behind it; it may end.
- * M11 A single active consumer that takes over from a live one gets nothing until all that is unacknowledged is settled.
+ * M1 Each index is in exactly one state: ready, unacked, delayed, leaving or gone. The host's `gone` is called exactly
+ * once for it.
+ * M2 Ready messages are delivered in the queue's order (order/). A requeued message regains its original position.
+ * M3 Indexes only grow and are never reused.
+ * M4 A removed or inactive consumer never receives a message.
+ * M5 A consumer that reported no credit is not asked again before `creditAvailable`.
+ * M6 An expired message is delivered only to a consumer that could take it on arrival.
+ * M7 Length limits count the ready and delayed messages that remain after all possible deliveries.
+ * M8 No message is delivered unless `reach` allows it, so the next leader knows that it may have been delivered.
+ * M9 A message to be dead-lettered is leaving until its dead letter is safe: not ready, but still in the log and on the
+ * mirrors.
+ * M10 A paged-out message (`MessageContents`) is not delivered and blocks the messages after it. It can still end.
+ * M11 A single active consumer that takes over from a live one receives nothing until all unacked messages are settled.
  *
- * No object, closure or promise per message.
+ * No object, closure or promise is allocated per message.
  */
 import { assert, type LogIndex, NO_TTL, type Position, type Result } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueConsumer } from './consumers/consumer-groups.ts'
@@ -36,7 +39,7 @@ import { chooseOrder, type OrderOptions, type PriorityOf, passOn } from './order
 import type { ReadyOrder } from './order/ready-order.ts'
 import type { MachineOutcome, QueueCounts, QueueHost, QueueMachineOptions } from './queue-host.ts'
 
-/** Of messages that consumers would take, if `reach` allowed them: more are not counted. */
+/** The cap for `withheldCount`, which bounds the cost of summing the consumers' credit. */
 const APPETITE_MAX = 4096
 
 export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
@@ -51,16 +54,16 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     getsEmpty: 0,
     acknowledged: 0,
   }
-  /** All messages, wherever they are. */
+  /** All messages, in every state. */
   readonly held: HeldMessages
-  /** Those that have ended, and wait for their dead letters. */
+  /** The ended messages that wait for dead-lettering. */
   readonly endings: Endings
   readonly returns: Returns
   readonly resting: RestingMessages
   readonly reach: DeliveryReach
-  /** Of a queue that has groups. */
+  /** Undefined if the queue has no message groups. */
   groups: GroupOrder | undefined
-  /** Who hands messages to consumers: the host, or somebody who looks on and has it do so. */
+  /** The receiver of deliveries: the host, or an observer that forwards to the host. */
   deliverer: Pick<QueueHost<Request>, 'deliver'>
   readonly #host: QueueHost<Request>
   readonly #contents: MessageContents
@@ -68,19 +71,28 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   readonly #unacked = new ReturnableMessages()
   readonly #roster: ConsumerRoster<Request>
   readonly #drops: Drops
-  /** Of messages that come from now on. */
+  /** Applies to new messages only. */
   #ttlMs = NO_DEADLINE
   #lastIndex = 0
   #lastLoggedIndex = 0
-  /** M6: up to here every message was offered to all consumers; up to `#seen` it will be, at the end of the next `pump`. */
+  /**
+   * M6: every message up to `#offered` has been offered to all consumers. Those up to `#seen` count as offered after
+   *     the next `pump`.
+   */
   #offered = 0
   #seen = 0
-  /** Messages come back, and nobody could take one when the first did: what is too much goes at once, as in RabbitMQ. */
+  /**
+   * True during a series of requeues that began while no consumer could take a message. Overflow is then dropped at
+   * once, as in RabbitMQ.
+   */
   #isReturning = false
   #withheldCount = 0
-  /** What was out when the queue got this order has to be back first: it may be of the same key as what comes next. */
+  /**
+   * True until the messages that were unacked at a reorder are settled, because they may belong to the same group as
+   * the next ones.
+   */
   #isSettling = false
-  /** Of the message that `get` took. */
+  /** The message that `get` took. */
   gotIndex = 0 as LogIndex
   gotPosition = 0 as Position
   gotRedelivered = false
@@ -116,56 +128,58 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   get consumerCount(): number {
     return this.#roster.size
   }
-  /** It had a consumer, and the last one has gone: the end of an auto-delete queue (AMQP 0-9-1 §1.7.2.1, auto-delete). */
+  /**
+   * True if the queue has had a consumer and has none now, which deletes an auto-delete queue (AMQP 0-9-1 §1.7.2.1).
+   */
   get isAbandoned(): boolean {
     return this.#roster.isAbandoned
   }
-  /** `pump` would find both a message and somebody who may take it. */
+  /** True if a message is ready and a consumer may have credit. */
   get canPump(): boolean {
     return this.#roster.groups.hasCandidate && this.#ready.size > 0
   }
-  /** `pump` would find something to drop, unless it can hand out enough. */
+  /** True if `pump` will drop messages unless it can deliver enough of them. */
   get isOverfull(): boolean {
     return this.#drops.isOverfull
   }
-  /** How many messages consumers would have taken in the last `pump`, had `reach` allowed them. */
+  /** The number of messages that consumers would have taken in the last `pump` if `reach` had allowed it. */
   get withheldCount(): number {
     return this.canPump ? this.#withheldCount : 0
   }
-  /** The first message may not go out yet. */
+  /** True if `reach` does not allow the next message yet. */
   get isFirstWithheld(): boolean {
     const ready = this.#ready
     return this.reach.isLimited && ready.size > 0 && !this.reach.allows(ready.nextIndex, ready.nextPriority)
   }
-  /** The first message is wanted, or would be, and its contents are paged out. */
+  /** True if the contents of the next message must be loaded first. */
   get isFirstPagedOut(): boolean {
     return this.#contents.hasPagedOut && this.#ready.size > 0 && this.held.isNextPagedOut(this.#contents)
   }
-  /** Messages that nobody has been handed since the queue was opened. */
+  /** The number of ready messages that have not been delivered since the queue was opened. */
   get freshCount(): number {
     return this.#ready.freshCount
   }
-  /** Of the message that goes out next. There must be one. */
+  /** The next message to deliver. Requires a ready message. */
   get firstIndex(): LogIndex {
     return this.#ready.nextIndex as LogIndex
   }
   get firstPriority(): number {
     return this.#ready.nextPriority
   }
-  /** When `pump` is needed next for what expires, or has rested; Infinity for never. */
+  /** The time at which `pump` must run for an expiry or the end of a retry delay, or Infinity. */
   get nextDeadlineMs(): number {
     return Math.min(this.#ready.nextDeadlineMs, this.resting.nextMs)
   }
-  /** The highest index given out so far; 0 for none. */
+  /** The highest index assigned so far, or 0. */
   get lastIndex(): LogIndex {
     return this.#lastIndex as LogIndex
   }
-  /** The index that the next `enqueue` will use: for the record that is written first. */
+  /** The index that the next `enqueue` will assign. The host needs it for the log record, which it writes first. */
   get nextIndex(): LogIndex {
     return (this.#lastIndex + 1) as LogIndex
   }
 
-  /** At any time; `pump` then does what the rules ask of the messages that are here. */
+  /** Replaces the rules. The next `pump` applies the limits to the existing messages. */
   obey(rules: QueueRules): void {
     this.#ttlMs = rules.ttlMs
     this.#drops.limits.obey(rules)
@@ -174,7 +188,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.resting.isOver = rules.pauses === undefined
   }
 
-  /** What is here stands in another order from now on; who has been handed a message keeps it. Costs as `passOn`. */
+  /** Switches to another delivery order. Consumers keep their unacked messages. See `passOn` for the cost. */
   reorder(options: OrderOptions, priorityOf: PriorityOf): void {
     const { groups, levels, ready } = chooseOrder(options, this.#contents)
     passOn(this.#ready, ready, priorityOf)
@@ -190,12 +204,15 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.#roster.serveSingly(options.singleActiveConsumer, options.isQuorum === true)
   }
 
-  /** Whether a message of that size is to be refused (M7: `pump` first, if it can hand out anything). */
+  /** True if a publish of this size must be rejected. Call `pump` first if it can deliver anything (M7). */
   isFullFor(bodyBytes: number): boolean {
     return this.#drops.isFullFor(bodyBytes)
   }
 
-  /** Takes what a log or a replica held, ascending, before anything is enqueued. `meta` says whether it may have been seen. */
+  /**
+   * Adds a message from the log or a replica. Call in index order, before any `enqueue`. `meta` carries the redelivered
+   * flag.
+   */
   adopt(index: LogIndex, position: Position, meta: number, priority = 0, deadlineMs = NO_DEADLINE): void {
     assert(index > this.#lastIndex, 'adopted messages come in ascending order, before new ones')
     this.skipTo(index)
@@ -203,13 +220,15 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.#ready.push(index, position, meta, priority, deadlineMs)
   }
 
-  /** Gives out an index that no message has: for something that comes behind those before it. */
+  /** Assigns an index without a message, for an operation that must be ordered after the earlier messages. */
   skipIndex(): LogIndex {
     this.#lastIndex += 1
     return this.#lastIndex as LogIndex
   }
 
-  /** No index up to `index` is given out again (the log knows of it, although its message has gone). */
+  /**
+   * Ensures that no index up to `index` is assigned again. The log may still mention indexes whose messages are gone.
+   */
   skipTo(index: LogIndex): void {
     if (index <= this.#lastIndex) return
     this.#lastIndex = index
@@ -218,8 +237,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   }
 
   /**
-   * Appends a message under `nextIndex`; `flags` of message-meta.ts. Its deadline is fixed now, whatever becomes of the rules: its own time
-   * to live or the queue's, whichever is shorter, from `arrivedMs` on.
+   * Appends a message at `nextIndex`, with the `flags` of message-meta.ts. Its deadline is `arrivedMs` plus the shorter
+   * of its own TTL and the queue's, and does not change with later rules.
    */
   enqueue(position: Position, bodyBytes: number, flags: number, priority = 0, ttlMs = NO_TTL, arrivedMs = 0): void {
     const { counts } = this
@@ -233,28 +252,28 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.#ready.push(this.#lastIndex, position, meta, priority, this.#deadline(ttlMs, arrivedMs))
   }
 
-  /** A message that was refused, under `nextIndex`: it is here for its dead letter only. */
+  /** Adds a rejected publish at `nextIndex`, only so that it is dead-lettered. */
   enqueueRefused(position: Position, bodyBytes: number, flags: number): void {
     this.#lastIndex += 1
     this.endings.end(this.#lastIndex, position, messageMeta(bodyBytes, flags), 'overflow')
   }
 
-  /** As `ConsumerRoster` decides. */
+  /** See `ConsumerRoster.add`. */
   addConsumer(request: Request): Result<QueueConsumer<Request>, 'exclusiveUse'> {
     return this.#roster.add(request)
   }
 
-  /** What it holds unacknowledged stays with it. False when it has gone already. */
+  /** The consumer's messages stay unacked. Returns false if it was already removed. */
   removeConsumer(consumer: QueueConsumer<Request>): boolean {
     return this.#roster.remove(consumer)
   }
 
-  /** As `ConsumerRoster.handOver`. */
+  /** See `ConsumerRoster.handOver`. */
   handOver(consumer: QueueConsumer<Request>): void {
     this.#roster.handOver(consumer)
   }
 
-  /** Clients that are not registered as consumers hold messages: a single active consumer waits for those (M11). */
+  /** Makes a single active consumer wait for messages that unregistered clients still hold (M11). */
   awaitHolders(): void {
     this.#isSettling ||= this.#roster.isSingleActive
   }
@@ -271,18 +290,18 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     for (const index of indexes) this.groups?.assign(index, consumer)
   }
 
-  /** In the order of registration; a copy. */
+  /** Returns a copy, in the order of registration. */
   consumers(): readonly QueueConsumer<Request>[] {
     return this.#roster.all()
   }
 
-  /** The consumer may be asked for credit again. */
+  /** Reports that the consumer may have credit again. */
   creditAvailable(consumer: QueueConsumer<Request>): void {
     if (consumer.isActive) this.#roster.groups.wake(consumer)
     this.groups?.creditAvailable(consumer)
   }
 
-  /** Drops what has expired, hands out at most `budget` messages, drops what is too much. True when that was not all it could do. */
+  /** Expires messages, delivers at most `budget` and drops the overflow. Returns true if work remains. */
   pump(budget: number, nowMs: number): boolean {
     const ready = this.#ready
     this.#isReturning = false
@@ -292,19 +311,21 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     const isDone = this.#handOut(budget)
     this.#offered = isDone && this.#withheldCount === 0 ? this.#lastIndex : this.#seen
     this.#seen = this.#lastIndex
-    if (this.#withheldCount > 0) return false // M6, M7: what they would take neither expires now nor is too much.
+    // M6, M7: messages that consumers are waiting for neither expire nor overflow.
+    if (this.#withheldCount > 0) return false
     if (!isDone || (ready.nextDeadlineMs <= nowMs && this.#drops.expire(nowMs, this.#lastIndex))) return true
     if (this.isOverfull) this.#drops.dropFirst()
     return this.isOverfull
   }
 
   /**
-   * Takes the first ready message for basic.get; its facts are in the `got` fields. Held as unacknowledged until it is
-   * settled: a no_ack get settles it right after reading the content. False when none is ready, or the first one is withheld or paged out.
+   * Takes the first ready message for basic.get and sets the `got` fields. The message is unacked until it is settled;
+   * a no_ack get settles it right after reading the content. Returns false if no message is ready, or the first is
+   * withheld or paged out.
    */
   get(nowMs: number): boolean {
     const ready = this.#ready
-    this.groups?.lookOn(Number.POSITIVE_INFINITY) // "Empty" is to be true.
+    this.groups?.lookOn(Number.POSITIVE_INFINITY) // Without a budget, so that an "empty" reply is accurate.
     while (ready.size > 0 && !this.isFirstWithheld && !this.isFirstPagedOut && ready.takeOpen()) {
       const { takenIndex: index, takenPosition: position, takenMeta: meta } = ready
       if (ready.takenDeadlineMs <= nowMs) {
@@ -324,8 +345,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   }
 
   /**
-   * Takes a message out that is ready or rests, wherever it stands, for somebody who carries it elsewhere: held as unacknowledged until it is
-   * settled. False when it is neither.
+   * Makes a ready or delayed message unacked, so that the caller can move or delete it. Returns false for any other
+   * message.
    */
   pull(index: LogIndex): boolean {
     const ready = this.#ready
@@ -335,7 +356,9 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     return true
   }
 
-  /** Its contents cannot be read any more: it ends, wherever it stands. False, and no effect, while somebody has been handed it. */
+  /**
+   * Ends a message whose contents can no longer be read. Returns false, without effect, if it is unacked or unknown.
+   */
   lose(index: LogIndex): boolean {
     this.resting.wakeOne(index)
     if (!this.held.takeOut(index)) return false
@@ -343,7 +366,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     return true
   }
 
-  /** False, and no effect, for an index that is not unacknowledged. `nowMs` counts for what comes back. */
+  /** Returns false, without effect, if the message is not unacked. A retry delay starts at `nowMs`. */
   settle(index: LogIndex, outcome: MachineOutcome, nowMs: number): boolean {
     if (!this.#unacked.take(index)) return false
     const { takenPosition: position, takenMeta: meta } = this.#unacked.table
@@ -361,37 +384,39 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     return true
   }
 
-  /** An adopted message that came back before, and has not rested enough; `group`: what `GroupOrder.keyOf` said of it. */
+  /** Restores the retry delay of an adopted message. `group` is the key that `GroupOrder.keyOf` returned for it. */
   restOn(index: LogIndex, untilMs: number, group: number): void {
     if (this.pull(index) && this.#unacked.take(index)) this.resting.add(index, this.#unacked, untilMs, group)
   }
 
-  /** Drops what rests, and what is ready up to index `last`, but not more than `max`; not what is unacknowledged. The number dropped. O(n). */
+  /**
+   * Drops up to `max` messages, the delayed ones and those ready up to index `last`, and returns their number. O(n).
+   */
   purge(last = this.lastIndex, max = Number.POSITIVE_INFINITY): number {
     return this.#drops.purge(last, max)
   }
 
-  /** The queue is closed: everything goes as `HeldMessages.clear` says, and no settle record is owed for it. */
+  /** Empties a closed queue (see `HeldMessages.clear`). The removed messages need no settle records. */
   clear(isLeavingToo: boolean, readyMax = Number.POSITIVE_INFINITY): boolean {
     return this.held.clear(isLeavingToo, readyMax, (index, at) => this.#host.gone(index, at, false, 'deleted'))
   }
 
-  /** Whether there may be messages that nobody has seen, and that others will have: with `isMirrored` any, else those in the log. */
+  /** True if undelivered messages may outlive this leader: any message if `isMirrored`, otherwise a logged one. */
   mayLeaveUnseen(isMirrored: boolean): boolean {
     return this.#ready.freshCount > 0 && (isMirrored || this.#lastLoggedIndex > this.reach.lowest)
   }
 
-  /** `NO_DEADLINE` without any time to live, which is then Infinity. */
+  /** Returns `NO_DEADLINE` (Infinity) if neither the message nor the queue has a TTL. */
   #deadline(ttlMs: number, arrivedMs: number): number {
     return arrivedMs + (ttlMs === NO_TTL || ttlMs > this.#ttlMs ? this.#ttlMs : ttlMs)
   }
 
-  /** False when the budget was not enough. */
+  /** Returns false if the budget ran out. */
   #handOut(budget: number): boolean {
     const ready = this.#ready
     const { groups } = this.#roster
     const { counts, reach, deliverer } = this
-    const { hasPagedOut } = this.#contents // Nothing leaves meanwhile.
+    const { hasPagedOut } = this.#contents // Nothing is paged out during this call.
     if (this.#isSettling || this.#roster.displaced !== undefined) {
       if (this.#unacked.table.size > 0) return true // M11
       this.#isSettling = false

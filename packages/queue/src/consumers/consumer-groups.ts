@@ -1,14 +1,14 @@
 /**
- * Who is served next: the consumers with credit, in one circular list per priority. A consumer that has no credit leaves
- * its list until it says that it has some, so a thousand consumers with full hands cost nothing per message.
+ * Chooses the next consumer. Consumers with credit form one circular list per priority. A consumer without credit
+ * leaves its list until it reports new credit, so consumers at their prefetch limit cost nothing per message.
  */
 import { assert } from '@warren/kernel'
 
-/** What a queue asks of whoever takes its messages. */
+/** The flow control that a queue needs from a consumer. */
 export interface CreditSource {
-  /** Whether one more message may come now. */
+  /** True if the consumer can accept one more message now. */
   hasCredit(): boolean
-  /** How many more may come now, as far as that is known. */
+  /** The number of messages that the consumer can accept now, if known. */
   room?(): number
 }
 
@@ -24,11 +24,11 @@ export class QueueConsumer<Request extends ConsumerRequest<CreditSource>> {
   readonly request: Request
   readonly sink: Request['sink']
   readonly noAck: boolean
-  /** May be given messages: false for the waiting ones of a single-active-consumer queue, and after removal. */
+  /** False for the waiting consumers of a single-active-consumer queue, and after removal. */
   isActive = false
-  /** If it is removed as the single active consumer, no other is activated before `ConsumerRoster.handOver`. */
+  /** If set when the single active consumer is removed, no successor is activated before `ConsumerRoster.handOver`. */
   delaysHandOver = false
-  /** In its group's list. Belongs to `ConsumerGroups`, as the links do. */
+  /** True while the consumer is in its group's list. Only `ConsumerGroups` writes this field and the links. */
   isLinked = false
   next: QueueConsumer<Request> | undefined = undefined
   previous: QueueConsumer<Request> | undefined = undefined
@@ -44,7 +44,7 @@ class PriorityGroup<Request extends ConsumerRequest<CreditSource>> {
   readonly priority: number
   /** The consumer whose turn it is; undefined when none of the group has credit. */
   cursor: QueueConsumer<Request> | undefined = undefined
-  /** Members, linked or not. */
+  /** Includes the consumers that are unlinked for lack of credit. */
   members = 0
 
   constructor(priority: number) {
@@ -57,12 +57,12 @@ export class ConsumerGroups<Request extends ConsumerRequest<CreditSource>> {
   readonly #groups: PriorityGroup<Request>[] = []
   #linked = 0
 
-  /** Whether somebody may have credit. */
+  /** True if some consumer may have credit. */
   get hasCandidate(): boolean {
     return this.#linked > 0
   }
 
-  /** It is served from now on, after those who wait already. */
+  /** Adds the consumer at the end of the round-robin order. */
   join(consumer: QueueConsumer<Request>): void {
     const group = this.#group(consumer.request.priority)
     group.members += 1
@@ -76,7 +76,7 @@ export class ConsumerGroups<Request extends ConsumerRequest<CreditSource>> {
     if (group.members === 0) this.#groups.splice(this.#groups.indexOf(group), 1)
   }
 
-  /** It has credit again: back into its list, at the end. */
+  /** Appends a consumer that has credit again to its list. */
   wake(consumer: QueueConsumer<Request>): void {
     if (!consumer.isLinked) this.#link(this.#group(consumer.request.priority), consumer)
   }
@@ -99,7 +99,7 @@ export class ConsumerGroups<Request extends ConsumerRequest<CreditSource>> {
     return undefined
   }
 
-  /** How many messages those with credit would take now, `max` at most. */
+  /** Returns the total credit of all consumers, capped at `max`. */
   appetite(max: number): number {
     let total = 0
     for (const group of this.#groups) {

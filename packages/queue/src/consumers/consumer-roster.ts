@@ -1,15 +1,15 @@
-/** The consumers of a queue: who may register, and who of them is given messages. */
+/** The consumers of a queue. Enforces exclusive consumers and selects the single active consumer. */
 import { fail, ok, type Result } from '@warren/kernel'
 import { ConsumerGroups, type ConsumerRequest, type CreditSource, QueueConsumer } from './consumer-groups.ts'
 
 export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
-  /** Those that are given messages. */
+  /** The active consumers. */
   readonly groups = new ConsumerGroups<Request>()
-  /** A single active consumer that one of higher priority has displaced. It may still hold messages. */
+  /** A single active consumer that was displaced by one of higher priority. It may still have unacked messages. */
   displaced: QueueConsumer<Request> | undefined = undefined
   #isSingleActive: boolean
   #isPreemptive: boolean
-  /** With a single active consumer: the active one, or one that was removed and has yet to `handOver`. */
+  /** The single active consumer, or a removed one for which `handOver` has not been called yet. */
   #active: QueueConsumer<Request> | undefined = undefined
   /** In the order of registration. */
   readonly #consumers = new Set<QueueConsumer<Request>>()
@@ -30,19 +30,19 @@ export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
     return this.#consumers.size
   }
 
-  /** It had a consumer, and the last one has gone. */
+  /** True if the queue has had a consumer and has none now. */
   get isAbandoned(): boolean {
     return this.#hadConsumer && this.#consumers.size === 0
   }
 
-  /** In the order of registration; a copy. */
+  /** Returns a copy, in the order of registration. */
   all(): readonly QueueConsumer<Request>[] {
     return [...this.#consumers]
   }
 
   /**
-   * Refused while a consumer holds the queue exclusively; an exclusive one is refused while there are others, and always
-   * where a single active consumer is the rule.
+   * Refuses every consumer while an exclusive one is registered. Refuses an exclusive consumer if the queue has other
+   * consumers or uses a single active consumer.
    */
   add(request: Request): Result<QueueConsumer<Request>, 'exclusiveUse'> {
     const isAlone = !this.#isSingleActive && this.#consumers.size === 0
@@ -61,7 +61,7 @@ export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
     return ok(consumer)
   }
 
-  /** False when it has gone already. */
+  /** Returns false if the consumer was already removed. */
   remove(consumer: QueueConsumer<Request>): boolean {
     if (!this.#consumers.delete(consumer)) return false
     if (this.#exclusive === consumer) this.#exclusive = undefined
@@ -71,7 +71,7 @@ export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
     return true
   }
 
-  /** The messages of a removed consumer are back in the queue: the next single active consumer may begin. */
+  /** Activates the next single active consumer. Called once the messages of the removed consumer are requeued. */
   handOver(consumer: QueueConsumer<Request>): void {
     consumer.delaysHandOver = false
     if (this.#active !== consumer || consumer.isActive) return
@@ -91,7 +91,7 @@ export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
     return true
   }
 
-  /** Whether one at a time is given messages, from now on. What the others hold stays with them. */
+  /** Switches single active consumer on or off. Deactivated consumers keep their unacked messages. */
   serveSingly(isSingleActive: boolean, isPreemptive: boolean): void {
     this.#isPreemptive = isPreemptive
     if (isSingleActive === this.#isSingleActive) return
@@ -116,7 +116,7 @@ export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
     this.groups.leave(consumer)
   }
 
-  /** Of a single-active-consumer queue: the highest priority, among equals the one that came first. */
+  /** Returns the consumer with the highest priority; among equals, the one that registered first. */
   #best(): QueueConsumer<Request> | undefined {
     let best: QueueConsumer<Request> | undefined
     for (const consumer of this.#consumers) {

@@ -1,6 +1,6 @@
 /**
- * What a queue lets go although nobody has taken it: messages whose time has come, the first ones of a queue that is too full, and all of a
- * purge. What rests counts as waiting, and goes first, for it has been at the head.
+ * Removes messages that no consumer has settled: on expiry, on overflow and on purge. Delayed messages count towards
+ * the length limits and are dropped first, because they were at the head of the queue.
  */
 
 import { MessageRing } from '../order/message-ring.ts'
@@ -9,12 +9,11 @@ import type { Endings } from './endings.ts'
 import type { QueueRules } from './queue-rules.ts'
 import type { RestingMessages } from './resting-messages.ts'
 
-/** Dropped in one go at most; whoever asked looks again whether there are more. */
+/** Bounds the work of one call. The caller checks whether more must be dropped. */
 const DROPS_MAX = 4096
 
 export class Drops {
   readonly limits = new LengthLimits()
-  /** Those that wait. */
   ready: ReadyOrder
   readonly #resting: RestingMessages
   readonly #endings: Endings
@@ -25,18 +24,18 @@ export class Drops {
     this.#endings = endings
   }
 
-  /** Hot. */
+  /** Hot path. */
   get isOverfull(): boolean {
     return this.limits.areExceededBy(this.ready.size + this.#resting.size, this.ready.bytes + this.#resting.bytes)
   }
 
-  /** Whether a message of that size is to be refused. */
+  /** True if a publish of this size must be rejected. */
   isFullFor(bodyBytes: number): boolean {
     const { size, bytes } = this.#resting
     return this.limits.refuse(this.ready.size + size, this.ready.bytes + bytes, bodyBytes)
   }
 
-  /** Ends what is due, of the indexes up to `last`. True when there were too many for one go. */
+  /** Ends the expired messages up to index `last`. Returns true if more may remain than one call handles. */
   expire(nowMs: number, last: number): boolean {
     const due = new MessageRing()
     this.ready.moveDue(nowMs, last, due)
@@ -48,7 +47,7 @@ export class Drops {
     return isFull
   }
 
-  /** What is too much goes, as far as that is possible in one go. */
+  /** Drops messages from the head until the queue is within its limits, at most `DROPS_MAX` of them. */
   dropFirst(): void {
     for (let left = DROPS_MAX; left > 0 && this.isOverfull; left -= 1) {
       if (this.#resting.endFirst('overflow')) continue
@@ -57,7 +56,7 @@ export class Drops {
     }
   }
 
-  /** As `QueueMachine.purge`. */
+  /** See `QueueMachine.purge`. */
   purge(last: number, max: number): number {
     let count = 0
     while (count < max && this.#resting.endFirst('purged')) count += 1
@@ -73,12 +72,12 @@ export class Drops {
 
 const NONE = Number.POSITIVE_INFINITY
 
-/** How many messages of a queue may wait, and how large they may be: what is too much is dropped, or refused before it comes. */
+/** The `max-length` and `max-length-bytes` limits of a queue, with its overflow behaviour. */
 export class LengthLimits {
   #messagesMax = NONE
   #bytesMax = NONE
   #isRefusing = false
-  /** Above these the first messages are dropped. */
+  /** The limits for `drop-head`. Infinity if the queue rejects publishes instead. */
   #keptMax = NONE
   #keptBytesMax = NONE
 
@@ -90,12 +89,12 @@ export class LengthLimits {
     this.#keptBytesMax = isRefusing ? NONE : bytesMax
   }
 
-  /** Hot. Whether so many messages are too many: some are to be dropped. */
+  /** Hot path. True if messages must be dropped from the head. */
   areExceededBy(messages: number, bytes: number): boolean {
     return messages > this.#keptMax || bytes > this.#keptBytesMax
   }
 
-  /** Whether one more is to be refused, of `bodyBytes`. */
+  /** True if one more message of `bodyBytes` must be rejected. */
   refuse(messages: number, bytes: number, bodyBytes: number): boolean {
     return this.#isRefusing && (messages >= this.#messagesMax || bytes + bodyBytes > this.#bytesMax)
   }

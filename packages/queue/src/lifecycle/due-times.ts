@@ -1,31 +1,31 @@
 /**
- * When each of thousands of things is due, and which is next (of several at one time the one with the lowest key): a heap whose times may
- * change. Keys are positive integers. O(log n).
+ * An indexed min-heap of due times, by key. Keys are positive integers, and the lowest key wins a tie. Every update is
+ * O(log n).
  */
 import { NumberMap } from '@warren/kernel'
 
 export class DueTimes {
   readonly #times: number[] = []
   readonly #keys: number[] = []
-  /** Where each key is. */
+  /** The heap position of each key. */
   readonly #places = new NumberMap()
 
   get size(): number {
     return this.#keys.length
   }
 
-  /** Infinity when nothing is due. */
+  /** Infinity if the heap is empty. */
   get nextMs(): number {
     return this.#times[0] ?? Number.POSITIVE_INFINITY
   }
 
-  /** Infinity for a key that has none. */
+  /** Returns Infinity for an unknown key. */
   timeOf(key: number): number {
     const place = this.#places.get(key)
     return place === undefined ? Number.POSITIVE_INFINITY : this.#timeAt(place)
   }
 
-  /** In place of the time that the key had. Infinity is none. */
+  /** Replaces the key's due time. Infinity removes the key. */
   set(key: number, timeMs: number): void {
     const place = this.#places.get(key)
     if (timeMs === Number.POSITIVE_INFINITY) this.delete(key)
@@ -37,12 +37,12 @@ export class DueTimes {
     const place = this.#places.get(key)
     if (place === undefined) return
     this.#places.delete(key)
-    const lastKey = this.#keys.pop() as number // There is one at least.
+    const lastKey = this.#keys.pop() as number // The heap contains at least `key`.
     const lastTime = this.#times.pop() as number
     if (lastKey !== key) this.#settle(place, lastKey, lastTime)
   }
 
-  /** Takes out the first key whose time has come. */
+  /** Removes and returns the earliest key that is due. */
   takeDue(nowMs: number): number | undefined {
     const key = this.#keys[0]
     if (key === undefined || this.nextMs > nowMs) return undefined
@@ -50,7 +50,7 @@ export class DueTimes {
     return key
   }
 
-  /** The place is free: fills it, after what has to go up or down. */
+  /** Inserts the entry at the free position, sifting it up or down as needed. */
   #settle(free: number, key: number, timeMs: number): void {
     let place = free
     while (place > 0 && this.#isBehind((place - 1) >>> 1, key, timeMs)) place = this.#move((place - 1) >>> 1, place)
@@ -64,21 +64,21 @@ export class DueTimes {
     this.#put(place, key, timeMs)
   }
 
-  /** Whether what is there has its turn after `key` at `timeMs`. */
+  /** True if the entry at `place` sorts after (`timeMs`, `key`). */
   #isBehind(place: number, key: number, timeMs: number): boolean {
     const other = this.#timeAt(place)
     return other > timeMs || (other === timeMs && this.#keyAt(place) > key)
   }
 
   #timeAt(place: number): number {
-    return this.#times[place] as number // It is in the heap.
+    return this.#times[place] as number
   }
 
   #keyAt(place: number): number {
-    return this.#keys[place] as number // As above.
+    return this.#keys[place] as number
   }
 
-  /** Returns the place that is free now. */
+  /** Returns the vacated position. */
   #move(from: number, to: number): number {
     this.#put(to, this.#keyAt(from), this.#timeAt(from))
     return from

@@ -1,6 +1,7 @@
 /**
- * The ends of a queue's messages. One of which a dead letter is to tell stays until that letter is where it must be, so that none is lost on
- * its way, whatever fails: it is *leaving*, in the order of the ends.
+ * Removes messages from a queue. A message that must be dead-lettered stays in the `leaving` state until its dead
+ * letter is confirmed, so no failure can lose it on the way. Dead letters are published in the order in which the
+ * messages ended.
  */
 import { type LogIndex, NumberRing, type Position } from '@warren/kernel'
 import { MESSAGE_LOGGED } from '../messages/message-meta.ts'
@@ -8,14 +9,17 @@ import { MessageTable } from '../messages/message-table.ts'
 import type { GroupOrder } from '../order/group-order.ts'
 import type { Returns } from './returns.ts'
 
-/** Why a message is no longer in its queue. `damaged`: its contents cannot be read any more. */
+/** The reason why a message left its queue. `damaged` means that its contents can no longer be read. */
 export type Ending = DeadEnding | 'acknowledged' | 'purged' | 'deleted' | 'damaged'
 
-/** Those of which a dead letter tells. `overflow`: the queue was full; `deliveryLimit`: it has come back too often. */
+/** The endings that cause dead-lettering. */
 export type DeadEnding = 'rejected' | 'expired' | 'overflow' | 'deliveryLimit'
 
 export interface EndingHost {
-  /** The message is out of the queue for good: its place may be released. `logged`: the log is owed a settle record. */
+  /**
+   * Reports that the message has left for good and its storage can be released. If `logged`, the log needs a settle
+   * record.
+   */
   gone(index: LogIndex, position: Position, logged: boolean, ending: Ending): void
 }
 
@@ -29,22 +33,21 @@ interface Retry {
 
 export class Endings {
   readonly table = new MessageTable()
-  /** Whether dead letters are written. */
   isDeadLettering = false
   readonly #host: EndingHost
   readonly #returns: Returns
-  /** Of a queue that has them. */
+  /** Undefined if the queue has no message groups. */
   groups: GroupOrder | undefined
-  /** Those whose letter is to be written; and why they have ended, as a place in `DEAD_ENDINGS`. */
+  /** The indexes that wait for dead-lettering and, in parallel, their reasons as positions in `DEAD_ENDINGS`. */
   readonly #waiting = new NumberRing()
   readonly #waitingEndings = new NumberRing()
   /** Messages to be published again, ascending by `turn`. They go before all that are in `#waiting`. */
   readonly #retries: Retry[] = []
   #lastTurn = 0
-  /** Of the message that `next` has found. */
+  /** The message that `next` selected. */
   nextIndex = 0 as LogIndex
   nextEnding: DeadEnding = 'rejected'
-  /** Its place in the order of dead-lettering, for `again`. */
+  /** The message's position in the order of dead-lettering, for `again`. */
   nextTurn = 0
 
   constructor(host: EndingHost, returns: Returns, groups: GroupOrder | undefined) {
@@ -53,7 +56,7 @@ export class Endings {
     this.groups = groups
   }
 
-  /** Letters to be written. */
+  /** The number of dead letters that have yet to be published. */
   get waitingCount(): number {
     return this.#waiting.size + this.#retries.length
   }
@@ -70,14 +73,17 @@ export class Endings {
     this.#waitingEndings.push(place)
   }
 
-  /** The message of which the dead letter behind `place` others is to tell; undefined when there is none. */
+  /** Returns the index of the message at this position in the dead-lettering order, or undefined past the end. */
   waitingAt(place: number): number | undefined {
     const behind = place - this.#retries.length
     if (behind < 0) return this.#retries[place]?.index
     return behind < this.#waiting.size ? this.#waiting.at(behind) : undefined
   }
 
-  /** The first letter that is to be written, in the `next` fields: whoever asks does it. False when there is none. */
+  /**
+   * Removes the first waiting dead letter and describes it in the `next` fields. The caller must publish it. Returns
+   * false if none is waiting.
+   */
   next(): boolean {
     const retry = this.#retries.shift()
     if (retry !== undefined) {
@@ -90,25 +96,28 @@ export class Endings {
     this.#lastTurn += 1
     this.nextTurn = this.#lastTurn
     this.nextIndex = this.#waiting.shift() as LogIndex
-    this.nextEnding = DEAD_ENDINGS[this.#waitingEndings.shift()] as DeadEnding // `end` has put it there.
+    this.nextEnding = DEAD_ENDINGS[this.#waitingEndings.shift()] as DeadEnding
     return true
   }
 
-  /** The message must be published again. It returns to its place, which `nextTurn` gave. */
+  /** Schedules a failed dead letter for another attempt, at its original position (`nextTurn`). */
   again(index: LogIndex, ending: DeadEnding, turn: number): void {
     if (!this.table.has(index)) return
     const place = this.#retries.findLastIndex((retry) => retry.turn < turn) + 1
     this.#retries.splice(place, 0, { index, ending, turn })
   }
 
-  /** The letter is where it must be, or none is wanted any more. */
+  /** Removes the message after its dead letter was confirmed or is no longer needed. */
   leave(index: LogIndex, ending: DeadEnding): void {
     if (!this.table.take(index)) return
     const { takenPosition, takenMeta } = this.table
     this.#gone(index, takenPosition, takenMeta, ending)
   }
 
-  /** How often it has come back is known until then: if this host fails before the dead letter is safe, the next one has the message again. */
+  /**
+   * The delivery count is only cleared here: if this node fails before the dead letter is safe, the next leader still
+   * has the message.
+   */
   #gone(index: number, position: number, meta: number, ending: Ending): void {
     this.#returns.forget(index)
     this.#host.gone(index as LogIndex, position as Position, (meta & MESSAGE_LOGGED) !== 0, ending)

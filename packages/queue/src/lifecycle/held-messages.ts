@@ -1,4 +1,4 @@
-/** All messages of a queue, wherever they are in it: for its mirrors, its log and whoever looks into it. */
+/** A view of all messages of a queue, in every state, for replication, the log and message browsing. */
 import type { LogIndex, Position } from '@warren/kernel'
 import { MESSAGE_REDELIVERED } from '../messages/message-meta.ts'
 import type { MessageContents, MessageTable } from '../messages/message-table.ts'
@@ -16,32 +16,30 @@ import type { Endings } from './endings.ts'
 import type { RestingMessages } from './resting-messages.ts'
 import type { ReturnableMessages } from './returnable-messages.ts'
 
-/** `unacked`: handed out; `leaving`: it has ended, and its dead letter is under way; `delayed`: it came back, and rests. */
+/** `leaving`: ended and being dead-lettered. `delayed`: requeued and waiting for its retry delay. */
 type HeldState = 'ready' | 'unacked' | 'leaving' | 'delayed'
 const OTHER_STATES = ['unacked', 'leaving', 'delayed'] as const satisfies readonly HeldState[]
 
 const SOUGHT_AT_ONCE = 4096
 
-/** What a queue knows of one message, for who looks at it. */
 export interface HeldMessage {
   readonly state: HeldState
   readonly position: Position
-  /** As it was, or will be, handed out. */
+  /** The flag with which the message was delivered, or will be. */
   readonly isRedelivered: boolean
-  /** Infinity for one that does not expire, or not while somebody has it. */
+  /** Infinity if the message has no TTL or is not ready. */
   readonly deadlineMs: number
-  /** When it is ready again; Infinity for one that does not rest. */
+  /** The end of the retry delay. Infinity if the message is not delayed. */
   readonly restsUntilMs: number
 }
 
 export class HeldMessages {
-  /** Those that wait for a consumer. */
   ready: ReadyOrder
-  /** Those that were handed out, those that are leaving, and those that rest, if any ever have. */
+  /** The tables of the states in `OTHER_STATES`, in that order. The last is added when the first message is delayed. */
   readonly #others: MessageTable[]
   readonly #leaving: MessageTable
   #resting: RestingMessages | undefined = undefined
-  /** Of the message that `find` found. */
+  /** The message that `find` or `takeOut` found. */
   foundPosition = 0 as Position
   foundMeta = 0
 
@@ -51,7 +49,7 @@ export class HeldMessages {
     this.#others = [unacked.table, this.#leaving]
   }
 
-  /** From now on messages may rest. */
+  /** Adds the delayed messages to the view. */
   include(resting: RestingMessages, table: MessageTable): void {
     this.#resting = resting
     this.#others.push(table)
@@ -62,7 +60,10 @@ export class HeldMessages {
     return this.#others.some((table) => table.has(index)) || this.ready.has(index)
   }
 
-  /** Where a message lies, in the `found` fields; false for one that is not here. What was handed out counts as redelivered. O(log n). */
+  /**
+   * Sets the `found` fields, or returns false for an unknown index. A message that is not ready counts as redelivered.
+   * O(log n).
+   */
   find(index: LogIndex): boolean {
     const place = this.#others.find((table) => table.find(index))
     if (place === undefined && !this.ready.find(index)) return false
@@ -72,7 +73,7 @@ export class HeldMessages {
     return true
   }
 
-  /** Takes out one that is ready or leaving; its facts are in the `found` fields. False for others. */
+  /** Removes a ready or leaving message and sets the `found` fields. Returns false for any other message. */
   takeOut(index: LogIndex): boolean {
     const isReady = this.ready.pull(index)
     if (!isReady && !this.#leaving.take(index)) return false
@@ -82,7 +83,7 @@ export class HeldMessages {
     return true
   }
 
-  /** Undefined for one that is not here. O(log n). */
+  /** Returns undefined for an unknown index. O(log n). */
   peek(index: LogIndex): HeldMessage | undefined {
     const place = this.#others.findIndex((table) => table.find(index))
     const found = this.#others[place] ?? this.ready
@@ -96,13 +97,16 @@ export class HeldMessages {
     }
   }
 
-  /** At most `max` of the indexes from `from` on, that one included: upwards, or downwards with `isBackwards`. For slow paths. */
+  /**
+   * Returns up to `max` indexes starting at `from`, inclusive: ascending, or descending with `isBackwards`. For slow
+   * paths.
+   */
   near(from: number, isBackwards: boolean, max: number): readonly LogIndex[] {
     const places = [this.ready, ...this.#others].map((place) => place.near(from, isBackwards, max))
     return nearest(places, isBackwards, max) as LogIndex[]
   }
 
-  /** Of those that lie at these positions: from the oldest message on, until all are found. O(n log n) at worst. */
+  /** Returns the indexes of the messages at these positions. Scans from the oldest message, O(n log n) at worst. */
   indexesAt(positions: ReadonlySet<number>): readonly LogIndex[] {
     const found: LogIndex[] = []
     let from = 0
@@ -116,34 +120,37 @@ export class HeldMessages {
     return found
   }
 
-  /** Where the oldest of those lies that wait for a consumer; undefined when there is none. */
+  /** Returns the position of the oldest ready message, if any. */
   firstReady(): Position | undefined {
     return this.ready.size === 0 ? undefined : (this.ready.firstPosition as Position)
   }
 
-  /** Of the message that goes out next. There must be one. */
+  /** The position of the next message to deliver. Requires a ready message. */
   get nextPosition(): Position {
     return this.ready.nextPosition as Position
   }
 
-  /** There must be one that is ready. */
+  /** Requires a ready message. */
   isNextPagedOut(contents: MessageContents): boolean {
     const position = this.nextPosition
     return position >= 0 && !contents.isHere(position)
   }
 
-  /** As `ReadyOrder.positionAhead`. */
+  /** See `ReadyOrder.positionAhead`. */
   positionAhead(places: number): Position | undefined {
     return this.ready.positionAhead(places) as Position | undefined
   }
 
-  /** Undefined when there is none. O(m log m) with m that were handed out. */
+  /** Returns the lowest index in the queue, if any. O(m log m) for m messages that are not ready. */
   first(): LogIndex | undefined {
     const first = Math.min(...this.#cursors().map(({ index }) => index))
     return first === Number.POSITIVE_INFINITY ? undefined : (first as LogIndex)
   }
 
-  /** The queue is closed: takes everything out, what is leaving only if that is wished. True when more than `readyMax` were ready, and some are left. O(n). */
+  /**
+   * Empties a closed queue, including its leaving messages if `isLeavingToo`. Removes at most `readyMax` ready messages
+   * and returns true if some remain. O(n).
+   */
   clear(isLeavingToo: boolean, readyMax: number, take: (index: LogIndex, position: Position) => void): boolean {
     const ready = this.ready
     for (let left = Math.min(ready.size, readyMax); left > 0; left -= 1) {
@@ -160,17 +167,23 @@ export class HeldMessages {
     return ready.size > 0
   }
 
-  /** Ascending, with what `find` tells of each. `take` must leave the queue as it is. O(n + m log m), m as above. */
+  /**
+   * Visits all messages in index order, with the same meta as `find`. `take` must not modify the queue. O(n + m log m)
+   * for m messages that are not ready.
+   */
   tellAll(take: (index: LogIndex, position: Position, meta: number) => void): void {
     mergeMessages(this.#cursors(), (index, position, meta) => take(index as LogIndex, position as Position, meta))
   }
 
-  /** Their indexes as `mergeRuns` tells them. Of a backlog without gaps that costs next to nothing. */
+  /** Visits all indexes as runs (see `mergeRuns`). A backlog without gaps costs one step per ring. */
   tellRuns(take: (first: number, count: number) => void): void {
     mergeRuns(this.#cursors(), take)
   }
 
-  /** What the log holds for the queue: not counted on the way. O(n) at first; then what waits in the middle of a backlog is known. */
+  /**
+   * Counts the logged messages and their bytes on demand. The first call is O(n); later calls reuse the sums of the
+   * rings in the middle of a backlog.
+   */
   inLog(): Readonly<LoggedSums> {
     const sums = { messages: 0, bytes: 0 }
     for (const cursor of this.#cursors()) cursor.countLogged(sums)

@@ -1,19 +1,19 @@
-/** What a queue's arguments and policies ask of its machine. `Infinity` where they ask nothing. */
+/** The settings that a queue's arguments and policies give to its state machine. `Infinity` means no limit. */
 
 export interface QueueRules {
-  /** For messages that come from now on; those that wait keep their deadlines. */
+  /** Applies to new messages only. Queued messages keep their deadlines. */
   readonly ttlMs: number
-  /** Of ready messages. */
+  /** Counts ready and delayed messages. */
   readonly messagesMax: number
-  /** Of their bodies. */
+  /** Counts the body bytes of the same messages. */
   readonly bytesMax: number
-  /** A full queue refuses what is published to it; otherwise it drops its first messages. */
+  /** True if a full queue rejects publishes. Otherwise it drops messages from the head. */
   readonly isRefusing: boolean
-  /** What is rejected, expired or dropped stays until its dead letter is safe. */
+  /** True if a rejected, expired or dropped message stays until its dead letter is safe. */
   readonly isDeadLettering: boolean
-  /** How often a message may come back: then it has ended. Undefined: that is not counted. */
+  /** The delivery limit: how often a message may be requeued. If undefined, requeues are not counted. */
   readonly returnsMax: number | undefined
-  /** How long it rests each time, if that is counted. */
+  /** The retry delays. They apply only if requeues are counted. */
   readonly pauses: RetryPauses | undefined
 }
 
@@ -28,15 +28,18 @@ export const NO_RULES: QueueRules = {
 }
 
 export interface RetryPauses {
-  /** Which ones rest: `failed` are those that were rejected or lost with their consumer, `returned` those that were given back. */
+  /**
+   * Selects the requeues that are delayed. `failed`: the message was rejected or its consumer was lost. `returned`: the
+   * consumer released it.
+   */
   readonly type: 'all' | 'failed' | 'returned'
   readonly firstMs: number
   readonly longestMs: number
-  /** Each pause is so many times as long as the one before it. Undefined: each is longer by the first one. */
+  /** The factor for exponential backoff. If undefined, the delay grows linearly, by `firstMs` each time. */
   readonly multiplier: number | undefined
 }
 
-/** After so many returns, at least one. 0: none. */
+/** Returns the retry delay after `returns` requeues (at least one), or 0 for no delay. */
 export function pauseMs({ type, ...pauses }: RetryPauses, returns: number, isFailed: boolean): number {
   if (type !== 'all' && (type === 'failed') !== isFailed) return 0
   const { firstMs, longestMs, multiplier } = pauses

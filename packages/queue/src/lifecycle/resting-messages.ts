@@ -1,6 +1,6 @@
 /**
- * Messages that came back and rest: nobody is handed them before their time, and those behind them do not wait, but for those of their group.
- * Then they are ready again, at their old places. One whose time to live is over by then ends when it is.
+ * Requeued messages that wait for their retry delay. They block only later messages of their own group. When the delay
+ * ends, a message becomes ready at its original position. A message whose TTL ends earlier expires on time.
  */
 import type { LogIndex } from '@warren/kernel'
 import { MESSAGE_REDELIVERED } from '../messages/message-meta.ts'
@@ -13,10 +13,9 @@ import type { HeldMessages } from './held-messages.ts'
 import { ReturnableMessages } from './returnable-messages.ts'
 import type { Returns } from './returns.ts'
 
-/** At a time: the next ones have their turn a moment later. */
+/** Bounds the work of one `wake` call. */
 const WAKES_MAX = 4096
 
-/** The other parts of the queue. */
 interface Dependencies {
   readonly ready: ReadyOrder
   readonly endings: Endings
@@ -25,19 +24,19 @@ interface Dependencies {
   readonly returns: Returns
 }
 
-/** Those that rest; there are none before the first one does. */
+/** Allocated when the first message is delayed. */
 class Rest {
   readonly messages = new ReturnableMessages()
-  /** When each is ready again, or expires if that comes first. */
+  /** The end of each message's delay, or its expiry if that is earlier. */
   readonly times = new DueTimes()
 }
 
 export class RestingMessages {
   #dependencies: Dependencies
   #rest: Rest | undefined = undefined
-  /** The queue has no such rule any more: nothing rests. */
+  /** True if the queue has no retry delay configured. Messages that are still delayed are then due at once. */
   isOver = false
-  /** So many have rested enough, those first whose time comes first. */
+  /** The number of messages, earliest first, whose delay `endPauses` has cut short. */
   #endedCount = 0
 
   constructor(dependencies: Dependencies) {
@@ -47,22 +46,24 @@ export class RestingMessages {
   get size(): number {
     return this.#rest === undefined ? 0 : this.#rest.messages.table.size
   }
-  /** Body bytes of all of them. */
+  /** The total body bytes. */
   get bytes(): number {
     return this.#rest === undefined ? 0 : this.#rest.messages.table.bytes
   }
-  /** When `wake` has something to do next; Infinity for never. */
+  /** The time at which `wake` must run next, or Infinity. */
   get nextMs(): number {
     if (this.#rest === undefined) return Number.POSITIVE_INFINITY
     return (this.isOver || this.#endedCount > 0) && this.size > 0 ? 0 : this.#rest.times.nextMs
   }
 
-  /** When the message is ready again, or expires; Infinity for one that does not rest. */
+  /** Returns the time at which the message becomes ready or expires, or Infinity if it is not delayed. */
   untilMs(index: LogIndex): number {
     return this.#rest?.times.timeOf(index) ?? Number.POSITIVE_INFINITY
   }
 
-  /** The message that `from` has just let go. `group`: of one whose contents nobody has looked at. */
+  /**
+   * Delays the message that was just taken from `from`. `group` is used if the message's group has not been read yet.
+   */
   add(index: number, from: ReturnableMessages, untilMs: number, group: number): void {
     if (this.#rest === undefined) {
       this.#rest = new Rest()
@@ -75,19 +76,19 @@ export class RestingMessages {
     this.#dependencies.groups?.rest(index, group)
   }
 
-  /** All that rest now have rested enough: `wake` makes them ready. Returns how many. */
+  /** Ends the delay of all delayed messages and returns their number. `wake` then makes them ready. */
   endPauses(): number {
     this.#endedCount = this.size
     return this.size
   }
 
-  /** As `ReturnableMessages.reorder`. */
+  /** See `ReturnableMessages.reorder`. */
   reorder(ready: ReadyOrder, groups: GroupOrder | undefined, priorityOf: PriorityOf): void {
     this.#dependencies = { ...this.#dependencies, ready, groups }
     this.#rest?.messages.reorder(priorityOf, groups)
   }
 
-  /** Those whose time has come are ready again. */
+  /** Makes the due messages ready, or expires them. */
   wake(nowMs: number): void {
     for (let left = WAKES_MAX; left > 0; left -= 1) {
       const isEnded = this.#endedCount > 0
@@ -104,23 +105,23 @@ export class RestingMessages {
     }
   }
 
-  /** It is ready at once, if it is one of them. */
+  /** Makes the message ready at once if it is delayed. */
   wakeOne(index: LogIndex): void {
     if (this.#rest === undefined || !this.#rest.messages.table.has(index)) return
     this.#rest.times.delete(index)
     this.#end(index, Number.NEGATIVE_INFINITY, 'expired')
   }
 
-  /** Of what is to go those that rest go first, for they have been at the head. False when there is none. */
+  /** Ends the earliest delayed message, for a purge or an overflow. Returns false if no message is delayed. */
   endFirst(ending: Ending): boolean {
     const index = this.#rest?.times.takeDue(Number.POSITIVE_INFINITY)
     if (index !== undefined) this.#end(index, Number.POSITIVE_INFINITY, ending)
     return index !== undefined
   }
 
-  /** It ends if its time to live is over by then, and is ready otherwise. */
+  /** Ends the message if its deadline is at or before `nowMs`, and makes it ready otherwise. */
   #end(index: number, nowMs: number, ending: Ending): void {
-    const { messages } = this.#rest as Rest // It was one of them.
+    const { messages } = this.#rest as Rest // The message is delayed, so the tables exist.
     messages.take(index)
     const { takenDeadlineMs: deadlineMs, takenPriority: priority } = messages
     const { takenPosition: position, takenMeta: meta } = messages.table

@@ -1,4 +1,4 @@
-/** Messages that nobody can be handed now, with what they need when they are ready again. */
+/** Unacked or delayed messages, with the priority and deadline that they need to become ready again. */
 import { PositionTable } from '@warren/kernel'
 import { MessageTable } from '../messages/message-table.ts'
 import type { GroupOrder } from '../order/group-order.ts'
@@ -7,9 +7,9 @@ import type { PriorityOf } from '../order/order-choice.ts'
 
 export class ReturnableMessages {
   readonly table = new MessageTable()
-  /** Deadline and priority of those that have one: of a plain queue none. */
+  /** Deadline and priority, only for messages that have either. Empty in a plain queue. */
   readonly #facts = new PositionTable()
-  /** Of the message that `take` found. */
+  /** The message that `take` found. */
   takenPriority = 0
   takenDeadlineMs = NO_DEADLINE
 
@@ -18,7 +18,7 @@ export class ReturnableMessages {
     if (deadlineMs !== NO_DEADLINE || priority > 0) this.#facts.set(index, deadlineMs, priority)
   }
 
-  /** False when it is not there. Place and meta are in the table's `taken` fields. */
+  /** Returns false for an unknown index. Position and meta are in the `taken` fields of `table`. */
   take(index: number): boolean {
     if (!this.table.take(index)) return false
     const hasFacts = this.#facts.size > 0 && this.#facts.take(index)
@@ -27,7 +27,10 @@ export class ReturnableMessages {
     return true
   }
 
-  /** The queue has another order: their places in it are others, and those of a group hold it up until they are back. O(n log n). */
+  /**
+   * Recomputes the priorities after the queue's order changed. Each message blocks its group until it is settled or
+   * requeued. O(n log n).
+   */
   reorder(priorityOf: PriorityOf, groups: GroupOrder | undefined): void {
     for (const index of this.table.sortedIndexes()) {
       this.take(index)

@@ -1,29 +1,31 @@
-/** How often messages have come back from consumers, where a queue's rules ask for that, and what follows from it. */
+/**
+ * Counts the requeues of each message, if the queue's rules require it, and derives the delivery limit and retry delay.
+ */
 import { type LogIndex, NumberMap } from '@warren/kernel'
 import type { QueueRules } from './queue-rules.ts'
 import { pauseMs, type RetryPauses } from './queue-rules.ts'
 
 export interface ReturnsHost {
-  /** It has come back so often, and rests for so long: to be remembered wherever the message is. 0: no more. */
+  /** Reports a message's requeue count and retry delay, to be stored and replicated. A count of 0 clears the entry. */
   returned(index: LogIndex, returns: number, restMs: number): void
 }
 
-/** What `add` says of a message that has come back once too often. */
+/** The result of `add` for a message that has exceeded the delivery limit. */
 export const TOO_OFTEN = -1
 
 export class Returns {
-  /** A message may come back so often. Undefined: that is not counted. */
+  /** The delivery limit. If undefined, requeues are not counted. */
   max: number | undefined = undefined
   #pauses: RetryPauses | undefined = undefined
   readonly #host: ReturnsHost
-  /** Of those that have come back. */
+  /** Has entries only for messages that were requeued. */
   readonly #counts = new NumberMap()
 
   constructor(host: ReturnsHost) {
     this.#host = host
   }
 
-  /** No message rests longer. */
+  /** The maximum retry delay. */
   get longestMs(): number {
     return this.#pauses?.longestMs ?? 0
   }
@@ -33,17 +35,17 @@ export class Returns {
     this.#pauses = pauses
   }
 
-  /** How often the message has come back, where that is counted. */
+  /** Returns the message's requeue count. */
   of(index: LogIndex): number {
     return this.#counts.get(index) ?? 0
   }
 
-  /** As it was counted before a restart, or by another leader. */
+  /** Restores a count from before a restart or from an earlier leader. */
   recall(index: LogIndex, returns: number): void {
     this.#counts.set(index, returns)
   }
 
-  /** The message comes back: for how long it rests, 0 for not at all, or `TOO_OFTEN`. */
+  /** Counts a requeue. Returns the retry delay in milliseconds (0 for none), or `TOO_OFTEN`. */
   add(index: number, isFailed: boolean): number {
     if (this.max === undefined) return 0
     const returns = (this.#counts.get(index) ?? 0) + 1
@@ -54,12 +56,12 @@ export class Returns {
     return isTooOften ? TOO_OFTEN : restMs
   }
 
-  /** Its pause was ended early: whoever has the queue next does not begin it anew. */
+  /** Records that the retry delay was ended early, so that the next leader does not restart it. */
   restedEnough(index: number): void {
     this.#host.returned(index as LogIndex, this.#counts.get(index) ?? 0, 0)
   }
 
-  /** Hot. The message has ended. */
+  /** Hot path. Clears the count of a message that has ended. */
   forget(index: number): void {
     if (this.#counts.size > 0 && this.#counts.delete(index)) this.#host.returned(index as LogIndex, 0, 0)
   }

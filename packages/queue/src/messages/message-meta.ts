@@ -1,14 +1,14 @@
-/** What a queue knows of a message beside its place, in one unsigned 32-bit number: body bytes * 8 + flags. */
+/** A message's meta is one unsigned 32-bit number: body bytes * 8 + flags. */
 
-/** In the log under this queue's name: when it is gone, a settle record says so. */
+/** The message is logged for this queue, so its removal needs a settle record. */
 export const MESSAGE_LOGGED = 1
-/** Handed out before, or perhaps. */
+/** The message may have been delivered before. */
 export const MESSAGE_REDELIVERED = 2
-/** It has a time to live of its own, which its head tells. */
+/** The message has a per-message TTL, which is stored in its head. */
 export const MESSAGE_TIMED = 4
 
 const FLAG_BITS = 3
-/** One less than the largest body that the broker takes. */
+/** One less than the largest body that the broker accepts. */
 const BYTES_MAX = 2 ** (32 - FLAG_BITS) - 1
 
 export function messageMeta(bodyBytes: number, flags: number): number {

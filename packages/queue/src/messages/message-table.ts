@@ -1,11 +1,13 @@
 import { type Position, type PositionBatch, PositionTable } from '@warren/kernel'
 import { metaBytes } from './message-meta.ts'
 
-/** Messages by index: those handed out and not settled, those that came back, and all of a replica. */
+/**
+ * Messages by index, with their total size. Used for unacked and requeued messages, and for all messages of a mirror.
+ */
 export class MessageTable extends PositionTable {
   #bytes = 0
 
-  /** Body bytes of all of them. */
+  /** The total body bytes. */
   get bytes(): number {
     return this.#bytes
   }
@@ -35,9 +37,8 @@ export class MessageTable extends PositionTable {
   }
 }
 
-/** Where contents are: what is paged out goes to nobody before its host has brought it back. */
+/** Reports which message contents are in memory. A paged-out message is not delivered until the host has loaded it. */
 export interface MessageContents {
-  /** Whether any are paged out. */
   readonly hasPagedOut: boolean
   isHere(position: Position): boolean
 }

@@ -1,6 +1,6 @@
 /**
- * From the log's sequence to a queue's index: marks (sequence, index), one a turn, and which index is reached when the log has
- * synced so far. What needs no sync is reached with what came before it.
+ * Translates the log's synced sequence into a queue's durable index, using one (sequence, index) mark per turn. A
+ * message that needs no sync becomes durable together with the messages before it.
  */
 import { NumberRing } from '@warren/kernel'
 
@@ -9,7 +9,7 @@ export class DurableMarks {
   readonly #indexes = new NumberRing()
   #reached = 0
 
-  /** Everything up to this index is as durable as it has to be. */
+  /** Every message up to this index is as durable as it needs to be. */
   get reached(): number {
     return this.#reached
   }
@@ -18,13 +18,13 @@ export class DurableMarks {
     return this.#sequences.size === 0
   }
 
-  /** Up to `index` all is durable once the log has synced `sequence`. Neither is below the one before. */
+  /** Records that `index` is durable once the log has synced `sequence`. Neither value may decrease between calls. */
   mark(sequence: number, index: number): void {
     this.#sequences.push(sequence)
     this.#indexes.push(index)
   }
 
-  /** The log has synced `upTo`; whether that reached anything new. */
+  /** Reports that the log has synced `upTo`. Returns true if the durable index advanced. */
   durable(upTo: number): boolean {
     const before = this.#reached
     while (this.#sequences.size > 0 && this.#sequences.at(0) <= upTo) {

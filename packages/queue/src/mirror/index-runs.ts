@@ -1,17 +1,17 @@
-/** A set of indexes as ascending runs of neighbours: what one replica holds, told to another in a few numbers. */
+/** A set of indexes as ascending runs of consecutive values. Replicas exchange these to compare their contents. */
 import { SettleRanges } from './settle-ranges.ts'
 
 export class IndexRuns {
   readonly firsts: Float64Array
   readonly counts: Float64Array
 
-  /** `firsts` ascending, runs neither touching nor overlapping. */
+  /** `firsts` must be ascending, and the runs must neither touch nor overlap. */
   constructor(firsts: Float64Array, counts: Float64Array) {
     this.firsts = firsts
     this.counts = counts
   }
 
-  /** Of ascending indexes, each once. O(runs log n). */
+  /** Builds the runs from strictly ascending indexes. O(runs log n). */
   static of(sorted: ArrayLike<number>): IndexRuns {
     const firsts: number[] = []
     const counts: number[] = []
@@ -24,14 +24,14 @@ export class IndexRuns {
     return new IndexRuns(Float64Array.from(firsts), Float64Array.from(counts))
   }
 
-  /** Of the runs that `tell` gives to its argument, ascending; those that touch become one. */
+  /** Collects the ascending runs that `tell` passes to its callback, and joins those that touch. */
   static gather(tell: (take: (first: number, count: number) => void) => void): IndexRuns {
     const runs = new SettleRanges()
     tell((first, count) => runs.addRun(first, count))
     return new IndexRuns(runs.firsts.slice(0, runs.size), runs.counts.slice(0, runs.size))
   }
 
-  /** Runs, not indexes. */
+  /** The number of runs, not of indexes. */
   get size(): number {
     return this.firsts.length
   }
@@ -55,7 +55,7 @@ export class IndexRuns {
     return at >= 0 && index < (this.firsts[at] as number) + (this.counts[at] as number)
   }
 
-  /** What is here and not in `other`. O(runs of both). */
+  /** Returns the set difference. O(runs of both). */
   without(other: IndexRuns): IndexRuns {
     const firsts: number[] = []
     const counts: number[] = []
@@ -82,7 +82,7 @@ function endOf(runs: IndexRuns, at: number): number {
   return (runs.firsts[at] as number) + (runs.counts[at] as number)
 }
 
-/** Neighbours are as far from one another as their places: so the run is left in leaps, and its end found between the last two. */
+/** Within a run, value minus position is constant, so a galloping search finds the end of the run. */
 function endOfRun(sorted: ArrayLike<number>, from: number): number {
   const offset = (sorted[from] as number) - from // from < length.
   let leap = 1

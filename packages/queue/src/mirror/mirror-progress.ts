@@ -1,23 +1,28 @@
 /**
- * What a leader knows of one mirror, and what it may conclude. A replication session to a mirror begins with a comparison: the leader tells
- * which indexes live, the mirror which of them it has; what is missing is filled in while new messages are streamed already.
+ * The leader's view of one mirror. A replication session starts with a comparison: the leader sends the indexes of its
+ * live messages, and the mirror reports which of them it has. The leader then sends the missing messages (the fill)
+ * while it already streams new ones.
  *
- * P1 `acknowledged` never shrinks while the mirror is in the sync set: what it once had durably counts for good.
- * P2 What the mirror acknowledges of the replication session counts only once the replication session has been filled: before, older ones may be missing.
+ * P1 `acknowledged` never decreases while the mirror is in the sync set.
+ * P2 The mirror's acknowledgements count only after the fill is complete, because older messages may be missing until
+ * then.
  */
 import type { IndexRuns } from './index-runs.ts'
 import { SlicePace } from './slice-pace.ts'
 
 /**
- * closed: no session. comparing: asked what it has. draining: what it lacks is not sent, and is waited for to be gone. filling:
- * missing ones are sent. closing: all were sent, its word that they are durable is awaited. streaming: it has everything, but
- * for what is on its way.
+ * - closed: no replication session.
+ * - comparing: waiting for the mirror to report its messages.
+ * - draining: the missing messages are not sent; the leader waits until they have left the queue.
+ * - filling: the missing messages are being sent.
+ * - closing: all missing messages were sent; waiting for the mirror to confirm that they are durable.
+ * - streaming: the mirror has every message except those in flight.
  */
 type MirrorPhase = 'closed' | 'comparing' | 'draining' | 'filling' | 'closing' | 'streaming'
 
 export class MirrorProgress {
   #phase: MirrorPhase = 'closed'
-  /** The queue's last index when the replication session began: what came later is streamed. */
+  /** The queue's last index when the session began. Later messages are streamed. */
   #joinIndex = 0
   #streamed = 0
   #acknowledged = 0
@@ -25,17 +30,20 @@ export class MirrorProgress {
   #fillRun = 0
   #fillOffset = 0
   #sentCount = 0
-  /** A slice was sent, and its word that this is durable is awaited. */
+  /** True while a fill slice waits for the mirror's confirmation. */
   #owesSlice = false
   readonly #pace = new SlicePace()
   #isResting = false
   #isWanted: boolean | undefined = undefined
-  /** Since when it owes an answer. */
+  /** The time since which the mirror has been behind without making progress. */
   #owesSinceMs: number | undefined = undefined
-  /** The start of its node that this is of. */
+  /** The incarnation of the mirror's node. */
   readonly incarnation: number
 
-  /** `before`: of the same mirror, which has to begin anew. What the operator wanted then holds until its node has started anew. */
+  /**
+   * `before` is the previous progress of the same mirror. An operator's sync request carries over unless the node
+   * restarted.
+   */
   constructor(incarnation = 0, before?: MirrorProgress) {
     this.incarnation = incarnation
     if (before?.incarnation === incarnation) this.#isWanted = before.isWanted
@@ -45,54 +53,57 @@ export class MirrorProgress {
     return this.#phase
   }
 
-  /** New messages go to it as they come. */
+  /** True if new messages are sent to the mirror as they arrive. */
   get isStreaming(): boolean {
     return this.#phase !== 'closed'
   }
 
-  /** Whether the operator wants it filled, if he has said so since it was in step last: a lane that is full or breaks changes nothing. */
+  /**
+   * True if an operator has requested a sync since the mirror was last in sync, false if one was cancelled. A full or
+   * broken lane does not reset the request.
+   */
   get isWanted(): boolean | undefined {
     return this.#isWanted
   }
 
-  /** More of what is missing may be sent. */
+  /** True if the next fill slice may be sent. */
   get mayFill(): boolean {
     return this.#phase === 'filling' && !this.#owesSlice && !this.#isResting
   }
 
-  /** Of the next slice of what is missing. */
+  /** The size of the next fill slice. */
   get sliceBytes(): number {
     return this.#pace.bytes
   }
 
-  /** Messages sent to it so far of those that it lacked; undefined when it is not being filled. */
+  /** The number of missing messages sent so far, or undefined if no fill is running. */
   get filledCount(): number | undefined {
     const isFilled = (this.#phase === 'filling' || this.#phase === 'closing') && this.#missing?.firsts[0] !== undefined
     return isFilled ? this.#sentCount : undefined
   }
 
-  /** It has everything up to here, as durably as it has to be. */
+  /** The mirror has every message up to this index, as durably as required. */
   get acknowledged(): number {
     return this.#acknowledged
   }
 
-  /** It has all that it must have to count among those in step. */
+  /** True if the mirror may join the sync set. */
   get isInSync(): boolean {
     return this.#phase === 'streaming'
   }
 
-  /** Of a message that lives: whether the replication session that runs has brought it, or the mirror had it when it was compared. */
+  /** True if the current session has sent this live message, or the mirror is known to have it. */
   hasBeenSent(index: number): boolean {
     return this.#phase === 'streaming' || (index > this.#joinIndex && this.#phase !== 'closed')
   }
 
-  /** Of a message that lives, as `MirrorLeader.holderOf` asks. */
+  /** Reports whether the mirror has this live message, for `MirrorLeader.holderOf`. */
   knowsOf(index: number): 'has' | 'lacks' | 'untold' {
     if (this.#phase === 'streaming') return 'has'
     return index <= this.#joinIndex && this.#missing?.has(index) === true ? 'lacks' : 'untold'
   }
 
-  /** A new session: the leader has told what lives, up to `lastIndex`. */
+  /** Starts a session in which the leader has announced its live messages up to `lastIndex`. */
   opened(lastIndex: number): void {
     this.#phase = 'comparing'
     this.#joinIndex = lastIndex
@@ -105,7 +116,7 @@ export class MirrorProgress {
     this.#missing = undefined
   }
 
-  /** What of the living it lacks. `isFilled`: it is to be sent. */
+  /** Records the live messages that the mirror lacks. They are sent if `isFilled`, and drained otherwise. */
   compared(missing: IndexRuns, isFilled = true): void {
     if (this.#phase !== 'comparing') return
     this.#phase = isFilled ? 'filling' : 'draining'
@@ -117,7 +128,9 @@ export class MirrorProgress {
     this.#sentCount = 0
   }
 
-  /** The operator wants it to be sent after all, or no more. False when nothing is missing. */
+  /**
+   * Starts or cancels the fill at an operator's request. Returns false if the mirror is neither filling nor draining.
+   */
   setFilling(isFilling: boolean): boolean {
     this.#isWanted = isFilling
     if (this.#phase !== 'filling' && this.#phase !== 'draining') return false
@@ -125,7 +138,7 @@ export class MirrorProgress {
     return true
   }
 
-  /** While draining: forgets the oldest of what is missing as long as it is gone. True when nothing is left of it. */
+  /** While draining, skips the oldest missing messages that have left the queue. Returns true when none remain. */
   drain(isHeld: (index: number) => boolean): boolean {
     if (this.#phase !== 'draining') return false
     for (;;) {
@@ -142,7 +155,7 @@ export class MirrorProgress {
     }
   }
 
-  /** The next index to fill in, or undefined when there is none left. Some may have been settled meanwhile. */
+  /** Returns the next index to send, or undefined if none remain. The message may have been settled in the meantime. */
   nextMissing(): number | undefined {
     if (this.#phase !== 'filling') return undefined
     const index = this.#next()
@@ -150,7 +163,7 @@ export class MirrorProgress {
     return index
   }
 
-  /** What `nextMissing` told last could not be sent yet: it is told again. */
+  /** Undoes the last `nextMissing`, whose message could not be sent yet. */
   missesStill(): void {
     this.#sentCount -= 1
     if (this.#fillOffset === 0) {
@@ -166,7 +179,7 @@ export class MirrorProgress {
     const first = missing.firsts[this.#fillRun]
     if (first === undefined) return undefined
     const index = first + this.#fillOffset
-    if (index > this.#joinIndex) return undefined // Streamed.
+    if (index > this.#joinIndex) return undefined // Later messages are streamed.
     this.#fillOffset += 1
     if (this.#fillOffset === missing.counts[this.#fillRun]) {
       this.#fillRun += 1
@@ -175,18 +188,20 @@ export class MirrorProgress {
     return index
   }
 
-  /** Some of what was missing was sent: nothing more before it has confirmed that. */
+  /** Pauses the fill until the mirror confirms this slice. */
   sliceSent(nowMs: number): void {
     this.#owesSlice = true
     this.#pace.sent(nowMs)
   }
 
-  /** All that was missing was sent. */
+  /** Records that all missing messages were sent. */
   filled(): void {
     if (this.#phase === 'filling') this.#phase = 'closing'
   }
 
-  /** It has made durable all that was sent of what was missing. Milliseconds after which `rested` is due, if not 0. */
+  /**
+   * Records that the mirror has synced the fill so far. Returns the delay after which `rested` must be called, or 0.
+   */
   confirmedFill(nowMs: number): number {
     const restMs = this.#owesSlice ? this.#pace.written(nowMs) : 0
     this.#owesSlice = false
@@ -198,18 +213,21 @@ export class MirrorProgress {
     return 0
   }
 
-  /** The next slice may go. */
+  /** Ends the delay between two slices. */
   rested(): void {
     this.#isResting = false
   }
 
-  /** It has everything of the replication session up to `index`. */
+  /** Records that the mirror has all streamed messages up to `index`. */
   acknowledge(index: number): void {
     this.#streamed = Math.max(this.#streamed, index)
     if (this.#phase === 'streaming') this.#advance(this.#streamed) // P2
   }
 
-  /** Whether it has owed an answer, up to `lastIndex`, for longer than `timeoutMs`. Asked each tick. */
+  /**
+   * True if the mirror has been out of sync or behind `lastIndex` for `timeoutMs` without progress. Called on every
+   * tick.
+   */
   isOverdue(lastIndex: number, nowMs: number, timeoutMs: number): boolean {
     if (this.isInSync && this.#acknowledged >= lastIndex) {
       this.#owesSinceMs = undefined
@@ -222,6 +240,6 @@ export class MirrorProgress {
   #advance(index: number): void {
     if (index <= this.#acknowledged) return
     this.#acknowledged = index
-    this.#owesSinceMs = undefined // It moves: slow is not dead.
+    this.#owesSinceMs = undefined // A slow mirror does not time out while it makes progress.
   }
 }

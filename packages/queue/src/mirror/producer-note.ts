@@ -1,14 +1,16 @@
-/** What is said of a producer in a note: to the log of each replica, and to mirrors when their replication session begins or the producer is new. */
+/**
+ * A producer's state as a note. Each replica logs it, and mirrors receive it when their replication session begins or
+ * the producer is new.
+ */
 
 export interface ProducerNote {
   readonly node: string
-  /** The start of the node. */
   readonly incarnation: number
-  /** Names it on the lanes. */
+  /** Identifies the producer on the lanes. */
   readonly number: number
-  /** Nothing beyond has been seen. */
+  /** The highest sequence received. */
   readonly highest: number
-  /** The first and the last sequence of each run that was taken. */
+  /** The first and last sequence of each accepted run. */
   readonly firsts: readonly number[]
   readonly lasts: readonly number[]
 }
@@ -25,7 +27,7 @@ export function producerText({ number, highest, firsts, lasts }: ProducerNote): 
   return text
 }
 
-/** Undefined: that is a note of something else. */
+/** Returns undefined if the key belongs to another kind of note. */
 export function readProducerNote(key: string, text: string): ProducerNote | undefined {
   if (!key.startsWith(KEY_PREFIX)) return undefined
   const behind = key.indexOf(' ', KEY_PREFIX.length)

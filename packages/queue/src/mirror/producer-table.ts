@@ -1,36 +1,42 @@
 /**
- * Which publishes a queue has taken in, of those that are sent again when their fate is unknown: by producer (one start of a node that
- * publishes) and sequence (counted by the producer for this queue, without gaps). The leader has the table, and each mirror a copy.
+ * Deduplicates publishes that a node resends because their outcome is unknown. A producer is one incarnation of a
+ * publishing node, and it numbers its publishes to each queue without gaps. The leader owns the table, and each mirror
+ * has a copy.
  *
- * T1 A sequence is *taken* only if the message is held here, or was settled by a leader that held it.
- * T2 A sequence is *new* only if no leader since epoch `since` has taken it in whose messages live on here.
- * T3 All else is *unknown*: refused, or lost sight of. Whoever publishes it is told no, and may publish it anew.
- * Sequences of one producer come in ascending order: what a leader has left out below the highest is never taken in later.
+ * T1 A sequence is *taken* only if this replica has the message, or a leader that had it has settled it.
+ * T2 A sequence is *new* only if it was not accepted by any leader since epoch `since` whose messages this replica
+ * inherited.
+ * T3 Every other sequence is *unknown*: rejected, or no longer tracked. The publisher gets a nack and may publish
+ * again.
  *
- * Of a queue that is recovered from disk, what was logged is taken (T1: the log has a note of it behind the messages), and all else that
- * was published before is unknown: who took it in is in an epoch before `since`.
+ * A producer's sequences arrive in ascending order, so a sequence that a leader skipped is never accepted later.
+ *
+ * After recovery from disk, logged publishes are taken (T1: their note follows the messages in the log). All other
+ * earlier publishes are unknown, because their leader's epoch is before `since`.
  */
 import type { ProducerNote } from './producer-note.ts'
 
 export type SequenceFate = 'new' | 'taken' | 'unknown'
 
-/** What a leader has taken over of the one before, when it lacked nothing that had been sent to it. */
+/** The part of the previous leader's history that a leader has, if it received that history without gaps. */
 export interface Inheritance {
   readonly epoch: number
-  /** Everything of that epoch up to here is held, or was settled; nothing beyond. */
+  /** Every message of the epoch up to this index is present or settled, and none beyond it. */
   readonly lastIndex: number
 }
 
-/** Gaps come from refusals only. What lies before the oldest of so many runs is unknown (T3): it was answered long ago. */
+/**
+ * Only rejected publishes cause gaps. Sequences before the oldest run become unknown (T3); they were answered long ago.
+ */
 const RUNS_MAX = 16
-/** Runs of what was taken, ascending. */
+/** The accepted sequences, as ascending runs. */
 export class Runs {
-  /** The first and the last of each. */
+  /** The first and last sequence of each run. */
   readonly firsts: number[] = []
   readonly lasts: number[] = []
   highest = 0
 
-  /** Hot. */
+  /** Hot path. */
   take(sequence: number): void {
     if (sequence <= this.highest) return
     const run = this.lasts.length - 1
@@ -39,7 +45,7 @@ export class Runs {
     this.highest = sequence
   }
 
-  /** Beyond all runs so far. */
+  /** The run must be above all existing runs. */
   add(first: number, last: number): void {
     this.firsts.push(first)
     this.lasts.push(last)
@@ -54,10 +60,10 @@ export class Runs {
 export class Producer {
   readonly node: string
   readonly incarnation: number
-  /** Names it in the table of this queue; short, for the wire. */
+  /** A short identifier for the wire, unique within this queue's table. */
   readonly number: number
   #runs = new Runs()
-  /** Those in the log: what was in memory only is unknown after a restart. */
+  /** The logged sequences. The others become unknown after a restart. */
   #logged = new Runs()
   #isNoted = true
 
@@ -67,7 +73,7 @@ export class Producer {
     this.number = number
   }
 
-  /** What is beyond has not been seen. */
+  /** The highest sequence received. */
   get highest(): number {
     return this.#runs.highest
   }
@@ -88,7 +94,7 @@ export class Producer {
     return 'unknown'
   }
 
-  /** Hot. The message is held from now on. */
+  /** Hot path. Records that the queue has accepted the message. */
   take(sequence: number, isLogged: boolean): void {
     this.#runs.take(sequence)
     if (!isLogged) return
@@ -96,7 +102,7 @@ export class Producer {
     this.#isNoted = false
   }
 
-  /** For the log, if something was taken since it was told last. */
+  /** Returns a note for the log if a logged message was accepted since the last call. */
   takeNews(): ProducerNote | undefined {
     if (this.#isNoted) return undefined
     this.#isNoted = true
@@ -105,37 +111,38 @@ export class Producer {
     return { node, incarnation, number, highest, firsts, lasts }
   }
 
-  /** The log here has what it had of the same producer under another number. */
+  /** Takes over the logged sequences that this replica recorded for the same producer under another number. */
   logged(before: Producer): void {
     this.#logged = before.#logged
   }
 
-  /** Beyond all runs so far. */
+  /** The run must be above all existing runs. */
   addRun(first: number, last: number): void {
     this.#runs.add(first, last)
   }
 
-  /** Nothing up to there is new. */
+  /** Ensures that no sequence up to `highest` counts as new. */
   raise(highest: number): void {
     this.#runs.highest = Math.max(this.#runs.highest, highest)
   }
 
-  /** What was taken before a restart. */
+  /** Restores the sequences that were accepted before a restart. */
   resume(note: ProducerNote): void {
     for (const runs of [this.#runs, this.#logged]) {
-      for (const [run, first] of note.firsts.entries()) runs.add(first, note.lasts[run] as number) // As many.
+      // Both arrays have the same length.
+      for (const [run, first] of note.firsts.entries()) runs.add(first, note.lasts[run] as number)
     }
   }
 }
 
 export class ProducerTable {
-  /** T2. Infinite while nothing is known at all. */
+  /** See T2. Infinity while nothing is known. */
   since: number
-  /** Of a leader; undefined when it is not that clear. */
+  /** Set on a leader that knows exactly how much of the previous epoch it has. */
   inherited: Inheritance | undefined = undefined
   readonly #byName = new Map<string, Producer>()
   readonly #byNumber = new Map<number, Producer>()
-  /** Those that have not been heard of since the queue was recovered. */
+  /** Producers from the log that have not published since the recovery. */
   readonly #recovered = new Map<string, ProducerNote>()
   #lastNumber = 0
 
@@ -147,7 +154,7 @@ export class ProducerTable {
     return this.#byName.size
   }
 
-  /** In the order in which they came. */
+  /** In the order of arrival. */
   producers(): Iterable<Producer> {
     return this.#byName.values()
   }
@@ -160,12 +167,12 @@ export class ProducerTable {
     return this.#byNumber.get(number)
   }
 
-  /** The producer, which may be new here. */
+  /** Returns the producer, adding it if necessary. */
   admit(node: string, incarnation: number): Producer {
     return this.find(node, incarnation) ?? this.add(node, incarnation, this.#lastNumber + 1)
   }
 
-  /** As the leader has named it. */
+  /** Adds a producer under the number that the leader assigned. */
   add(node: string, incarnation: number, number: number): Producer {
     const producer = new Producer(node, incarnation, number)
     const name = nameOf(node, incarnation)
@@ -178,18 +185,18 @@ export class ProducerTable {
     return producer
   }
 
-  /** What the log says was taken before a restart. */
+  /** Remembers a note that was read from the log. */
   recover(note: ProducerNote): void {
     this.#recovered.set(nameOf(note.node, note.incarnation), note)
   }
 
-  /** What became of a message that the leader of `epoch` had under `index`, and that has no other number. */
+  /** Returns the fate of a message that has no sequence, only the `index` that the leader of `epoch` gave it. */
   fateOfIndex(epoch: number, index: number): SequenceFate {
     if (this.inherited?.epoch !== epoch) return 'unknown'
     return index <= this.inherited.lastIndex ? 'taken' : 'new'
   }
 
-  /** Forgets those who will never be heard of again; tells of each, so that the log may, too. */
+  /** Removes the producers whose incarnation has ended, and reports each so that its note can be deleted. */
   prune(
     isOver: (node: string, incarnation: number) => boolean,
     forgotten: (producer: Pick<Producer, 'node' | 'incarnation'>) => void,
@@ -208,8 +215,8 @@ export class ProducerTable {
   }
 
   /**
-   * This table of a leader, as long as not all of its messages have come to a mirror: taken is what both know of (T1); what only
-   * the leader had taken is unknown (T2).
+   * Derives a mirror's table from this table of the leader while the mirror still lacks messages. A sequence is taken
+   * if both tables have it (T1), and unknown if only the leader has it (T2).
    */
   sharedWith(own: ProducerTable): ProducerTable {
     const shared = new ProducerTable(this.since)

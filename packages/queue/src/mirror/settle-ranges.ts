@@ -1,11 +1,11 @@
-/** Settled indexes gathered into runs of neighbours, ready for one record of the log or of a lane. No object per index. */
+/** Collects settled indexes into runs for one log or lane record, without an object per index. */
 
 export class SettleRanges {
   #firsts = new Float64Array(16)
   #counts = new Float64Array(16)
   #size = 0
 
-  /** How many runs there are; the first so many elements of `firsts` and `counts` are valid. */
+  /** The number of runs. Only this many elements of `firsts` and `counts` are valid. */
   get size(): number {
     return this.#size
   }
@@ -18,7 +18,7 @@ export class SettleRanges {
     return this.#counts
   }
 
-  /** Joins the last run when `index` is its neighbour: settles mostly come in order. */
+  /** Extends the last run if `index` is adjacent to it. Messages are usually settled in order. */
   add(index: number): void {
     const last = this.#size - 1
     if (last >= 0) {
@@ -40,10 +40,10 @@ export class SettleRanges {
     this.#size += 1
   }
 
-  /** `count` neighbours from `first` on, above all that are there. */
+  /** Adds `count` consecutive indexes from `first`, which must be above all existing ones. */
   addRun(first: number, count: number): void {
     this.add(first)
-    this.#counts[this.#size - 1] = (this.#counts[this.#size - 1] as number) + count - 1 // There is one now.
+    this.#counts[this.#size - 1] = (this.#counts[this.#size - 1] as number) + count - 1
   }
 
   clear(): void {

@@ -1,24 +1,29 @@
 /**
- * How much of what a mirror lacks goes to it at once, and when: as much as it writes in a few milliseconds, and then nothing for a
- * while, so that the messages of the replication session have the disks and the lane to themselves for a good part of the time.
+ * Paces the synchronisation of a mirror. A slice is as large as the mirror can write in a few milliseconds. A pause
+ * follows each slice, so that live messages have the disks and the lane to themselves most of the time.
  */
 
 const BYTES_MIN = 16_384
-/** About a millisecond of either thread. */
+/** Costs about a millisecond on the sending and on the receiving thread. */
 const BYTES_MAX = 262_144
-/** A slice that took longer was too large for what the disk does just now; one that took less may be larger. */
+/**
+ * The slice size halves after a slice that took longer than `LONG_MS`, and doubles after one faster than `SHORT_MS`.
+ */
 const LONG_MS = 8
 const SHORT_MS = 4
-/** For each millisecond that a slice took. With 1 a million messages were filled in after 38 s, not 61, and one confirm in 100 took 39 ms or more, not 28. */
+/**
+ * Milliseconds of pause per millisecond that a slice took. A value of 1 synchronised a million messages in 38 s instead
+ * of 61 s, but raised the 99th percentile of confirm latency from 28 ms to 39 ms.
+ */
 const REST_SHARE = 3
-/** A stall of the mirror is not lengthened by much. */
+/** Limits the pause that follows a stall of the mirror. */
 const REST_MS_MAX = 50
 
 export class SlicePace {
   #bytes = BYTES_MIN
   #sentAtMs = 0
 
-  /** Of the next slice. */
+  /** The size of the next slice. */
   get bytes(): number {
     return this.#bytes
   }
@@ -27,7 +32,7 @@ export class SlicePace {
     this.#sentAtMs = nowMs
   }
 
-  /** The mirror has written and synced the slice. Milliseconds until the next one. */
+  /** Records that the mirror has synced the slice. Returns the pause before the next one, in milliseconds. */
   written(nowMs: number): number {
     const tookMs = nowMs - this.#sentAtMs
     if (tookMs > LONG_MS) this.#bytes = Math.max(BYTES_MIN, this.#bytes / 2)

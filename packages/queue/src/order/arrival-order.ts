@@ -1,7 +1,8 @@
 /**
- * First in, first out. New ones go to the last of some rings, so that a backlog of millions grows and shrinks a ring at a time, without
- * a pause; those that came back go to a table and a heap, whose smallest index is compared with that of the first ring: so a message
- * returns to its original place. Rings between the first and the last are packed.
+ * First in, first out. New messages are appended to a list of rings, so a backlog of millions grows and shrinks one
+ * ring at a time, without a long pause. The rings between the first and the last are packed. Requeued messages are kept
+ * in a table and a min-heap; the lower of the heap's top and the first ring's head is next, so a requeued message
+ * regains its original position.
  */
 import { assert, MinHeap, NumberMap } from '@warren/kernel'
 import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
@@ -13,20 +14,20 @@ import { PackedRing } from './packed-ring.ts'
 import type { ReadyOrder } from './ready-order.ts'
 import { type Ring, RingsCursor } from './rings-cursor.ts'
 
-/** Of those that came back, for `takeOver`: an order by group would look through all of them at each step. */
+/** The most requeued messages that `takeOver` accepts, because `GroupOrder` scans all of them at each step. */
 const RETURNED_MAX = 4096
 
 export class ArrivalOrder implements ReadyOrder {
   #first = new MessageRing()
   #last = this.#first
-  /** At least one, and only a single one is ever empty. The first and the last are not packed. */
+  /** Never empty. A ring is empty only if it is the only one. The first and the last ring are not packed. */
   #rings: Ring[] = [this.#first]
   #freshCount = 0
   #freshBytes = 0
   #returned = new MessageTable()
-  /** May have some more below its top that have expired. */
+  /** May contain stale indexes, but never at the top. */
   #returnedOrder = new MinHeap()
-  /** Of those that came back and expire. */
+  /** Has entries only for requeued messages with a TTL. */
   #returnedDeadlines = new NumberMap()
   #nextDeadlineMs = NO_DEADLINE
   takenIndex = 0
@@ -42,12 +43,12 @@ export class ArrivalOrder implements ReadyOrder {
   get bytes(): number {
     return this.#freshBytes + this.#returned.bytes
   }
-  /** Infinity when there is none. */
+  /** Infinity if no message is ready. */
   get firstIndex(): number {
     const returned = this.#returnedOrder.peek() ?? Number.POSITIVE_INFINITY
     return this.#freshCount === 0 ? returned : Math.min(returned, this.#first.firstIndex)
   }
-  /** The lowest index of those that came back; undefined when there is none. */
+  /** The lowest index of a requeued message, if any. */
   get firstReturned(): number | undefined {
     return this.#returnedOrder.peek()
   }
@@ -80,7 +81,10 @@ export class ArrivalOrder implements ReadyOrder {
     if (deadlineMs < this.#nextDeadlineMs) this.#nextDeadlineMs = deadlineMs
   }
 
-  /** Has what `from` has, which is not to be used any more; this one is empty. False, and no effect, when too many have come back. O(1). */
+  /**
+   * Moves the contents of `from` into this empty order in O(1); `from` must not be used afterwards. Returns false,
+   * without effect, if `from` has too many requeued messages.
+   */
   takeOver(from: ArrivalOrder): boolean {
     if (from.#returned.size > RETURNED_MAX) return false
     this.#first = from.#first
@@ -210,12 +214,12 @@ export class ArrivalOrder implements ReadyOrder {
     if (packed === undefined) this.#last = new MessageRing(true)
     else {
       this.#rings[this.#rings.length - 1] = packed
-      full.clear() // It is the next one.
+      full.clear() // The cleared ring is reused as the new last ring.
     }
     this.#rings.push(this.#last)
   }
 
-  /** The ring at that place, unpacked: into `spare`, if that is not needed any more. */
+  /** Returns the ring at position `at`, unpacking it if necessary. Reuses `spare` if given. */
   #open(at: number, spare?: MessageRing): MessageRing {
     const ring = this.#rings[at] as Ring // Within bounds.
     if (ring instanceof MessageRing) return ring
@@ -232,7 +236,7 @@ export class ArrivalOrder implements ReadyOrder {
     this.#tookReturned(index)
   }
 
-  /** It has been taken from the table. */
+  /** Completes the removal of a message that was just taken from `#returned`. */
   #tookReturned(index: number): void {
     const deadlineMs = this.#returnedDeadlines.get(index)
     if (deadlineMs !== undefined) this.#returnedDeadlines.delete(index)
@@ -250,11 +254,13 @@ export class ArrivalOrder implements ReadyOrder {
   #dropIfEmpty(ring: MessageRing): void {
     if (ring.size > 0 || this.#rings.length === 1) return
     this.#rings = this.#rings.filter((each) => each !== ring)
-    this.#first = this.#open(0) // There was another one.
+    this.#first = this.#open(0) // At least one ring remains.
     this.#last = this.#open(this.#rings.length - 1)
   }
 
-  /** When the next one of them expires. O(returned with a deadline). */
+  /**
+   * Moves the expired requeued messages and returns the next deadline among the others. Sorts all that have a deadline.
+   */
   #moveReturned(nowMs: number, last: number, into: MessageRing): number {
     let nextMs = NO_DEADLINE
     for (const index of this.#returnedDeadlines.sortedKeys()) {
@@ -271,14 +277,14 @@ export class ArrivalOrder implements ReadyOrder {
     return nextMs
   }
 
-  /** The top of the heap is there, or the heap is empty. */
+  /** Pops stale indexes from the top of the heap. */
   #skipExpired(): void {
     const order = this.#returnedOrder
     if (order.size === this.#returned.size) return
     for (let top = order.peek(); top !== undefined && !this.#returned.has(top); top = order.peek()) order.pop()
   }
 
-  /** The one that has it, if any does. */
+  /** Returns the only ring that can contain the index. */
   #ringOf(index: number): Ring {
     return this.#rings[this.#ringAt(index)] as Ring // Within bounds.
   }

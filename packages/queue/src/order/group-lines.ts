@@ -1,44 +1,45 @@
 /**
- * Messages by group: those that wait stand in a line of their own, in the order of their indexes; those that are out (handed out, or
- * resting) hold their group, for the one consumer that has it.
+ * The messages of each message group. A group's ready messages form a linked list (its line) in index order. Messages
+ * that are *out* (unacked or delayed) lock the group to the consumer that holds it.
  *
- * G1 The first of a line may go out when nothing of its group is out, or to whoever has what is out.
- * G2 What comes back goes to its place in the line: so it is next, if nobody holds an earlier one.
- * G3 While one of a group rests, or is somewhere else, nothing of the group goes out.
+ * G1 The first message of a line may be delivered if no message of its group is out, or else only to the group's
+ * holder.
+ * G2 A requeued message returns to its position in the line, so it precedes all later messages of its group.
+ * G3 No message of a group is delivered while one of them is delayed, or is out without a consumer.
  *
- * Numbers only but for one object a group, which is used again.
+ * Messages are stored as numbers. The only objects are the groups, which are pooled.
  */
 import { assert, MinHeap, NumberMap, PositionTable } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
 
 export type Holder = QueueConsumer<ConsumerRequest<CreditSource>>
 
-/** Of messages that belong to no group: each is one of its own. */
+/** The key of ungrouped messages. Each of them forms a group of its own. */
 export const NO_GROUP = 0
 
-/** Flags of a message. `APART`: out, and not at a consumer; `GONE`: it has ended, and is passed over when its turn comes. */
+/** Message flags. `APART`: out, but not at a consumer. `GONE`: ended, but still linked; it is skipped at the head. */
 const OUT = 1
 const LINED = 2
 const GONE = 4
 const APART = 8
 const FLAG_BITS = 4
-/** So many more may be gone than wait, before the line is tidied up. */
+/** A line is compacted when its ended messages outnumber its ready ones by more than this. */
 const GONE_MAX = 64
 
 export class Group {
   readonly place: number
   key = NO_GROUP
-  /** Of the line; 0 when it is empty. */
+  /** The first and last index of the line, or 0 if it is empty. */
   first = 0
   last = 0
-  /** What came back last: the next one is mostly behind it. */
+  /** The most recently requeued index. The next requeue usually belongs after it, so the search starts here. */
   back = 0
   waiting = 0
   gone = 0
   out = 0
-  /** Of those that are out. */
+  /** The number of messages that are out but not at a consumer. */
   apart = 0
-  /** The consumer that has what is out, if one has. */
+  /** The consumer that has the group's unacked messages, if any. */
   holder: Holder | undefined = undefined
 
   constructor(place: number) {
@@ -52,20 +53,20 @@ export class Group {
 }
 
 export class GroupLines {
-  /** First messages of groups that may go out. Some may not any more: `next` looks. */
+  /** The first indexes of the deliverable groups. `next` discards stale entries. */
   readonly #open = new MinHeap()
-  /** By message: the one behind it, and its group's place with its flags. */
+  /** For each message: the next index in its line (as position), and its group's place with its flags (as meta). */
   readonly #links = new PositionTable()
   readonly #groups: Group[] = []
   readonly #free: Group[] = []
   readonly #byKey = new NumberMap()
 
-  /** Groups that have messages here. */
+  /** The number of groups that have messages. */
   get count(): number {
     return this.#byKey.size
   }
 
-  /** Of the messages that may go out, the one with the lowest index is its first. */
+  /** Returns the deliverable group whose first message has the lowest index. */
   next(): Group | undefined {
     for (let top = this.#open.peek(); top !== undefined; top = this.#open.peek()) {
       const group = this.#groupOf(top)
@@ -75,17 +76,17 @@ export class GroupLines {
     return undefined
   }
 
-  /** Passes over the group that `next` has found, until it is opened again. */
+  /** Skips the group that `next` returned until `open` is called for it. */
   passOver(): void {
     this.#open.pop()
   }
 
-  /** Its first message may go out, as far as anybody knows. */
+  /** Makes the group a candidate for `next` if its first message is deliverable. */
   open(group: Group): void {
     if (group.first !== 0 && group.isOpen) this.#open.push(group.first)
   }
 
-  /** Of the message, if it is here: the group whose first one it is. */
+  /** Returns the group whose line starts with this message, if any. */
   ledBy(index: number): Group | undefined {
     const group = this.#groupOf(index)
     return group?.first === index ? group : undefined
@@ -99,7 +100,7 @@ export class GroupLines {
     return this.#links.has(index)
   }
 
-  /** A message that nobody has had. `key`: an integer, `NO_GROUP` for none. O(1) behind all others of its group. */
+  /** Adds a message that was never delivered. `key` is an integer or `NO_GROUP`. O(1) at the end of the line. */
   add(index: number, key: number): void {
     const group = this.#groupFor(key)
     group.waiting += 1
@@ -107,7 +108,10 @@ export class GroupLines {
     if (group.first === index) this.open(group)
   }
 
-  /** Hands out the first message of the group that `next` has found. Without a holder nobody gets more until it is back. */
+  /**
+   * Delivers the first message of the group that `next` returned. Without a holder, the group is blocked until that
+   * message is settled.
+   */
   handOut(group: Group, holder: Holder | undefined): void {
     const index = group.first
     this.#open.pop()
@@ -120,7 +124,7 @@ export class GroupLines {
     this.open(group)
   }
 
-  /** Somebody takes a message out of the line (G3). */
+  /** Marks a ready message as out without a consumer (G3). */
   pull(index: number): void {
     const group = this.#groupOf(index)
     if (group === undefined) return
@@ -130,7 +134,7 @@ export class GroupLines {
     group.apart += 1
   }
 
-  /** A message that is out, and was never in line here (G3). */
+  /** Adds a message that is already out (G3). */
   addOut(index: number, key: number): void {
     const group = this.#groupFor(key)
     this.#links.set(index, 0, metaOf(group, OUT | APART))
@@ -138,7 +142,9 @@ export class GroupLines {
     group.apart += 1
   }
 
-  /** A message that is out is with that consumer, which gets more of its group, unless another active one has that. */
+  /**
+   * Assigns a message that is out to the consumer, which becomes the group's holder unless another active consumer is.
+   */
   assign(index: number, holder: Holder): void {
     const group = this.#groupOf(index)
     if (group === undefined || (group.holder?.isActive === true && group.holder !== holder)) return
@@ -151,7 +157,7 @@ export class GroupLines {
     this.open(group)
   }
 
-  /** What is out rests now (G3). */
+  /** Marks a message that is out as delayed (G3). */
   rest(index: number): void {
     const group = this.#groupOf(index)
     if (group === undefined || (this.#links.takenMeta & APART) !== 0) return
@@ -159,9 +165,9 @@ export class GroupLines {
     group.apart += 1
   }
 
-  /** What was out waits again. */
+  /** Makes a message that was out ready again. */
   giveBack(index: number): void {
-    const group = this.#groupOf(index) as Group // It was out.
+    const group = this.#groupOf(index) as Group // A message that is out has a link.
     const flags = this.#links.takenMeta
     group.waiting += 1
     if ((flags & LINED) === 0) {
@@ -171,7 +177,7 @@ export class GroupLines {
     this.#cameHome(group, flags)
   }
 
-  /** Hot. The message has ended, wherever it was. */
+  /** Hot path. Removes a message in any state. */
   end(index: number): void {
     const group = this.#groupOf(index)
     if (group === undefined) return
@@ -197,7 +203,7 @@ export class GroupLines {
     this.open(group)
   }
 
-  /** G2. O(1) for those that come back in the order of their indexes, or in the opposite one, before others go out. */
+  /** G2. O(1) for consecutive requeues in ascending or descending index order. */
   #insert(group: Group, index: number): void {
     const isLast = group.last !== 0 && group.last < index
     let before = isLast ? group.last : this.#isLined(group.back) && group.back < index ? group.back : 0
@@ -214,7 +220,7 @@ export class GroupLines {
     return index !== 0 && this.#links.find(index) && (this.#links.takenMeta & LINED) !== 0
   }
 
-  /** Takes a message out of the line. O(messages before it). */
+  /** Removes a message from its line. O(messages before it). */
   #unlink(group: Group, index: number): void {
     if (group.first === index) {
       this.#shift(group)
@@ -227,7 +233,7 @@ export class GroupLines {
     if (group.last === index) group.last = before
   }
 
-  /** Takes the first one out of the line, and those behind it that are gone. */
+  /** Removes the first message of the line and the ended messages that follow it. */
   #shift(group: Group): void {
     do {
       this.#links.take(group.first)
@@ -238,7 +244,7 @@ export class GroupLines {
     } while (group.first !== 0)
   }
 
-  /** Takes those that are gone out of the line. O(line). */
+  /** Removes all ended messages from the line. O(line). */
   #tidy(group: Group): void {
     let before = group.first
     for (let at = this.#behind(before); at !== 0; ) {
@@ -255,7 +261,7 @@ export class GroupLines {
     group.gone = 0
   }
 
-  /** Nothing of it is here but what is gone. */
+  /** Returns a group to the pool. Its line contains only ended messages. */
   #forget(group: Group): void {
     for (let at = group.first; at !== 0; at = this.#links.takenPosition) this.#links.take(at)
     if (group.key !== NO_GROUP) this.#byKey.delete(group.key)
@@ -269,7 +275,7 @@ export class GroupLines {
 
   #groupFor(key: number): Group {
     const known = key === NO_GROUP ? undefined : this.#byKey.get(key)
-    if (known !== undefined) return this.#groups[known] as Group // It was put there.
+    if (known !== undefined) return this.#groups[known] as Group // `#byKey` contains only valid places.
     let group = this.#free.pop()
     if (group === undefined) {
       group = new Group(this.#groups.length)
@@ -280,7 +286,7 @@ export class GroupLines {
     return group
   }
 
-  /** The facts of its link are in the table's `taken` fields. */
+  /** Leaves the message's link in the `taken` fields of `#links`. */
   #groupOf(index: number): Group | undefined {
     return this.#links.find(index) ? this.#groups[this.#links.takenMeta >>> FLAG_BITS] : undefined
   }

@@ -1,12 +1,12 @@
 /**
- * By arrival, and each group at one consumer at a time: what is out of a group goes on to whoever has it, and to nobody else until all of it is
- * settled (`GroupLines`). Other groups do not wait: whose consumer has no room is set aside until that has some.
+ * Arrival order in which each message group is processed by one consumer at a time (see `GroupLines`). Groups do not
+ * block each other: a group whose holder has no credit is set aside until the holder has credit again.
  *
- * A message's group is in its contents. It is looked at when the message comes; what was in the log before, and is only there, is looked at when
- * all before it have their groups, and somebody might take it. So is most of a backlog that was there before the queue had groups.
+ * A message's group key is part of its contents and is normally read on arrival. It is read lazily, in index order, for
+ * messages that are paged out and for most of a backlog that predates the queue's groups.
  *
- * A message may be out before its group is known: the queue got its groups later, or a client holds it from an earlier leader. Nothing is
- * delivered until all such messages have been read from disk, because any group might be theirs.
+ * A message may be out before its group is known: the queue got its groups later, or a client holds it from an earlier
+ * leader. Nothing is delivered until all such messages have been read from disk, because any group might be theirs.
  */
 import { assert, MinHeap, type Position } from '@warren/kernel'
 import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
@@ -14,27 +14,27 @@ import type { MessageContents } from '../messages/message-table.ts'
 import { ArrivalOrder } from './arrival-order.ts'
 import { type Group, GroupLines, type Holder, NO_GROUP } from './group-lines.ts'
 
-/** Looked at together. */
+/** The batch size for reading group keys. */
 const SORTED_AT_ONCE = 64
-/** Looked at in one go, when a queue gets groups and whenever it hands out: some milliseconds. */
+/** The most group keys read per reorder or pump. This many take a few milliseconds. */
 export const SORTED_MAX = 4096
 
-/** The group of a message that is here: a positive integer, or 0 for none. */
+/** Returns the group key of a message in memory: a positive integer, or 0 for none. */
 export type GroupOf = (position: number) => number
 
 export class GroupOrder extends ArrivalOrder {
   readonly #lines = new GroupLines()
   readonly #groupOf: GroupOf
   readonly #contents: MessageContents
-  /** By holder without room: first messages of its groups. */
+  /** For each holder without credit, the first indexes of its groups. */
   readonly #setAside = new WeakMap<Holder, MinHeap>()
   /** Positions, by index, of messages that were taken out of the order before their group was known. */
   readonly #unplaced = new Map<number, number>()
-  /** Of the unplaced messages that `assign` was called for. */
+  /** The holders that `assign` gave to unplaced messages. */
   readonly #unplacedHolders = new Map<number, Holder>()
-  /** Up to this index each message has its group; Infinity when all have. */
+  /** The group of every message up to this index is known. Infinity if all are known. */
   #sortedTo = Number.POSITIVE_INFINITY
-  /** So many more may be looked at until `lookOn`. */
+  /** The number of group keys that may still be read before the next `lookOn`. */
   #sortsLeft = Number.POSITIVE_INFINITY
 
   constructor(groupOf: GroupOf, contents: MessageContents) {
@@ -43,32 +43,35 @@ export class GroupOrder extends ArrivalOrder {
     this.#contents = contents
   }
 
-  /** Groups that have messages in the queue, as far as they have been looked at. */
+  /** The number of known groups that have messages. */
   get groupCount(): number {
     return this.#lines.count
   }
 
-  /** It has looked at as many as it may: one of the others might be for somebody. */
+  /** True if the budget for reading group keys is used up while unread messages, which may be deliverable, remain. */
   get isBehind(): boolean {
     return this.#sortsLeft <= 0 && this.#sortedTo !== Number.POSITIVE_INFINITY
   }
 
-  /** So many may be looked at from now on. Until the next call, what is next changes only by what is done with the queue. */
+  /** Renews the budget for reading group keys. Once it is used up, the next message changes only if the queue does. */
   lookOn(max = SORTED_MAX): void {
     this.#sortsLeft = max
   }
 
-  /** The group of a message that has been looked at, `NO_GROUP` for others. */
+  /** Returns the message's group key, or `NO_GROUP` if it has not been read. */
   keyOf(index: number): number {
     return this.#lines.keyOf(index)
   }
 
-  /** 0 when all have to wait for somebody. */
+  /** 0 if every group is blocked. */
   override get nextIndex(): number {
     return this.#next()?.first ?? 0
   }
 
-  /** Or of the one that has to be looked at first; -1 when all have to wait for somebody. */
+  /**
+   * The position of the next message to deliver, or of the one whose group key must be read first. -1 if every group is
+   * blocked.
+   */
   override get nextPosition(): number {
     const first = this.#next()?.first
     if (this.#unplaced.size > 0) return this.#unplaced.values().next().value ?? -1
@@ -103,7 +106,8 @@ export class GroupOrder extends ArrivalOrder {
   ): QueueConsumer<Request> | undefined {
     const group = this.#next()
     if (group === undefined) return undefined
-    const consumer = (group.holder as QueueConsumer<Request> | undefined) ?? consumers.pick() // It was one of them.
+    // Every holder is a consumer of this queue.
+    const consumer = (group.holder as QueueConsumer<Request> | undefined) ?? consumers.pick()
     if (consumer !== undefined) this.#handOut(group, consumer)
     return consumer
   }
@@ -122,32 +126,32 @@ export class GroupOrder extends ArrivalOrder {
     return true
   }
 
-  /** What is out rests now. `key`: of its group, which counts if nobody has looked at it here. */
+  /** Marks a message that is out as delayed. `key` is used if the message's group is not known yet. */
   rest(index: number, key: number): void {
     this.#unplacedHolders.delete(index)
     if (this.#lines.has(index)) this.#lines.rest(index)
     else if (key !== NO_GROUP && this.#unplaced.delete(index)) this.#lines.addOut(index, key)
   }
 
-  /** As `GroupLines.assign`. */
+  /** See `GroupLines.assign`. */
   assign(index: number, holder: Holder): void {
     if (this.#unplaced.has(index)) this.#unplacedHolders.set(index, holder)
     else this.#lines.assign(index, holder)
   }
 
-  /** What lies there is out, and was before there were groups. */
+  /** Adds a message that was already out when the queue got its groups. */
   restAt(index: number, position: number): void {
     if (this.#contents.isHere(position as Position)) this.#lines.addOut(index, this.#groupOf(position))
     else this.#unplaced.set(index, position)
   }
 
-  /** Hot. The message has ended, wherever it was. */
+  /** Hot path. Removes a message in any state. */
   ended(index: number): void {
     if (this.#unplaced.size > 0 && this.#unplaced.delete(index)) this.#unplacedHolders.delete(index)
     this.#lines.end(index)
   }
 
-  /** The consumer may have room again. */
+  /** Reopens as many of the consumer's set-aside groups as it has credit for. */
   creditAvailable(consumer: Holder): void {
     const setAside = this.#setAside.get(consumer)
     if (setAside === undefined) return
@@ -178,7 +182,7 @@ export class GroupOrder extends ArrivalOrder {
     this.#lines.handOut(group, holder)
   }
 
-  /** The group whose turn it is; undefined when all have to wait. */
+  /** Returns the group to deliver from next, or undefined if every group is blocked. */
   #next(): Group | undefined {
     if (this.#unplaced.size > 0 && !this.#place()) return undefined
     for (;;) {
@@ -200,7 +204,9 @@ export class GroupOrder extends ArrivalOrder {
     setAside.push(index)
   }
 
-  /** False when there are none, no more may be looked at, or the contents of the next one are away. */
+  /**
+   * Reads a batch of group keys. Returns false if none remain, the budget is used up, or the next message is paged out.
+   */
   #sortMore(): boolean {
     if (this.#sortedTo === Number.POSITIVE_INFINITY || this.#sortsLeft <= 0) return false
     const before = this.#sortedTo

@@ -1,4 +1,4 @@
-/** Walks through messages in ascending order of their indexes, while they stay as they are. For slow paths. */
+/** Iterates over messages in index order. The messages must not change meanwhile. For slow paths. */
 import { MESSAGE_LOGGED, metaBytes } from '../messages/message-meta.ts'
 import type { MessageTable } from '../messages/message-table.ts'
 
@@ -8,13 +8,13 @@ export interface MessageCursor {
   readonly position: number
   readonly meta: number
   advance(): void
-  /** As `advance`, and past the neighbours that follow as far as that costs nothing; how many messages it has passed. */
+  /** Advances past the current message and any consecutive ones that are cheap to skip. Returns the number passed. */
   advanceRun(): number
-  /** Adds those that the log has. It has not advanced yet. */
+  /** Adds the logged messages to `sums`. Requires a cursor that has not advanced. */
   countLogged(sums: LoggedSums): void
 }
 
-/** Messages that the log holds, and their body bytes. */
+/** The number of logged messages and their body bytes. */
 export interface LoggedSums {
   messages: number
   bytes: number
@@ -26,7 +26,7 @@ export function addIfLogged(sums: LoggedSums, meta: number): void {
   sums.bytes += metaBytes(meta)
 }
 
-/** Of a table; `flags` are added to each meta. */
+/** A cursor over a table. `flags` are added to each meta. */
 export class TableCursor implements MessageCursor {
   index = Number.POSITIVE_INFINITY
   position = 0
@@ -63,7 +63,7 @@ export class TableCursor implements MessageCursor {
   }
 }
 
-/** Those of all cursors, ascending. O(n), if they come in runs, and O(n * cursors) at worst. */
+/** Visits the messages of all cursors in index order. O(n) for long runs, and O(n * cursors) at worst. */
 export function mergeMessages(
   cursors: readonly MessageCursor[],
   take: (index: number, position: number, meta: number) => void,
@@ -73,14 +73,14 @@ export function mergeMessages(
   })
 }
 
-/** Their indexes as runs of neighbours, ascending; one may begin where the one before ends. */
+/** Visits the indexes of all cursors as ascending runs. Consecutive runs may touch. */
 export function mergeRuns(cursors: readonly MessageCursor[], take: (first: number, count: number) => void): void {
   merge(cursors, (cursor, end) => {
     while (cursor.index < end) take(cursor.index, cursor.advanceRun())
   })
 }
 
-/** `pass` takes the cursor that is first up to where another one stands. */
+/** `pass` must advance the lowest cursor to `end`, the index of the second lowest. */
 function merge(cursors: readonly MessageCursor[], pass: (cursor: MessageCursor, end: number) => void): void {
   for (;;) {
     let first: MessageCursor | undefined

@@ -1,19 +1,19 @@
 /**
- * Messages in ascending order of their indexes, first in, first out: a ring of typed arrays, 20 bytes each, and 8 more for those with a
- * deadline. Those whose time has come leave holes; the first one is never a hole.
+ * A FIFO ring of messages in index order, in typed arrays: 20 bytes per message, and 8 more once one has a deadline.
+ * Removing a message from the middle leaves a hole. The first slot is never a hole.
  */
 import type { PositionBatch } from '@warren/kernel'
 import { metaBytes } from '../messages/message-meta.ts'
 
 const SLOTS_INITIAL = 16
-/** 80 KB, which a queue keeps that was busy once; to move so many into a larger ring takes less than 0.1 ms. */
+/** A queue that was busy once keeps 80 KB. Copying this many slots to a larger ring takes less than 0.1 ms. */
 const SLOTS_MAX = 4096
-/** Of a message that does not expire. */
+/** The deadline of a message that does not expire. */
 export const NO_DEADLINE = Number.POSITIVE_INFINITY
-/** In place of a position. */
+/** The position that marks a hole. */
 const HOLE = -1
 
-/** Of a ring to which nothing is added any more: it holds as long as that has this size. */
+/** The cached sums of a ring that no longer grows. They are valid while the ring has this size. */
 export interface CountedRing {
   readonly size: number
   readonly messages: number
@@ -25,22 +25,22 @@ export class MessageRing {
   #indexes: Float64Array
   #positions: Float64Array
   #metas: Uint32Array
-  /** Undefined while nothing here has ever had a deadline. */
+  /** Undefined until a message has a deadline. */
   #deadlines: Float64Array | undefined = undefined
   #nextDeadlineMs = NO_DEADLINE
   #head = 0
-  /** Slots from the head on, holes included. */
+  /** The number of used slots, holes included. */
   #span = 0
   #holes = 0
-  /** Of the message that `take` or `find` found last. */
+  /** The message that `take`, `pull`, `find` or `read` found last. */
   takenIndex = 0
   takenPosition = 0
   takenMeta = 0
   takenDeadlineMs = NO_DEADLINE
-  /** Belongs to `RingsCursor`. */
+  /** Maintained by `RingsCursor`. */
   counted: CountedRing | undefined = undefined
 
-  /** `isLarge`: it will be filled, so it need not grow. */
+  /** `isLarge` allocates the maximum size at once, for a ring that is expected to fill up. */
   constructor(isLarge = false) {
     const length = isLarge ? SLOTS_MAX : SLOTS_INITIAL
     this.#indexes = new Float64Array(length)
@@ -52,33 +52,32 @@ export class MessageRing {
     return this.#span - this.#holes
   }
 
-  /** It takes no more. */
   get isFull(): boolean {
     return this.#span === SLOTS_MAX
   }
 
-  /** Of the first one. There must be one. */
+  /** Requires a non-empty ring. */
   get firstIndex(): number {
-    return this.#indexes[this.#head] as number // #head is within bounds.
+    return this.#indexes[this.#head] as number
   }
 
-  /** Likewise. */
+  /** Requires a non-empty ring. */
   get firstPosition(): number {
-    return this.#positions[this.#head] as number // As above.
+    return this.#positions[this.#head] as number
   }
 
-  /** Each index is the one after that before. There must be one. */
+  /** True if the indexes are consecutive. Requires a non-empty ring. */
   get isOneRun(): boolean {
-    const lastIndex = this.#indexes[(this.#head + this.#span - 1) & (this.#indexes.length - 1)] as number // By the mask.
+    const lastIndex = this.#indexes[(this.#head + this.#span - 1) & (this.#indexes.length - 1)] as number
     return this.#holes === 0 && lastIndex - this.firstIndex === this.#span - 1
   }
 
-  /** Nothing here expires before. */
+  /** A lower bound for the deadlines in the ring. */
   get nextDeadlineMs(): number {
     return this.#nextDeadlineMs
   }
 
-  /** As good as new, but for its room. */
+  /** Empties the ring and keeps its capacity. */
   clear(): void {
     this.#head = 0
     this.#span = 0
@@ -97,7 +96,7 @@ export class MessageRing {
     if (deadlineMs !== NO_DEADLINE || this.#deadlines !== undefined) this.#expect(slot, deadlineMs)
   }
 
-  /** Takes the first one; its facts are in the `taken` fields. There must be one. */
+  /** Removes the first message and sets the `taken` fields. Requires a non-empty ring. */
   take(): void {
     this.#look(this.#head)
     this.#head = (this.#head + 1) & (this.#indexes.length - 1)
@@ -105,7 +104,7 @@ export class MessageRing {
     if (this.#holes > 0) this.#skipHoles()
   }
 
-  /** The facts of a message that stays where it is, in the `taken` fields; false when it is not here. O(log n). */
+  /** Sets the `taken` fields without removing the message. Returns false for an unknown index. O(log n). */
   find(index: number): boolean {
     const slot = (this.#head + this.#offsetOf(index)) & (this.#indexes.length - 1)
     if (this.#span === 0 || this.#indexes[slot] !== index || this.#positions[slot] === HOLE) return false
@@ -113,7 +112,7 @@ export class MessageRing {
     return true
   }
 
-  /** Takes out the one with that index, wherever it stands; its facts are in the `taken` fields. False when it is not here. O(log n). */
+  /** Removes the message and sets the `taken` fields. Returns false for an unknown index. O(log n). */
   pull(index: number): boolean {
     if (!this.find(index)) return false
     const slot = (this.#head + this.#offsetOf(index)) & (this.#indexes.length - 1)
@@ -125,7 +124,10 @@ export class MessageRing {
     return true
   }
 
-  /** At most `max` of the indexes from `from` on, that one included: upwards, or downwards with `isBackwards`. O(log n + max). */
+  /**
+   * Returns up to `max` indexes starting at `from`, inclusive: ascending, or descending with `isBackwards`. O(log n +
+   * max).
+   */
   near(from: number, isBackwards: boolean, max: number): number[] {
     const found: number[] = []
     const mask = this.#indexes.length - 1
@@ -138,7 +140,7 @@ export class MessageRing {
     return found
   }
 
-  /** Takes out those up to index `last` whose time has come, until `into` is full; returns their body bytes. O(n). */
+  /** Moves the expired messages up to index `last` until `into` is full. Returns their body bytes. O(n). */
   moveDue(nowMs: number, last: number, into: MessageRing): number {
     const deadlines = this.#deadlines
     if (deadlines === undefined) return 0
@@ -147,7 +149,7 @@ export class MessageRing {
     let bytes = 0
     for (let at = this.#head; at < this.#head + this.#span; at += 1) {
       const slot = at & mask
-      const deadlineMs = deadlines[slot] as number // Within bounds by the mask; so is the rest.
+      const deadlineMs = deadlines[slot] as number // The mask keeps `slot` within bounds.
       if (deadlineMs > nowMs || (this.#indexes[slot] as number) > last || into.isFull) {
         if (deadlineMs < nextMs) nextMs = deadlineMs
         continue
@@ -165,7 +167,7 @@ export class MessageRing {
     return bytes
   }
 
-  /** All of them, valid until the ring changes. O(1) of one from which nothing was taken. */
+  /** Returns views of all messages, valid until the ring changes. O(1) if no message was removed. */
   inOrder(): PositionBatch {
     if (this.#head > 0 || this.#holes > 0) this.#resize(this.#indexes.length)
     const span = this.#span
@@ -176,14 +178,14 @@ export class MessageRing {
     }
   }
 
-  /** Where the first one is, for `read`. */
+  /** The place of the first message, for `read`. */
   get firstPlace(): number {
     return this.#head
   }
 
   /**
-   * The facts of the message at `place`, or of the next one behind it, in the `taken` fields; returns the place behind that one, or -1 when
-   * there is none. The ring must have stayed as it was since `firstPlace`.
+   * Sets the `taken` fields to the first message at or after `place`. Returns the following place, or -1 if no message
+   * remains. The ring must not have changed since `firstPlace` was read.
    */
   read(place: number): number {
     const mask = this.#indexes.length - 1
@@ -196,7 +198,7 @@ export class MessageRing {
     return -1
   }
 
-  /** How many slots from the head on lie before `index`. */
+  /** Returns the number of slots before `index`, counted from the head. */
   #offsetOf(index: number): number {
     const mask = this.#indexes.length - 1
     let low = 0
@@ -223,7 +225,7 @@ export class MessageRing {
     if (deadlineMs < this.#nextDeadlineMs) this.#nextDeadlineMs = deadlineMs
   }
 
-  /** A few that stay must not keep the memory of thousands that went. */
+  /** Compacts a ring that is mostly holes, so that a few messages do not pin the memory of thousands. */
   #fillHoles(): void {
     if (this.#holes > this.#span / 2) this.#resize(Math.max(SLOTS_INITIAL, 2 ** Math.ceil(Math.log2(this.size))))
   }
@@ -237,7 +239,7 @@ export class MessageRing {
     }
   }
 
-  /** Without the holes. */
+  /** Also removes the holes. */
   #resize(length: number): void {
     const mask = this.#indexes.length - 1
     const [indexes, positions, metas] = [new Float64Array(length), new Float64Array(length), new Uint32Array(length)]

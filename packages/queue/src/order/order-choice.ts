@@ -1,4 +1,4 @@
-/** The order that a queue asks for, when it is made and when it is changed in place. */
+/** Selects the delivery order of a queue, when it is created or changed in place. */
 import type { MessageContents } from '../messages/message-table.ts'
 import { ArrivalOrder } from './arrival-order.ts'
 import { type GroupOf, GroupOrder } from './group-order.ts'
@@ -10,20 +10,22 @@ import type { ReadyOrder } from './ready-order.ts'
 
 export interface OrderOptions {
   readonly singleActiveConsumer: boolean
-  /** Priorities of messages (unless it has groups) and of single active consumers count as in a quorum queue. */
+  /**
+   * Applies a quorum queue's rules for message priorities (unless it has groups) and single active consumer priorities.
+   */
   readonly isQuorum?: boolean
   /** Undefined for a queue without priorities. */
   readonly priorityMax?: number | undefined
-  /** Of a queue whose groups are each at one consumer at a time; then it has no priorities. */
+  /** Set for a queue with message groups. Such a queue has no priorities. */
   readonly groupOf?: GroupOf | undefined
 }
 
-/** The priority of the message that lies there: what its publisher said. */
+/** Returns the `priority` property of the message at this position. */
 export type PriorityOf = (position: number) => number
 
 interface ChosenOrder {
   readonly ready: ReadyOrder
-  /** `ready` itself, if it has groups. */
+  /** The same object as `ready` if the queue has groups. */
   readonly groups: GroupOrder | undefined
   readonly levels: number
 }
@@ -35,7 +37,10 @@ export function chooseOrder({ groupOf, priorityMax, isQuorum }: OrderOptions, co
   return { ready, groups, levels: (priorityMax ?? 0) + 1 }
 }
 
-/** Gives all that `from` has to `to`, which is empty. `from` is not to be used any more. O(1) where neither has priorities, as a rule; else O(n), and log n more with deadlines. */
+/**
+ * Moves all messages of `from` to the empty `to`; `from` must not be used afterwards. Usually O(1) if neither has
+ * priorities. Otherwise O(n), or O(n log n) with deadlines.
+ */
 export function passOn(from: ReadyOrder, to: ReadyOrder, priorityOf: PriorityOf): void {
   if (from instanceof ArrivalOrder && to instanceof ArrivalOrder && to.takeOver(from)) return
   const hasDeadlines = from.nextDeadlineMs !== NO_DEADLINE

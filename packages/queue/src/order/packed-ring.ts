@@ -1,33 +1,32 @@
 /**
- * A ring in the middle of a backlog, which nobody is near: four octets a message in place of twenty. Mostly indexes follow one another,
- * and what is known of one message holds for all of them; where it does not, that takes four octets more.
+ * The compact form of a ring in the middle of a backlog: 4 bytes per message instead of 20. Indexes that are not
+ * consecutive, and metas that are not all equal, take 4 more bytes each.
  */
 import type { PositionBatch } from '@warren/kernel'
 import { type CountedRing, type MessageRing, NO_DEADLINE } from './message-ring.ts'
 
 const SPAN_MAX = 2 ** 32
 
-/** As a `MessageRing` from which nothing is taken. */
+/** A read-only counterpart of `MessageRing`, whose members of the same name document the contracts. */
 export class PackedRing {
   readonly size: number
   readonly firstIndex: number
-  /** No position is below it. */
+  /** The lowest position. `#positions` contains offsets from it. */
   readonly #origin: number
   readonly #positions: Uint32Array
-  /** Above the first one; undefined where each is the next. */
+  /** Offsets from `firstIndex`. Undefined if the indexes are consecutive. */
   readonly #indexes: Uint32Array | undefined
-  /** Of all of them, if there is only one. */
+  /** A single number if all messages have the same meta. */
   readonly #metas: Uint32Array | number
   readonly firstPlace = 0
   readonly nextDeadlineMs = NO_DEADLINE
-  /** As of a `MessageRing`. */
   takenIndex = 0
   takenPosition = 0
   takenMeta = 0
   readonly takenDeadlineMs = NO_DEADLINE
   counted: CountedRing | undefined = undefined
 
-  /** Undefined where messages expire, or where they lie too far apart. There must be one. O(n). */
+  /** Packs a non-empty ring. Returns undefined if it has deadlines, or if its offsets exceed 32 bits. O(n). */
   static of(ring: MessageRing): PackedRing | undefined {
     if (ring.nextDeadlineMs !== NO_DEADLINE) return undefined
     const batch = ring.inOrder()
@@ -39,13 +38,13 @@ export class PackedRing {
       if (position < lowest) lowest = position
       if (position > highest) highest = position
     }
-    const indexSpan = (indexes[indexes.length - 1] as number) - ring.firstIndex // There is one.
+    const indexSpan = (indexes[indexes.length - 1] as number) - ring.firstIndex
     return highest - lowest >= SPAN_MAX || indexSpan >= SPAN_MAX ? undefined : new PackedRing(batch, lowest)
   }
 
   private constructor({ indexes, positions, metas }: PositionBatch, origin: number) {
     const size = indexes.length
-    const firstIndex = indexes[0] as number // There is one, as below.
+    const firstIndex = indexes[0] as number // The batch is not empty.
     this.size = size
     this.firstIndex = firstIndex
     this.#origin = origin
@@ -54,18 +53,16 @@ export class PackedRing {
     this.#metas = areEqual(metas) ? (metas[0] as number) : metas.slice()
   }
 
-  /** As of a `MessageRing`. */
   get isOneRun(): boolean {
     return this.#indexes === undefined
   }
 
-  /** Behind what is there. */
+  /** Appends all messages to `ring`. */
   copyTo(ring: MessageRing): void {
     for (let place = this.read(0); place >= 0; place = this.read(place))
       ring.push(this.takenIndex, this.takenPosition, this.takenMeta, NO_DEADLINE)
   }
 
-  /** As `MessageRing.find`. */
   find(index: number): boolean {
     const place = this.#placeOf(index)
     if (place === this.size || this.#indexAt(place) !== index) return false
@@ -73,7 +70,6 @@ export class PackedRing {
     return true
   }
 
-  /** As `MessageRing.near`. */
   near(from: number, isBackwards: boolean, max: number): number[] {
     const found: number[] = []
     let place = this.#placeOf(from)
@@ -83,11 +79,10 @@ export class PackedRing {
     return found
   }
 
-  /** As `MessageRing.read`. */
   read(place: number): number {
     if (place >= this.size) return -1
     this.takenIndex = this.#indexAt(place)
-    this.takenPosition = this.#origin + (this.#positions[place] as number) // Within bounds, as below.
+    this.takenPosition = this.#origin + (this.#positions[place] as number) // place < size.
     this.takenMeta = typeof this.#metas === 'number' ? this.#metas : (this.#metas[place] as number)
     return place + 1
   }
@@ -96,7 +91,7 @@ export class PackedRing {
     return this.firstIndex + (this.#indexes === undefined ? place : (this.#indexes[place] as number))
   }
 
-  /** Of the first message whose index is not below `index`; `size` when there is none. */
+  /** Returns the place of the first message at or above `index`, or `size` if none exists. */
   #placeOf(index: number): number {
     let low = 0
     let high = this.size

@@ -1,4 +1,6 @@
-/** The highest priority first, and by arrival within it. A level costs nothing before its first message. */
+/**
+ * Delivers the highest priority first, in arrival order within a priority. A level is allocated with its first message.
+ */
 import { assert } from '@warren/kernel'
 import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
 import { metaBytes } from '../messages/message-meta.ts'
@@ -11,7 +13,7 @@ import type { ReadyOrder } from './ready-order.ts'
 export class PriorityOrder implements ReadyOrder {
   /** By priority. */
   readonly #levels: (ArrivalOrder | undefined)[]
-  /** No level above it has messages. */
+  /** No level above this one has messages. */
   #top = 0
   #size = 0
   #bytes = 0
@@ -22,7 +24,7 @@ export class PriorityOrder implements ReadyOrder {
   takenPriority = 0
   takenDeadlineMs = NO_DEADLINE
 
-  /** Levels are 0 to `priorityMax`; a message above counts as one of the highest. */
+  /** The levels are 0 to `priorityMax`. A higher priority counts as `priorityMax`. */
   constructor(priorityMax: number) {
     this.#levels = new Array<ArrivalOrder | undefined>(priorityMax + 1).fill(undefined)
   }
@@ -157,7 +159,7 @@ export class PriorityOrder implements ReadyOrder {
     return oldest
   }
 
-  /** The level of the first message, which becomes `#top`. */
+  /** Returns the highest level that has messages, and lowers `#top` to it. Requires a ready message. */
   #first(): ArrivalOrder {
     let level = this.#levels[this.#top]
     while (level === undefined || level.size === 0) {

@@ -1,10 +1,11 @@
 /**
  * The two priorities of a quorum queue in RabbitMQ 4.0 to 4.2. Of every three deliveries, two go to high-priority
- * messages if there are any and the third goes to the oldest message, so normal messages never starve. Requeued messages
- * go before both.
+ * messages if there are any and the third goes to the oldest message, so normal messages never starve. Requeued
+ * messages precede both.
  *
- * All messages lie in one arrival order, and a ring lists those of high priority: a queue without any pays one branch.
- * To `DeliveryReach` they have one priority, so a backlog that was overtaken is marked redelivered after a failover.
+ * All messages share one arrival order, and a ring lists those of high priority, so a queue without any pays one
+ * branch. `DeliveryReach` sees a single priority, so a backlog that was overtaken is marked redelivered after a
+ * failover.
  */
 import { NumberRing } from '@warren/kernel'
 import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
@@ -21,7 +22,7 @@ export class QuorumOrder extends ArrivalOrder {
   /** Ascending. May include messages that have left the order. */
   readonly #high = new NumberRing()
   #hasHadHigh = false
-  /** First deliveries in the present round of three. */
+  /** The number of first deliveries in the current round of three. */
   #deliveries = 0
 
   override get nextIndex(): number {
@@ -58,7 +59,7 @@ export class QuorumOrder extends ArrivalOrder {
     return true
   }
 
-  /** The index of the message that goes out next, or `OLDEST`. */
+  /** Returns the index of the next message to deliver, or `OLDEST`. */
   #choose(): number {
     if (!this.#hasHadHigh) return OLDEST
     const { firstReturned } = this

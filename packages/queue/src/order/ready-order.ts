@@ -1,6 +1,6 @@
 /**
- * Which of the messages that wait is handed out next, and to whom: the part of a queue that can be exchanged. By arrival and by priority
- * the two are chosen apart; an order by group looks at both.
+ * The ready messages of a queue and the strategy that picks the next message and its consumer. Arrival and priority
+ * order pick the two independently; group order picks them together.
  */
 import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
 import type { MessageCursor } from './message-cursor.ts'
@@ -8,51 +8,59 @@ import type { MessageRing } from './message-ring.ts'
 
 export interface ReadyOrder {
   readonly size: number
-  /** Body bytes of all of them. */
+  /** The total body bytes. */
   readonly bytes: number
-  /** Where the message with the lowest index lies. There must be one. */
+  /** The position of the message with the lowest index. Requires a ready message. */
   readonly firstPosition: number
-  /** Of them, those that have not come back: nobody was handed them since the queue was opened. */
+  /** The number of messages that have not been delivered since the queue was opened. */
   readonly freshCount: number
-  /** Of the message that `take` would take. There must be one. */
+  /** The next message to deliver. Requires a ready message. */
   readonly nextIndex: number
   readonly nextPriority: number
-  /** Negative when nobody may have any just now. */
+  /** Negative if no message is deliverable now. */
   readonly nextPosition: number
-  /** None of them expires before. */
+  /** A lower bound for the deadlines of all messages. */
   readonly nextDeadlineMs: number
-  /** Of the message that `next`, `take` or `find` found last. */
+  /** The message that was last taken or found. */
   readonly takenIndex: number
   readonly takenPosition: number
   readonly takenMeta: number
   readonly takenPriority: number
   readonly takenDeadlineMs: number
 
-  /** A new message: `index` is above every one before it. */
+  /** Adds a new message. `index` must be above all earlier ones. */
   push(index: number, position: number, meta: number, priority: number, deadlineMs: number): void
-  /** A message that was taken comes back to its place. */
+  /** Requeues a message at its original position. */
   giveBack(index: number, position: number, meta: number, priority: number, deadlineMs: number): void
-  /** Takes the next message for the consumer that is returned; undefined, and nothing taken, when nobody may have one. There must be one. */
+  /**
+   * Takes the next message and returns its consumer. Returns undefined, without effect, if no consumer can receive one.
+   * Requires a ready message.
+   */
   next<Request extends ConsumerRequest<CreditSource>>(
     consumers: ConsumerGroups<Request>,
   ): QueueConsumer<Request> | undefined
-  /** Takes the first one, for nobody in particular. There must be one. */
+  /** Takes the message at the head, regardless of consumers. Requires a ready message. */
   take(): void
-  /** Takes the first one of those up to index `last`; false when there is none. */
+  /** Takes the first message whose index is at most `last`. Returns false if none exists. */
   takeUpTo(last: number): boolean
-  /** Takes the next one for whoever asks; false when each is for somebody else, or has to wait. There must be one. */
+  /**
+   * Takes the next message for `basic.get`. Returns false if its group is held or blocked. Requires a ready message.
+   */
   takeOpen(): boolean
-  /** Takes the one with that index, wherever it stands; false when it is not here. O(log n). */
+  /** Takes the message with this index. Returns false if it is not ready. O(log n). */
   pull(index: number): boolean
-  /** Takes out those up to index `last` whose time has come, until `into` is full. */
+  /** Moves the expired messages up to index `last` until `into` is full. */
   moveDue(nowMs: number, last: number, into: MessageRing): void
-  /** Where the message lies that is about so many places behind the first of those that have not come back; undefined when there is none. */
+  /** Returns the position of the message about `places` after the first undelivered one, or undefined past the end. */
   positionAhead(places: number): number | undefined
   has(index: number): boolean
-  /** The facts of a message that stays where it is; false when it is not here. */
+  /** Sets the `taken` fields without removing the message. Returns false if it is not ready. */
   find(index: number): boolean
-  /** At most `max` of the indexes from `from` on, that one included: upwards, or downwards with `isBackwards`. For slow paths. */
+  /**
+   * Returns up to `max` indexes starting at `from`, inclusive: ascending, or descending with `isBackwards`. For slow
+   * paths.
+   */
   near(from: number, isBackwards: boolean, max: number): number[]
-  /** All of them, each in one of the cursors. */
+  /** Returns cursors that together cover each message once. */
   cursors(): readonly MessageCursor[]
 }

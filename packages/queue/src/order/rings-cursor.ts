@@ -1,4 +1,4 @@
-/** Through the rings of an `ArrivalOrder`. Of a backlog it passes whole rings at once, where it can. */
+/** A cursor over the rings of an `ArrivalOrder`. It skips a ring of consecutive indexes in one step. */
 import { addIfLogged, type LoggedSums, type MessageCursor } from './message-cursor.ts'
 import type { MessageRing } from './message-ring.ts'
 import type { PackedRing } from './packed-ring.ts'
@@ -15,7 +15,7 @@ export class RingsCursor implements MessageCursor {
 
   constructor(rings: readonly Ring[]) {
     this.#rings = rings
-    this.#place = (rings[0] as Ring).firstPlace // There is always one.
+    this.#place = (rings[0] as Ring).firstPlace // An order has at least one ring.
     this.advance()
   }
 
@@ -33,7 +33,7 @@ export class RingsCursor implements MessageCursor {
   }
 
   advanceRun(): number {
-    const ring = this.#rings[this.#ring] as Ring // It stands at a message.
+    const ring = this.#rings[this.#ring] as Ring // The cursor is not at its end.
     const count = ring.isOneRun ? ring.firstIndex + ring.size - this.index : 1
     if (ring.isOneRun) this.#nextRing()
     this.advance()
