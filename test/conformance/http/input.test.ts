@@ -20,6 +20,15 @@ function expectRefusal({ status, json }: ApiResponse, reason: string, wanted = 4
 }
 
 describe('limits', () => {
+  test.each([
+    ['PUT', '/queues/%2F/large'],
+    ['PUT', '/exchanges/%2F/large'],
+    ['POST', '/bindings/%2F/e/amq.direct/e/amq.fanout'],
+  ])('%s %s refuses arguments that do not fit an AMQP frame', async (method, path) => {
+    const body = { routing_key: 'k', arguments: { note: 'x'.repeat(140_000) } }
+    expectRefusal(await api(method, path, body), 'arguments exceed the limit of 131072 bytes')
+  })
+
   test.each(['/session', '/login'])('%s refuses a large body before it has arrived', async (path) => {
     const socket = connect(Number(new URL(broker.httpUrl ?? '').port), '127.0.0.1')
     socket.write(`POST /api${path} HTTP/1.1\r\nhost: test\r\ncontent-length: 9000000\r\n\r\n{`)

@@ -3,7 +3,7 @@ import { ReplyCode } from '@warren/codec'
 import type { SessionChannel } from '@warren/session'
 import type { Call } from '../endpoint/call.ts'
 import { badRequest, type HttpError, missing, notAuthorised, unavailable } from '../http/http-error.ts'
-import { BrokerRefusal, HttpSession } from './http-session.ts'
+import { BrokerRefusal, HttpSession, type RequestFields } from './http-session.ts'
 
 /** `refuse` turns the broker's error into the response. */
 export async function asUser<Value>(
@@ -26,7 +26,7 @@ export async function asUser<Value>(
 /** Makes a single request, as `HttpSession.request` does. */
 export async function requestAsUser(
   call: Call,
-  names: object,
+  names: RequestFields,
   run: (channel: SessionChannel, done: () => void) => void,
 ): Promise<void> {
   await asUser(call, (session) => session.request(names, run))

@@ -10,13 +10,15 @@ import {
   contentBitsOffset,
   encodeContent,
   encodeContentHeader,
+  encodeTable,
+  type FieldTable,
   FRAME_BYTES_DEFAULT,
   longstr,
   PUBLISH_MANDATORY,
   ReplyCode,
   replyText,
 } from '@warren/codec'
-import { present, type Timers } from '@warren/kernel'
+import { type Log, present, type Timers } from '@warren/kernel'
 import type { AppControl } from '@warren/operations'
 import type { ClientConnection, ConnectionSink, Session, SessionChannel, SessionError } from '@warren/session'
 
@@ -44,14 +46,17 @@ interface HttpLogin {
   readonly peerHost: string
 }
 
+export type RequestFields = { readonly arguments?: FieldTable; readonly [name: string]: unknown }
+
 type ServingBroker = NonNullable<AppControl['servingBroker']>
 
 export class HttpSession {
   /** The sequence numbers of the publishes that were returned as unroutable. */
   readonly returned = new Set<number>()
   readonly #timers: Timers
+  readonly #log: Log
   readonly #connection: ClientConnection
-  /** Properties must fit one frame, or AMQP clients could not receive them. */
+  /** Properties and arguments must fit one frame, so that AMQP clients can receive or repeat them. */
   readonly #frameMax: number
   #session: Session | undefined
   #channel: SessionChannel | undefined
@@ -61,7 +66,8 @@ export class HttpSession {
   #check: (() => void) | undefined
 
   private constructor(broker: ServingBroker, peerHost: string) {
-    const { timers, config } = broker.services
+    const { timers, config, log } = broker.services
+    this.#log = log
     this.#timers = timers
     this.#frameMax = Math.min(config.frameMax || FRAME_BYTES_DEFAULT, FRAME_BYTES_DEFAULT)
     const pause = (isPaused: boolean): void => {
@@ -112,12 +118,16 @@ export class HttpSession {
     this.#connection.release()
   }
 
-  /** Makes one request on the channel. `names` are checked against the length limit first. */
+  /** Makes one request on the channel. `names` are checked against AMQP's size limits first. */
   request<Value = void>(
-    names: object,
+    names: RequestFields,
     run: (channel: SessionChannel, done: (value: Value) => void) => void,
   ): Promise<Value> {
     checkLengths(names)
+    const table = new ByteWriter()
+    encodeTable(names.arguments ?? [], table)
+    if (table.length > this.#frameMax)
+      throw new BrokerRefusal(400, `arguments exceed the limit of ${this.#frameMax} bytes`)
     return this.#call((done) => run(present(this.#channel, 'an open session has a channel'), done))
   }
 
@@ -202,6 +212,8 @@ export class HttpSession {
 
   /** As in AMQP, any error ends the channel. Aborting it first announces the confirms that have already settled. */
   #refused(error: SessionError): void {
+    if (error.kind === 'internal')
+      this.#log.error('connection crashed', { connection: this.#connection.name, error: error.cause })
     const { code, text } = toAmqpError(error)
     this.#channel?.abort()
     this.#failure ??= new BrokerRefusal(code, text)
