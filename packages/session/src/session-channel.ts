@@ -19,7 +19,7 @@ import type { DeliverySink } from './consuming/consumer.ts'
 import { type ConsumerSpec, Consumers, type Got } from './consuming/consumers.ts'
 import type { Deliveries } from './consuming/deliveries.ts'
 import { DeliveryTimeout } from './consuming/delivery-timeout.ts'
-import type { ChannelTotals } from './node/broker-counters.ts'
+import { ChannelTotals } from './node/broker-counters.ts'
 import { randomName } from './node/random-name.ts'
 import { Refusal, type SessionError } from './node/session-error.ts'
 import type { ConfirmSink } from './publishing/confirm-tracker.ts'
@@ -261,7 +261,7 @@ export class OpenChannel {
     this.#publisher.countRoute()
   }
 
-  addTo(totals: ChannelTotals): void {
+  addTo(totals: ChannelTotals): ChannelTotals {
     const publisher = this.#publisher
     const deliveries = this.#deliveries
     totals.published += publisher.published
@@ -276,12 +276,14 @@ export class OpenChannel {
     totals.acknowledged += deliveries.acknowledged
     totals.redelivered += deliveries.redelivered
     totals.getsEmpty += deliveries.getsEmpty
+    return totals
   }
 
   facts(): ChannelFacts {
     const { host, number, name, serial } = this.#scope
     const publisher = this.#publisher
     const deliveries = this.#deliveries
+    const { publishedConfirm: _, ...counts } = this.addTo(new ChannelTotals())
     return {
       serial,
       connectionSerial: host.serial,
@@ -298,17 +300,7 @@ export class OpenChannel {
       acksUncommitted: publisher.transaction?.settlementCount ?? 0,
       prefetchCount: this.#consumers.prefetch,
       globalPrefetchCount: deliveries.globalPrefetch,
-      published: publisher.published,
-      confirmed: publisher.confirms?.confirmedCount ?? 0,
-      delivered: deliveries.delivered,
-      deliveredNoAck: deliveries.deliveredNoAck,
-      got: deliveries.got,
-      gotNoAck: deliveries.gotNoAck,
-      acknowledged: deliveries.acknowledged,
-      redelivered: deliveries.redelivered,
-      getsEmpty: deliveries.getsEmpty,
-      returned: publisher.returned,
-      dropped: publisher.dropped,
+      ...counts,
       lastAddress: publisher.lastAddress,
     }
   }

@@ -6,26 +6,16 @@ import {
   expectedMethodFrame,
   FRAME_METHOD,
   type FrameScanner,
-  type Method,
   ReplyCode,
   readMethodId,
   undecodableMethod,
 } from '@warren/codec'
 import type { Timer } from '@warren/kernel'
-import { type Broker, type ClientConnection, type Outbox, type Session, whenAll } from '@warren/session'
+import { whenAll } from '@warren/session'
 import { Channel, type ChannelHost } from '../channel/channel.ts'
 
-export type ChannelsOptions = Omit<ChannelHost, 'receive' | 'remove'> & { readonly channelMax: number }
-
-export class Channels implements ChannelHost {
-  readonly services: Broker['services']
-  readonly client: ClientConnection
-  readonly session: Session
-  readonly outbox: Outbox
-  readonly frameBytesMax: number
-  readonly takesConsumerCancel: boolean
-  readonly write: (channelNumber: number, method: Method) => void
-  readonly raise: (error: unknown, channelNumber: number) => void
+export class Channels {
+  readonly host: ChannelHost
   readonly #channelMax: number
   readonly #byNumber = new Map<number, Channel>()
   /** The channel of the previous frame, which most frames share. */
@@ -33,16 +23,9 @@ export class Channels implements ChannelHost {
   /** The deadline of `finish`. */
   #finishing: Timer | undefined = undefined
 
-  constructor(options: ChannelsOptions) {
-    this.services = options.services
-    this.client = options.client
-    this.session = options.session
-    this.outbox = options.outbox
-    this.frameBytesMax = options.frameBytesMax
-    this.takesConsumerCancel = options.takesConsumerCancel
-    this.write = options.write
-    this.raise = options.raise
-    this.#channelMax = options.channelMax
+  constructor(connection: Omit<ChannelHost, 'receive' | 'remove'>, channelMax: number) {
+    this.host = { ...connection, receive: (scanner) => this.receive(scanner), remove: (number) => this.#remove(number) }
+    this.#channelMax = channelMax
   }
 
   get(number: number): Channel | undefined {
@@ -60,18 +43,13 @@ export class Channels implements ChannelHost {
     else channel.receive(scanner)
   }
 
-  remove(number: number): void {
-    this.#byNumber.delete(number)
-    if (this.#last?.number === number) this.#last = undefined
-  }
-
   outputDrained(): void {
     for (const channel of this.#byNumber.values()) channel.outputDrained()
   }
 
   /** Lets the channels carry out what they have received, within the close timeout. No `done` follows `terminate`. */
   finish(done: () => void): void {
-    const { timers, config } = this.services
+    const { timers, config } = this.host.services
     const finished = (): void => {
       if (this.#finishing === undefined) return
       this.#finishing.cancel()
@@ -91,6 +69,11 @@ export class Channels implements ChannelHost {
     this.#last = undefined
   }
 
+  #remove(number: number): void {
+    this.#byNumber.delete(number)
+    if (this.#last?.number === number) this.#last = undefined
+  }
+
   #open(scanner: FrameScanner): void {
     const { buffer, payloadStart, payloadEnd, channel: number } = scanner
     const id = scanner.type === FRAME_METHOD ? readMethodId(buffer, payloadStart, payloadEnd) : 0
@@ -105,9 +88,9 @@ export class Channels implements ChannelHost {
     }
     if (scanner.type !== FRAME_METHOD) throw expectedMethodFrame()
     if (id !== CHANNEL_OPEN) throw expectedChannelOpen().withMethod(id >>> 16, id & 0xffff)
-    this.session.admitChannel((create) => {
-      this.#byNumber.set(number, new Channel(this, number, create))
-      this.write(number, { kind: 'channel.open-ok' })
+    this.host.session.admitChannel((create) => {
+      this.#byNumber.set(number, new Channel(this.host, number, create))
+      this.host.write(number, { kind: 'channel.open-ok' })
     })
   }
 }

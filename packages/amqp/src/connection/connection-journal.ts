@@ -1,4 +1,4 @@
-/** The log's lines about one connection, each with the names that an operator searches for. */
+/** The log lines about one connection. */
 import type { Log } from '@warren/kernel'
 import type { ClientConnection } from '@warren/session'
 import { foreignProtocol } from './foreign-protocol.ts'
@@ -6,9 +6,9 @@ import { foreignProtocol } from './foreign-protocol.ts'
 export interface ConnectionEnd {
   /** The client did not send connection.close. */
   readonly wasRunning: boolean
-  /** It has sent at least one octet. */
+  /** The client has sent at least one byte. */
   readonly hasSpoken: boolean
-  /** It has come as far as connection.open-ok. */
+  /** The handshake was completed. */
   readonly wasOpen: boolean
   readonly error: Error | undefined
 }

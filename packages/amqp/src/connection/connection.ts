@@ -3,10 +3,11 @@
  * anything a client may send; what is to be sent is gathered in the outbox.
  *
  * N1 An error of a channel ends that channel, any other protocol error this connection; no other connection notices.
- * N2 After connection.close was sent nothing is looked at but close and close-ok, and the wait for it is bounded.
- * N3 What came before connection.close, or before the transport closed, is carried out within the close timeout, unless an alarm holds it.
- * N4 While the broker itself holds reading, a silent client is not taken for dead.
- * N5 After close-ok the socket is the client's to close: what it has on its way then meets no reset. That wait is bounded as well.
+ * N2 After connection.close was sent, only close and close-ok are processed, and the wait for them is bounded.
+ * N3 Frames that preceded connection.close or the end of the transport are carried out within the close timeout,
+ *    unless an alarm blocks them.
+ * N4 While the broker does not read, missed heartbeats do not close the connection.
+ * N5 After close-ok the client closes the socket, so that its data in flight causes no reset. That wait is bounded.
  */
 import {
   AmqpError,
@@ -47,7 +48,7 @@ import { FrameIntake } from './frame-intake.ts'
 import { Handshake, type HandshakeHost } from './handshake.ts'
 import type { Tuning } from './tuning.ts'
 
-/** After a frame that cannot be read the client's close-ok cannot either: RabbitMQ drops the socket about then. */
+/** After an unreadable frame the client's close-ok is unreadable too; RabbitMQ drops the socket after this time. */
 const UNREADABLE_CLOSE_MS = 3_000
 
 export const AMQP_0_9_1 = {
@@ -116,7 +117,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     this.output.close()
     this.#client.reading.releaseAll()
     if (this.#state === 'finishing') return
-    if (this.#state === 'running' && this.#channels?.session.isBlocked !== true) this.#finish()
+    if (this.#state === 'running' && this.#channels?.host.session.isBlocked !== true) this.#finish()
     else this.#leave()
   }
 
@@ -207,17 +208,19 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
   opened(session: Session): void {
     this.#state = 'running'
     this.#liveness.setDeadline(undefined)
-    this.#channels = new Channels({
-      services: this.#services,
-      client: this.#client,
-      session,
-      outbox: this.output,
-      frameBytesMax: this.#intake.frameBytesMax,
-      channelMax: this.#handshake.tuning.channelMax,
-      takesConsumerCancel: this.#handshake.isCapable('consumer_cancel_notify'),
-      write: (channelNumber, method) => this.write(channelNumber, method),
-      raise: (error, channelNumber) => this.#raise(error, channelNumber),
-    })
+    this.#channels = new Channels(
+      {
+        services: this.#services,
+        client: this.#client,
+        session,
+        outbox: this.output,
+        frameBytesMax: this.#intake.frameBytesMax,
+        takesConsumerCancel: this.#handshake.isCapable('consumer_cancel_notify'),
+        write: (channelNumber, method) => this.write(channelNumber, method),
+        raise: (error, channelNumber) => this.#raise(error, channelNumber),
+      },
+      this.#handshake.tuning.channelMax,
+    )
     this.#journal.opened()
   }
 
@@ -287,7 +290,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     else if (kind === 'connection.close-ok') this.#end()
   }
 
-  /** The client leaves: its exclusive queues and auto-delete queues are gone before it is told so (RabbitMQ). */
+  /** As in RabbitMQ, exclusive and auto-delete queues are deleted before close-ok is sent. */
   #closeForClient(): void {
     this.#beginClosing(this.#services.config.closeTimeoutMs)
     this.#finish()
@@ -343,7 +346,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     else this.#fail(channel.blame(error))
   }
 
-  /** Ends the connection with connection.close; one that has not logged in is not told why (RabbitMQ). */
+  /** Sends connection.close. As in RabbitMQ, most errors before the login close without a response. */
   #fail(error: AmqpError): void {
     const { code, text, classId, methodId } = error
     const { state } = this.#handshake

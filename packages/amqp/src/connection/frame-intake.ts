@@ -42,7 +42,7 @@ export class FrameIntake {
     this.#scanner.frameBytesMax = bytes
   }
 
-  /** Set once the octets make no sense: nothing is read any more. */
+  /** Set after a framing error; nothing is read from then on. */
   get error(): FrameError | undefined {
     return this.#scanner.error
   }
@@ -52,7 +52,7 @@ export class FrameIntake {
     this.#holds += 1
   }
 
-  /** Dispatches what was kept, unless it is held again on the way, or by somebody else. */
+  /** Ends one hold, and dispatches the buffered frames until another hold begins. */
   resume(): void {
     this.#holds = Math.max(0, this.#holds - 1)
     while (this.#holds === 0) {
@@ -62,7 +62,7 @@ export class FrameIntake {
     }
   }
 
-  /** Whoever holds frames: the connection ends, and takes them in to the last. */
+  /** Ends all holds, because a closing connection has to reach the client's close-ok. */
   free(): void {
     this.#holds = 0
     this.resume()

@@ -221,7 +221,9 @@ async function bind(call: Call, body: JsonObject): Promise<Reply> {
   const table = tableOf(body)
   const names = kind === 'queue' ? { queue: destination, exchange: source } : { destination, source }
   const binding = { source, destination: { kind, name: destination }, routingKey, arguments: table }
-  await requestAsUser(call, { ...names, routingKey, arguments: table }, (channel, done) => channel.changeBinding('bind', binding, done))
+  await requestAsUser(call, { ...names, routingKey, arguments: table }, (channel, done) =>
+    channel.changeBinding('bind', binding, done),
+  )
   const key = propertiesKey({ routingKey: routingKey as BindingRecord['routingKey'], arguments: table }) // Validated by the bind.
   return { kind: 'empty', status: 201, headers: { location: `${quoted(destination)}/${quotedKey(key)}` } }
 }

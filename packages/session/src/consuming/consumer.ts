@@ -111,10 +111,10 @@ export class Consumer implements ConsumerSink {
     return this.#moves === attempt
   }
 
-  /** The queue leads elsewhere now, and is to deliver from there. What was delivered before may still be acknowledged. */
+  /** Switches to the queue's new leader. Earlier deliveries can still be acknowledged. */
   moved(queue: QueueHandle): void {
     const { source } = this
-    // A leader that was only taken for gone holds what it delivered until it is settled.
+    // A leader that was only unreachable for a while still holds its deliveries until they are settled.
     if (!source.queue.isSameAs(queue)) {
       source.queue = queue
       source.isMoved = true
@@ -131,7 +131,7 @@ export class Consumer implements ConsumerSink {
     this.#handle?.widen(effectivePrefetch(this.options, globalPrefetch))
   }
 
-  /** There may be room again. Cheap when the queue has not been refused. */
+  /** Credit may be available again. Cheap unless a delivery was refused. */
   creditReturned(): void {
     if (!this.#isStarved || this.#isStopped) return
     this.#isStarved = false
@@ -139,8 +139,8 @@ export class Consumer implements ConsumerSink {
   }
 
   /**
-   * The client wants no more: what was published before still comes, nothing does after `done`. What is unacknowledged
-   * stays so. The caller owes `handOver` after `done`.
+   * Messages that were published before are still delivered, but none after `done`. Unacknowledged deliveries
+   * remain unacknowledged. The caller must call `handOver` after `done`.
    */
   cancel(done: () => void): void {
     this.#isLeaving = true
@@ -154,7 +154,7 @@ export class Consumer implements ConsumerSink {
     else this.#handle.cancel(left, this.#delaysHandOver)
   }
 
-  /** The messages that go back to the queue are on their way: the next single active consumer may begin. */
+  /** Lets the next single active consumer start, after this one's messages were requeued. */
   handOver(): void {
     if (this.#delaysHandOver) this.#handle?.handOver()
   }

@@ -18,7 +18,7 @@ export interface DeliverySource {
   queue: QueueHandle
   readonly consumer: Consumer | undefined
   readonly slot: number
-  /** Where the node counts for the queue's type; undefined of classic queues, which are the rest. */
+  /** The node's counters for the queue's type; undefined for classic queues, which are the remainder. */
   readonly typeCounts: DeliveryCounts | undefined
   unacked: number
   /** No further delivery comes; the slot is free once nothing is unacknowledged. */
@@ -111,7 +111,7 @@ export class Deliveries {
     return undefined
   }
 
-  /** The indexes held of that queue, by consumer tag. They are settled through `queue` from now on. */
+  /** The unacknowledged indexes of that queue, by consumer tag. They are settled through `queue` from now on. */
   claim(queue: QueueHandle): ReadonlyMap<string, readonly LogIndex[]> {
     const held = new Map<string, LogIndex[]>()
     for (const source of this.#holding(queue)) {

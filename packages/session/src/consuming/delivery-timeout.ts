@@ -1,6 +1,6 @@
 /**
- * How long a delivery may stay unacknowledged (RabbitMQ: Delivery Acknowledgement Timeout): as its queue says, or the node. No time is kept
- * per delivery: once a minute the last tag is noted, and a tag older than a note that is too old has timed out.
+ * Enforces the queue's or the node's delivery acknowledgement timeout. No time is stored per delivery: the last tag
+ * is noted once a minute, and a tag up to that of an expired note has timed out.
  */
 import type { Deliveries } from './deliveries.ts'
 
@@ -28,7 +28,7 @@ export class DeliveryTimeout {
     }
     const notes = [...this.#notes.filter((note) => note.lastTag >= oldestTag), { atMs: nowMs, lastTag }]
     this.#notes = notes.length <= NOTES_MAX ? notes : notes.filter((_, i) => i % 2 === 0 || i > NOTES_MAX / 2)
-    /** By timeout: up to this tag they are too old. */
+    /** The newest expired tag for each timeout. */
     const expired = new Map<number, number>()
     return deliveries.findUnacked((tag, { record }) => {
       const timeoutMs = record.settings.consumerTimeoutMs ?? this.#timeoutMs
@@ -39,7 +39,7 @@ export class DeliveryTimeout {
     })
   }
 
-  /** For how long the delivery has been out at least; it may be a minute more. */
+  /** The minimum age of the delivery; it may be up to a minute older. */
   heldMs(tag: number, nowMs: number): number {
     const note = this.#notes.find(({ lastTag }) => lastTag >= tag)
     return note === undefined ? 0 : nowMs - note.atMs

@@ -1,4 +1,4 @@
-/** What a channel that ends gives back to each queue. There may be a million: no list grows, and no map is asked for each. */
+/** Groups a closing channel's deliveries by queue. There may be a million, so the arrays are allocated up front. */
 import type { QueueHandle } from '@warren/broker'
 import type { Unacked } from './unacked.ts'
 
@@ -8,7 +8,7 @@ interface Source {
   readonly isMoved: boolean
 }
 
-/** Indexes, in the order of their tags; `sources` by their slots. Those of a queue that leads elsewhere now are left out. */
+/** The indexes in tag order. `sources` is indexed by slot. Queues whose leader has changed are skipped. */
 export function unackedByQueue(
   unacked: Unacked,
   sources: readonly (Source | undefined)[],

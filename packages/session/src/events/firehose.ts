@@ -1,6 +1,6 @@
 /**
- * Copies of what is published and delivered in the vhosts that an operator has traced (RabbitMQ: Firehose Tracer). Off, it costs one look at a
- * field a message. Copies go out once the work at hand is done: a queue may be in the middle of delivering.
+ * Copies the publishes and deliveries of traced vhosts (RabbitMQ: Firehose Tracer). When it is off, it costs one field
+ * read per message. Copies are published later in the turn, because a queue may be in the middle of a delivery.
  */
 import type { QueueHandle } from '@warren/broker'
 import { ByteWriter, contentExchange } from '@warren/codec'
@@ -50,7 +50,7 @@ export class Firehose {
     start: number,
     end: number,
   ): void {
-    // Traces have been traced by themselves, so to speak.
+    // Deliveries of traces are not traced again.
     if (!this.#vhosts.has(by.vhost) || contentExchange(source, start) === TRACE_EXCHANGE) return
     this.#copy(by, { kind: 'deliver', ...step }, source, start, end)
   }

@@ -15,7 +15,7 @@ import {
 
 export const TRACE_EXCHANGE = 'amq.rabbitmq.trace'
 
-/** Who published it, or got it. */
+/** The client that published or received the message. */
 export interface Traced {
   readonly node: string
   readonly vhost: string
@@ -24,7 +24,7 @@ export interface Traced {
   readonly user: string
 }
 
-/** What became of it: `publish.EXCHANGE` or `deliver.QUEUE`. */
+/** The traced step, which gives the routing key `publish.EXCHANGE` or `deliver.QUEUE`. */
 export type TracedStep =
   | { readonly kind: 'publish'; readonly queues: readonly string[] }
   | { readonly kind: 'deliver'; readonly queue: string; readonly redelivered: boolean }
@@ -105,7 +105,7 @@ function copies(headers: FieldTable | undefined): readonly string[] {
 
 const KEY_BYTES_MAX = 255
 
-/** A queue may have a name of 255 octets, and the word in front of it makes that too many for a key. */
+/** A queue name of 255 bytes is too long for a routing key once it has the prefix. */
 function short(key: string): string {
   const bytes = Buffer.from(key)
   return bytes.length <= KEY_BYTES_MAX

@@ -1,4 +1,4 @@
-/** Resource alarms anywhere in the cluster (RabbitMQ: Memory and Disk Alarms). Who publishes while one lasts is blocked. */
+/** Resource alarms anywhere in the cluster, which block publishers (RabbitMQ: Memory and Disk Alarms). */
 
 export type AlarmKind = 'memory' | 'disk'
 

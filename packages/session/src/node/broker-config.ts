@@ -3,11 +3,11 @@ import type { AuthMechanism } from '@warren/broker'
 import type { QueueType } from '@warren/model'
 
 export interface BrokerConfig {
-  /** connection.start's server-properties beside `capabilities` and `cluster_name`. Clients choose by the name what they may do. */
+  /** Server properties of connection.start. Clients enable features by the product name. */
   readonly product: string
   /** A dotted number: clients parse it. */
   readonly version: string
-  /** Who it is in truth: `product_name` and `product_version`. */
+  /** Warren's own name and version: `product_name` and `product_version`. */
   readonly ownProduct: string
   readonly ownVersion: string
   readonly platform: string
@@ -23,7 +23,7 @@ export interface BrokerConfig {
   readonly handshakeTimeoutMs: number
   /** The largest frame before connection.tune-ok. It limits the size of a token that is sent as the password. */
   readonly initialFrameMax: number
-  /** How long a refused client waits for the socket to close: a brake on password guessing. */
+  /** The delay before a refused client's socket is closed, which slows down password guessing. */
   readonly silentCloseDelayMs: number
   /** Longest wait for the client's close-ok. */
   readonly closeTimeoutMs: number

@@ -1,7 +1,7 @@
 /**
  * Direct reply-to (RabbitMQ): a client consumes from a pseudo-queue on the channel that it publishes requests on, the server
  * puts a name for that channel into `reply_to`, and what is published to that name goes straight to the channel: no queue,
- * nothing stored, gone when the client is. A name tells the node; within it only the random part counts.
+ * nothing stored. The name contains the node's id and a secret random part.
  */
 
 import { REPLY_NAME_PREFIX } from '@warren/broker'
@@ -83,7 +83,7 @@ export class DirectReplies {
     this.#metadata.request(node, DELIVER_REQUEST, payload, () => {}) // At most once: nobody is told of a lost reply.
   }
 
-  /** Whether the requester of that name is still there. */
+  /** Whether the requester with that name is still connected. */
   ask(name: string, done: (isThere: boolean) => void): void {
     const node = nodeOf(name)
     if (this.#sinks.has(name) || node === undefined || node === this.#nodeId) done(this.#sinks.has(name))

@@ -1,4 +1,4 @@
-/** What has gone through each exchange on this node: counted when a channel turns to another address, not for each message. */
+/** Publish counters per exchange. A channel adds to them when its address changes, not for each message. */
 import type { ExchangeCount } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import type { ExchangeName, VhostName } from '@warren/kernel'

@@ -1,4 +1,4 @@
-/** Has each of `parts` end, at once or later; `done` is called when all have. */
+/** Calls `end` for each part, and `done` when all have ended. */
 export function whenAll<Part>(
   parts: readonly Part[],
   end: (part: Part, ended: () => void) => void,

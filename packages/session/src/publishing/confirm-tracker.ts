@@ -1,5 +1,5 @@
 /**
- * Publisher confirms of one channel: which publishes still wait for a part, and what the client is to be told.
+ * Publisher confirms of one channel. A publish has one part for each of its queues.
  *
  * I1 A publish is acked only when all its parts are done, nacked when all have settled and at least one failed.
  * I2 Each publish is announced exactly once.
@@ -48,7 +48,7 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
     this.#sink = sink
   }
 
-  /** Publishes that the client has not been told of. */
+  /** Publishes that have not been announced. */
   get unconfirmedCount(): number {
     return this.#next - this.#oldest - this.#earlyAnnounced + this.#inOrderCount
   }
@@ -57,7 +57,7 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
     return this.#next - 1
   }
 
-  /** Publishes that the client has been told of, confirmed or refused. */
+  /** Publishes that have been announced, as confirmed or as rejected. */
   get confirmedCount(): number {
     return this.publishedCount - this.unconfirmedCount
   }

@@ -1,4 +1,4 @@
-/** On which node a new queue lives (RabbitMQ: queue master location). */
+/** Chooses the node that leads a new queue (RabbitMQ: Queue Leader Location). */
 import { type QueueDeclare, tableLookup } from '@warren/codec'
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
 import { type Metadata, queueTypeOf } from '@warren/model'
@@ -12,8 +12,8 @@ type PlacementContext = Pick<BrokerContext, 'nodeId' | 'config' | 'random'> & {
 const FEWEST: ReadonlySet<unknown> = new Set(['balanced', 'min-masters', 'least-leaders'])
 
 /**
- * `client-local` (the default), `balanced`, `min-masters` or `random` by the argument x-queue-leader-locator or x-queue-master-locator, else by a
- * policy, else by the configuration; the metadata refuses other values. Exclusive queues live with their connection. O(queues) for the fewest.
+ * The locator comes from x-queue-leader-locator or x-queue-master-locator, else from a policy, else from the
+ * configuration. An exclusive queue is on its connection's node. O(queues) for `balanced`.
  */
 export function placeQueue(
   broker: PlacementContext,

@@ -1,5 +1,5 @@
 /**
- * When to send a heartbeat, when to give a peer up. Decides from flags and a given time; one ticker calls it for all
+ * Decides when to send a heartbeat and when a client is dead, from flags and a given time. One timer calls it for all
  * connections, so it keeps times to the tick only. RabbitMQ's rules: a heartbeat after half the timeout of silence on our
  * side, the peer is dead after two timeouts without an octet.
  */
@@ -8,12 +8,12 @@ export type LivenessOutcome = 'nothing' | 'heartbeatDue' | 'peerDead' | 'deadlin
 
 export interface LivenessInput {
   readonly nowMs: number
-  /** How long this process itself did not run since the last tick, beyond the tick: no fault of the peer's. */
+  /** How long this process was stalled since the last tick, which does not count against the client. */
   readonly stallMs: number
   /** Since the last tick. */
   readonly hasReceived: boolean
   readonly hasSent: boolean
-  /** We do not read at the moment: silence says nothing. */
+  /** The broker is not reading, so missing heartbeats mean nothing. */
   readonly isReadingHeld: boolean
 }
 

@@ -1,4 +1,4 @@
-/** Whether a connection reads: not while anything holds it. Holds are counted, so that who lets go need not know the others. */
+/** Pauses reading from a connection while any hold lasts. Holds are counted, so they are independent of each other. */
 
 import type { FlowGate } from '@warren/broker'
 import { assert } from '@warren/kernel'
@@ -19,7 +19,7 @@ export class Reading {
     return this.#holds > 0
   }
 
-  /** A queue, lane or log has more in hand than is good. */
+  /** A queue, a lane or the log is applying backpressure. */
   get isInFlow(): boolean {
     return this.#gates.size > 0
   }
